@@ -4,7 +4,6 @@ import {
   clusterService,
   type Codec,
   diagnosticsService,
-  type FastWrite,
   maintenanceService,
   sessionsService,
 } from '@quorate/protocol';
@@ -13,9 +12,9 @@ import { backoffDelayMs } from './backoff.ts';
 import { type CallFailure, type CallKind, judgeFailure } from './call-failure.ts';
 import { CallLimiter } from './call-limiter.ts';
 import { integer, type Settings } from './client-options.ts';
-import type { MessageStream } from './connection.ts';
+import type { MessageStream, UnaryResult } from './connection.ts';
 import { EndpointSet, type Route } from './endpoint-set.ts';
-import { FastWriter } from './fast-writer.ts';
+import { type FastOperation, FastWriter } from './fast-writer.ts';
 import { LeaderTracker } from './leader-tracker.ts';
 import { loginsMax } from './login.ts';
 import { operationMethodOf } from './operation-stream.ts';
@@ -135,53 +134,67 @@ export class Caller {
   }
 
   /** Rejects only with a QuorateError. */
-  async call<Request extends object, Response extends object>(
+  call<Request extends object, Response extends object>(
     call: UnaryCall<Request, Response>,
     options: CallOptions = {},
   ): Promise<Response> {
-    return this.#limited(call, options, async (prepared) => {
-      const answer = await this.#tryUntilDone(prepared);
-      return this.#decode(call, answer.body, answer.route);
-    });
+    return this.#run(call, options, null) as Promise<Response>;
   }
 
   /**
    * Makes a write whose response nobody needs. If the cluster takes such writes, it is durable after one round trip to all
    * voters. `operation` is the request of the call.
    */
-  async write<Request extends object, Response extends object>(
+  write<Request extends object, Response extends object>(
     call: UnaryCall<Request, Response>,
-    operation: NonNullable<FastWrite['operation']>,
+    operation: FastOperation,
     options: CallOptions,
-  ): Promise<void> {
-    await this.#limited(call, options, async (prepared) => {
-      if (prepared.place !== null) {
-        const outcome = await this.#fastWriter.write(prepared.place, operation, prepared);
-        if (outcome === 'complete') return;
-        if (outcome === 'unknown') {
-          const message = 'some members did not answer a write, which may or may not have taken effect';
-          prepared.uncertain = new QuorateError('unknown-outcome', message);
-        }
-      }
-      await this.#tryUntilDone(prepared);
-    });
+  ): Promise<unknown> {
+    return this.#run(call, options, operation);
   }
 
-  async #limited<Request extends object, Response extends object, Result>(
+  /**
+   * Resolves to null if there is a `fast` operation. A call waits in few functions, because the garbage collector copies
+   * each of them for thousands of calls.
+   */
+  async #run<Request extends object, Response extends object>(
     call: UnaryCall<Request, Response>,
     options: CallOptions,
-    run: (prepared: PreparedCall) => Promise<Result>,
-  ): Promise<Result> {
+    fast: FastOperation | null,
+  ): Promise<Response | null> {
+    const prepared = this.#prepare(call, options);
+    const wait = this.#limiter.acquire(prepared.deadlineMs, prepared.signal);
+    if (wait !== null) await wait;
+    try {
+      if (call.kind === 'session-write')
+        prepared.place = this.#sessions.next() ?? (await this.#enterSession(prepared));
+      const writing = fast && prepared.place && this.#fastWriter.write(prepared.place, fast, prepared);
+      const outcome = writing === null ? 'refused' : await writing;
+      if (outcome === 'complete') return null;
+      if (outcome === 'unknown') {
+        const message = 'some members did not answer a write, which may or may not have taken effect';
+        prepared.uncertain = new QuorateError('unknown-outcome', message);
+      }
+      const answer = await this.#tryUntilDone(prepared);
+      return fast === null ? this.#decode(call, answer.body, answer.route) : null;
+    } finally {
+      prepared.place?.release();
+      this.#limiter.release();
+    }
+  }
+
+  #prepare<Request extends object, Response>(
+    call: UnaryCall<Request, Response>,
+    options: CallOptions,
+  ): PreparedCall {
     const { clock } = this.#settings;
     const timeoutMs = integer('timeoutMs', options.timeoutMs ?? this.#settings.timeoutMs, 1);
     const deadlineMs = clock.nowMs() + timeoutMs;
     const { signal } = options;
     if (signal?.aborted === true) throw cancelled(signal, 'none');
     const body = this.#encode(call);
-    const wait = this.#limiter.acquire(deadlineMs, signal);
-    if (wait !== null) await wait;
     const { method, request, kind, to } = call;
-    const prepared: PreparedCall = {
+    return {
       path: method.path,
       request,
       body,
@@ -195,14 +208,6 @@ export class Caller {
       place: null,
       uncertain: null,
     };
-    try {
-      if (kind === 'session-write')
-        prepared.place = this.#sessions.next() ?? (await this.#enterSession(prepared));
-      return await run(prepared);
-    } finally {
-      prepared.place?.release();
-      this.#limiter.release();
-    }
   }
 
   /**
@@ -362,7 +367,7 @@ export class Caller {
   }
 
   async #tryUntilDone(call: PreparedCall): Promise<{ body: Uint8Array; route: Route }> {
-    const { clock, backoff, random } = this.#settings;
+    const { clock, backoff, login, random } = this.#settings;
     // The calls that wait for a login repeat it.
     const retriesMax = call.path === authenticate.path ? 0 : this.#settings.retriesMax;
     const round = new Round();
@@ -371,13 +376,22 @@ export class Caller {
     let mostUseful: QuorateError | null = null;
     for (;;) {
       const route = this.#pick(call, round.tried);
-      const result = await this.#attempt(call, route, logins > 0);
-      if (result.ok) return { body: result.body, route };
-      const { error, advice } = result.failure;
+      const isReady = login.isReady && route.connection.isReady;
+      let failure = isReady ? null : await this.#getReady(call, route, logins > 0);
+      const token = failure === null ? login.token : null;
+      if (failure === null) {
+        const result = await this.#attempt(call, route);
+        if (result.ok) {
+          this.endpoints.succeeded(route);
+          return { body: result.body, route };
+        }
+        failure = this.#attemptFailed(call, route, result.failure);
+      }
+      const { error, advice } = failure;
       if (error.outcome === 'unknown') call.uncertain = error;
       const { uncertain } = call;
       this.#throwIfEnded(call, uncertain ?? error);
-      if (logins < loginsMax && this.#canLogIn(result.failure, result.token)) {
+      if (logins < loginsMax && this.#canLogIn(failure, token)) {
         logins += 1;
         continue;
       }
@@ -447,23 +461,18 @@ export class Caller {
     }
   }
 
-  /** `wasRefused`: a member has refused the call because of its user, or because it had none. */
-  async #attempt(
-    call: PreparedCall,
-    route: Route,
-    wasRefused: boolean,
-  ): Promise<{ ok: true; body: Uint8Array } | { ok: false; failure: CallFailure; token: string | null }> {
-    const { clock, connectTimeoutMs, responseMaxBytes, login } = this.#settings;
-    const { path, body, signal, place } = call;
-    const { address } = route.endpoint;
+  /**
+   * Logs in and connects. Resolves to the reason why that fails, or null. `wasRefused`: a member has refused the call
+   * because of its user, or because it had none.
+   */
+  async #getReady(call: PreparedCall, route: Route, wasRefused: boolean): Promise<CallFailure | null> {
+    const { clock, connectTimeoutMs, login } = this.#settings;
+    const { path, signal } = call;
     const mayDoWithout = path === authenticate.path || (!wasRefused && sameForAllUsers.has(path));
     if (!login.isReady && !mayDoWithout) {
       const refusal = await this.#logIn(call);
-      if (refusal !== null) {
-        // Nobody knows yet what an earlier attempt did.
-        const error = call.uncertain ?? refusal.error;
-        return { ok: false, failure: { ...refusal, error }, token: null };
-      }
+      // Nobody knows yet what an earlier attempt did.
+      if (refusal !== null) return { ...refusal, error: call.uncertain ?? refusal.error };
     }
     if (!route.connection.isReady) {
       // For a call to one given endpoint, connect at once, although that may have failed just now: it may have started.
@@ -472,29 +481,27 @@ export class Caller {
       const connected = await route.connection.connect(Math.max(1, waitMs), signal);
       if (connected === 'gave-up') {
         this.#noteUnavailable(route);
-        return { ok: false, failure: unreachable(address), token: null };
+        return unreachable(route.endpoint.address);
       }
     }
-    const { token } = login;
+    return null;
+  }
+
+  #attempt(call: PreparedCall, route: Route): Promise<UnaryResult> {
+    const { path, body, signal, place, request } = call;
+    const timeoutMs = this.#attemptMs(call);
     const session = place?.stamp() ?? null;
-    const result = await route.connection.unary({
-      path,
-      body,
-      timeoutMs: this.#attemptMs(call),
-      signal,
-      session,
-      operation: operationMethodOf(path, call.request),
-    });
-    if (result.ok) {
-      this.endpoints.succeeded(route);
-      return result;
-    }
-    const { grpcCode } = result.failure;
+    const operation = operationMethodOf(path, request);
+    return route.connection.unary({ path, body, timeoutMs, signal, session, operation });
+  }
+
+  #attemptFailed(call: PreparedCall, route: Route, failure: TransportFailure): CallFailure {
+    const { grpcCode } = failure;
     // Any other status is an answer, so the endpoint works.
     if (grpcCode === grpcStatus.unavailable || grpcCode === grpcStatus.deadlineExceeded)
       this.#noteUnavailable(route);
-    const failure = judgeFailure(result.failure, kindOf(call), address, responseMaxBytes, call.request);
-    return { ok: false, failure, token };
+    const { responseMaxBytes } = this.#settings;
+    return judgeFailure(failure, kindOf(call), route.endpoint.address, responseMaxBytes, call.request);
   }
 
   /** The time limit of one attempt. A call that may be repeated leaves time for another endpoint. */

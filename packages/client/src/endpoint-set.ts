@@ -46,8 +46,9 @@ export class EndpointSet {
    * else the one that will be healthy first. Endpoints in `tried` are chosen only if all were tried.
    */
   pick(preferred: Route | null, tried: ReadonlySet<Route>): Route {
-    const nowMs = this.#settings.clock.nowMs();
     const first = preferred ?? (this.routes[this.#current] as Route);
+    if (first.failures === 0 && tried.size === 0) return first;
+    const nowMs = this.#settings.clock.nowMs();
     if (first.avoidUntilMs <= nowMs && !tried.has(first)) return first;
     const rotated = [...this.routes.slice(this.#current), ...this.routes.slice(0, this.#current)];
     const untried = rotated.filter((route) => !tried.has(route));

@@ -29,6 +29,8 @@ type Voters = {
  */
 export type FastOutcome = 'complete' | 'refused' | 'unknown';
 
+export type FastOperation = NonNullable<FastWrite['operation']>;
+
 /** Sends writes to all voters at once, if the cluster takes writes that are durable after one round trip. */
 export class FastWriter {
   readonly #settings: Settings;
@@ -45,19 +47,19 @@ export class FastWriter {
     this.#settings = settings;
   }
 
-  /** Ends at the deadline or when the signal is aborted, at the latest. */
-  async write(
+  /** Ends at the deadline or when the signal is aborted, at the latest. Returns null if it sends nothing. */
+  write(
     place: WritePlace,
-    operation: NonNullable<FastWrite['operation']>,
+    operation: FastOperation,
     { deadlineMs, signal }: { readonly deadlineMs: number; readonly signal: AbortSignal | undefined },
-  ): Promise<FastOutcome> {
+  ): Promise<FastOutcome> | null {
     if (this.#voters !== null && this.#voters.token !== this.#settings.login.token) this.#forgetVoters();
     const voters = this.#voters;
     // With fewer voters than needed the leader is asked at once.
     const ready = voters?.streams.filter(({ isReady }) => isReady) ?? [];
     if (voters === null || ready.length < voters.needed) {
       this.#describe();
-      return 'refused';
+      return null;
     }
     const { session, sequence, firstIncomplete, nonce } = place.stamp();
     const write = { sequence, nonce, timestamp: this.#nextTimestamp(), operation };

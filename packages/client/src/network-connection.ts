@@ -1,5 +1,3 @@
-import { grpcStatus, localStatus } from '@quorate/grpc/client';
-import { answerMarginMs } from './answer-margin.ts';
 import { backoffDelayMs, type BackoffPolicy } from './backoff.ts';
 import type { Settings } from './client-options.ts';
 import type { Endpoint } from './endpoint.ts';
@@ -8,15 +6,13 @@ import {
   type ConnectResult,
   failedStream,
   type MessageStream,
-  sessionKey,
   tokenKey,
-  toSessionMetadata,
   type UnaryAttempt,
   type UnaryResult,
 } from './connection.ts';
 import { NetworkStream } from './network-stream.ts';
 import { Session } from './session.ts';
-import { toFailure, type TransportFailure, unsent } from './transport-failure.ts';
+import { type TransportFailure, unsent } from './transport-failure.ts';
 
 /** The pauses between attempts to connect. */
 const reconnectPauses: BackoffPolicy = { baseMs: 100, maxMs: 3_000 };
@@ -39,8 +35,6 @@ export class NetworkConnection implements Connection {
   #failures = 0;
   #retryAtMs = 0;
   #closed = false;
-  /** False if the server does not take requests together, like etcd. */
-  #hasOperations = true;
 
   constructor(endpoint: Endpoint, settings: Settings) {
     this.#endpoint = endpoint;
@@ -65,30 +59,10 @@ export class NetworkConnection implements Connection {
     this.#retryAtMs = 0;
   }
 
-  async unary(attempt: UnaryAttempt): Promise<UnaryResult> {
+  unary(attempt: UnaryAttempt): Promise<UnaryResult> {
     const session = this.#session();
-    if (!(session instanceof Session)) return { ok: false, failure: session };
-    const { path, body, timeoutMs, signal, session: place, operation } = attempt;
-    const { token } = this.#settings.login;
-    if (operation !== null && this.#hasOperations) {
-      const result = await session.operations.ask({ ...attempt, operation }, token);
-      if (result !== 'unsupported') return result;
-      this.#hasOperations = false;
-    }
-    const fields = ['grpc-timeout', toGrpcTimeout(timeoutMs - answerMarginMs(timeoutMs))];
-    if (place !== null) fields.push(sessionKey, toSessionMetadata(place));
-    if (token !== null) fields.push(tokenKey, token);
-    const call = session.call(path, fields);
-    const timer = setTimeout(() => {
-      const message = `no answer within ${Math.round(timeoutMs)} ms`;
-      call.cancel(localStatus(grpcStatus.deadlineExceeded, message));
-    }, timeoutMs);
-    const onAbort = (): void => call.cancel();
-    signal?.addEventListener('abort', onAbort);
-    const answer = await call.ask(body);
-    clearTimeout(timer);
-    signal?.removeEventListener('abort', onAbort);
-    return answer.ok ? answer : { ok: false, failure: toFailure(answer.status) };
+    if (!(session instanceof Session)) return Promise.resolve({ ok: false, failure: session });
+    return session.operations.ask(attempt, this.#settings.login.token);
   }
 
   openStream(path: string, requireLeader: boolean): MessageStream {
@@ -126,11 +100,6 @@ export class NetworkConnection implements Connection {
     if (session === null) return unsent({ reason: 'no connection', code: 'unavailable' });
     return session.state === 'ready' ? session : unsent(session.problem);
   }
-}
-
-/** gRPC allows at most eight digits, followed by a unit. */
-function toGrpcTimeout(ms: number): string {
-  return ms < 100_000_000 ? `${Math.max(1, Math.floor(ms))}m` : `${Math.floor(ms / 1_000)}S`;
 }
 
 /** Resolves to true when `settled` resolves, or to false if the time limit or an aborted signal comes first. */

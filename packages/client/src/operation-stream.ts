@@ -9,12 +9,15 @@ import {
 } from '@quorate/protocol';
 import { answerMarginMs } from './answer-margin.ts';
 import { isForUser } from './call-failure.ts';
-import type { MessageStream, OperationAttempt, UnaryResult } from './connection.ts';
+import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { toFailure, type TransportFailure } from './transport-failure.ts';
 import { WaitingOperations } from './waiting-operations.ts';
 
-/** The most operations and bytes of requests in a message. One request may be larger. */
-const messageMaxOperations = 1024;
+/**
+ * The most operations and bytes of requests in a message. One request may be larger. If all calls of a client were in one
+ * message, then client, leader and followers would wait for each other instead of working at the same time.
+ */
+const messageMaxOperations = 384;
 const messageMaxBytes = 512 * 1024;
 
 const { methods } = kvService;
@@ -38,6 +41,8 @@ export interface OperationConnection {
   readonly responseMaxBytes: number;
   /** Opens the stream for `Operations.Execute` (`quorate/v1/operations.proto`) with a user's token. */
   openOperations(token: string | null): MessageStream;
+  /** Sends a request as a call of its own. */
+  askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult>;
 }
 
 /**
@@ -49,6 +54,7 @@ export class OperationStream {
   /** The token of the user whose requests these are, or null. */
   readonly token: string | null;
   #isFinished = false;
+  #isSupported = true;
   #stream: MessageStream | null = null;
   readonly #waiting = new WaitingOperations();
   #unsent: number[] = [];
@@ -67,9 +73,13 @@ export class OperationStream {
     if (this.#waiting.size === 0) this.#stream?.cancel();
   }
 
-  /** Resolves to `unsupported` if the server has no such service, like etcd. It has done nothing then. */
-  ask(attempt: OperationAttempt): Promise<UnaryResult | 'unsupported'> {
-    const { promise, resolve } = Promise.withResolvers<UnaryResult | 'unsupported'>();
+  /** False if the server has no such service, like etcd. The requests so far were then sent again, each alone. */
+  get isSupported(): boolean {
+    return this.#isSupported;
+  }
+
+  ask(attempt: OperationAttempt): Promise<UnaryResult> {
+    const { promise, resolve } = Promise.withResolvers<UnaryResult>();
     const endMs = performance.now() + attempt.timeoutMs;
     const id = this.#waiting.add({ attempt, endMs, resolve });
     if (endMs < this.#timerMs) this.#setTimer(endMs);
@@ -183,13 +193,13 @@ export class OperationStream {
 
   /** Ends all operations, because the stream has ended. Some may have been executed, whatever the server says. */
   #fail(ended: TransportFailure): void {
-    const isUnsupported = ended.grpcCode === grpcStatus.unimplemented;
+    if (ended.grpcCode === grpcStatus.unimplemented) this.#isSupported = false;
     // A member that refuses the user has looked at no request. It ends streams that it has served as unavailable.
     const isUnseen = isForUser(ended.details) && ended.grpcCode !== grpcStatus.unavailable;
     const failure = isUnseen ? ended : { ...ended, isStated: false, statedOutcome: null };
     this.#setTimer(Infinity);
-    for (const { resolve } of this.#waiting.takeAll())
-      resolve(isUnsupported ? 'unsupported' : { ok: false, failure });
+    for (const { attempt, resolve } of this.#waiting.takeAll())
+      resolve(this.#isSupported ? { ok: false, failure } : this.#connection.askAlone(attempt, this.token));
   }
 
   #giveUp(id: number, code: number, message: string): void {

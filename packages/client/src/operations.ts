@@ -1,4 +1,4 @@
-import type { OperationAttempt, UnaryResult } from './connection.ts';
+import type { OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { type OperationConnection, OperationStream } from './operation-stream.ts';
 
 /**
@@ -14,12 +14,17 @@ export class Operations {
     this.#stream = new OperationStream(connection, null);
   }
 
-  /** Resolves to `unsupported` if the server has no such service, like etcd. It has done nothing then. */
-  ask(attempt: OperationAttempt, token: string | null): Promise<UnaryResult | 'unsupported'> {
+  /** Sends a request with others if it can travel with them and the server takes that, and alone otherwise. */
+  ask(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
+    if (!isOperation(attempt) || !this.#stream.isSupported) return this.#connection.askAlone(attempt, token);
     if (this.#stream.token !== token) {
       this.#stream.finish();
       this.#stream = new OperationStream(this.#connection, token);
     }
     return this.#stream.ask(attempt);
   }
+}
+
+function isOperation(attempt: UnaryAttempt): attempt is OperationAttempt {
+  return attempt.operation !== null;
 }

@@ -1,13 +1,28 @@
 import { connect, type Socket } from 'node:net';
-import { type ClientCall, ClientConnection, type ConnectionOwner } from '@quorate/grpc/client';
+import {
+  type ClientCall,
+  ClientConnection,
+  type ConnectionOwner,
+  grpcStatus,
+  localStatus,
+} from '@quorate/grpc/client';
 import { operationsService } from '@quorate/protocol';
+import { answerMarginMs } from './answer-margin.ts';
 import type { Settings } from './client-options.ts';
 import { type ConnectionProblem, type ConnectionStage, explainEnd } from './connection-problem.ts';
-import { type MessageStream, tokenKey } from './connection.ts';
+import {
+  type MessageStream,
+  sessionKey,
+  tokenKey,
+  toSessionMetadata,
+  type UnaryAttempt,
+  type UnaryResult,
+} from './connection.ts';
 import type { Endpoint } from './endpoint.ts';
 import { NetworkStream } from './network-stream.ts';
 import type { OperationConnection } from './operation-stream.ts';
 import { Operations } from './operations.ts';
+import { toFailure } from './transport-failure.ts';
 
 /** The time limit for connecting, even if a call would wait longer. */
 const handshakeMaxMs = 20_000;
@@ -80,6 +95,24 @@ export class Session implements ConnectionOwner, OperationConnection {
     return this.#grpc.call(path, fields, this.#settings.responseMaxBytes);
   }
 
+  async askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
+    const { path, body, timeoutMs, signal, session: place } = attempt;
+    const fields = ['grpc-timeout', toGrpcTimeout(timeoutMs - answerMarginMs(timeoutMs))];
+    if (place !== null) fields.push(sessionKey, toSessionMetadata(place));
+    if (token !== null) fields.push(tokenKey, token);
+    const call = this.call(path, fields);
+    const timer = setTimeout(() => {
+      const message = `no answer within ${Math.round(timeoutMs)} ms`;
+      call.cancel(localStatus(grpcStatus.deadlineExceeded, message));
+    }, timeoutMs);
+    const onAbort = (): void => call.cancel();
+    signal?.addEventListener('abort', onAbort);
+    const answer = await call.ask(body);
+    clearTimeout(timer);
+    signal?.removeEventListener('abort', onAbort);
+    return answer.ok ? answer : { ok: false, failure: toFailure(answer.status) };
+  }
+
   openOperations(token: string | null): MessageStream {
     const { path } = operationsService.methods.execute;
     const fields = token === null ? [] : [tokenKey, token];
@@ -132,4 +165,9 @@ export class Session implements ConnectionOwner, OperationConnection {
       this.#answerTimer = undefined;
     });
   }
+}
+
+/** gRPC allows at most eight digits, followed by a unit. */
+function toGrpcTimeout(ms: number): string {
+  return ms < 100_000_000 ? `${Math.max(1, Math.floor(ms))}m` : `${Math.floor(ms / 1_000)}S`;
 }

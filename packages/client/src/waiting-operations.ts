@@ -4,7 +4,7 @@ export type WaitingOperation = {
   readonly attempt: OperationAttempt;
   /** When it is given up, by `performance.now()`. */
   readonly endMs: number;
-  readonly resolve: (result: UnaryResult | 'unsupported') => void;
+  readonly resolve: (result: UnaryResult | Promise<UnaryResult>) => void;
 };
 
 /** After so many results, the memory for them is given back. */

@@ -10,10 +10,12 @@ const windowMax = 8_192;
 type Session = {
   readonly id: bigint;
   nextSequence: number;
-  /** The sequences of the writes that have no answer yet. */
-  readonly awaited: Set<number>;
-  /** The lowest of them, or `nextSequence`. */
+  /** The sequences of the writes that got their answers before an earlier one. Most get them in order. */
+  readonly answeredEarly: Set<number>;
+  /** The first write without an answer, or `nextSequence`. */
   firstIncomplete: number;
+  /** Called when all writes so far have their answers. */
+  readonly drained: () => void;
 };
 
 /**
@@ -33,7 +35,10 @@ export class WriteSessions {
 
   /** Called when the cluster has opened a session. */
   opened(id: bigint): void {
-    this.#current = { id, nextSequence: 1, awaited: new Set(), firstIncomplete: 1 };
+    const drained = (): void => {
+      if (this.#current?.id !== id) this.#ended(id);
+    };
+    this.#current = { id, nextSequence: 1, answeredEarly: new Set(), firstIncomplete: 1, drained };
   }
 
   /** Called when the cluster does not know the session any more. */
@@ -47,18 +52,15 @@ export class WriteSessions {
     if (session === null) return null;
     const sequence = session.nextSequence;
     session.nextSequence += 1;
-    session.awaited.add(sequence);
     if (sequence - session.firstIncomplete >= windowMax) this.#current = null;
-    return new WritePlace(session, sequence, Math.floor(this.#random() * 2 ** 32), () => {
-      if (session.awaited.size === 0 && this.#current !== session) this.#ended(session.id);
-    });
+    return new WritePlace(session, sequence, Math.floor(this.#random() * 2 ** 32));
   }
 
   /** Begins no more writes. Calls `ended` at once, or after the last write that has no answer yet. */
   leave(): void {
     const session = this.#current;
     this.#current = null;
-    if (session?.awaited.size === 0) this.#ended(session.id);
+    if (session !== null && session.firstIncomplete === session.nextSequence) this.#ended(session.id);
   }
 }
 
@@ -67,13 +69,11 @@ export class WritePlace {
   readonly #session: Session;
   readonly #sequence: number;
   readonly #nonce: number;
-  readonly #released: () => void;
 
-  constructor(session: Session, sequence: number, nonce: number, released: () => void) {
+  constructor(session: Session, sequence: number, nonce: number) {
     this.#session = session;
     this.#sequence = sequence;
     this.#nonce = nonce;
-    this.#released = released;
   }
 
   get session(): bigint {
@@ -89,10 +89,12 @@ export class WritePlace {
   /** Called once, when the write has its answer or is given up. The cluster then refuses late attempts. */
   release(): void {
     const session = this.#session;
-    session.awaited.delete(this.#sequence);
-    while (session.firstIncomplete < session.nextSequence && !session.awaited.has(session.firstIncomplete)) {
-      session.firstIncomplete += 1;
+    if (this.#sequence !== session.firstIncomplete) {
+      session.answeredEarly.add(this.#sequence);
+      return;
     }
-    this.#released();
+    do session.firstIncomplete += 1;
+    while (session.answeredEarly.delete(session.firstIncomplete));
+    if (session.firstIncomplete === session.nextSequence) session.drained();
   }
 }

@@ -66,13 +66,12 @@ export class LocalConnection implements Connection, OperationConnection {
   async unary(attempt: UnaryAttempt): Promise<UnaryResult> {
     const { path, operation } = attempt;
     // A read needs no entry, and the member confirms all reads of a turn together, so it is quicker alone.
-    if (operation === null || path === kvService.methods.range.path) return this.#ask(attempt);
+    if (operation === null || path === kvService.methods.range.path) return this.askAlone(attempt);
     this.#writesUnderWay += 1;
     try {
       // The first write does not wait for others. Those that are made meanwhile travel together.
-      if (this.#writesUnderWay === 1) return await this.#ask(attempt);
-      const result = await this.#writes.ask({ ...attempt, operation }, this.#credentials.token);
-      return result === 'unsupported' ? await this.#ask(attempt) : result;
+      if (this.#writesUnderWay === 1) return await this.askAlone(attempt);
+      return await this.#writes.ask(attempt, this.#credentials.token);
     } finally {
       this.#writesUnderWay -= 1;
     }
@@ -91,7 +90,7 @@ export class LocalConnection implements Connection, OperationConnection {
     this.#closing.abort();
   }
 
-  async #ask(attempt: UnaryAttempt): Promise<UnaryResult> {
+  async askAlone(attempt: UnaryAttempt): Promise<UnaryResult> {
     if (attempt.signal === undefined) return this.#askUntil(attempt, this.#closing);
     const own = new CallSignal(this.#closing, attempt.signal);
     try {
