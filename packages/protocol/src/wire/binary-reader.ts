@@ -22,7 +22,7 @@ export class BinaryReader {
   pos = 0;
   readonly #input: Uint8Array;
   #depth = 0;
-  /** The unsigned halves of the last 64-bit integer. */
+  /** The halves of the last 64-bit integer. They are signed, because V8 needs no object for such a number. */
   #low = 0;
   #high = 0;
 
@@ -82,7 +82,7 @@ export class BinaryReader {
       return byte;
     }
     this.#varint64();
-    return this.#low;
+    return this.#low >>> 0;
   }
 
   int32(): number {
@@ -127,12 +127,16 @@ export class BinaryReader {
 
   uint64Number(): number {
     this.#varint64();
-    return safe(this.#high * twoTo32 + this.#low);
+    return this.#number(this.#high >>> 0);
   }
 
   int64Number(): number {
     this.#varint64();
-    return safe((this.#high | 0) * twoTo32 + this.#low);
+    return this.#number(this.#high);
+  }
+
+  #number(high: number): number {
+    return high === 0 && this.#low >= 0 ? this.#low : safe(high * twoTo32 + (this.#low >>> 0));
   }
 
   fixed64(): bigint {
@@ -163,14 +167,14 @@ export class BinaryReader {
 
   #varint64(): void {
     const bytes = this.#input;
+    let at = this.pos;
     let low = 0;
     let high = 0;
     for (let shift = 0; shift < 70; shift += 7) {
-      const byte = bytes[this.pos];
+      const byte = bytes[at++];
       if (byte === undefined) {
         throw new WireError('the message ends within an integer');
       }
-      this.pos += 1;
       const bits = byte & 0x7f;
       if (shift < 28) {
         low |= bits << shift;
@@ -181,8 +185,9 @@ export class BinaryReader {
         high |= bits << (shift - 32);
       }
       if (byte < 0x80) {
-        this.#low = low >>> 0;
-        this.#high = high >>> 0;
+        this.pos = at;
+        this.#low = low;
+        this.#high = high;
         return;
       }
     }
@@ -190,10 +195,15 @@ export class BinaryReader {
   }
 }
 
+/** The last integer that was made. The writes of a batch repeat their session, and need no object each for it. */
+const last = { low: 0, high: 0, value: 0n };
+
 function bigintOf(low: number, high: number): bigint {
-  wideHalves[halfOfWide.low] = low;
-  wideHalves[halfOfWide.high] = high;
-  return wide[0] as bigint;
+  if (low === last.low && high === last.high) return last.value;
+  wideHalves[halfOfWide.low] = last.low = low;
+  wideHalves[halfOfWide.high] = last.high = high;
+  last.value = wide[0] as bigint;
+  return last.value;
 }
 
 function safe(value: number): number {

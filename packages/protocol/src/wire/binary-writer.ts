@@ -20,12 +20,19 @@ const uint64Max = 2n ** 64n - 1n;
 const int64Min = -(2n ** 63n);
 const int64Max = 2n ** 63n - 1n;
 
+/** What a writer leaves to the next one. To make the view and the list takes as long as to write a small message. */
+type Memory = {
+  readonly buffer: ArrayBuffer;
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly forks: number[];
+};
+
 /** A buffer with room behind `spareEnd` for the next message. Null while a message is being written. */
-let spare: ArrayBuffer | null = null;
+let spare: Memory | null = null;
 let spareEnd = 0;
 
 /** Messages that are longer than `sharedBytes` are written here, and copied when their length is known. */
-let desk: ArrayBuffer | null = null;
+let desk: Memory | null = null;
 const deskMaxBytes = 2 * 1024 * 1024;
 
 /**
@@ -42,20 +49,21 @@ const lengthBytesAt = new Uint8Array(8).fill(1);
  * integers.
  */
 export class BinaryWriter {
-  #memory: ArrayBuffer;
+  #memory: Memory;
   #buffer: Uint8Array<ArrayBuffer>;
   /** Where the message begins, and how far it is written. */
   #start: number;
   #position: number;
   /** The positions of the lengths of unfinished nested messages, and their number. */
-  readonly #forks = [0, 0, 0, 0];
+  readonly #forks: number[];
   #depth = 0;
 
   constructor() {
     this.#start = spare === null ? 0 : spareEnd;
     this.#position = this.#start;
-    this.#memory = spare ?? new ArrayBuffer(sharedBytes);
-    this.#buffer = new Uint8Array(this.#memory);
+    this.#memory = spare ?? allocate(sharedBytes);
+    this.#buffer = this.#memory.bytes;
+    this.#forks = this.#memory.forks;
     spare = null;
   }
 
@@ -69,15 +77,17 @@ export class BinaryWriter {
     const memory = this.#memory;
     const start = this.#start;
     const length = this.#position - start;
-    if (memory.byteLength > deskMaxBytes) return new Uint8Array(memory, start, length);
-    if (memory.byteLength !== sharedBytes) {
+    if (memory.bytes.length > deskMaxBytes) return new Uint8Array(memory.buffer, start, length);
+    if (memory.bytes.length !== sharedBytes) {
       desk = memory;
       return this.#buffer.slice(start, this.#position);
     }
     spare = memory;
     const isShared = length <= sharingMaxBytes;
     spareEnd = isShared ? this.#position : start;
-    return isShared ? new Uint8Array(memory, start, length) : this.#buffer.slice(start, this.#position);
+    return isShared
+      ? new Uint8Array(memory.buffer, start, length)
+      : this.#buffer.slice(start, this.#position);
   }
 
   /** Starts a nested message, which `join` ends. */
@@ -172,9 +182,9 @@ export class BinaryWriter {
     const length = value.length;
     this.#reserve(length);
     if (length <= loopMaxBytes) {
-      for (let index = 0; index < length; index++) {
-        this.#buffer[this.#position + index] = value[index] as number;
-      }
+      const buffer = this.#buffer;
+      const at = this.#position;
+      for (let index = 0; index < length; index++) buffer[at + index] = value[index] as number;
     } else {
       this.#buffer.set(value, this.#position);
     }
@@ -253,12 +263,14 @@ export class BinaryWriter {
 
   #varint32(value: number): void {
     const buffer = this.#buffer;
+    let at = this.#position;
     let rest = value;
     while (rest > 0x7f) {
-      buffer[this.#position++] = (rest & 0x7f) | 0x80;
+      buffer[at++] = (rest & 0x7f) | 0x80;
       rest >>>= 7;
     }
-    buffer[this.#position++] = rest;
+    buffer[at] = rest;
+    this.#position = at + 1;
   }
 
   /** Both halves are unsigned. */
@@ -279,11 +291,14 @@ export class BinaryWriter {
   }
 
   #reserve(bytes: number): void {
-    if (this.#position + bytes <= this.#buffer.length) return;
+    if (this.#position + bytes > this.#buffer.length) this.#grow(bytes);
+  }
+
+  #grow(bytes: number): void {
     const start = this.#start;
     const written = this.#position - start;
     const memory = makeRoom(written, bytes);
-    const larger = new Uint8Array(memory);
+    const larger = memory.bytes;
     larger.set(this.#buffer.subarray(start, this.#position));
     this.#memory = memory;
     this.#buffer = larger;
@@ -295,13 +310,18 @@ export class BinaryWriter {
 }
 
 /** A buffer for a message of which so many bytes were written, and so many follow at once. */
-function makeRoom(written: number, bytes: number): ArrayBuffer {
-  if (written + bytes <= sharedBytes) return new ArrayBuffer(sharedBytes);
+function makeRoom(written: number, bytes: number): Memory {
+  if (written + bytes <= sharedBytes) return allocate(sharedBytes);
   const roomBytes = Math.max(written + bytes, 2 * written);
   const free = desk;
-  if (free === null || free.byteLength < roomBytes) return new ArrayBuffer(roomBytes);
+  if (free === null || free.bytes.length < roomBytes) return allocate(roomBytes);
   desk = null;
   return free;
+}
+
+function allocate(length: number): Memory {
+  const buffer = new ArrayBuffer(length);
+  return { buffer, bytes: new Uint8Array(buffer), forks: [] };
 }
 
 function varintBytes(value: number): number {
