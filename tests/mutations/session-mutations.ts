@@ -14,7 +14,7 @@ export const sessionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${sessions}/session-table.ts`,
-        find: '      return answer.outcome;\n',
+        find: '      return fullOutcome(answer.outcome);\n',
         replace: '      return null;\n',
       },
     ],

@@ -1,5 +1,6 @@
 import type { KeptAnswer } from '@quorate/protocol';
 import type { CommandOutcome, CommandResponse } from '../command.ts';
+import { responseHeader } from '../response-header.ts';
 import { isStoreErrorCode, StoreError } from '../store-error.ts';
 
 /** The first answer to a write. */
@@ -8,14 +9,31 @@ export type Answer = {
   readonly sequence: number;
   readonly nonce: number;
   /** Null if the answer was too large to be kept. */
-  readonly outcome: CommandOutcome | null;
+  readonly outcome: ShortOutcome | null;
   /** The memory for its data. */
   readonly dataBytes: number;
 };
 
+/** An outcome, or the revision of a put that returns nothing else. That spares four objects for most answers. */
+export type ShortOutcome = CommandOutcome | number;
+
+export function shortOutcome(outcome: CommandOutcome): ShortOutcome {
+  if (!outcome.ok || outcome.response.$case !== 'put') return outcome;
+  const { header, prevKv } = outcome.response.put;
+  return header !== undefined && prevKv === undefined ? header.revision : outcome;
+}
+
+export function fullOutcome(outcome: ShortOutcome): CommandOutcome {
+  if (typeof outcome !== 'number') return outcome;
+  return {
+    ok: true,
+    response: { $case: 'put', put: { header: responseHeader(outcome), prevKv: undefined } },
+  };
+}
+
 /** Describes an answer for the engine and for snapshots. */
 export function toKeptAnswer({ sequence, nonce, outcome, dataBytes }: Answer): KeptAnswer {
-  return { sequence, nonce, dataBytes, outcome: outcome === null ? undefined : toWire(outcome) };
+  return { sequence, nonce, dataBytes, outcome: outcome === null ? undefined : toWire(fullOutcome(outcome)) };
 }
 
 /** The opposite of `toKeptAnswer`. Throws a RangeError for the code of an unknown error. */

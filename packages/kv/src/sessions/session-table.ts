@@ -6,7 +6,7 @@ import { EngineError } from '../engine/engine-error.ts';
 import { firstOf, type SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import { AnswerList } from './answer-list.ts';
-import { type Answer, fromKeptAnswer, toKeptAnswer } from './kept-answer.ts';
+import { type Answer, fromKeptAnswer, fullOutcome, shortOutcome, toKeptAnswer } from './kept-answer.ts';
 
 /** The most memory for the data in one answer that is kept. A larger answer is not kept. */
 export const keptAnswerMaxBytes = 64 * 1024;
@@ -169,7 +169,7 @@ export class SessionTable {
     if (answer !== undefined) {
       if (answer.nonce !== nonce) throw new StoreError('session-shared');
       if (answer.outcome === null) throw new StoreError('answer-lost');
-      return answer.outcome;
+      return fullOutcome(answer.outcome);
     }
     if (!isAcknowledged && this.#isTooMuch(sequence, session.firstIncomplete))
       throw new StoreError('too-many-answers');
@@ -192,7 +192,7 @@ export class SessionTable {
     const hasRoom = this.#heldBytes + answerOverheadBytes + dataBytes <= answersMaxBytes;
     const answer =
       outcome !== null && hasRoom
-        ? { sequence, nonce, outcome, dataBytes }
+        ? { sequence, nonce, outcome: shortOutcome(outcome), dataBytes }
         : { sequence, nonce, outcome: null, dataBytes: 0 };
     this.#add(session, answer);
   }

@@ -7,5 +7,5 @@ const none: readonly SessionStamp[] = [];
 export function sessionWritesOf({ body, session }: DecodedCommand): readonly SessionStamp[] {
   if (session !== null) return [session];
   if (body.$case !== 'writeBatch') return none;
-  return body.writeBatch.writes.flatMap((write) => write.session ?? []);
+  return body.writeBatch.writes.map((write) => write.session).filter((stamp) => stamp !== undefined);
 }
