@@ -14,19 +14,33 @@ const flagDeleted = 1;
 const flagLease = 2;
 const flagsKnown = flagDeleted | flagLease;
 
+/** Headers share buffers of this size. An engine needs them outside of V8's heap, where each buffer costs a microsecond. */
+const sharedBytes = 16 * 1024;
+let shared = new ArrayBuffer(sharedBytes);
+let sharedEnd = 0;
+
+function allocate(length: number): Uint8Array {
+  if (length > sharedBytes / 4) return new Uint8Array(length);
+  if (sharedEnd + length > sharedBytes) {
+    shared = new ArrayBuffer(sharedBytes);
+    sharedEnd = 0;
+  }
+  sharedEnd += length;
+  return new Uint8Array(shared, sharedEnd - length, length);
+}
+
 export function encodeHeader(header: Omit<RecordHeader, 'key'>, key: Uint8Array): Uint8Array {
   const { modRevision, createRevision, version, lease } = header;
   const isDeleted = version === 0;
   const age = modRevision - createRevision;
   const agesBytes = isDeleted ? 0 : varintBytes(age) + varintBytes(version);
   const leaseBytes = lease === 0n ? 0 : 8;
-  // A small array of exactly this size needs no buffer outside of the heap.
-  const bytes = new Uint8Array(1 + varintBytes(modRevision) + agesBytes + leaseBytes + key.length);
+  const bytes = allocate(1 + varintBytes(modRevision) + agesBytes + leaseBytes + key.length);
   bytes[0] = (isDeleted ? flagDeleted : 0) | (lease === 0n ? 0 : flagLease);
   let offset = writeVarint(bytes, 1, modRevision);
   if (!isDeleted) offset = writeVarint(bytes, writeVarint(bytes, offset, age), version);
   if (lease !== 0n) {
-    new DataView(bytes.buffer).setBigInt64(offset, lease, true);
+    new DataView(bytes.buffer, bytes.byteOffset).setBigInt64(offset, lease, true);
     offset += 8;
   }
   bytes.set(key, offset);

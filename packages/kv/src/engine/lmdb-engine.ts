@@ -205,11 +205,14 @@ class LmdbView implements EngineView {
 }
 
 const lengthBytes = 4;
+/** LMDB copies a record at once, so all short ones are encoded here. */
+const scratch = Buffer.alloc(16 * 1024);
 
 /** Encodes a record for LMDB: the header's length (32 bits, little-endian), the header, the value. */
 function joined({ header, value }: StoredRecord): Uint8Array {
-  const bytes = new Uint8Array(lengthBytes + header.length + value.length);
-  new DataView(bytes.buffer).setUint32(0, header.length, true);
+  const length = lengthBytes + header.length + value.length;
+  const bytes = length <= scratch.length ? scratch.subarray(0, length) : Buffer.alloc(length);
+  bytes.writeUint32LE(header.length);
   bytes.set(header, lengthBytes);
   bytes.set(value, lengthBytes + header.length);
   return bytes;

@@ -101,7 +101,8 @@ export class MemoryChunk {
   *recordsFrom(position: number): Iterable<PositionedRecord> {
     for (let at = this.#firstNotBefore(position); at < this.#count * width; at += width) {
       if (this.#table[at + 2] === removed) continue;
-      yield { position: this.firstPosition + (this.#table[at] as number), ...this.#recordAt(at) };
+      const { header, value } = this.#recordAt(at);
+      yield { position: this.firstPosition + (this.#table[at] as number), header, value };
     }
   }
 

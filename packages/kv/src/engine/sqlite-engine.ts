@@ -266,7 +266,8 @@ type Statements = {
   readonly shrink: StatementSync;
 };
 
-const insertion = 'INSERT INTO record (position, header, value) VALUES';
+/** With OR FAIL, SQLite keeps no journal to undo a single statement. A failure rolls back the whole transaction. */
+const insertion = 'INSERT OR FAIL INTO record (position, header, value) VALUES';
 
 function prepareStatements(database: DatabaseSync): Statements {
   return {
