@@ -1,3 +1,5 @@
+import { PackedLists, partBits, partRows } from './packed-lists.ts';
+
 /** The index's data of one version of a key. `version` 0 marks a deletion, and `createRevision` is 0 then. */
 export type KeyVersion = {
   /** The revision that made this version. */
@@ -14,30 +16,26 @@ export type KeyVersion = {
 export type CompactionOutcome = 'kept' | 'gone' | 'unfinished';
 
 /** The number of elements for one version in a list: the fields of KeyVersion, in their order. */
-export const versionWidth = 4;
-const width = versionWidth;
-/** A shorter list of older versions is copied for each new one. */
-const smallLength = 1 + 8 * width;
+const width = 4;
+export const versionBytes = width * 8;
 
-/**
- * The versions before the newest one, oldest first, with `width` numbers each; null if there is none. The first element
- * is the index at which the oldest version begins. Removed versions before it are only sometimes cut off.
- */
-type OlderVersions = number[] | null;
+function allocate(length: number): Float64Array {
+  return new Float64Array(length);
+}
 
-/** A power of two. */
-const partRows = 1024;
-const partBits = 10;
+/** Stands for the older versions of all parts that never had any. It is not changed. */
+const noOlderVersions = new PackedLists(allocate);
 
 /** The histories of some rows. */
 class HistoryPart {
   /** The newest version of each row, `width` numbers each. */
   readonly newest = new Float64Array(partRows * width);
-  readonly older: OlderVersions[] = new Array<OlderVersions>(partRows).fill(null);
+  /** The versions before the newest one of each row, oldest first, `width` numbers each. */
+  older = noOlderVersions;
 }
 
 /**
- * The histories of many keys, by the rows of a KeyTable. There is no object for a single key, unless it has older
+ * The histories of many keys, by the rows of a KeyTable. There is no object for a single key, unless it has many
  * versions. A million objects would take twice the memory, and much of the garbage collector's time.
  */
 export class HistoryTable {
@@ -97,17 +95,22 @@ export class KeyHistory implements KeyVersion {
     return this.#part.newest[this.#row * width + 3] as number;
   }
 
-  get #older(): OlderVersions {
-    return this.#part.older[this.#row] as OlderVersions;
+  /** The older versions are in this array, from `#start` to before `#end`. */
+  get #older(): Float64Array {
+    return this.#part.older.itemsOf(this.#row);
   }
 
-  set #older(older: OlderVersions) {
-    this.#part.older[this.#row] = older;
+  get #start(): number {
+    return this.#part.older.startOf(this.#row);
+  }
+
+  get #end(): number {
+    return this.#part.older.endOf(this.#row);
   }
 
   /** Forgets all versions, and begins with a new one. */
   begin({ modRevision, createRevision, version, position }: KeyVersion): void {
-    this.#older = null;
+    this.#forgetBefore(this.#end);
     this.#setNewest(modRevision, createRevision, version, position);
   }
 
@@ -131,38 +134,32 @@ export class KeyHistory implements KeyVersion {
   }
 
   /**
-   * The versions after a revision whose records are before a position, oldest first and at most `max`. Each has
-   * `versionWidth` numbers.
+   * Copies the versions after a revision whose records are before a position, oldest first and at most `max`. Each has
+   * its fields as little-endian 64-bit floats, from `offset` on. Returns the number of versions.
    */
-  versionsAfter(revision: number, endPosition: number, max: number): readonly number[] {
+  copyVersions(revision: number, endPosition: number, max: number, target: DataView, offset: number): number {
     const older = this.#older;
-    const found: number[] = [];
-    if (older !== null) {
-      const last = this.#lastNotAfter(revision);
-      const start = last === null ? (older[0] as number) : last + width;
-      for (let at = start; at < older.length && found.length < max * width; at += width) {
-        if ((older[at + 3] as number) >= endPosition) return found;
-        for (let field = at; field < at + width; field++) found.push(older[field] as number);
-      }
+    const end = this.#end;
+    const last = this.#lastNotAfter(revision);
+    let count = 0;
+    for (let at = last === null ? this.#start : last + width; at < end && count < max; at += width) {
+      if ((older[at + 3] as number) >= endPosition) return count;
+      copyVersion(older, at, target, offset + count * versionBytes);
+      count += 1;
     }
-    const { modRevision, createRevision, version, position } = this;
-    const isWanted = modRevision > revision && position < endPosition && found.length < max * width;
-    if (isWanted) found.push(modRevision, createRevision, version, position);
-    return found;
+    if (this.modRevision <= revision || this.position >= endPosition || count === max) return count;
+    copyVersion(this.#part.newest, this.#row * width, target, offset + count * versionBytes);
+    return count + 1;
   }
 
   /** Adds a newer version. `modRevision` must be greater than the last one's. */
   append(modRevision: number, createRevision: number, version: number, position: number): void {
-    const { modRevision: mod, createRevision: created, version: count, position: at } = this;
+    const part = this.#part;
+    if (part.older === noOlderVersions) part.older = new PackedLists(allocate);
+    const at = part.older.extend(this.#row, width);
     const older = this.#older;
-    if (older === null) {
-      this.#older = [1, mod, created, count, at];
-    } else if (older.length < smallLength) {
-      // A growing array reserves room for many numbers, which is too much for a key with few versions.
-      this.#older = [...older, mod, created, count, at];
-    } else {
-      older.push(mod, created, count, at);
-    }
+    for (let field = 0; field < width; field++)
+      older[at + field] = part.newest[this.#row * width + field] as number;
     this.#setNewest(modRevision, createRevision, version, position);
   }
 
@@ -194,7 +191,7 @@ export class KeyHistory implements KeyVersion {
     }
     const start = this.#lastNotAfter(modRevision);
     return (
-      start !== null && this.#older?.[start] === modRevision && this.#isOlderNeeded(start, compactedRevision)
+      start !== null && this.#older[start] === modRevision && this.#isOlderNeeded(start, compactedRevision)
     );
   }
 
@@ -211,20 +208,19 @@ export class KeyHistory implements KeyVersion {
   ): CompactionOutcome {
     let count = 0;
     const older = this.#older;
-    if (older !== null) {
-      let start = older[0] as number;
-      while (count < max && start < older.length && !this.#isOlderNeeded(start, compactedRevision)) {
-        removed(older[start + 3] as number, older[start + 2] === 0);
-        count += 1;
-        start += width;
-      }
-      const isCut = start < older.length && !this.#isOlderNeeded(start, compactedRevision);
-      this.#forgetBefore(older, start);
-      if (isCut) {
-        return 'unfinished';
-      }
+    const end = this.#end;
+    let start = this.#start;
+    while (count < max && start < end && !this.#isOlderNeeded(start, compactedRevision)) {
+      removed(older[start + 3] as number, older[start + 2] === 0);
+      count += 1;
+      start += width;
     }
-    if (this.#older !== null || this.isNeeded(this.modRevision, compactedRevision)) {
+    const isCut = start < end && !this.#isOlderNeeded(start, compactedRevision);
+    this.#forgetBefore(start);
+    if (isCut) {
+      return 'unfinished';
+    }
+    if (start < end || this.isNeeded(this.modRevision, compactedRevision)) {
       return 'kept';
     }
     if (count === max) {
@@ -235,7 +231,7 @@ export class KeyHistory implements KeyVersion {
   }
 
   #olderAt(start: number): KeyVersion {
-    const older = this.#older ?? [];
+    const older = this.#older;
     return {
       modRevision: older[start] as number,
       createRevision: older[start + 1] as number,
@@ -245,32 +241,23 @@ export class KeyHistory implements KeyVersion {
   }
 
   #isOlderNeeded(start: number, compactedRevision: number): boolean {
-    const older = this.#older ?? [];
+    const older = this.#older;
     const modRevision = older[start] as number;
-    const nextRevision = older[start + width] ?? this.modRevision;
+    const nextRevision = start + width < this.#end ? (older[start + width] as number) : this.modRevision;
     const isDeletion = older[start + 2] === 0;
     return modRevision >= compactedRevision || (nextRevision > compactedRevision && !isDeletion);
   }
 
-  #forgetBefore(older: number[], start: number): void {
-    if (start === older.length) {
-      this.#older = null;
-    } else if (start > older.length / 2) {
-      this.#older = [1, ...older.slice(start)];
-    } else {
-      older[0] = start;
-    }
+  #forgetBefore(start: number): void {
+    if (start > this.#start) this.#part.older.dropBefore(this.#row, start);
   }
 
   /** The index in `older` of the last version that was made at `revision` or before; null if there is none. */
   #lastNotAfter(revision: number): number | null {
     const older = this.#older;
-    if (older === null) {
-      return null;
-    }
-    const first = older[0] as number;
+    const first = this.#start;
     let low = 0;
-    let high = (older.length - first) / width;
+    let high = (this.#end - first) / width;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if ((older[first + middle * width] as number) <= revision) {
@@ -281,4 +268,9 @@ export class KeyHistory implements KeyVersion {
     }
     return low === 0 ? null : first + (low - 1) * width;
   }
+}
+
+function copyVersion(numbers: Float64Array, start: number, target: DataView, offset: number): void {
+  for (let field = 0; field < width; field++)
+    target.setFloat64(offset + field * 8, numbers[start + field] as number, true);
 }

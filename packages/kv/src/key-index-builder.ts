@@ -9,7 +9,7 @@ import { SortedRuns } from './sorted-runs.ts';
 export class KeyIndexBuilder {
   readonly #keys = new KeyTable();
   readonly #histories = new HistoryTable();
-  readonly #runs = new SortedRuns<number>();
+  readonly #runs = new SortedRuns(this.#keys);
 
   /** Adds a version. Returns false and does nothing if the key has a version as new as this one. */
   add(key: Key, added: KeyVersion): boolean {
@@ -39,8 +39,8 @@ export class KeyIndexBuilder {
   /** Builds the index in steps of a few milliseconds, and yields after each one. */
   *buildInSteps(): Generator<void, KeyIndex> {
     const order = new KeyOrder(this.#keys);
-    for (const { values } of this.#runs.slices()) {
-      order.append(values);
+    for (const rows of this.#runs.slices()) {
+      for (const row of rows) order.append(row);
       yield;
     }
     return new KeyIndex(this.#keys, this.#histories, order);

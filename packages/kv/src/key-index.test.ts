@@ -109,3 +109,26 @@ test('a visit ends at the key that was refused', () => {
   const stoppedAt = index.visitHistories({ start: '', end: null }, (key) => seen.push(key) < 2);
   assert.deepEqual([seen, stoppedAt], [['a', 'b'], 'b']);
 });
+
+test('keys of any bytes and lengths are in order, also if they begin alike and their rows are used again', () => {
+  const piece = fc.constantFrom('\0', 'a', 'b', '\x80', '\xff', 'a'.repeat(40), 'a'.repeat(1100));
+  const keyArbitrary = fc.string({ unit: piece, minLength: 1, maxLength: 5 });
+  fc.assert(
+    fc.property(fc.array(keyArbitrary, { maxLength: 1500, size: 'max' }), keyArbitrary, (keys, bound) => {
+      const index = new KeyIndex();
+      const model = new Map<string, number>();
+      for (const [position, key] of keys.entries()) {
+        assert.equal(index.get(key)?.position, model.get(key));
+        if (model.delete(key)) {
+          index.delete(key);
+        } else {
+          index.insert(key, versionAt(position));
+          model.set(key, position);
+        }
+      }
+      assert.deepEqual(contentOf(index, '', bound), sorted(model, '', bound));
+      assert.deepEqual(contentOf(index, bound), sorted(model, bound));
+    }),
+    { numRuns: 20 },
+  );
+});

@@ -1,6 +1,6 @@
 import { HistoryTable, type KeyHistory, type KeyVersion } from './key-history.ts';
 import { KeyOrder } from './key-order.ts';
-import type { Key, KeyRange } from './key-range.ts';
+import { type Key, type KeyRange, keysAfter } from './key-range.ts';
 import { KeyTable, noRow } from './key-table.ts';
 
 type CountedKeys = { readonly count: number; readonly cost: number; readonly next: Key | null };
@@ -85,7 +85,7 @@ export class KeyIndex {
 
   /** The keys after `key`, or all keys if that is null, with their histories, in order. */
   *entriesAfter(key: Key | null): Iterable<[Key, KeyHistory]> {
-    for (const rows of this.#order.within({ start: key === null ? '' : `${key}\0`, end: null })) {
+    for (const rows of this.#order.within(keysAfter(key))) {
       for (const row of rows) yield [this.#keys.keyOf(row), this.#histories.at(row)];
     }
   }

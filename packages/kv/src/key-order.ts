@@ -16,11 +16,12 @@ export class KeyOrder {
     this.#keys = keys;
   }
 
-  /** Adds rows whose keys are in order, and greater than all keys so far. */
-  append(rows: readonly number[]): void {
-    for (let start = 0; start < rows.length; start += blockMaxRows) {
-      this.#blocks.push(rows.slice(start, start + blockMaxRows));
-    }
+  /** Adds a row whose key is greater than all keys so far. */
+  append(row: number): void {
+    const rows = this.#blocks.at(-1);
+    if (rows === undefined || rows.length === blockMaxRows) this.#blocks.push([row]);
+    // The copy has no room for more.
+    else if (rows.push(row) === blockMaxRows) this.#blocks[this.#blocks.length - 1] = rows.slice();
   }
 
   /** Adds the row of a key, which must not be in the order yet. */
@@ -61,7 +62,7 @@ export class KeyOrder {
     let { block, at } = this.#lastBlockPlace(start);
     for (; block < this.#blocks.length; block += 1) {
       const rows = this.#blocks[block] as number[];
-      if (end !== null && this.#keys.keyOf(rows.at(-1) as number) >= end) {
+      if (end !== null && this.#keys.compare(rows.at(-1) as number, end) >= 0) {
         yield rows.slice(at, this.#placeIn(rows, end));
         return;
       }
@@ -72,24 +73,39 @@ export class KeyOrder {
 
   /** The place of the first key that is not less than `key`, in the last block that begins before it or with it. */
   #lastBlockPlace(key: Key): Place {
-    let low = 0;
-    let high = this.#blocks.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#keys.keyOf((this.#blocks[middle] as number[])[0] as number) <= key) low = middle + 1;
-      else high = middle;
-    }
-    const block = Math.max(0, low - 1);
-    return { block, at: this.#placeIn(this.#blocks[block] ?? [], key) };
+    const blocks = this.#blocks;
+    const firstRowOf = (block: number): number => (blocks[block] as number[])[0] as number;
+    const next = this.#search(key, blocks.length, firstRowOf);
+    if (next < blocks.length && this.#keys.compare(firstRowOf(next), key) === 0)
+      return { block: next, at: 0 };
+    const block = Math.max(0, next - 1);
+    return { block, at: this.#placeIn(blocks[block] ?? [], key) };
   }
 
   #placeIn(rows: readonly number[], key: Key): number {
+    return this.#search(key, rows.length, (at) => rows[at] as number);
+  }
+
+  /**
+   * The index of the first of some sorted rows whose key is not less than `key`. Keys often have long prefixes. What the keys
+   * at both bounds have in common with `key` is also in all keys between them, and is not compared again.
+   */
+  #search(key: Key, count: number, rowAt: (index: number) => number): number {
     let low = 0;
-    let high = rows.length;
+    let high = count;
+    let equalBelow = 0;
+    let equalAbove = 0;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#keys.keyOf(rows[middle] as number) < key) low = middle + 1;
-      else high = middle;
+      const order = this.#keys.compare(rowAt(middle), key, Math.min(equalBelow, equalAbove));
+      if (order === 0) return middle;
+      if (order < 0) {
+        low = middle + 1;
+        equalBelow = -order - 1;
+      } else {
+        high = middle;
+        equalAbove = order - 1;
+      }
     }
     return low;
   }

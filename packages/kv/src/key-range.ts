@@ -7,10 +7,18 @@ export type Key = string;
 /** The keys from `start` to before `end`, or to the last key if `end` is null. Empty if `end` <= `start`. */
 export type KeyRange = { readonly start: Key; readonly end: Key | null };
 
-/** Converts the bytes from `start` on. */
-export function toKey(bytes: Uint8Array, start = 0): Key {
-  if (Buffer.isBuffer(bytes)) return bytes.toString('latin1', start);
-  return Buffer.from(bytes.buffer, bytes.byteOffset + start, bytes.byteLength - start).toString('latin1');
+/** A list for each length of short keys. To fill it and make a string of it takes half the time that a Buffer needs. */
+const codesByLength = Array.from({ length: 33 }, (_, length) => Array.from({ length }, () => 0));
+
+/** Converts the bytes from `start` to before `end`. */
+export function toKey(bytes: Uint8Array, start = 0, end = bytes.length): Key {
+  const codes = codesByLength[end - start];
+  if (codes === undefined) {
+    const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, end);
+    return buffer.toString('latin1', start, end);
+  }
+  for (let index = 0; index < codes.length; index++) codes[index] = bytes[start + index] as number;
+  return String.fromCharCode.apply(null, codes);
 }
 
 export function toBytes(key: Key): Uint8Array {
@@ -32,6 +40,11 @@ export function toKeyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
     return { start, end: null };
   }
   return { start, end: toKey(rangeEnd) };
+}
+
+/** The keys after `key`, or all keys if that is null. */
+export function keysAfter(key: Key | null): KeyRange {
+  return { start: key === null ? '' : `${key}\0`, end: null };
 }
 
 /** Whether a request with this `range_end` is for a single key. */

@@ -1,4 +1,4 @@
-import { GrowingList } from './growing-list.ts';
+import { KeyList } from './key-list.ts';
 import type { Key } from './key-range.ts';
 
 /** A power of two. The lowest bits of a hash select the shard, the next ones the slot. */
@@ -26,7 +26,7 @@ export const noRow = -1;
  */
 export class KeyTable {
   readonly #shards: readonly Shard[];
-  readonly #keys = new GrowingList<Key | undefined>(undefined);
+  readonly #keys = new KeyList();
   readonly #freeRows: number[] = [];
   /** One more than the highest row that was ever used. */
   #end = 0;
@@ -49,7 +49,12 @@ export class KeyTable {
 
   /** The key of a row, which must be in use. */
   keyOf(row: number): Key {
-    return this.#keys.get(row) as Key;
+    return this.#keys.get(row);
+  }
+
+  /** See `KeyList.compare`. This is quicker than `keyOf`. */
+  compare(row: number, key: Key, equalBytes = 0): number {
+    return this.#keys.compare(row, key, equalBytes);
   }
 
   /** Adds a key that is not in the table, and returns its row. */
@@ -66,7 +71,7 @@ export class KeyTable {
     const hash = hashOf(key);
     const row = this.#shardOf(hash).remove(key, hash);
     if (row === noRow) return noRow;
-    this.#keys.set(row, undefined);
+    this.#keys.remove(row);
     this.#freeRows.push(row);
     return row;
   }
@@ -84,7 +89,7 @@ export class KeyTable {
  * find no slot within reach are in a Map, whose hashes are unpredictable. There are normally very few.
  */
 class Shard {
-  readonly #keys: GrowingList<Key | undefined>;
+  readonly #keys: KeyList;
   readonly #reach: number;
   /** Two numbers for each slot: the hash of the key, and its row. */
   #slots = new Int32Array(2 * slotsMin);
@@ -93,7 +98,7 @@ class Shard {
   #overflow: Map<Key, number> | null = null;
 
   /** `keys` has the key of each row. */
-  constructor(keys: GrowingList<Key | undefined>, reach: number) {
+  constructor(keys: KeyList, reach: number) {
     this.#keys = keys;
     this.#reach = reach;
   }
@@ -146,7 +151,7 @@ class Shard {
     for (let steps = 0; steps < reach; steps++) {
       const found = slots[2 * slot];
       if (found === free) return slot;
-      if (found === hash && this.#keys.get(slots[2 * slot + 1] as number) === key) return slot;
+      if (found === hash && this.#keys.compare(slots[2 * slot + 1] as number, key) === 0) return slot;
       slot = (slot + 1) & mask;
     }
     return noSlot;
@@ -201,7 +206,7 @@ class Shard {
       const row = old[from + 1] as number;
       const slot = this.#freeSlotFor(hash);
       if (slot === noSlot) {
-        this.#addToOverflow(this.#keys.get(row) as Key, row);
+        this.#addToOverflow(this.#keys.get(row), row);
         this.#count -= 1;
       } else {
         this.#fill(slot, hash, row);

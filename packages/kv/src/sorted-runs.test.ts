@@ -3,18 +3,15 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { SortedRuns } from './sorted-runs.ts';
 
-/** All keys in the order of the result, after a check of their values. */
+/** All keys in the order of the result. */
 function sorted(keys: readonly string[]): readonly string[] {
-  const runs = new SortedRuns<string>();
-  for (const key of keys) runs.add(key, `value of ${key}`);
+  const keyOf = (row: number): string => keys[row] as string;
+  const runs = new SortedRuns({ keyOf });
+  for (const [row, key] of keys.entries()) runs.add(key, row);
   const found: string[] = [];
   for (const slice of runs.slices()) {
-    assert.ok(slice.keys.length > 0 && slice.keys.length <= 4096);
-    assert.deepEqual(
-      slice.values,
-      slice.keys.map((key) => `value of ${key}`),
-    );
-    for (const key of slice.keys) found.push(key);
+    assert.ok(slice.length > 0 && slice.length <= 4096);
+    found.push(...slice.map(keyOf));
   }
   return found;
 }

@@ -1,85 +1,74 @@
 import type { Key } from './key-range.ts';
+import type { KeyTable } from './key-table.ts';
 
-/** Keys in ascending order, and their values in the same order. */
-export type Run<Value> = { readonly keys: readonly Key[]; readonly values: readonly Value[] };
-
-export type MutableRun<Value> = { readonly keys: Key[]; readonly values: Value[] };
+type Keys = Pick<KeyTable, 'keyOf'>;
 
 /** The number of keys that are sorted or returned at a time, in a millisecond or two. */
 const sliceKeys = 4096;
 
 /**
- * Sorts many different keys without long pauses. Keys that arrive in ascending order form one run. The others are
- * sorted in runs of a few thousand. In the end all runs are merged.
+ * Sorts many rows by their keys, which differ, without long pauses. It sorts runs of a few thousand, and merges them in the
+ * end. It keeps few keys, so that the garbage collector has little to do.
  */
-export class SortedRuns<Value> {
-  readonly #ascending: MutableRun<Value> = { keys: [], values: [] };
-  readonly #sorted: Run<Value>[] = [];
-  #unsorted: MutableRun<Value> = { keys: [], values: [] };
+export class SortedRuns {
+  readonly #keys: Keys;
+  readonly #runs: Int32Array[] = [];
+  #unsorted: { readonly key: Key; readonly row: number }[] = [];
 
-  add(key: Key, value: Value): void {
-    const last = this.#ascending.keys.at(-1);
-    const run = last === undefined || last < key ? this.#ascending : this.#unsorted;
-    run.keys.push(key);
-    run.values.push(value);
-    if (this.#unsorted.keys.length === sliceKeys) this.#sort();
+  constructor(keys: Keys) {
+    this.#keys = keys;
   }
 
-  /** Returns all keys in order. Nothing may be added after that. */
-  *slices(): Iterable<Run<Value>> {
-    this.#sort();
-    const merge = new Merge([this.#ascending, ...this.#sorted]);
-    for (;;) {
-      const slice = merge.take(sliceKeys);
-      if (slice.keys.length === 0) return;
-      yield slice;
-    }
+  add(key: Key, row: number): void {
+    if (this.#unsorted.push({ key, row }) === sliceKeys) this.#sort();
+  }
+
+  /** Returns all rows in order. Nothing may be added after that. */
+  *slices(): Iterable<readonly number[]> {
+    if (this.#unsorted.length > 0) this.#sort();
+    const merge = new Merge(this.#runs, this.#keys);
+    for (let slice = merge.take(sliceKeys); slice.length > 0; slice = merge.take(sliceKeys)) yield slice;
   }
 
   #sort(): void {
-    const { keys, values } = this.#unsorted;
-    const places = keys.map((_, place) => place);
-    places.sort((a, b) => ((keys[a] as Key) < (keys[b] as Key) ? -1 : 1));
-    this.#sorted.push({
-      keys: places.map((place) => keys[place] as Key),
-      values: places.map((place) => values[place] as Value),
-    });
-    this.#unsorted = { keys: [], values: [] };
+    this.#runs.push(new Int32Array(this.#unsorted.sort(byKey).map(({ row }) => row)));
+    this.#unsorted = [];
   }
 }
 
+function byKey(a: { readonly key: Key }, b: { readonly key: Key }): number {
+  return a.key < b.key ? -1 : 1;
+}
+
 /** The rest of a run, from its smallest key on. */
-type Rest<Value> = Run<Value> & { next: number; key: Key };
+type Rest = { readonly rows: Int32Array; next: number; key: Key };
 
 /** A heap of the unfinished runs. The run with the smallest key is the first. */
-class Merge<Value> {
-  readonly #rests: Rest<Value>[];
+class Merge {
+  readonly #keys: Keys;
+  readonly #rests: Rest[];
 
-  constructor(runs: readonly Run<Value>[]) {
-    this.#rests = runs
-      .filter(({ keys }) => keys.length > 0)
-      .map((run) => ({ ...run, next: 0, key: run.keys[0] as Key }));
+  constructor(runs: readonly Int32Array[], keys: Keys) {
+    this.#keys = keys;
     // A sorted list is a heap.
-    this.#rests.sort((a, b) => (a.key < b.key ? -1 : 1));
+    this.#rests = runs.map((rows) => ({ rows, next: 0, key: keys.keyOf(rows[0] as number) })).sort(byKey);
   }
 
-  take(max: number): Run<Value> {
-    const slice: MutableRun<Value> = { keys: [], values: [] };
-    while (slice.keys.length < max) {
-      const [first] = this.#rests;
+  take(max: number): readonly number[] {
+    const slice: number[] = [];
+    while (slice.length < max) {
+      const first = this.#rests[0];
       if (first === undefined) break;
-      slice.keys.push(first.key);
-      slice.values.push(first.values[first.next] as Value);
+      slice.push(first.rows[first.next] as number);
       this.#advance(first);
     }
     return slice;
   }
 
-  #advance(first: Rest<Value>): void {
+  #advance(first: Rest): void {
     first.next += 1;
-    const key = first.keys[first.next];
-    if (key !== undefined) {
-      first.key = key;
+    if (first.next < first.rows.length) {
+      first.key = this.#keys.keyOf(first.rows[first.next] as number);
       this.#sink(first);
       return;
     }
@@ -88,12 +77,13 @@ class Merge<Value> {
   }
 
   /** Replaces the first element of the heap, and restores the order. */
-  #sink(rest: Rest<Value>): void {
+  #sink(rest: Rest): void {
     const rests = this.#rests;
     let place = 0;
     for (;;) {
       let child = 2 * place + 1;
-      const [left, right] = [rests[child], rests[child + 1]];
+      const left = rests[child];
+      const right = rests[child + 1];
       if (left === undefined) break;
       let smaller = left;
       if (right !== undefined && right.key < left.key) {

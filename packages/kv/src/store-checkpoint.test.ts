@@ -99,7 +99,7 @@ describe('the index file', () => {
     fill(driver);
     writeCheckpoint(engine, driver);
     const old = engine.file.content;
-    for (let number = 0; number < 10; number++) driver.put('k1', `newer ${number}`);
+    for (let number = 0; number < 11; number++) driver.put('k1', `newer ${number}`);
     writeCheckpoint(engine, driver);
     const good = engine.file.content;
     const expected = contentOf(driver.store);
@@ -261,19 +261,35 @@ describe('the index file', () => {
     writeCheckpoint(engine, driver);
   });
 
-  test('is written again only when a quarter of its versions is new', () => {
+  test('is written again only when there are half as many new versions as it has', () => {
     const engine = new RereadEngine();
     const driver = new StoreDriver(Store.open(engine, options));
     for (let number = 0; number < 100; number++) driver.put('k', `${number}`);
     writeCheckpoint(engine, driver);
     const { content } = engine.file;
-    for (let number = 0; number < 24; number++) {
+    for (let number = 0; number < 49; number++) {
       driver.put('k', `${number}`);
       driver.store.tidy();
     }
     assert.equal(engine.file.content, content);
     driver.put('k', 'last');
     writeCheckpoint(engine, driver);
+  });
+
+  test('has short and long keys, which answers return as they were put', async () => {
+    const engine = new RereadEngine();
+    const driver = new StoreDriver(Store.open(engine, options));
+    fill(driver);
+    const keys = [32, 33, 64, 65, 1025, 20_000].map((length) => `${length}`.padStart(length, 'z'));
+    for (const key of keys) driver.put(key, 'value', { lease: 7n });
+    await driver.store.close();
+    const store = Store.open(engine, withoutCheckpoints);
+    assert.equal(engine.firstPositions.at(-1), store.nextPosition);
+    const { kvs } = store.range(RangeRequest.create({ key: bytes('z'), rangeEnd: bytes('\0') }));
+    assert.deepEqual(
+      kvs.map(({ key }) => Buffer.from(key).toString()),
+      keys,
+    );
   });
 
   test('is completed when the store is closed', async () => {

@@ -14,6 +14,9 @@ import { StoreError } from './store-error.ts';
 
 const noBytes = new Uint8Array(0);
 
+/** A longer key in an answer is a view of the end of its header, because V8 would need a buffer for a copy. */
+const copiedKeyMaxBytes = 64;
+
 /** The memory for records that were read lately, and for those of long answers. */
 const cacheMaxBytes = 4 * 1024 * 1024;
 const listCacheMaxBytes = 64 * 1024 * 1024;
@@ -126,7 +129,7 @@ export class VersionedMap {
   load(key: Key, version: KeyVersion, cache: RecordCache | ListCache | null = this.latest): KeyValue {
     const record = this.#record(version.position, cache);
     return {
-      key: toBytes(key),
+      key: key.length <= copiedKeyMaxBytes ? toBytes(key) : record.header.subarray(-key.length),
       createRevision: version.createRevision,
       modRevision: version.modRevision,
       version: version.version,

@@ -1,16 +1,15 @@
 import type { Fact } from '../engine/engine.ts';
 import { EngineError } from '../engine/engine-error.ts';
 import type { IndexFile } from '../engine/index-file.ts';
-import { type KeyHistory, versionWidth } from '../key-history.ts';
-import type { Key } from '../key-range.ts';
+import { type Key, keysAfter } from '../key-range.ts';
 import { initialState } from '../store-state.ts';
 import type { VersionedMap } from '../versioned-map.ts';
 import { type Checkpoint, checkpointFactName, encodeCheckpoint } from './checkpoint-fact.ts';
-import { type CheckpointEntry, encodePart } from './checkpoint-part.ts';
+import { PartWriter } from './checkpoint-part.ts';
 
 /** When checkpoints are written, and how. */
 export type CheckpointOptions = {
-  /** A checkpoint is due when a start would read so many records, and a quarter of the index. */
+  /** A checkpoint is due when a start would read so many records, and half of the index. */
   readonly minRecords: number;
   /** The most keys that are written at a time, and half of the most versions. */
   readonly partMaxKeys: number;
@@ -20,7 +19,7 @@ export type CheckpointOptions = {
 export const defaultCheckpointOptions: CheckpointOptions = { minRecords: 50_000, partMaxKeys: 2048 };
 
 /** A checkpoint is due when this part of the index is not in the last one. */
-const outdatedPart = 1 / 4;
+const outdatedPart = 1 / 2;
 /** A part ends with the key that exceeds this length of all keys together. */
 const partMaxKeyBytes = 1024 * 1024;
 /** How many keys may be visited for each one that can be written. Others are newer than the checkpoint. */
@@ -96,13 +95,10 @@ export class IndexCheckpointer {
         this.abandon();
         return false;
       }
-      const { entries, after, cutAt, isLast } = nextPart(map, current, this.#options.partMaxKeys);
-      const { bytes, crc } = encodePart(entries, current.crc);
-      const versions = entries.reduce(
-        (sum, entry) => sum + entry.versions.length / versionWidth,
-        current.versions,
-      );
-      if (entries.length > 0) file.append(bytes);
+      const { part, after, cutAt, isLast } = nextPart(map, current, this.#options.partMaxKeys);
+      const { bytes, crc } = part.finish(current.crc);
+      const versions = current.versions + part.versions;
+      if (part.entries > 0) file.append(bytes);
       if (!isLast) {
         this.#unfinished = { ...current, crc, versions, after, cutAt };
         return false;
@@ -161,36 +157,27 @@ function hasLostVersions(map: VersionedMap, { after, cutAt }: Unfinished): boole
 }
 
 type NextPart = Pick<Unfinished, 'after' | 'cutAt'> & {
-  /** None if all visited keys are newer than the checkpoint. */
-  readonly entries: readonly CheckpointEntry[];
+  /** Empty if all visited keys are newer than the checkpoint. */
+  readonly part: PartWriter;
   readonly isLast: boolean;
 };
 
 function nextPart(map: VersionedMap, { nextPosition, after, cutAt }: Unfinished, maxKeys: number): NextPart {
-  const entries: CheckpointEntry[] = [];
-  let room = 2 * maxKeys;
-  let keyBytes = 0;
-  const add = (key: Key, history: KeyHistory | undefined, revision: number): void => {
-    const versions = history?.versionsAfter(revision, nextPosition, room) ?? [];
-    if (versions.length === 0) return;
-    entries.push({ key, lease: map.leases.leaseOf(key), versions });
-    room -= versions.length / versionWidth;
-    keyBytes += key.length;
-  };
-  if (after !== null && cutAt !== null) add(after, map.index.get(after), cutAt);
+  const part = new PartWriter(nextPosition, 2 * maxKeys);
+  if (after !== null && cutAt !== null) {
+    const history = map.index.get(after);
+    if (history !== undefined) part.add(after, map.leases.leaseOf(after), history, cutAt);
+  }
   let last = after;
   let visits = 0;
-  let isLast = true;
-  for (const [key, history] of map.index.entriesAfter(after)) {
-    const isFull = room === 0 || entries.length >= maxKeys || keyBytes >= partMaxKeyBytes;
-    if (isFull || visits === maxKeys * visitsPerKey) {
-      isLast = false;
-      break;
-    }
-    add(key, history, 0);
+  const next = map.index.visitHistories(keysAfter(after), (key, history) => {
+    const isFull = part.isFull || part.entries >= maxKeys || part.keyBytes >= partMaxKeyBytes;
+    if (isFull || visits === maxKeys * visitsPerKey) return false;
+    part.add(key, map.leases.leaseOf(key), history, 0);
     last = key;
     visits += 1;
-  }
-  if (room > 0) return { entries, after: last, cutAt: null, isLast };
-  return { entries, after: last, cutAt: entries.at(-1)?.versions.at(-versionWidth) ?? null, isLast: false };
+    return true;
+  });
+  if (part.isFull) return { part, after: last, cutAt: part.lastRevision, isLast: false };
+  return { part, after: last, cutAt: null, isLast: next === null };
 }

@@ -1,12 +1,12 @@
 import type { IndexFile } from '../engine/index-file.ts';
-import { HistoryTable, type KeyHistory, versionWidth } from '../key-history.ts';
+import { HistoryTable, type KeyHistory, type KeyVersion } from '../key-history.ts';
 import { KeyIndex } from '../key-index.ts';
 import { KeyOrder } from '../key-order.ts';
 import type { Key } from '../key-range.ts';
 import { KeyTable } from '../key-table.ts';
 import type { LeaseTable } from '../lease-table.ts';
 import type { Checkpoint } from './checkpoint-fact.ts';
-import { type CheckpointEntry, checkPart, decodePart } from './checkpoint-part.ts';
+import { checkPart, decodePart, type VersionReceiver } from './checkpoint-part.ts';
 
 /**
  * Loads the index of a checkpoint, and attaches the keys to their leases. Returns null if the file does not have exactly
@@ -18,14 +18,14 @@ export function loadCheckpoint(file: IndexFile, { crc }: Checkpoint, leases: Lea
   for (const part of file.parts()) {
     const next = checkPart(part, foundCrc);
     if (next === null) return null;
-    loader.add(decodePart(part));
+    decodePart(part, loader);
     foundCrc = next;
   }
   return foundCrc === crc ? loader.index : null;
 }
 
 /** Builds an index from the entries of a checkpoint, whose keys are in order. */
-class IndexLoader {
+class IndexLoader implements VersionReceiver {
   readonly index: KeyIndex;
   readonly #keys = new KeyTable();
   readonly #histories = new HistoryTable();
@@ -39,24 +39,14 @@ class IndexLoader {
     this.index = new KeyIndex(this.#keys, this.#histories, this.#order);
   }
 
-  add(entries: Iterable<CheckpointEntry>): void {
-    const rows: number[] = [];
-    for (const { key, lease, versions } of entries) {
-      let history = this.#last?.key === key ? this.#last.history : null;
-      for (let at = 0; at < versions.length; at += versionWidth) {
-        const [modRevision = 0, createRevision = 0, version = 0, position = 0] =
-          versions.length === versionWidth ? versions : versions.slice(at, at + versionWidth);
-        if (history === null) {
-          const row = this.#keys.add(key);
-          rows.push(row);
-          history = this.#histories.begin(row, { modRevision, createRevision, version, position });
-        } else {
-          history.append(modRevision, createRevision, version, position);
-        }
-      }
-      this.#last = history === null ? null : { key, history };
-      if (lease !== 0n) this.#leases.attach(key, lease);
+  add(key: Key, lease: bigint, added: KeyVersion): void {
+    if (this.#last?.key === key) {
+      this.#last.history.append(added.modRevision, added.createRevision, added.version, added.position);
+    } else {
+      const row = this.#keys.add(key);
+      this.#order.append(row);
+      this.#last = { key, history: this.#histories.begin(row, added) };
     }
-    this.#order.append(rows);
+    if (lease !== 0n) this.#leases.attach(key, lease);
   }
 }

@@ -1,0 +1,134 @@
+/** The rows of a table are divided into parts of this size, so that no change copies much. A power of two. */
+export const partRows = 1024;
+export const partBits = 10;
+
+/** A list that needs more room than this has an array of its own. */
+const sharingMaxBytes = 1024;
+/** The numbers for each row: where its list starts, where it ends, and where its room ends. */
+const boundsWidth = 3;
+
+/**
+ * A list of numbers for each row of a part. Short lists share one typed array, so the garbage collector sees a few objects
+ * instead of thousands. A list grows at its end and shrinks at its start.
+ *
+ * Any change may move all lists. So ask again for `itemsOf`, `startOf` and `endOf` after it.
+ */
+export class PackedLists<Items extends Uint8Array | Float64Array> {
+  readonly #allocate: (length: number) => Items;
+  readonly #bounds = new Int32Array(partRows * boundsWidth);
+  #shared: Items;
+  /** How much of the shared array was given out, and how much of that still belongs to a list. */
+  #used = 0;
+  #live = 0;
+  /** The arrays of long lists, by row. Null until there is one. */
+  #own: (Items | null)[] | null = null;
+
+  constructor(allocate: (length: number) => Items) {
+    this.#allocate = allocate;
+    this.#shared = allocate(0);
+  }
+
+  /** The array that contains the list of a row, from `startOf` to before `endOf`. */
+  itemsOf(row: number): Items {
+    return this.#own?.[row] ?? this.#shared;
+  }
+
+  startOf(row: number): number {
+    return this.#bounds[row * boundsWidth] as number;
+  }
+
+  endOf(row: number): number {
+    return this.#bounds[row * boundsWidth + 1] as number;
+  }
+
+  /** Makes a list longer by `count` items, which the caller must set. Returns the index of the first one. */
+  extend(row: number, count: number): number {
+    if (this.endOf(row) + count > this.#limitOf(row)) {
+      const length = this.endOf(row) - this.startOf(row);
+      this.#move(row, length + Math.max(count, length));
+    }
+    const end = this.endOf(row);
+    this.#bounds[row * boundsWidth + 1] = end + count;
+    return end;
+  }
+
+  /** Removes the items of a list before an index. Frees memory when three quarters of an array are unused. */
+  dropBefore(row: number, start: number): void {
+    const items = this.itemsOf(row);
+    const end = this.endOf(row);
+    if (items === this.#shared) {
+      this.#live -= this.#limitOf(row) - this.startOf(row) - (end - start);
+      this.#setBounds(row, start, end - start, end - start);
+      if (this.#live * 4 < items.length && items.byteLength > 4 * sharingMaxBytes) this.#repack(0);
+    } else {
+      this.#bounds[row * boundsWidth] = start;
+      if ((end - start) * 4 < items.length) this.#move(row, end - start);
+    }
+  }
+
+  #limitOf(row: number): number {
+    return this.#bounds[row * boundsWidth + 2] as number;
+  }
+
+  #setBounds(row: number, start: number, length: number, room: number): void {
+    this.#bounds[row * boundsWidth] = start;
+    this.#bounds[row * boundsWidth + 1] = start + length;
+    this.#bounds[row * boundsWidth + 2] = start + room;
+  }
+
+  /** Moves a list to a place with room for so many items. */
+  #move(row: number, room: number): void {
+    const isShort = room * this.#shared.BYTES_PER_ELEMENT <= sharingMaxBytes;
+    if (isShort && this.#used + room > this.#shared.length) this.#repack(room);
+    const source = this.itemsOf(row);
+    const start = this.startOf(row);
+    const length = this.endOf(row) - start;
+    if (source === this.#shared) this.#live -= this.#limitOf(row) - start;
+    if (isShort) {
+      if (this.#own !== null) this.#own[row] = null;
+      this.#setBounds(row, this.#used, length, room);
+      this.#used += room;
+      this.#live += room;
+    } else {
+      this.#own ??= new Array<Items | null>(partRows).fill(null);
+      this.#own[row] = this.#allocate(room);
+      this.#setBounds(row, 0, length, room);
+    }
+    copy(source, start, length, this.itemsOf(row), this.startOf(row));
+  }
+
+  /** Moves the short lists to a new array without gaps, which has room for at least `more` items. */
+  #repack(more: number): void {
+    const old = this.#shared;
+    const roomMin = (2 * sharingMaxBytes) / old.BYTES_PER_ELEMENT;
+    const packed = this.#allocate(this.#live + Math.max(more, roomMin, this.#live >>> 1));
+    if (this.#live === this.#used) copy(old, 0, this.#used, packed, 0);
+    else this.#closeGaps(old, packed);
+    this.#shared = packed;
+    this.#used = this.#live;
+  }
+
+  #closeGaps(old: Items, packed: Items): void {
+    for (let row = 0, at = 0; row < partRows; row++) {
+      if (this.itemsOf(row) !== old) continue;
+      const start = this.startOf(row);
+      const length = this.endOf(row) - start;
+      const room = this.#limitOf(row) - start;
+      copy(old, start, length, packed, at);
+      this.#setBounds(row, at, length, room);
+      at += room;
+    }
+  }
+}
+
+/** For few items a loop is quicker than `set`. */
+function copy<Items extends Uint8Array | Float64Array>(
+  source: Items,
+  start: number,
+  length: number,
+  target: Items,
+  at: number,
+): void {
+  if (length > 32) target.set(source.subarray(start, start + length), at);
+  else for (let index = 0; index < length; index++) target[at + index] = source[start + index] as number;
+}
