@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import { createLogger, etcdVersion, type RunningServer, ServerError, startServer } from '@quorate/server';
 import {
   ConfigurationError,
@@ -86,6 +87,9 @@ OS/Arch: ${platform}/${arch}
 }
 
 async function serve(flags: readonly string[], given: ServeOptions, parts: CommandParts): Promise<void> {
+  // V8 takes requests that wait for the disk for long-lived objects, and then creates all later ones in its old generation,
+  // where only a full collection frees them. An embedded member leaves V8 as it is, because the process is not its own.
+  setFlagsFromString('--no-allocation-site-pretenuring');
   const { context } = parts;
   const isSupervised = given['supervised'] === true;
   const { configuration, warnings } = configure(flags, context);

@@ -64,7 +64,7 @@ export class OperationExecutor {
   }
 
   /** Resolves when all operations of the message have their results. Rejects only if the server has a fault. */
-  async execute(batch: OperationBatch): Promise<void> {
+  async execute(batch: OperationBatch): Promise<unknown> {
     const call = this.#callFor(batch);
     if (batch.responseMaxBytes > 0) this.#responseMaxBytes = batch.responseMaxBytes;
     const reads: Read[] = [];
@@ -94,7 +94,7 @@ export class OperationExecutor {
     }
     for (const writes of entriesOf(lightWrites)) running.push(this.#writeTogether(writes, call));
     running.push(this.#readAll(reads, call));
-    await Promise.all(running);
+    return Promise.all(running);
   }
 
   #callFor({ timeoutMs }: OperationBatch): Call {
@@ -139,20 +139,26 @@ export class OperationExecutor {
     }
   }
 
-  async #writeTogether(writes: readonly LightWrite[], call: Call): Promise<void> {
-    const [only, ...others] = writes;
-    if (only?.write.operation !== undefined && others.length === 0) {
-      await this.#writeAlone(only.id, only.write.operation, { ...call, session: only.write.session });
-      return;
+  /** Only the ids wait for the answers. The requests are garbage at once, which costs the collector nothing. */
+  #writeTogether(writes: readonly LightWrite[], call: Call): Promise<void> {
+    const [only] = writes;
+    if (only?.write.operation !== undefined && writes.length === 1) {
+      return this.#writeAlone(only.id, only.write.operation, { ...call, session: only.write.session });
     }
-    const startMs = this.#member.clock.monotonicMs();
     const writeBatch = { writes: writes.map(({ write }) => write), isAcknowledged: false };
+    const ids = writes.map(({ id }) => id);
+    return this.#settleAll(ids, this.#member.propose({ $case: 'writeBatch', writeBatch }, call));
+  }
+
+  async #settleAll(ids: readonly number[], proposed: Promise<CommandResponse>): Promise<void> {
+    const startMs = this.#member.clock.monotonicMs();
     try {
-      const { outcomes } = await execute(this.#member, { $case: 'writeBatch', writeBatch }, call);
-      this.#count('writes', writes.length, startMs);
-      for (const [place, { id }] of writes.entries()) this.#settle(id, outcomes[place]);
+      const response = await proposed;
+      assert(response.$case === 'writeBatch', 'a command is answered in kind');
+      this.#count('writes', ids.length, startMs);
+      ids.forEach((id, place) => this.#settle(id, response.outcomes[place]));
     } catch (error) {
-      for (const { id } of writes) this.#fail(id, error);
+      for (const id of ids) this.#fail(id, error);
     }
   }
 

@@ -11,7 +11,7 @@ export class RunningWork {
   }
 
   /** Starts work that does not reject. Resolves when there is room for more. */
-  async start(work: () => Promise<void>): Promise<void> {
+  async start(work: () => Promise<unknown>): Promise<void> {
     this.#count += 1;
     void work().then(() => {
       this.#count -= 1;
