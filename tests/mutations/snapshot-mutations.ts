@@ -4,6 +4,7 @@ const raft = 'packages/raft/src';
 const replica = 'packages/replica/src';
 const storage = 'packages/storage/src';
 const snapshotTests = `${replica}/{snapshot,opening}/*.test.ts`;
+const draftTests = tests(`${replica}/snapshot/draft-transfer.test.ts`);
 const brokenInstallationTest = `${replica}/snapshot/broken-installation.test.ts`;
 
 /** Faults in making, giving, taking and installing snapshots, and in cutting the log by them. */
@@ -220,5 +221,65 @@ export const snapshotMutations: readonly Mutation[] = [
       },
     ],
     detectors: [tests(snapshotTests)],
+  },
+  {
+    name: 'draft-taken-for-complete',
+    fault: 'a follower fetches only what was written when a snapshot was offered',
+    edits: [
+      {
+        file: `${replica}/snapshot/snapshot-receiver.ts`,
+        find: "if (offer.digest !== '') break;",
+        replace: 'break;',
+      },
+    ],
+    detectors: [draftTests],
+  },
+  {
+    name: 'drafts-mixed',
+    fault: 'a transfer continues a draft that was given up with another one',
+    edits: [
+      {
+        file: `${storage}/snapshot-directory.ts`,
+        find: 'offer.draft ?? offer.digest',
+        replace: 'offer.digest',
+      },
+    ],
+    detectors: [draftTests],
+  },
+  {
+    name: 'failed-draft-stays',
+    fault: 'a snapshot that could not be completed stays on offer',
+    edits: [
+      {
+        file: `${replica}/snapshot/snapshot-source.ts`,
+        find: 'this.#served.difference(before)',
+        replace: '[]',
+      },
+    ],
+    detectors: [draftTests],
+  },
+  {
+    name: 'draft-for-older-release',
+    fault: 'a member that knows no drafts is offered a half-written snapshot',
+    edits: [
+      {
+        file: `${replica}/snapshot/snapshot-source.ts`,
+        find: ' && (takesDraft || isComplete(served))',
+        replace: '',
+      },
+    ],
+    detectors: [draftTests],
+  },
+  {
+    name: 'draft-never-complete',
+    fault: 'a follower is never told that a half-written snapshot has been completed',
+    edits: [
+      {
+        file: `${storage}/snapshot-writer.ts`,
+        find: '    this.#digest = digest;\n',
+        replace: '',
+      },
+    ],
+    detectors: [simulate(10, '--scenario', 'half-written-snapshot')],
   },
 ];

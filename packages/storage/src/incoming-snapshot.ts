@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { FileSystem } from './file-system.ts';
 import { SnapshotFileDecoder, damagedSnapshot } from './snapshot-file-decoder.ts';
 import type { SnapshotHeader } from './snapshot-format.ts';
@@ -10,9 +11,12 @@ export type SnapshotOffer = {
   /** The index and the term of the snapshot's last entry. */
   readonly index: number;
   readonly term: number;
+  /** How much can be fetched so far. */
   readonly sizeBytes: number;
-  /** SHA-256 of everything before the footer, in hexadecimal. It identifies the file. */
+  /** SHA-256 of everything before the footer, in hexadecimal. It identifies the file. Empty while that is written. */
   readonly digest: string;
+  /** A random number that identifies the file instead, if it was on offer before it was complete. */
+  readonly draft?: number | undefined;
 };
 
 const readBytes = 1024 * 1024;
@@ -22,7 +26,7 @@ const readBytes = 1024 * 1024;
  * broken connection or a restart. The caller must await each call before the next.
  */
 export class IncomingSnapshot {
-  readonly #offer: SnapshotOffer;
+  #offer: SnapshotOffer;
   readonly #file: GrowingFile;
   readonly #decoder: SnapshotFileDecoder;
   readonly #finalName: string;
@@ -66,6 +70,12 @@ export class IncomingSnapshot {
   /** The header of the file; null until it has arrived. */
   get header(): SnapshotHeader | null {
     return this.#decoder.header;
+  }
+
+  /** Takes a later offer of the same draft. */
+  grow(offer: SnapshotOffer): void {
+    assert(offer.draft !== undefined && offer.draft === this.#offer.draft, 'a transfer is of one file');
+    this.#offer = offer;
   }
 
   /** Writes the next bytes. Rejects with a StorageError. If it is `damaged`, the file is removed. */

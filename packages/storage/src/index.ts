@@ -7,6 +7,7 @@ export { type InspectLogOptions, inspectLog, type LogLine } from './inspect-log.
 export type { TornTail } from './recovery.ts';
 export type { IncomingSnapshot, SnapshotOffer } from './incoming-snapshot.ts';
 export { SnapshotDirectory, type SnapshotName } from './snapshot-directory.ts';
+export type { SnapshotDraft } from './snapshot-draft.ts';
 export { SnapshotFile } from './snapshot-file.ts';
 export { SnapshotFileDecoder } from './snapshot-file-decoder.ts';
 export {

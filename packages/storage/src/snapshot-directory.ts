@@ -16,9 +16,9 @@ export type SnapshotName = { readonly index: number; readonly term: number };
  *     <index>-<term>.snapshot           complete
  *     <index>-<term>.tmp                being written by this member; removed by a restart
  *     <index>-<term>.damaged            damaged, kept for people and never read
- *     <index>-<term>-<digest>.incoming  being received from another member; continued after a restart
+ *     <index>-<term>-<id>.incoming      being received from another member; continued after a restart
  *
- * At most one is written, and one received, at a time.
+ * The id is the file's number as a draft, or else its digest. At most one is written, and one received, at a time.
  */
 export class SnapshotDirectory {
   readonly #fileSystem: FileSystem;
@@ -90,17 +90,20 @@ export class SnapshotDirectory {
     return this.#path(aside);
   }
 
-  /** Starts to write a snapshot. When it is finished it replaces an older one with the same name. */
-  create(header: SnapshotHeader): Promise<SnapshotWriter> {
+  /**
+   * Starts to write a snapshot, `writeBytes` at a time (default 1 MiB). When it is finished it replaces an older one with
+   * the same name.
+   */
+  create(header: SnapshotHeader, writeBytes?: number): Promise<SnapshotWriter> {
     const name = stem(header.description);
     const names = { temporary: `${name}${temporarySuffix}`, final: `${name}${completeSuffix}` };
-    return SnapshotWriter.open(this.#fileSystem, this.#directory, names, header);
+    return SnapshotWriter.open(this.#fileSystem, this.#directory, names, header, writeBytes);
   }
 
   /** Starts to receive a snapshot, or continues if a part of the same file is here. Removes parts of other files. */
   async receive(offer: SnapshotOffer): Promise<IncomingSnapshot> {
     const name = stem(offer);
-    const temporary = `${name}-${offer.digest}${incomingSuffix}`;
+    const temporary = `${name}-${offer.draft ?? offer.digest}${incomingSuffix}`;
     await this.#remove((other) => other.endsWith(incomingSuffix) && other !== temporary);
     const names = { temporary, final: `${name}${completeSuffix}` };
     return IncomingSnapshot.open(this.#fileSystem, this.#directory, names, offer);

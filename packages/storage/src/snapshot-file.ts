@@ -77,19 +77,28 @@ export class SnapshotFile {
   }
 
   /** Reads up to `maxBytes` bytes from `offset` on, without checking them. Returns fewer at the end. */
-  async read(offset: number, maxBytes: number): Promise<Uint8Array> {
-    const bytes = new Uint8Array(Math.max(0, Math.min(maxBytes, this.sizeBytes - offset)));
-    if (bytes.length === 0) return bytes;
-    passedOn(2 * bytes.length); // Also the copy for another member.
-    try {
-      return bytes.subarray(0, await this.#file.read(bytes, offset));
-    } catch (error) {
-      throw toStorageError(error, 'reading', this.path);
-    }
+  read(offset: number, maxBytes: number): Promise<Uint8Array> {
+    return readPiece(this.#file, this.path, offset, Math.min(maxBytes, this.sizeBytes - offset));
   }
 
   close(): Promise<void> {
     return this.#file.close();
+  }
+}
+
+/** Reads bytes that are passed on. Rejects with a StorageError. */
+export async function readPiece(
+  file: File,
+  path: string,
+  offset: number,
+  length: number,
+): Promise<Uint8Array> {
+  if (length <= 0) return new Uint8Array(0);
+  passedOn(2 * length); // Also the copy for another member.
+  try {
+    return await readAt(file, offset, length);
+  } catch (error) {
+    throw toStorageError(error, 'reading', path);
   }
 }
 

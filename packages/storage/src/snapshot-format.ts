@@ -79,6 +79,11 @@ export class SnapshotEncoder {
     return bytes;
   }
 
+  /** The SHA-256 of everything so far, in hexadecimal. Call this before `footer`. */
+  digest(): string {
+    return this.#hash.copy().digest('hex');
+  }
+
   /** Call this last, and once. */
   footer(): Uint8Array {
     const bytes = new Uint8Array(footerBytes);

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import type { File, FileSystem } from './file-system.ts';
 import { removeIfPresent } from './segment.ts';
+import { SnapshotDraft, type WritingProgress } from './snapshot-draft.ts';
 import { SnapshotEncoder, type SnapshotHeader } from './snapshot-format.ts';
 import { toStorageError } from './storage-error.ts';
 import { passedOn } from './young-garbage.ts';
 
 /** The number of bytes in one write to the disk. */
-const writeBytes = 1024 * 1024;
+const defaultWriteBytes = 1024 * 1024;
 
 /**
  * A file that is written under a temporary name, in large writes that are each made durable. While one write is under
@@ -20,7 +21,8 @@ export class GrowingFile {
   readonly #file: File;
   /** Where the next write goes. */
   #offset: number;
-  #collecting = new Uint8Array(writeBytes);
+  #writtenBytes: number;
+  #collecting: Uint8Array<ArrayBuffer>;
   #collectedBytes = 0;
   /** The buffer of the previous write, for the one after the next. */
   #spare: Uint8Array<ArrayBuffer> | null = null;
@@ -34,12 +36,13 @@ export class GrowingFile {
     directory: string,
     name: string,
     offset: number,
+    writeBytes = defaultWriteBytes,
   ): Promise<GrowingFile> {
     const path = `${directory}/${name}`;
     try {
       if (offset === 0) await removeIfPresent(fileSystem, path);
       const file = await fileSystem.open(path, offset === 0 ? 'create' : 'write');
-      const growing = new GrowingFile(fileSystem, directory, name, file, offset);
+      const growing = new GrowingFile(fileSystem, directory, name, file, offset, writeBytes);
       try {
         // Make the name durable, so that a transfer can continue after a power failure.
         if (offset === 0) await fileSystem.syncDirectory(directory);
@@ -53,21 +56,45 @@ export class GrowingFile {
     }
   }
 
-  private constructor(fileSystem: FileSystem, directory: string, name: string, file: File, offset: number) {
+  private constructor(
+    fileSystem: FileSystem,
+    directory: string,
+    name: string,
+    file: File,
+    offset: number,
+    writeBytes: number,
+  ) {
     this.#fileSystem = fileSystem;
     this.#directory = directory;
     this.#name = name;
     this.#file = file;
     this.#offset = offset;
+    this.#writtenBytes = offset;
+    this.#collecting = new Uint8Array(writeBytes);
   }
 
   get path(): string {
     return `${this.#directory}/${this.#name}`;
   }
 
+  /** How much is on the disk. */
+  get writtenBytes(): number {
+    return this.#writtenBytes;
+  }
+
+  /** Opens the unfinished file once more, for reading. Rejects with a StorageError. */
+  async openForReading(): Promise<File> {
+    try {
+      return await this.#fileSystem.open(this.path, 'read');
+    } catch (error) {
+      throw toStorageError(error, 'reading', this.path);
+    }
+  }
+
   /** The caller may reuse `bytes` when the promise resolves. */
   async write(bytes: Uint8Array): Promise<void> {
     assert(this.#isOpen, 'the file is written after its end');
+    const writeBytes = this.#collecting.length;
     for (let at = 0; at < bytes.length; ) {
       const part = bytes.subarray(at, at + writeBytes - this.#collectedBytes);
       this.#collecting.set(part, this.#collectedBytes);
@@ -122,7 +149,7 @@ export class GrowingFile {
     await this.#lastWrite();
     const bytes = this.#collecting;
     const written = bytes.subarray(0, this.#collectedBytes);
-    this.#collecting = this.#spare ?? new Uint8Array(writeBytes);
+    this.#collecting = this.#spare ?? new Uint8Array(bytes.length);
     this.#spare = bytes;
     this.#collectedBytes = 0;
     if (written.length === 0) return;
@@ -134,6 +161,7 @@ export class GrowingFile {
   async #writeOut(bytes: Uint8Array, offset: number): Promise<void> {
     await this.#file.write(bytes, offset);
     await this.#file.sync();
+    this.#writtenBytes = offset + bytes.length;
   }
 
   async #lastWrite(): Promise<void> {
@@ -147,10 +175,12 @@ export class GrowingFile {
 }
 
 /** Writes a snapshot of this member's state machine. The caller must await each call before the next. */
-export class SnapshotWriter {
+export class SnapshotWriter implements WritingProgress {
+  readonly header: SnapshotHeader;
   readonly #file: GrowingFile;
   readonly #encoder: SnapshotEncoder;
   readonly #finalName: string;
+  #digest = '';
 
   /** See `SnapshotDirectory.create`. */
   static async open(
@@ -158,8 +188,9 @@ export class SnapshotWriter {
     directory: string,
     names: { readonly temporary: string; readonly final: string },
     header: SnapshotHeader,
+    writeBytes?: number,
   ): Promise<SnapshotWriter> {
-    const file = await GrowingFile.open(fileSystem, directory, names.temporary, 0);
+    const file = await GrowingFile.open(fileSystem, directory, names.temporary, 0, writeBytes);
     const writer = new SnapshotWriter(file, header, names.final);
     await file.write(writer.#encoder.header());
     return writer;
@@ -167,8 +198,22 @@ export class SnapshotWriter {
 
   private constructor(file: GrowingFile, header: SnapshotHeader, finalName: string) {
     this.#file = file;
+    this.header = header;
     this.#encoder = new SnapshotEncoder(header);
     this.#finalName = finalName;
+  }
+
+  get writtenBytes(): number {
+    return this.#file.writtenBytes;
+  }
+
+  get digest(): string {
+    return this.#digest;
+  }
+
+  /** Opens the file for reading while it grows. The caller must close the draft. Rejects with a StorageError. */
+  async openDraft(): Promise<SnapshotDraft> {
+    return new SnapshotDraft(this.#file.path, await this.#file.openForReading(), this);
   }
 
   /** Adds a piece of content of 1 byte to 32 MiB. Rejects with a StorageError, and the file is removed then. */
@@ -179,8 +224,10 @@ export class SnapshotWriter {
 
   /** Completes the snapshot, which is then durable and the newest one. */
   async finish(): Promise<void> {
+    const digest = this.#encoder.digest();
     await this.#file.write(this.#encoder.footer());
     await this.#file.finish(this.#finalName);
+    this.#digest = digest;
   }
 
   /** Cancels the snapshot and removes the file. Does nothing after `finish`. */

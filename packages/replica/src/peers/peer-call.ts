@@ -1,5 +1,6 @@
 import type { DurableWrite, MemberState } from '@quorate/protocol';
 import type { MemberId } from '@quorate/raft';
+import type { SnapshotOffer } from '@quorate/storage';
 import type { MembershipChange, MembershipOutcome } from './membership-change.ts';
 
 /**
@@ -21,10 +22,11 @@ import type { MembershipChange, MembershipOutcome } from './membership-change.ts
  */
 export type PeerRequest =
   | { readonly type: 'ping' }
-  | { readonly type: 'snapshot-open'; readonly index: number }
+  | { readonly type: 'snapshot-open'; readonly index: number; readonly takesDraft?: boolean }
   | {
       readonly type: 'snapshot-read';
       readonly digest: string;
+      readonly draft?: number | undefined;
       readonly offset: number;
       readonly maxBytes: number;
     }
@@ -63,15 +65,7 @@ export type PeerResponse =
       readonly wallMs: number;
       readonly version: string;
     }
-  | {
-      readonly type: 'snapshot-open';
-      /** The index of the last entry in the snapshot. */
-      readonly index: number;
-      readonly term: number;
-      readonly sizeBytes: number;
-      /** Identifies the file. See `SnapshotFile`. */
-      readonly digest: string;
-    }
+  | ({ readonly type: 'snapshot-open' } & SnapshotOffer)
   | { readonly type: 'snapshot-read'; readonly bytes: Uint8Array }
   | {
       readonly type: 'digest';

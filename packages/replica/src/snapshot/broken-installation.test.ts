@@ -113,6 +113,7 @@ async function follower(seed = 1) {
   const snapshots = new Snapshots({
     ...parts,
     options: {
+      random: seededRandom(2),
       clusterId,
       snapshots: { directory, compaction: defaultCompactionPolicy, transfer: defaultTransferLimits },
     },

@@ -19,7 +19,7 @@ export type SnapshotDriver = Pick<
   | 'soundness'
   | 'fail'
 > & {
-  readonly options: Pick<ReplicaOptions, 'clusterId' | 'snapshots'>;
+  readonly options: Pick<ReplicaOptions, 'clusterId' | 'random' | 'snapshots'>;
   readonly core: Pick<RaftCore, 'commit' | 'snapshotIndex' | 'describeSnapshot' | 'needsSnapshot'>;
   readonly applier: Pick<Applier, 'drop' | 'replaced'>;
 };

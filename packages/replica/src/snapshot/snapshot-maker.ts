@@ -1,14 +1,23 @@
 import type { LogIndex, SnapshotDescription } from '@quorate/raft';
+import type { SnapshotDraft } from '@quorate/storage';
 import { ReplicaError } from '../replica-error.ts';
 import { pause } from '../pause.ts';
 import type { SnapshotDriver } from './snapshot-driver.ts';
 
 export type MadeSnapshot = { readonly description: SnapshotDescription; readonly contentBytes: number };
 
+/** Wants to read a snapshot before it is complete. */
+export interface DraftReader {
+  /** Takes a file whose beginning is on the disk, and closes it later. */
+  drafted(draft: SnapshotDraft): void;
+}
+
 /** Writes snapshots of the own state machine to files, one at a time, while everything else goes on. */
 export class SnapshotMaker {
   readonly #driver: SnapshotDriver;
   #making: Promise<MadeSnapshot> | null = null;
+  /** Waits for the draft of the snapshot that is being made. */
+  #reader: DraftReader | null = null;
   #closed = false;
 
   constructor(driver: SnapshotDriver) {
@@ -18,10 +27,13 @@ export class SnapshotMaker {
   /**
    * Makes a snapshot, or waits for the one that is being made. When it resolves the file is complete and durable.
    * Rejects with a StorageError: then there is no file, and it may be tried again; or with `stopped`.
+   * `reader` gets the file meanwhile, unless that is complete after a write or two.
    */
-  async make(): Promise<MadeSnapshot> {
+  async make(reader: DraftReader | null): Promise<MadeSnapshot> {
+    this.#reader ??= reader;
     this.#making ??= this.#write().finally(() => {
       this.#making = null;
+      this.#reader = null;
     });
     return this.#making;
   }
@@ -44,12 +56,18 @@ export class SnapshotMaker {
     const snapshot = store.openSnapshot();
     try {
       const description = core.describeSnapshot(snapshot.appliedIndex as LogIndex);
-      const writer = await snapshots.directory.create({ clusterId, description });
+      // The file grows by as much as another member fetches at a time.
+      const writeBytes = snapshots.transfer.chunkMaxBytes * snapshots.transfer.windowChunks;
+      const writer = await snapshots.directory.create({ clusterId, description }, writeBytes);
       let bytes = 0;
       try {
         for await (const chunk of snapshot.stream()) {
           bytes += chunk.length;
           await writer.write(chunk);
+          if (this.#reader !== null && writer.writtenBytes > 0) {
+            this.#reader.drafted(await writer.openDraft());
+            this.#reader = null;
+          }
           await pause(clock);
           this.#checkOpen();
         }

@@ -78,7 +78,7 @@ export class SnapshotReceiver {
     const patience = new Patience(clock, limits.patienceMs);
     while (!signal.aborted && this.#demand.isNeeded(index)) {
       try {
-        const offer = await this.#ask(from, { type: 'snapshot-open', index }, signal);
+        const offer = await this.#ask(from, { type: 'snapshot-open', index, takesDraft: true }, signal);
         await this.#pull(from, offer, patience, signal);
         return;
       } catch (error) {
@@ -98,24 +98,34 @@ export class SnapshotReceiver {
     }
   }
 
-  async #pull(from: MemberId, offer: SnapshotOffer, patience: Patience, signal: AbortSignal): Promise<void> {
+  async #pull(from: MemberId, first: SnapshotOffer, patience: Patience, signal: AbortSignal): Promise<void> {
     const { clock, logger, options } = this.#driver;
+    let offer = first;
     const incoming = await options.snapshots.directory.receive(offer);
     try {
-      const { index, sizeBytes } = offer;
+      const { index } = offer;
       const name = this.#driver.nameOf(from);
-      const fields = { index, from: name, bytes: sizeBytes };
-      const progress = new TransferProgress(clock, sizeBytes, incoming.receivedBytes);
+      const fields = { index, from: name };
+      const progress = new TransferProgress(clock, offer, incoming.receivedBytes);
       logger.info(fields, `fetches the snapshot of entry ${index} from ${name}: ${progress.text()}`);
-      for await (const bytes of this.#pieces(from, offer, incoming.receivedBytes, signal)) {
-        await incoming.write(bytes);
-        patience.renew();
-        const report = progress.reached(incoming.receivedBytes);
-        if (report !== null) {
-          logger.info(fields, `fetching the snapshot of entry ${index} from ${name}: ${report}`);
+      for (;;) {
+        for await (const bytes of this.#pieces(from, offer, incoming.receivedBytes, signal)) {
+          await incoming.write(bytes);
+          patience.renew();
+          const report = progress.reached(incoming.receivedBytes, offer);
+          if (report !== null) {
+            logger.info(fields, `fetching the snapshot of entry ${index} from ${name}: ${report}`);
+          }
         }
+        if (offer.digest !== '') break;
+        offer = await this.#awaitGrowth(from, offer, patience, signal);
+        incoming.grow(offer);
       }
-      logger.info(fields, `has fetched the snapshot of entry ${index} from ${name}: ${progress.text()}`);
+      progress.reached(incoming.receivedBytes, offer);
+      logger.info(
+        { ...fields, bytes: offer.sizeBytes },
+        `has fetched the snapshot of entry ${index} from ${name}: ${progress.text()}`,
+      );
       signal.throwIfAborted();
       await this.#demand.receive(incoming);
     } finally {
@@ -123,10 +133,31 @@ export class SnapshotReceiver {
     }
   }
 
+  /** Asks for a draft until more of it is written, or it is complete. Rejects with a PeerCallError if it is given up. */
+  async #awaitGrowth(
+    from: MemberId,
+    known: SnapshotOffer,
+    patience: Patience,
+    signal: AbortSignal,
+  ): Promise<SnapshotOffer> {
+    while (!patience.isOver) {
+      const offer = await this.#ask(
+        from,
+        { type: 'snapshot-open', index: known.index, takesDraft: true },
+        signal,
+      );
+      if (offer.draft === undefined || offer.draft !== known.draft) break;
+      if (offer.sizeBytes > known.sizeBytes || offer.digest !== '') return offer;
+      await sleep(this.#driver.clock, this.#limits.retryMs / 4, signal);
+    }
+    const message = 'the snapshot is not being written any more';
+    throw new PeerCallError('refused', message, { code: 'snapshot-gone', message });
+  }
+
   /** What is missing of the file, in order; several calls are on their way at a time. */
   async *#pieces(
     from: MemberId,
-    { digest, sizeBytes }: SnapshotOffer,
+    { digest, draft, sizeBytes }: SnapshotOffer,
     start: number,
     signal: AbortSignal,
   ): AsyncIterable<Uint8Array> {
@@ -135,7 +166,7 @@ export class SnapshotReceiver {
     for (let next = start; next < sizeBytes || window.length > 0; ) {
       while (next < sizeBytes && window.length < windowChunks) {
         const length = Math.min(chunkMaxBytes, sizeBytes - next);
-        const piece = this.#readPiece(from, digest, next, length, signal);
+        const piece = this.#readPiece(from, { digest, draft }, next, length, signal);
         piece.catch(() => undefined); // If an earlier one fails nobody waits for it.
         window.push(piece);
         next += length;
@@ -149,12 +180,12 @@ export class SnapshotReceiver {
 
   async #readPiece(
     from: MemberId,
-    digest: string,
+    file: Pick<SnapshotOffer, 'digest' | 'draft'>,
     offset: number,
     length: number,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const request = { type: 'snapshot-read', digest, offset, maxBytes: length } as const;
+    const request = { type: 'snapshot-read', ...file, offset, maxBytes: length } as const;
     const { bytes } = await this.#ask(from, request, signal);
     if (bytes.length !== length) {
       const message = `asked for ${length} bytes of the snapshot at ${offset}, and got ${bytes.length}`;
@@ -198,7 +229,9 @@ class Patience {
 async function sleep(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const timer = clock.setTimer(ms, resolve);
-  signal.addEventListener('abort', () => resolve(), { once: true });
+  const wake = (): void => resolve();
+  signal.addEventListener('abort', wake);
   await promise;
+  signal.removeEventListener('abort', wake);
   timer.cancel();
 }

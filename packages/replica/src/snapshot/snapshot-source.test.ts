@@ -34,7 +34,7 @@ async function sourceWithFile(next = 7) {
   await make(5);
   made.length = 0;
   const driver = {
-    options: { snapshots: { directory, transfer: defaultTransferLimits } },
+    options: { random: seededRandom(2), snapshots: { directory, transfer: defaultTransferLimits } },
     log: { firstIndex: 1 },
     clock,
     logger: silentLogger,

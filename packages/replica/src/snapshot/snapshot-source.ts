@@ -1,6 +1,7 @@
 import type { MemberId, MonotonicMs } from '@quorate/raft';
 import {
   type SnapshotDirectory,
+  type SnapshotDraft,
   type SnapshotFile,
   type SnapshotName,
   type SnapshotOffer,
@@ -8,29 +9,41 @@ import {
 } from '@quorate/storage';
 import { PeerRefused } from '../peers/peer-call.ts';
 import { pause } from '../pause.ts';
+import type { Random } from '../ports.ts';
 import type { SnapshotDriver } from './snapshot-driver.ts';
-import type { MadeSnapshot } from './snapshot-maker.ts';
+import type { DraftReader, MadeSnapshot } from './snapshot-maker.ts';
 import { pieceMaxBytes, type SnapshotOptions, type TransferLimits } from '../options/snapshot-options.ts';
 import { TransferProgress } from './transfer-progress.ts';
 
 /** What a source needs of its member. */
 export type SourceDriver = Pick<SnapshotDriver, 'clock' | 'logger' | 'nameOf'> & {
-  readonly options: { readonly snapshots: Pick<SnapshotOptions, 'directory' | 'transfer'> };
+  readonly options: {
+    readonly random: Random;
+    readonly snapshots: Pick<SnapshotOptions, 'directory' | 'transfer'>;
+  };
   readonly log: { readonly firstIndex: number };
 };
 
 /** Makes the snapshots that a source gives away. */
 export interface SnapshotSupply {
   /** Makes a new file of the state machine as it is now; refuses if that has not applied entry `index`. */
-  make(index: number): Promise<MadeSnapshot>;
+  make(index: number, reader?: DraftReader): Promise<MadeSnapshot>;
   /** A file is not read any more. */
   released(): void;
 }
 
+/** A part of a file that was offered. */
+export type Piece = Pick<SnapshotOffer, 'digest' | 'draft'> & {
+  readonly offset: number;
+  readonly maxBytes: number;
+};
+
 type Receiver = { readonly progress: TransferProgress; lastAskedMs: MonotonicMs };
 
 type ServedFile = {
-  readonly file: SnapshotFile;
+  readonly file: SnapshotFile | SnapshotDraft;
+  /** Identifies a file that was on offer before it had a digest. */
+  readonly draft: number | undefined;
   readonly receivers: Map<MemberId, Receiver>;
   lastAskedMs: MonotonicMs;
 };
@@ -39,11 +52,13 @@ type ServedFile = {
  * Gives snapshots to members that ask for them, piece by piece. A file is made when somebody needs one, shared
  * by all who can use it, and let go when nobody has asked for any of it for a while.
  */
-export class SnapshotSource {
+export class SnapshotSource implements DraftReader {
   readonly #driver: SourceDriver;
   readonly #supply: SnapshotSupply;
-  readonly #served = new Map<string, ServedFile>();
+  readonly #served = new Set<ServedFile>();
   #opening: Promise<void> | null = null;
+  /** Calls of `open` that wait for a draft or for the end of `#opening`. */
+  #awaitingDraft: (() => void)[] = [];
   #closing: Promise<void> = Promise.resolve();
   #closed = false;
 
@@ -71,26 +86,38 @@ export class SnapshotSource {
 
   /**
    * Offers a snapshot of entry `index` or a later one, and keeps it for this member. May take as long as it takes
-   * to write one. Rejects with a PeerRefused `overloaded`, or with a StorageError.
+   * to write one, unless the member `takesDraft`. Rejects with a PeerRefused `overloaded`, or with a StorageError.
    */
-  async open(from: MemberId, index: number): Promise<SnapshotOffer> {
+  async open(from: MemberId, index: number, takesDraft = false): Promise<SnapshotOffer> {
     for (;;) {
-      const served = this.#usable(index);
-      if (served !== undefined) {
+      const served = this.#usable(from, index);
+      if (served !== undefined && (takesDraft || isComplete(served))) {
         return this.#offer(from, served);
       }
-      this.#checkRoom();
-      this.#opening ??= this.#openFile(index).finally(() => {
+      if (served === undefined) this.#checkRoom();
+      const opening = (this.#opening ??= this.#openFile(index).finally(() => {
         this.#opening = null;
+        this.#awaitingDraft = [];
+      }));
+      await new Promise<void>((resolve, reject) => {
+        this.#awaitingDraft.push(resolve);
+        opening.then(resolve, reject);
       });
-      await this.#opening;
     }
   }
 
+  drafted(file: SnapshotDraft): void {
+    const { random } = this.#driver.options;
+    this.#serve(file, random.integer(2 ** 26) * 2 ** 26 + random.integer(2 ** 26));
+    for (const resolve of this.#awaitingDraft.splice(0)) resolve();
+  }
+
   /** A piece of a file that was offered. Rejects with a PeerRefused `snapshot-gone` if it is not kept any more. */
-  async read(from: MemberId, digest: string, offset: number, maxBytes: number): Promise<Uint8Array> {
+  async read(from: MemberId, { digest, draft, offset, maxBytes }: Piece): Promise<Uint8Array> {
     const { clock, logger } = this.#driver;
-    const served = this.#served.get(digest);
+    const served = this.#served
+      .values()
+      .find((each) => (draft === undefined ? each.file.digest === digest : each.draft === draft));
     const receiver = served?.receivers.get(from);
     if (served === undefined || receiver === undefined) {
       throw new PeerRefused('snapshot-gone', 'this member does not keep that snapshot any more');
@@ -102,11 +129,11 @@ export class SnapshotSource {
     const end = offset + bytes.length;
     const { index } = served.file.header.description;
     const to = this.#driver.nameOf(from);
-    const report = receiver.progress.reached(end);
+    const report = receiver.progress.reached(end, served.file);
     if (report !== null) {
       logger.info({ index, to }, `sending the snapshot of entry ${index} to ${to}: ${report}`);
     }
-    if (end === served.file.sizeBytes && served.receivers.get(from) === receiver) {
+    if (isComplete(served) && end === served.file.sizeBytes && served.receivers.get(from) === receiver) {
       logger.info(
         { index, to },
         `${to} has been sent the snapshot of entry ${index}: ${receiver.progress.text()}`,
@@ -117,9 +144,9 @@ export class SnapshotSource {
 
   /** The member has what it needs. A file that it was the last one to fetch goes at once. */
   done(from: MemberId): void {
-    for (const [digest, served] of this.#served) {
+    for (const served of this.#served) {
       if (served.receivers.delete(from) && served.receivers.size === 0) {
-        this.#letGo(digest, served);
+        this.#letGo(served);
       }
     }
   }
@@ -127,14 +154,14 @@ export class SnapshotSource {
   /** Lets go of what nobody has asked for lately. Called now and then. */
   expire(nowMs: MonotonicMs): void {
     const sinceMs = nowMs - this.#limits.leaseMs;
-    for (const [digest, served] of this.#served) {
+    for (const served of this.#served) {
       for (const [id, receiver] of served.receivers) {
         if (receiver.lastAskedMs <= sinceMs) {
           served.receivers.delete(id);
         }
       }
       if (served.receivers.size === 0 && served.lastAskedMs <= sinceMs) {
-        this.#letGo(digest, served);
+        this.#letGo(served);
       }
     }
   }
@@ -142,14 +169,15 @@ export class SnapshotSource {
   async close(): Promise<void> {
     this.#closed = true;
     await this.#opening?.catch(() => undefined);
-    for (const [digest, served] of this.#served) {
-      this.#letGo(digest, served);
+    for (const served of this.#served) {
+      this.#letGo(served);
     }
     await this.#closing;
   }
 
-  #letGo(digest: string, { file }: ServedFile): void {
-    this.#served.delete(digest);
+  #letGo(served: ServedFile): void {
+    const { file } = served;
+    this.#served.delete(served);
     this.#closing = this.#closing
       .then(async () => file.close())
       .catch((error: unknown) => {
@@ -158,15 +186,17 @@ export class SnapshotSource {
     this.#supply.released();
   }
 
-  /** The newest file that serves somebody who needs entry `index`, and whose end the log still reaches. */
-  #usable(index: number): ServedFile | undefined {
+  /**
+   * A file that serves a member that needs entry `index`, and whose end the log still reaches: the draft that the member has
+   * begun to fetch, or else the newest one.
+   */
+  #usable(from: MemberId, index: number): ServedFile | undefined {
     let best: ServedFile | undefined;
     for (const served of this.#served.values()) {
       const end = served.file.header.description.index;
-      const isBetter = best === undefined || end > best.file.header.description.index;
-      if (isBetter && end >= index && this.#isContinued(end)) {
-        best = served;
-      }
+      if (end < index || !this.#isContinued(end)) continue;
+      if (served.draft !== undefined && served.receivers.has(from)) return served;
+      if (best === undefined || end > best.file.header.description.index) best = served;
     }
     return best;
   }
@@ -196,13 +226,13 @@ export class SnapshotSource {
       }
       logger.info(
         { index, to, bytes: file.sizeBytes },
-        `sends the snapshot of entry ${index} (${file.sizeBytes} bytes) to ${to}`,
+        `sends the snapshot of entry ${index} (${isComplete(served) ? `${file.sizeBytes} bytes` : 'while it is written'}) to ${to}`,
       );
     }
     served.lastAskedMs = nowMs;
-    const progress = new TransferProgress(clock, file.sizeBytes, 0);
+    const progress = served.receivers.get(from)?.progress ?? new TransferProgress(clock, file, 0);
     served.receivers.set(from, { progress, lastAskedMs: nowMs });
-    return { index, term, sizeBytes: file.sizeBytes, digest: file.digest };
+    return { index, term, sizeBytes: file.sizeBytes, digest: file.digest, draft: served.draft };
   }
 
   #checkOpen(): void {
@@ -214,9 +244,9 @@ export class SnapshotSource {
   #checkRoom(): void {
     const { filesMax } = this.#limits;
     this.#checkOpen();
-    for (const [digest, served] of this.#served) {
+    for (const served of this.#served) {
       if (this.#served.size >= filesMax && served.receivers.size === 0) {
-        this.#letGo(digest, served);
+        this.#letGo(served);
       }
     }
     if (this.#served.size >= filesMax) {
@@ -270,7 +300,7 @@ export class SnapshotSource {
     const directory = this.#directory;
     const latest = (await directory.list()).at(-1);
     if (latest === undefined || latest.index < index || !this.#isContinued(latest.index)) {
-      await this.#supply.make(index);
+      if (await this.#make(index)) return;
     } else {
       const damage = await this.#damageOf(latest);
       if (damage !== null) await this.#replace(latest, damage);
@@ -280,14 +310,34 @@ export class SnapshotSource {
       await file?.close();
       throw new PeerRefused('not-applied', 'this member has not applied what the snapshot must hold');
     }
-    if (this.#served.has(file.digest)) {
+    if (this.#served.values().some((served) => served.file.digest === file.digest)) {
       await file.close();
       throw new PeerRefused('not-applied', 'the log does not go on after the snapshot of this member');
     }
-    this.#served.set(file.digest, {
-      file,
-      receivers: new Map(),
-      lastAskedMs: this.#driver.clock.monotonicMs(),
-    });
+    this.#serve(file, undefined);
   }
+
+  /** Makes a file. Resolves to whether it is served already, since it was a draft. */
+  async #make(index: number): Promise<boolean> {
+    const before = new Set(this.#served);
+    try {
+      await this.#supply.make(index, this);
+      return !this.#served.isSubsetOf(before);
+    } catch (error) {
+      // Its receivers have their answers, so nobody else would hear of the error.
+      for (const served of this.#served.difference(before)) {
+        if (!this.#closed) this.#driver.logger.warn({ err: error }, `could not complete ${served.file.path}`);
+        this.#letGo(served);
+      }
+      throw error;
+    }
+  }
+
+  #serve(file: ServedFile['file'], draft: number | undefined): void {
+    this.#served.add({ file, draft, receivers: new Map(), lastAskedMs: this.#driver.clock.monotonicMs() });
+  }
+}
+
+function isComplete({ file }: ServedFile): boolean {
+  return file.digest !== '';
 }

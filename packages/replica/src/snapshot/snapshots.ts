@@ -7,10 +7,10 @@ import { type CompactionSnapshots, LogCompactor } from './log-compactor.ts';
 import { pause } from '../pause.ts';
 import { removeFilesBefore } from './remove-files.ts';
 import type { SnapshotDriver } from './snapshot-driver.ts';
-import { type MadeSnapshot, SnapshotMaker } from './snapshot-maker.ts';
+import { type DraftReader, type MadeSnapshot, SnapshotMaker } from './snapshot-maker.ts';
 import { SnapshotOffers } from './snapshot-offers.ts';
 import { type SnapshotDemand, SnapshotReceiver } from './snapshot-receiver.ts';
-import { SnapshotSource, type SnapshotSupply } from './snapshot-source.ts';
+import { type Piece, SnapshotSource, type SnapshotSupply } from './snapshot-source.ts';
 
 /**
  * Everything about snapshots in one member (Raft, section 7): makes them, compacts the log by them, gives them to
@@ -21,13 +21,13 @@ import { SnapshotSource, type SnapshotSupply } from './snapshot-source.ts';
  */
 export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, SnapshotDemand {
   readonly answers: PeerAnswers = {
-    'snapshot-open': async ({ index }, from) => ({
+    'snapshot-open': async ({ index, takesDraft = false }, from) => ({
       type: 'snapshot-open',
-      ...(await this.#open(from, index)),
+      ...(await this.#open(from, index, takesDraft)),
     }),
-    'snapshot-read': async ({ digest, offset, maxBytes }, from) => ({
+    'snapshot-read': async (piece, from) => ({
       type: 'snapshot-read',
-      bytes: await this.#read(from, digest, offset, maxBytes),
+      bytes: await this.#read(from, piece),
     }),
   };
   readonly #driver: SnapshotDriver;
@@ -74,15 +74,15 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
     }
   }
 
-  async #open(from: MemberId, index: number): Promise<SnapshotOffer> {
+  async #open(from: MemberId, index: number, takesDraft: boolean): Promise<SnapshotOffer> {
     this.#driver.soundness.checkGiving();
     this.#offers.heard(from, this.#driver.clock.monotonicMs());
-    return this.#source.open(from, index);
+    return this.#source.open(from, index, takesDraft);
   }
 
-  async #read(from: MemberId, digest: string, offset: number, maxBytes: number): Promise<Uint8Array> {
+  async #read(from: MemberId, piece: Piece): Promise<Uint8Array> {
     this.#offers.heard(from, this.#driver.clock.monotonicMs());
-    return this.#source.read(from, digest, offset, maxBytes);
+    return this.#source.read(from, piece);
   }
 
   /**
@@ -138,7 +138,7 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
   }
 
   /** Makes a snapshot of entry `index` or a later one, if that is applied. */
-  async make(index: number): Promise<MadeSnapshot> {
+  async make(index: number, reader: DraftReader | null = null): Promise<MadeSnapshot> {
     if (this.#isInstalling) {
       throw new PeerRefused('not-applied', 'this member is installing a snapshot itself');
     }
@@ -153,7 +153,7 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
         'the state machine of this member was repaired, and is not up to date yet',
       );
     }
-    return this.#maker.make();
+    return this.#maker.make(reader);
   }
 
   /**

@@ -1,4 +1,8 @@
+import type { SnapshotOffer } from '@quorate/storage';
 import type { Clock } from '../ports.ts';
+
+/** The file as far as it is written. */
+type Extent = Pick<SnapshotOffer, 'sizeBytes' | 'digest'>;
 
 /** The shortest time between two reports. */
 const reportIntervalMs = 5_000;
@@ -6,16 +10,16 @@ const reportIntervalMs = 5_000;
 /** Reports the progress of a transfer for the log. */
 export class TransferProgress {
   readonly #clock: Clock;
-  readonly #totalBytes: number;
+  #file: Extent;
   readonly #startedMs: number;
   readonly #startBytes: number;
   #doneBytes: number;
   #reportedMs: number;
 
   /** `startBytes` were transferred earlier. */
-  constructor(clock: Clock, totalBytes: number, startBytes: number) {
+  constructor(clock: Clock, file: Extent, startBytes: number) {
     this.#clock = clock;
-    this.#totalBytes = totalBytes;
+    this.#file = file;
     this.#startBytes = startBytes;
     this.#doneBytes = startBytes;
     this.#startedMs = clock.monotonicMs();
@@ -23,7 +27,8 @@ export class TransferProgress {
   }
 
   /** Called with the total of transferred bytes. Returns a report if one is due. */
-  reached(doneBytes: number): string | null {
+  reached(doneBytes: number, file: Extent): string | null {
+    this.#file = file;
     this.#doneBytes = Math.max(this.#doneBytes, doneBytes);
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#reportedMs < reportIntervalMs) {
@@ -35,10 +40,12 @@ export class TransferProgress {
 
   /** The percentage, the sizes and the speed. */
   text(): string {
-    const percent = this.#totalBytes === 0 ? 100 : Math.floor((100 * this.#doneBytes) / this.#totalBytes);
+    const { sizeBytes, digest } = this.#file;
+    const percent = sizeBytes === 0 ? 100 : Math.floor((100 * this.#doneBytes) / sizeBytes);
     const seconds = Math.max(0.001, (this.#clock.monotonicMs() - this.#startedMs) / 1000);
     const speed = (this.#doneBytes - this.#startBytes) / seconds;
-    return `${percent} %, ${mebibytes(this.#doneBytes)} of ${mebibytes(this.#totalBytes)} MiB, ${mebibytes(speed)} MiB/s`;
+    const part = digest === '' ? 'still being written' : `${percent} %`;
+    return `${part}, ${mebibytes(this.#doneBytes)} of ${mebibytes(sizeBytes)} MiB, ${mebibytes(speed)} MiB/s`;
   }
 }
 

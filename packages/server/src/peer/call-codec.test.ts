@@ -26,8 +26,9 @@ const requests: readonly PeerRequest[] = [
   { type: 'renew-lease', id: -7n },
   { type: 'lease-remaining', id: 2n ** 63n - 1n },
   { type: 'lease-times', ids: [-7n, 2n ** 63n - 1n], soonest: 100 },
-  { type: 'snapshot-open', index: 2 ** 40 },
-  { type: 'snapshot-read', digest: 'ab12', offset: 2 ** 40, maxBytes: 4096 },
+  { type: 'snapshot-open', index: 2 ** 40, takesDraft: true },
+  { type: 'snapshot-read', digest: '', draft: 0, offset: 0, maxBytes: 1 },
+  { type: 'snapshot-read', digest: 'ab12', draft: undefined, offset: 2 ** 40, maxBytes: 4096 },
   { type: 'report', samples: 300 },
 ];
 const answers: readonly PeerAnswer[] = [
@@ -61,7 +62,14 @@ const answers: readonly PeerAnswer[] = [
   { ok: true, response: { type: 'lease-times', times: [{ id: -7n, remainingMs: 1500 }] } },
   {
     ok: true,
-    response: { type: 'snapshot-open', index: 2 ** 40, term: 7, sizeBytes: 2 ** 41, digest: 'ab12' },
+    response: {
+      type: 'snapshot-open',
+      index: 2 ** 40,
+      term: 7,
+      sizeBytes: 2 ** 41,
+      digest: 'ab12',
+      draft: 2 ** 50,
+    },
   },
   { ok: true, response: { type: 'snapshot-read', bytes: Uint8Array.of(1, 2, 3) } },
   { ok: true, response: { type: 'report', state: MemberState.create({ version: '1.2.3', term: 7 }) } },

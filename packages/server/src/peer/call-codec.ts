@@ -64,10 +64,13 @@ function requestToWire(request: PeerRequest): wire.Call['request'] {
     case 'report':
       return { $case: 'report', report: { samples: request.samples } };
     case 'snapshot-open':
-      return { $case: 'snapshotOpen', snapshotOpen: { index: request.index } };
+      return {
+        $case: 'snapshotOpen',
+        snapshotOpen: { index: request.index, takesDraft: request.takesDraft === true },
+      };
     case 'snapshot-read': {
-      const { digest, offset, maxBytes } = request;
-      return { $case: 'snapshotRead', snapshotRead: { digest, offset, maxBytes } };
+      const { digest, draft, offset, maxBytes } = request;
+      return { $case: 'snapshotRead', snapshotRead: { digest, draft, offset, maxBytes } };
     }
   }
 }
@@ -93,7 +96,7 @@ function requestFromWire(request: wire.Call['request']): PeerRequest | null {
     case 'report':
       return { type: 'report', samples: request.report.samples };
     case 'snapshotOpen':
-      return { type: 'snapshot-open', index: request.snapshotOpen.index };
+      return { type: 'snapshot-open', ...request.snapshotOpen };
     case 'snapshotRead':
       return { type: 'snapshot-read', ...request.snapshotRead };
     case undefined:
@@ -136,8 +139,8 @@ function responseToWire(response: PeerResponse): wire.Answer['response'] {
     case 'report':
       return { $case: 'report', report: response.state };
     case 'snapshot-open': {
-      const { index, term, sizeBytes, digest } = response;
-      return { $case: 'snapshotOpen', snapshotOpen: { index, term, sizeBytes, digest } };
+      const { index, term, sizeBytes, digest, draft } = response;
+      return { $case: 'snapshotOpen', snapshotOpen: { index, term, sizeBytes, digest, draft } };
     }
     case 'snapshot-read':
       return { $case: 'snapshotRead', snapshotRead: { data: response.bytes } };

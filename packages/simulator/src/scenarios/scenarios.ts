@@ -2,6 +2,7 @@ import { crashDuringApply } from './crash-during-apply.ts';
 import { damagedSnapshot } from './damaged-snapshot.ts';
 import { damagedState } from './damaged-state.ts';
 import { followerAfterCompaction } from './follower-after-compaction.ts';
+import { halfWrittenSnapshot } from './half-written-snapshot.ts';
 import { interruptedInstall } from './interrupted-install.ts';
 import { laggingFollower } from './lagging-follower.ts';
 import { leaderChangeDuringTransfer } from './leader-change-during-transfer.ts';
@@ -16,7 +17,7 @@ import { watchedTombstone } from './watched-tombstone.ts';
 import { watchFutureStart } from './watch-future-start.ts';
 import { watchProgressOvertakes } from './watch-progress-overtakes.ts';
 
-/** The first thirteen are bugs of other stores. The others were found in this project. */
+/** The first thirteen are bugs of other stores. The others come from this project. */
 export const scenarios: readonly Scenario[] = [
   pausedLeader,
   tombstoneCompaction,
@@ -34,6 +35,7 @@ export const scenarios: readonly Scenario[] = [
   damagedState,
   misdirectedRepair,
   laggingFollower,
+  halfWrittenSnapshot,
 ];
 
 /** Throws a RangeError for an unknown name. */

@@ -1464,22 +1464,28 @@ export const ReportRequest: MessageCodec<ReportRequest> = {
 export type SnapshotOpenRequest = {
   /** The snapshot must include this entry. */
   index: number;
+  /** Whether the caller can fetch a file that is still being written. */
+  takesDraft: boolean;
 };
 
 export const SnapshotOpenRequest: MessageCodec<SnapshotOpenRequest> = {
   encode(message, writer = new BinaryWriter()) {
     if (message.index !== 0) writer.uint32(8).uint64(message.index);
+    if (message.takesDraft) writer.uint32(16).bool(message.takesDraft);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: SnapshotOpenRequest = { index: 0 };
+    const message: SnapshotOpenRequest = { index: 0, takesDraft: false };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
         case 8:
           message.index = reader.uint64Number();
+          break;
+        case 16:
+          message.takesDraft = reader.bool();
           break;
         default:
           reader.skip(tag);
@@ -1491,6 +1497,7 @@ export const SnapshotOpenRequest: MessageCodec<SnapshotOpenRequest> = {
   create(base = {}) {
     return {
       index: base.index ?? 0,
+      takesDraft: base.takesDraft ?? false,
     };
   },
 };
@@ -1500,8 +1507,13 @@ export type SnapshotOpenResponse = {
   index: number;
   term: number;
   sizeBytes: number;
-  /** The SHA-256 digest of the file in hexadecimal, which identifies it. */
+  /**
+   * The SHA-256 digest of the file in hexadecimal, which identifies it. Empty while the file is written: the caller then
+   * fetches `size_bytes`, and asks again.
+   */
   digest: string;
+  /** Identifies a file that was on offer before it was complete. */
+  draft?: number | undefined;
 };
 
 export const SnapshotOpenResponse: MessageCodec<SnapshotOpenResponse> = {
@@ -1510,12 +1522,13 @@ export const SnapshotOpenResponse: MessageCodec<SnapshotOpenResponse> = {
     if (message.term !== 0) writer.uint32(16).uint64(message.term);
     if (message.sizeBytes !== 0) writer.uint32(24).uint64(message.sizeBytes);
     if (message.digest !== '') writer.uint32(34).string(message.digest);
+    if (message.draft !== undefined) writer.uint32(40).uint64(message.draft);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: SnapshotOpenResponse = { index: 0, term: 0, sizeBytes: 0, digest: '' };
+    const message: SnapshotOpenResponse = { index: 0, term: 0, sizeBytes: 0, digest: '', draft: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -1531,6 +1544,9 @@ export const SnapshotOpenResponse: MessageCodec<SnapshotOpenResponse> = {
         case 34:
           message.digest = reader.string();
           break;
+        case 40:
+          message.draft = reader.uint64Number();
+          break;
         default:
           reader.skip(tag);
       }
@@ -1544,6 +1560,7 @@ export const SnapshotOpenResponse: MessageCodec<SnapshotOpenResponse> = {
       term: base.term ?? 0,
       sizeBytes: base.sizeBytes ?? 0,
       digest: base.digest ?? '',
+      draft: base.draft,
     };
   },
 };
@@ -1552,6 +1569,8 @@ export type SnapshotReadRequest = {
   digest: string;
   offset: number;
   maxBytes: number;
+  /** Identifies the file instead of the digest. */
+  draft?: number | undefined;
 };
 
 export const SnapshotReadRequest: MessageCodec<SnapshotReadRequest> = {
@@ -1559,12 +1578,13 @@ export const SnapshotReadRequest: MessageCodec<SnapshotReadRequest> = {
     if (message.digest !== '') writer.uint32(10).string(message.digest);
     if (message.offset !== 0) writer.uint32(16).uint64(message.offset);
     if (message.maxBytes !== 0) writer.uint32(24).uint32(message.maxBytes);
+    if (message.draft !== undefined) writer.uint32(32).uint64(message.draft);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: SnapshotReadRequest = { digest: '', offset: 0, maxBytes: 0 };
+    const message: SnapshotReadRequest = { digest: '', offset: 0, maxBytes: 0, draft: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -1576,6 +1596,9 @@ export const SnapshotReadRequest: MessageCodec<SnapshotReadRequest> = {
           break;
         case 24:
           message.maxBytes = reader.uint32();
+          break;
+        case 32:
+          message.draft = reader.uint64Number();
           break;
         default:
           reader.skip(tag);
@@ -1589,6 +1612,7 @@ export const SnapshotReadRequest: MessageCodec<SnapshotReadRequest> = {
       digest: base.digest ?? '',
       offset: base.offset ?? 0,
       maxBytes: base.maxBytes ?? 0,
+      draft: base.draft,
     };
   },
 };
