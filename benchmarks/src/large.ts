@@ -75,7 +75,9 @@ async function run<Document>(name: string, ...args: readonly string[]): Promise<
 }
 
 async function output(script: string, ...args: readonly string[]): Promise<string> {
-  const flags = ['--conditions=quorate-source', '--expose-gc', join(root, script), ...args];
+  // Benchmarks that run members in their own process get the setting of V8 that `quorate serve` has.
+  const v8 = ['--expose-gc', '--no-allocation-site-pretenuring'];
+  const flags = ['--conditions=quorate-source', ...v8, join(root, script), ...args];
   return (await promisify(execFile)(process.execPath, flags, { maxBuffer: 2 ** 24 })).stdout;
 }
 

@@ -35,7 +35,11 @@ export class StallMeter {
     const cpuMs = threadCpuMs();
     this.#stalls = {
       longestMs: Math.max(this.#stalls.longestMs, nowMs - this.#lastMs),
-      longestCpuMs: Math.max(this.#stalls.longestCpuMs, cpuMs - this.#lastCpuMs),
+      // Linux may count CPU time in ticks of 4 ms, and so more than has passed.
+      longestCpuMs: Math.max(
+        this.#stalls.longestCpuMs,
+        Math.min(cpuMs - this.#lastCpuMs, nowMs - this.#lastMs),
+      ),
     };
     this.#lastMs = nowMs;
     this.#lastCpuMs = cpuMs;
