@@ -282,4 +282,12 @@ export const snapshotMutations: readonly Mutation[] = [
     ],
     detectors: [simulate(10, '--scenario', 'half-written-snapshot')],
   },
+  {
+    name: 'drafts-without-end',
+    fault: 'a member that lost its state asks a source with a full disk for ever',
+    edits: [
+      { file: `${replica}/snapshot/snapshot-receiver.ts`, find: ' || drafts.size >= draftsMax', replace: '' },
+    ],
+    detectors: [draftTests],
+  },
 ];

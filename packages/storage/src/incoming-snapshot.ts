@@ -64,7 +64,7 @@ export class IncomingSnapshot {
   }
 
   get isComplete(): boolean {
-    return this.#received === this.#offer.sizeBytes;
+    return this.#offer.digest !== '' && this.#received === this.#offer.sizeBytes;
   }
 
   /** The header of the file; null until it has arrived. */

@@ -8,6 +8,7 @@ import type { MembershipChange, MembershipOutcome } from './membership-change.ts
  *
  * - `ping`: asks for the peer's time and release.
  * - `snapshot-open`: asks the peer to keep a snapshot of this entry or a later one. It may have to write one first.
+ *   With `takesDraft` it offers the part that is written so far.
  * - `snapshot-read`: reads a chunk of an opened snapshot. The response has exactly `maxBytes` bytes, unless the file
  *   ends before.
  * - `digest`: asks for the checksum of the records at these positions, if the store is compacted at this revision.

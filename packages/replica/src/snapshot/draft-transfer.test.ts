@@ -115,6 +115,17 @@ test('a draft that cannot be completed is not mixed with the next one of the sam
   assert.deepEqual(await received(), Buffer.alloc(2000, 2));
 });
 
+test('a receiver gives up a source whose drafts fail again and again, so that another one can be asked', async () => {
+  const { clock, supply, receiver } = await halfFetched();
+  let isIdle = false;
+  void receiver.idle().then(() => (isIdle = true));
+  for (let failures = 0; failures < 5; failures++) {
+    supply.end('disk-full');
+    await clock.advance(transfer.patienceMs / 2);
+  }
+  assert.ok(isIdle);
+});
+
 test('a receiver gives up a draft that does not grow, and later goes on where it was', async () => {
   const { supply, receiver, offsets, received } = await halfFetched();
   assert.equal(await received(), null);

@@ -20,6 +20,9 @@ export interface SnapshotDemand {
   receive(incoming: IncomingSnapshot): Promise<void>;
 }
 
+/** A source with little space begins one draft after the other. That looks like progress, so they are counted. */
+const draftsMax = 3;
+
 type Fetch = { readonly from: MemberId; readonly abort: AbortController; readonly done: Promise<void> };
 
 /**
@@ -76,9 +79,11 @@ export class SnapshotReceiver {
     const limits = this.#limits;
     const name = this.#driver.nameOf(from);
     const patience = new Patience(clock, limits.patienceMs);
+    const drafts = new Set<number>();
     while (!signal.aborted && this.#demand.isNeeded(index)) {
       try {
         const offer = await this.#ask(from, { type: 'snapshot-open', index, takesDraft: true }, signal);
+        if (offer.draft !== undefined) drafts.add(offer.draft);
         await this.#pull(from, offer, patience, signal);
         return;
       } catch (error) {
@@ -88,7 +93,7 @@ export class SnapshotReceiver {
         if (!(error instanceof PeerCallError || error instanceof StorageError)) {
           throw error;
         }
-        if (error instanceof StorageError || patience.isOver) {
+        if (error instanceof StorageError || patience.isOver || drafts.size >= draftsMax) {
           logger.warn({ err: error, from: name }, `got no snapshot from ${name}: ${error.message}`);
           return;
         }

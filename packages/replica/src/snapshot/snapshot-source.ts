@@ -187,16 +187,16 @@ export class SnapshotSource implements DraftReader {
   }
 
   /**
-   * A file that serves a member that needs entry `index`, and whose end the log still reaches: the draft that the member has
-   * begun to fetch, or else the newest one.
+   * A file that serves a member that needs entry `index`, and whose end the log still reaches: the one that the member has
+   * begun to fetch, or else the newest complete one, or else a draft.
    */
   #usable(from: MemberId, index: number): ServedFile | undefined {
     let best: ServedFile | undefined;
     for (const served of this.#served.values()) {
       const end = served.file.header.description.index;
       if (end < index || !this.#isContinued(end)) continue;
-      if (served.draft !== undefined && served.receivers.has(from)) return served;
-      if (best === undefined || end > best.file.header.description.index) best = served;
+      if (served.receivers.has(from)) return served;
+      if (best === undefined || rankOf(served) > rankOf(best)) best = served;
     }
     return best;
   }
@@ -340,4 +340,8 @@ export class SnapshotSource implements DraftReader {
 
 function isComplete({ file }: ServedFile): boolean {
   return file.digest !== '';
+}
+
+function rankOf(served: ServedFile): number {
+  return isComplete(served) ? served.file.header.description.index : 0;
 }
