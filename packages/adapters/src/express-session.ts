@@ -63,6 +63,7 @@ export class QuorateSessionStore extends session.Store {
     settle(this.#space.clear(), callback);
   }
 
+  /** Also counts sessions that have just ended, until the cluster removes them. */
   override length(callback: Callback<number>): void {
     settle(this.#space.count(), callback);
   }

@@ -75,17 +75,6 @@ export class KeySpace {
     return (await this.#client.count({ key: this.#prefix + name })) > 0;
   }
 
-  async hasMany(names: readonly string[]): Promise<boolean[]> {
-    const found: boolean[] = [];
-    for (const part of partsOf(names)) {
-      const counts = part.map((name) => operation.range({ key: this.#prefix + name }, { countOnly: true }));
-      for (const result of await this.#commit(counts)) {
-        found.push(result.kind === 'range' && result.count > 0);
-      }
-    }
-    return found;
-  }
-
   async count(): Promise<number> {
     return this.#client.count(this.range());
   }

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it, test } from 'node:test';
 import keyvTestSuite, { keyvIteratorTests } from '@keyv/test-suite';
+import { QuorateClient } from '@quorate/client';
 import Keyv5 from 'keyv';
 import Keyv6 from 'keyv-6';
 import { QuorateKeyv } from './keyv.ts';
-import { expect } from './testing/expect.ts';
+import { expectIn } from './testing/expect.ts';
 import { startMember } from './testing/test-member.ts';
 
 const client = await startMember();
@@ -22,7 +23,9 @@ for (const [version, Keyv] of [
       beforeEach,
       afterEach,
       it(name: string, run: (context: unknown) => Promise<void>) {
-        test(name, { skip: version === 6 && name === outdated }, async () => run({ expect }));
+        test(name, { skip: version === 6 && name === outdated }, async (context) =>
+          run({ expect: expectIn(context) }),
+        );
       },
     };
     const store = (): QuorateKeyv => new QuorateKeyv({ client, prefix: `suite-${version}/` });
@@ -43,6 +46,23 @@ for (const [version, Keyv] of [
       assert.equal(await long.get('ada'), 2);
     });
 
+    it('has no entry whose time is over, although the cluster still keeps it', async (context) => {
+      const keyv = open('expired');
+      for (const key of ['a', 'b']) await keyv.set(key, 1, 3_600_000);
+      const laterMs = Date.now() + 3_600_001;
+      context.mock.method(Date, 'now', () => laterMs);
+      assert.equal(await keyv.has('a'), false);
+      assert.deepEqual(await keyv.hasMany(['b']), [false]);
+    });
+
+    it('rejects failed calls, for which version 5 needs throwOnErrors', async () => {
+      const closed = new QuorateClient({ endpoints: '127.0.0.1:2379' });
+      await closed.close();
+      const keyv = new Keyv({ store: new QuorateKeyv({ client: closed }), throwOnErrors: true });
+      await assert.rejects(keyv.set('a', 1), { code: 'client-closed' });
+      await assert.rejects(keyv.get('a'), { code: 'client-closed' });
+    });
+
     it('reads and writes many entries at once', async () => {
       const keyv = open('many');
       const keys = Array.from({ length: 300 }, (_, place) => `key ${place}`);
@@ -60,7 +80,7 @@ test('entries vanish from the cluster after their time to live', async () => {
   const store = new QuorateKeyv({ client });
   await store.set('short', 'a', 1_000);
   await store.set('long', 'b', 3_600_000);
-  while (await store.has('short')) await new Promise((resolve) => setTimeout(resolve, 100));
+  while ((await store.get('short')) !== undefined) await new Promise((resolve) => setTimeout(resolve, 100));
   assert.equal(await store.get('long'), 'b');
 });
 

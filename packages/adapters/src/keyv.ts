@@ -17,6 +17,8 @@ type Entry = {
  *
  * Give each Keyv a store of its own, because a store has one namespace. Values can have 1.5 MiB, unless the cluster is
  * configured otherwise.
+ *
+ * There is no `has`, so that Keyv reads the entry and checks its time. The cluster removes an entry a little later.
  */
 export class QuorateKeyv {
   /** Keyv 5 offers `iterator()` only for the databases that it knows, and this one has the API of etcd. */
@@ -40,7 +42,7 @@ export class QuorateKeyv {
     this.#space = this.#open();
   }
 
-  /** Part of Keyv's interface. This store has no events: calls reject with a `QuorateError`, which Keyv emits. */
+  /** Part of Keyv's interface. This store has no events: calls reject with a `QuorateError`. */
   on(): this {
     return this;
   }
@@ -51,14 +53,6 @@ export class QuorateKeyv {
 
   async getMany(keys: readonly string[]): Promise<(string | undefined)[]> {
     return (await this.#space.getMany(keys)).map((entry) => entry?.text());
-  }
-
-  async has(key: string): Promise<boolean> {
-    return this.#space.has(key);
-  }
-
-  async hasMany(keys: readonly string[]): Promise<boolean[]> {
-    return this.#space.hasMany(keys);
   }
 
   /** `ttl` is in milliseconds. Without it, the entry stays until it is deleted. */

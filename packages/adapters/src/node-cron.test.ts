@@ -29,12 +29,14 @@ test('node-cron runs a job of two schedulers once', async () => {
   const runs: string[] = [];
   const skips: string[] = [];
   const { promise, resolve } = Promise.withResolvers<void>();
+  const ran = Promise.withResolvers<void>();
   const tasks = ['first', 'second'].map((scheduler) => {
     const task = cron.schedule('* * * * * *', ({ date }) => void runs.push(date.toISOString()), {
       name: 'report',
       distributed: true,
       runCoordinator: new QuorateRunCoordinator({ client }),
     });
+    task.on('execution:finished', () => ran.resolve());
     task.on('execution:skipped', ({ date, reason }) => {
       skips.push(`${reason} ${date.toISOString()}`);
       if (skips.length === 2) resolve();
@@ -42,6 +44,7 @@ test('node-cron runs a job of two schedulers once', async () => {
     return { scheduler, task };
   });
   await promise;
+  await ran.promise;
   for (const { task } of tasks) await task.destroy();
   assert.equal(new Set(runs).size, runs.length);
   for (const skip of skips) assert.match(skip, /^not-elected /);

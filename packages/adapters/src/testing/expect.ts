@@ -1,7 +1,20 @@
 import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
+
+type Matchers = Readonly<Record<string, (expected?: unknown) => void>>;
 
 /** What Keyv's test suite asks of its test runner's assertions. */
-export function expect(actual: unknown): Readonly<Record<string, (expected?: unknown) => void>> {
+export function expectIn(context: TestContext): (actual: unknown) => Matchers {
+  let count = 0;
+  const expect = (actual: unknown): Matchers => {
+    count += 1;
+    return matchersOf(actual);
+  };
+  expect.assertions = (expected: number): void => context.after(() => assert.equal(count, expected));
+  return expect;
+}
+
+function matchersOf(actual: unknown): Matchers {
   return {
     toBe: (expected) => assert.equal(actual, expected),
     toEqual: (expected) => assert.deepEqual(actual, expected),
@@ -12,6 +25,3 @@ export function expect(actual: unknown): Readonly<Record<string, (expected?: unk
     toBeDefined: () => assert.notEqual(actual, undefined),
   };
 }
-
-/** How many assertions follow. The suite says it where a loop could have no turns, which its other tests would find. */
-expect.assertions = (): void => undefined;
