@@ -128,8 +128,10 @@ export class VersionedMap {
   /** Reads the record of a version from a cache if it is there, and puts it there otherwise. */
   load(key: Key, version: KeyVersion, cache: RecordCache | ListCache | null = this.latest): KeyValue {
     const record = this.#record(version.position, cache);
+    // The header of a pending record shares its buffer, all of which a kept answer would hold.
+    const isCopied = key.length <= copiedKeyMaxBytes || version.position >= this.#pendingPosition;
     return {
-      key: key.length <= copiedKeyMaxBytes ? toBytes(key) : record.header.subarray(-key.length),
+      key: isCopied ? toBytes(key) : record.header.subarray(-key.length),
       createRevision: version.createRevision,
       modRevision: version.modRevision,
       version: version.version,
