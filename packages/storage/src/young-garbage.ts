@@ -24,6 +24,7 @@ export function passedOn(bytes: number): void {
 
 /** V8 shows this function only to new contexts, and only with a flag. */
 function findCollect(): Collect {
+  if (globalThis.gc !== undefined) return globalThis.gc; // The process has the flag, and keeps it.
   setFlagsFromString('--expose-gc');
   const found = runInNewContext('gc') as Collect;
   setFlagsFromString('--no-expose-gc');

@@ -90,6 +90,7 @@ export class LocalConnection implements Connection, OperationConnection {
     this.#closing.abort();
   }
 
+  /** Uses the present token. */
   async askAlone(attempt: UnaryAttempt): Promise<UnaryResult> {
     if (attempt.signal === undefined) return this.#askUntil(attempt, this.#closing);
     const own = new CallSignal(this.#closing, attempt.signal);
