@@ -12,7 +12,10 @@ export type JobRules = {
    * after the other. Default `latest`.
    */
   readonly missed?: 'latest' | 'all';
-  /** How late the run of a due time may begin, in milliseconds. Later it is left out. Default: without a limit. */
+  /**
+   * How late a process may begin to claim a due time, in milliseconds. Later it is left out. Allow a second or more, because
+   * timers are never exact. An outage during the claim delays the run further. Default: without a limit.
+   */
   readonly lateMaxMs?: number;
   /**
    * How often the run of one due time may begin. It begins again only if the process of the run before has died, has
