@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { readdir } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -37,12 +37,11 @@ async function summaryOf(cluster: TestCluster, member: MemberProcess): Promise<s
   });
 }
 
-/** A complete snapshot counts, too: this process may have slept while it was written. */
-async function hasBegunSnapshot({ plan }: MemberProcess): Promise<boolean> {
-  return (await readdir(join(plan.dataDirectory, 'snapshot'))).length > 0;
+function hasSaid(member: MemberProcess, message: RegExp): boolean {
+  return member.logLines().some(({ msg }) => message.test(msg));
 }
 
-test('a follower catches up on a large store, although the leader dies while it writes the snapshot', async () => {
+test('a follower catches up on a large store, although the leader dies after it has offered a half-written snapshot', async () => {
   await using cluster = await TestCluster.start({ flags: compactingSoon });
   const leader = await cluster.leader();
   const [behind, other] = await cluster.followers();
@@ -52,7 +51,8 @@ test('a follower catches up on a large store, although the leader dies while it 
   await writeAll(cluster, 'new');
 
   behind.start();
-  while (!(await hasBegunSnapshot(leader))) await sleep(1);
+  while (!hasSaid(behind, /fetches the snapshot/)) await sleep(1);
+  assert(cluster.members.some((member) => hasSaid(member, /sends the snapshot .*while it is written/)));
   await leader.kill();
   await cluster.client.put('last', '1');
   leader.start();
@@ -64,4 +64,19 @@ test('a follower catches up on a large store, although the leader dies while it 
   const said = cluster.members.flatMap((member) => member.logLines().map(({ msg }) => msg));
   assert(said.some((msg) => msg.includes('installed the snapshot of entry')));
   assert(!said.some((msg) => msg.includes('the thread that reads the store for snapshots has failed')));
+});
+
+test('a member with a large store and a damaged index file starts with all its data', async () => {
+  await using cluster = await TestCluster.start({ members: 1 });
+  const member = cluster.member(0);
+  await writeAll(cluster, 'old');
+  const expected = await summaryOf(cluster, member);
+  await member.stop();
+  const file = join(member.plan.dataDirectory, 'state', 'index');
+  const bytes = await readFile(file);
+  const middle = bytes.length >>> 1;
+  await writeFile(file, bytes.with(middle, bytes.readUint8(middle) ^ 1));
+  await cluster.startAll();
+  assert.equal(await summaryOf(cluster, member), expected);
+  assert(hasSaid(member, /the index file is missing, old or damaged/));
 });
