@@ -1,6 +1,6 @@
 /** The rows of a table are divided into parts of this size, so that no change copies much. A power of two. */
-export const partRows = 1024;
-export const partBits = 10;
+export const partRows = 4096;
+export const partBits = 12;
 
 /** A list that needs more room than this has an array of its own. */
 const sharingMaxBytes = 1024;
