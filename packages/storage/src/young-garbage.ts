@@ -4,7 +4,7 @@ import { runInNewContext } from 'node:vm';
 /** After so many bytes, young garbage is collected. */
 const passedMaxBytes = 8 * 1024 * 1024;
 
-type Collect = (options: { readonly type: 'minor' }) => void;
+type Collect = (options: { readonly type: 'minor' }) => unknown;
 
 let collect: Collect | null = null;
 let passedBytes = 0;
