@@ -99,7 +99,7 @@ describe('the index file', () => {
     fill(driver);
     writeCheckpoint(engine, driver);
     const old = engine.file.content;
-    for (let number = 0; number < 11; number++) driver.put('k1', `newer ${number}`);
+    for (let number = 0; number < 10; number++) driver.put('k1', `newer ${number}`);
     writeCheckpoint(engine, driver);
     const good = engine.file.content;
     const expected = contentOf(driver.store);
@@ -261,13 +261,13 @@ describe('the index file', () => {
     writeCheckpoint(engine, driver);
   });
 
-  test('is written again only when there are half as many new versions as it has', () => {
+  test('is written again only when a quarter of its versions is new', () => {
     const engine = new RereadEngine();
     const driver = new StoreDriver(Store.open(engine, options));
     for (let number = 0; number < 100; number++) driver.put('k', `${number}`);
     writeCheckpoint(engine, driver);
     const { content } = engine.file;
-    for (let number = 0; number < 49; number++) {
+    for (let number = 0; number < 24; number++) {
       driver.put('k', `${number}`);
       driver.store.tidy();
     }

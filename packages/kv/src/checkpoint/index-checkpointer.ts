@@ -9,7 +9,7 @@ import { PartWriter } from './checkpoint-part.ts';
 
 /** When checkpoints are written, and how. */
 export type CheckpointOptions = {
-  /** A checkpoint is due when a start would read so many records, and half of the index. */
+  /** A checkpoint is due when a start would read so many records, and a quarter of the index. */
   readonly minRecords: number;
   /** The most keys that are written at a time, and half of the most versions. */
   readonly partMaxKeys: number;
@@ -19,7 +19,7 @@ export type CheckpointOptions = {
 export const defaultCheckpointOptions: CheckpointOptions = { minRecords: 50_000, partMaxKeys: 2048 };
 
 /** A checkpoint is due when this part of the index is not in the last one. */
-const outdatedPart = 1 / 2;
+const outdatedPart = 1 / 4;
 /** A part ends with the key that exceeds this length of all keys together. */
 const partMaxKeyBytes = 1024 * 1024;
 /** How many keys may be visited for each one that can be written. Others are newer than the checkpoint. */
