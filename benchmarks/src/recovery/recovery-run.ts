@@ -29,7 +29,7 @@ const compactionTimeoutMs = 600_000;
 /** etcd refuses membership changes until all members have been connected for a while. */
 const membershipTimeoutMs = 60_000;
 /** After this time, an empty member counts as one that does not catch up. */
-const catchUpMaxMs = 180_000;
+const catchUpMaxMsPerMillionKeys = 60_000;
 
 /** Measures a new cluster of three members. */
 export async function measureRecovery(
@@ -208,7 +208,7 @@ async function replace(
   await cluster.stopMember(index, 'SIGTERM');
   await cluster.wipeMember(index);
   await changeMembers(client, isMember, () => client.addMember([peerUrl]), signal);
-  const limit = AbortSignal.timeout(catchUpMaxMs);
+  const limit = AbortSignal.timeout(catchUpMaxMsPerMillionKeys * Math.ceil(options.keys / 1_000_000));
   const either = AbortSignal.any([signal, limit]);
   try {
     return await start(cluster, index, () =>
