@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { eventually } from './harness/eventually.ts';
 import type { MemberProcess } from './harness/member-process.ts';
 import { TestCluster } from './harness/test-cluster.ts';
@@ -51,8 +50,9 @@ test('a follower catches up on a large store, although the leader dies after it 
   await writeAll(cluster, 'new');
 
   behind.start();
-  while (!hasSaid(behind, /fetches the snapshot/)) await sleep(1);
-  assert(cluster.members.some((member) => hasSaid(member, /sends the snapshot .*while it is written/)));
+  await eventually('the follower fetches a half-written snapshot', () => {
+    assert(hasSaid(behind, /fetches the snapshot .* still being written/));
+  });
   await leader.kill();
   await cluster.client.put('last', '1');
   leader.start();
