@@ -20,7 +20,7 @@ export class KeyOrder {
   append(row: number): void {
     const rows = this.#blocks.at(-1);
     if (rows === undefined || rows.length === blockMaxRows) this.#blocks.push([row]);
-    // The copy has no room for more.
+    // A list that has grown reserves spare memory, and its copy does not.
     else if (rows.push(row) === blockMaxRows) this.#blocks[this.#blocks.length - 1] = rows.slice();
   }
 

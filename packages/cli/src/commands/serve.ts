@@ -87,7 +87,7 @@ OS/Arch: ${platform}/${arch}
 }
 
 async function serve(flags: readonly string[], given: ServeOptions, parts: CommandParts): Promise<void> {
-  // V8 takes requests that wait for the disk for long-lived objects, and then creates all later ones in its old generation,
+  // Requests survive collections while they wait for the disk. V8 would then create all later ones in its old generation,
   // where only a full collection frees them. An embedded member does not set this, because the process is not its own.
   setFlagsFromString('--no-allocation-site-pretenuring');
   const { context } = parts;
