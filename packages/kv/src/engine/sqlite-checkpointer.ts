@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import type { Worker } from 'node:worker_threads';
 import type { EngineUpkeep } from './engine.ts';
 import type { Checkpointed, CheckpointRequest } from './sqlite-checkpoint-worker.ts';
@@ -10,6 +9,8 @@ const checkpointBytes = 4 * 1024 * 1024;
 const longLogPages = 2048;
 /** The file of a log longer than this, 64 MiB, should also be truncated. */
 const veryLongLogPages = 8192;
+/** After so many threads in a row have died without an answer, no other is started. */
+const deathsMax = 3;
 
 /**
  * The work of the thread. SQLite's log starts again from its beginning only after all of it was copied, which new
@@ -20,8 +21,8 @@ const veryLongLogPages = 8192;
 type Phase = 'idle' | 'copying' | 'finishing' | 'truncating' | 'over';
 
 /**
- * Copies SQLite's write-ahead log into the database file in another thread, which starts when it is first needed. If
- * the thread fails, SQLite copies a long log itself during a commit.
+ * Copies SQLite's write-ahead log into the database file in another thread, which starts when it is first needed. A
+ * thread that dies is replaced. If that does not help, SQLite copies a long log itself during a commit.
  */
 export class SqliteCheckpointer {
   readonly #file: string;
@@ -29,6 +30,7 @@ export class SqliteCheckpointer {
   #worker: Worker | null = null;
   #phase: Phase = 'idle';
   #bytes = 0;
+  #deaths = 0;
 
   /** `release` is called after each copy. It must end an open read transaction, which blocks the log. */
   constructor(file: string, release: () => void) {
@@ -65,7 +67,7 @@ export class SqliteCheckpointer {
   async close(): Promise<void> {
     if (this.#worker === null || this.#phase === 'over') return;
     this.#phase = 'over';
-    const exited = once(this.#worker, 'exit');
+    const exited = new Promise((resolve) => this.#worker?.once('exit', resolve));
     this.#worker.ref();
     this.#worker.postMessage('close' satisfies CheckpointRequest);
     await exited;
@@ -90,15 +92,24 @@ export class SqliteCheckpointer {
   #start(): Worker {
     const worker = startThread('engine/sqlite-checkpoint-worker', this.#file);
     worker.on('message', (answer: Checkpointed) => this.#checkpointed(answer));
-    worker.on('error', () => {
-      this.#phase = 'over';
-    });
+    // The thread ends after an error, and no data is lost. If the disk is the cause, the next commit reports that.
+    worker.on('error', () => undefined);
+    worker.once('exit', () => this.#ended());
     worker.unref(); // A listener for messages would undo this.
     return worker;
   }
 
+  /** Nobody may wait any longer for the work of the thread. */
+  #ended(): void {
+    if (this.#phase === 'over') return;
+    this.#worker = null;
+    this.#deaths += 1;
+    this.#phase = this.#deaths < deathsMax ? 'idle' : 'over';
+  }
+
   #checkpointed({ logPages }: Checkpointed): void {
     if (this.#phase === 'over') return;
+    this.#deaths = 0;
     this.#release();
     if (this.#phase === 'copying' && logPages > longLogPages) {
       this.#ask('finishing', 'checkpoint');
