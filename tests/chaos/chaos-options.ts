@@ -1,11 +1,13 @@
 import { randomInt } from 'node:crypto';
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { type FaultKind, faultKinds } from './schedule.ts';
+import { type FaultKind, faultKinds, largeStoreMinKeys, needKeys } from './schedule.ts';
 
 export type ChaosOptions = {
   /** The duration of the faults. */
   readonly minutes: number;
   readonly members: number;
+  /** How many keys are written before the faults, beside the few that clients use. */
+  readonly keys: number;
   readonly seed: number;
   readonly engine: 'sqlite' | 'lmdb' | 'memory';
   readonly replication: 'pipelined' | 'vanilla';
@@ -27,6 +29,7 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
     .addOption(
       new Option('--members <count>').choices(['1', '3', '5', '7', '9']).default('3').argParser(String),
     )
+    .option('--keys <count>', 'fills the store first, with values of 256 bytes', integerOf, 0)
     .option('--seed <seed>', 'draws faults and calls (default: a random one, which is printed)', integerOf)
     .addOption(new Option('--engine <engine>').choices(['sqlite', 'lmdb', 'memory']).default('sqlite'))
     .addOption(new Option('--replication <mode>').choices(['pipelined', 'vanilla']).default('pipelined'))
@@ -42,6 +45,10 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
   const { members, seed, ...rest } = command.opts<
     Omit<ChaosOptions, 'members' | 'seed'> & { members: string; seed?: number }
   >();
+  const needy = rest.faults === faultKinds ? undefined : rest.faults.find((kind) => needKeys.has(kind));
+  if (needy !== undefined && rest.keys < largeStoreMinKeys) {
+    command.error(`error: the fault ${needy} needs a large store. Add --keys ${largeStoreMinKeys} or more.`);
+  }
   return { ...rest, members: Number(members), seed: seed ?? randomInt(1, 1_000_000) };
 }
 
@@ -51,6 +58,7 @@ export function commandOf(options: ChaosOptions): string {
   return [
     `npm run chaos -- --minutes ${options.minutes}`,
     `--members ${options.members}`,
+    `--keys ${options.keys}`,
     `--seed ${options.seed}`,
     `--engine ${options.engine}`,
     `--replication ${options.replication}`,

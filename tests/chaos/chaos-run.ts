@@ -6,11 +6,12 @@ import { drawWorkload, type WorkloadPlan } from '@quorate/simulator';
 import { eventually } from '../system/harness/eventually.ts';
 import { TestCluster } from '../system/harness/test-cluster.ts';
 import { Auditor } from './auditor.ts';
+import { Ballast, ballastPrefix } from './ballast.ts';
 import { CallHistory } from './call-history.ts';
 import { ChaosClient } from './chaos-client.ts';
 import type { ChaosOptions } from './chaos-options.ts';
 import { ChaosWatcher, judgeWatchers } from './chaos-watcher.ts';
-import { FaultInjector } from './fault-injector.ts';
+import { FaultInjector, fetchesDraft, hasFetched } from './fault-injector.ts';
 import { judge } from './judge.ts';
 import { Members } from './members.ts';
 import type { Fault, FaultKind } from './schedule.ts';
@@ -32,6 +33,10 @@ export type ChaosFigures = {
   readonly skipped: number;
   /** The number of snapshots that members fetched because the log was compacted. */
   readonly snapshots: number;
+  /** How often a follower began to fetch a half-written snapshot, and a member could not use its index file. */
+  readonly drafts: number;
+  readonly damagedIndexes: number;
+  readonly killedThreads: number;
   /** The number of chunks that went through proxies. */
   readonly chunks: number;
   /** The time from the end of the faults until all clients were served again. */
@@ -53,6 +58,8 @@ const memberFlags = [
   '--log-level=info',
 ];
 
+const mortalThreads = new URL('./mortal-threads.ts', import.meta.url).href;
+
 /** The number of clients for each single member, and of clients that use all members. */
 const clientsPerMember = 2;
 const roamingClients = 2;
@@ -66,6 +73,7 @@ export class ChaosRun implements AsyncDisposable {
   readonly #stack: AsyncDisposableStack;
   readonly #network: Network;
   readonly #members: Members;
+  readonly #ballast: Ballast;
   readonly #clients: readonly ChaosClient[];
   readonly #watchers: readonly ChaosWatcher[];
   readonly #auditor: Auditor;
@@ -75,15 +83,17 @@ export class ChaosRun implements AsyncDisposable {
     readonly options: ChaosOptions;
     readonly cluster: TestCluster;
     readonly network: Network;
+    readonly ballast: Ballast;
     readonly doors: readonly string[];
     readonly stack: AsyncDisposableStack;
     readonly tell: (line: string) => void;
     readonly wrap: (access: StoreAccess) => StoreAccess;
   }) {
-    const { options, cluster, network, doors, stack, tell, wrap } = parts;
+    const { options, cluster, network, ballast, doors, stack, tell, wrap } = parts;
     this.cluster = cluster;
     this.#stack = stack;
     this.#network = network;
+    this.#ballast = ballast;
     this.#members = new Members(cluster);
     this.#injector = new FaultInjector(this.#members, network, tell);
     const random = seededRandom(options.seed, 'chaos.workload');
@@ -96,7 +106,7 @@ export class ChaosRun implements AsyncDisposable {
     const accessTo = (endpoints: readonly string[]): StoreAccess => {
       const client = new QuorateClient({ endpoints, timeoutMs: random.pick([500, 2_000, 6_000]) });
       stack.use(client);
-      return wrap(accessThrough(client));
+      return wrap(ballast.hiddenFrom(accessThrough(client)));
     };
     const loyal = doors.flatMap((door) => Array.from({ length: clientsPerMember }, () => [door]));
     const roaming = Array.from({ length: roamingClients }, () => doors);
@@ -114,8 +124,10 @@ export class ChaosRun implements AsyncDisposable {
     // One watcher for each member, and one that may use all members.
     this.#watchers = [...doors.map((door) => [door]), doors].map((endpoints, number) => {
       const client = stack.use(new QuorateClient({ endpoints }));
-      return new ChaosWatcher(number, (startRevision) =>
-        client.watch({ prefix: '' }, { startRevision, previous: true }),
+      return new ChaosWatcher(
+        number,
+        (startRevision) => client.watch({ prefix: '' }, { startRevision, previous: true }),
+        ballast.revisions + 2,
       );
     });
     this.#auditor = new Auditor(this.#clients.length, accessTo(doors), this.history);
@@ -138,6 +150,7 @@ export class ChaosRun implements AsyncDisposable {
         `--replication=${options.replication}`,
         `--reads=${options.reads}`,
       ],
+      environment: { NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} --import=${mortalThreads}` },
       exposePeer: async (name, port) => stack.use(await LinkProxy.forPeers(network, name, port)).port,
     });
     stack.use(cluster);
@@ -153,9 +166,12 @@ export class ChaosRun implements AsyncDisposable {
     for (const member of cluster.members) {
       network.introduce((await cluster.status(member)).memberId, member.name);
     }
+    const ballast = await Ballast.write(cluster.client, options.keys);
+    // A member that is behind would answer serializable reads with a revision of the ballast.
+    await checkBallast(cluster, ballast);
     // From now on the proxies can identify the members that connect.
     network.resetAll();
-    return new ChaosRun({ options, cluster, network, doors, stack: stack.move(), tell, wrap });
+    return new ChaosRun({ options, cluster, network, ballast, doors, stack: stack.move(), tell, wrap });
   }
 
   /** A short text about the progress. */
@@ -192,7 +208,9 @@ export class ChaosRun implements AsyncDisposable {
     });
     checks.push({
       property: 'watchers are told everything',
-      problem: (await problemOf(this.#hear())) ?? judgeWatchers(this.#watchers, this.history.records),
+      problem:
+        (await problemOf(this.#hear())) ??
+        judgeWatchers(this.#watchers, this.#ballast.inWholeStore(this.history.records)),
     });
     await Promise.all(this.#watchers.map((watcher) => watcher.stop()));
     await watches;
@@ -233,13 +251,14 @@ export class ChaosRun implements AsyncDisposable {
       }
     });
     await this.cluster.leader();
-    await this.cluster.agreedContent();
+    await this.cluster.agreedContent({ from: '\0', to: ballastPrefix });
+    await checkBallast(this.cluster, this.#ballast);
   }
 
   /** Waits until all watchers have received the last revision. */
   async #hear(): Promise<void> {
     await eventually('every watcher hears of the last revision', () => {
-      const { latestRevision } = this.history;
+      const latestRevision = this.history.latestRevision + this.#ballast.revisions;
       const behind = this.#watchers
         .map(({ revision }) => revision)
         .filter((revision) => revision < latestRevision);
@@ -261,12 +280,19 @@ export class ChaosRun implements AsyncDisposable {
       killed: this.#injector.killed,
       restarted: this.#injector.restarted,
       skipped: this.#injector.skipped,
-      snapshots: this.#members.count(/^has fetched the snapshot/),
+      snapshots: this.#members.count(hasFetched),
+      drafts: this.#members.count(fetchesDraft),
+      damagedIndexes: this.#members.count(/the index file is missing, old or damaged/),
+      killedThreads: this.#members.count(/^a thread is killed/),
       chunks: this.#network.chunks,
       recoveryMs,
       judgeMs,
     };
   }
+}
+
+async function checkBallast(cluster: TestCluster, ballast: Ballast): Promise<void> {
+  for (const member of cluster.running) await cluster.onlyThrough(member, (client) => ballast.check(client));
 }
 
 async function problemOf(work: Promise<void>): Promise<string | null> {

@@ -13,6 +13,7 @@ import type { StoreAccess } from './store-access.ts';
 const options: ChaosOptions = {
   minutes: 1,
   members: 1,
+  keys: 300,
   seed: 1,
   engine: 'memory',
   replication: 'pipelined',

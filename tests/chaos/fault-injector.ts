@@ -1,8 +1,20 @@
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientsParty, type Network, type Party, type Path } from '@quorate/bench';
 import type { MemberProcess } from '../system/harness/member-process.ts';
+import { damageFile } from './file-damage.ts';
 import type { Members } from './members.ts';
 import { type Cut, type Fault, type FaultKind, faultText, type Target } from './schedule.ts';
+
+/** What a follower logs when it is offered a half-written snapshot, and when it has a whole one. */
+export const fetchesDraft = /fetches the snapshot .* still being written/;
+export const hasFetched = /^has fetched the snapshot/;
+const installingAfterMs = 500;
+/** The leader compacts its log within this time, if clients write. */
+const fallBehindMs = 4_000;
+/** After this time, a follower is taken to need no snapshot, or to have got a complete one. */
+const messageTimeoutMs = 10_000;
+const pollMs = 50;
 
 /** Injects the faults of a schedule into a cluster. */
 export class FaultInjector {
@@ -89,7 +101,56 @@ export class FaultInjector {
         const member = await this.#resolve(fault.target);
         return this.#cut([{ from: member.name, to: clientsParty }], fault.cut, fault.forMs);
       }
+      case 'damage-index':
+        return this.#damageIndex(await this.#resolve(fault.target), fault);
+      case 'kill-source':
+        await this.#provokeDraft();
+        return this.#kill([await this.#resolve('leader')], fault.downMs);
+      case 'kill-threads':
+        return this.#killThreadsOfTransfer();
     }
+  }
+
+  async #damageIndex(
+    member: MemberProcess,
+    { damage, percent }: Extract<Fault, { kind: 'damage-index' }>,
+  ): Promise<void> {
+    await this.#claim([member], async () => {
+      this.killed += 1;
+      await member.kill();
+      await damageFile(join(member.plan.dataDirectory, 'state', 'index'), damage, percent);
+      member.start();
+    });
+  }
+
+  /** Lets a follower fall behind. Resolves when it fetches a half-written snapshot, or is not going to. */
+  async #provokeDraft(): Promise<void> {
+    const leader = await this.#resolve('leader');
+    const behind = this.#members.all.filter((member) => member !== leader).slice(0, 1);
+    await this.#kill(behind, fallBehindMs);
+    await this.#awaitMessage(fetchesDraft);
+  }
+
+  /** Resolves when a member logs this once more, or after the time limit. */
+  async #awaitMessage(message: RegExp): Promise<void> {
+    const before = this.#members.count(message);
+    const endMs = performance.now() + messageTimeoutMs;
+    while (this.#members.count(message) === before && performance.now() < endMs) await sleep(pollMs);
+  }
+
+  /** First the leader loses the thread that reads its store, then the follower the one that copies SQLite's log. */
+  async #killThreadsOfTransfer(): Promise<void> {
+    await this.#provokeDraft();
+    await this.#killThreads();
+    await this.#awaitMessage(hasFetched);
+    await sleep(installingAfterMs);
+    await this.#killThreads();
+  }
+
+  async #killThreads(): Promise<void> {
+    await Promise.all(
+      this.#members.all.map((member) => this.#claim([member], () => this.#members.killThreads(member))),
+    );
   }
 
   async #kill(members: readonly MemberProcess[], downMs: number): Promise<void> {

@@ -17,6 +17,7 @@ const options = parseChaosOptions(process.argv.slice(2));
 const faults = drawSchedule({
   seed: options.seed,
   members: options.members,
+  keys: options.keys,
   durationMs: options.minutes * 60_000,
   kinds: options.faults,
 });
@@ -72,6 +73,7 @@ function describe(figures: ChaosFigures, elapsedMs: number): string {
     `calls: ${figures.answered} answered, ${figures.unknown} with unknown outcome, ${figures.failed} failed without effect (${failures.join(', ')})`,
     `faults: ${kinds.join(', ') || 'none'}`,
     `processes: ${figures.killed} killed, ${figures.restarted} restarted, ${figures.skipped} left alone as others dealt with them; ${figures.snapshots} snapshots fetched; ${figures.chunks} pieces of data through proxies`,
+    `${figures.drafts} half-written snapshots offered, ${figures.damagedIndexes} starts without a sound index file, ${figures.killedThreads} threads killed`,
     `live again after ${recovery}, history judged in ${(figures.judgeMs / 1000).toFixed(1)} s`,
   ].join('\n');
 }

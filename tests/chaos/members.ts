@@ -4,7 +4,7 @@ import type { TestCluster } from '../system/harness/test-cluster.ts';
 
 /** A member that does not answer within this time does not count as the leader. */
 const statusTimeoutMs = 500;
-/** The time limit for each member in a rolling restart. */
+/** How long a fault waits for a member that may just have started. */
 const servesTimeoutMs = 5_000;
 
 /**
@@ -93,7 +93,13 @@ export class Members {
     await client.count({ prefix: '' }).catch(() => undefined); // Others do harm as well: it may not get there.
   }
 
-  async #status(member: MemberProcess): Promise<MemberStatus | null> {
-    return this.#cluster.client.status(member.endpoint, { timeoutMs: statusTimeoutMs }).catch(() => null);
+  /** Kills the worker threads of a process: see mortal-threads.ts. One that does not answer may not have loaded that. */
+  async killThreads(member: MemberProcess): Promise<void> {
+    const status = await this.#status(member, servesTimeoutMs);
+    if (status !== null && member.pid !== null) process.kill(member.pid, 'SIGUSR2');
+  }
+
+  async #status(member: MemberProcess, timeoutMs = statusTimeoutMs): Promise<MemberStatus | null> {
+    return this.#cluster.client.status(member.endpoint, { timeoutMs }).catch(() => null);
   }
 }

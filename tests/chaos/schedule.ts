@@ -1,4 +1,5 @@
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
+import { type FileDamage, fileDamages } from './file-damage.ts';
 
 /** A member by its position, or the leader at the start of the fault. */
 export type Target = number | 'leader';
@@ -68,7 +69,18 @@ export type FaultBody =
       readonly target: Target;
       readonly cut: 'late' | 'lost';
       readonly forMs: number;
-    };
+    }
+  /** SIGKILL, and a start with a damaged index file. */
+  | {
+      readonly kind: 'damage-index';
+      readonly target: Target;
+      readonly damage: FileDamage;
+      readonly percent: number;
+    }
+  /** A follower falls behind. The leader is killed when it has offered a half-written snapshot. */
+  | { readonly kind: 'kill-source'; readonly downMs: number }
+  /** The same, but the worker threads of all members are killed instead, and again during the installation. */
+  | { readonly kind: 'kill-threads' };
 
 export type FaultKind = Fault['kind'];
 
@@ -86,6 +98,9 @@ export const faultKinds = [
   'slow',
   'reset',
   'lost-answers',
+  'damage-index',
+  'kill-source',
+  'kill-threads',
 ] as const satisfies readonly FaultKind[];
 
 /** The kinds of faults that need at least two members. */
@@ -96,28 +111,45 @@ const needOthers: ReadonlySet<FaultKind> = new Set<FaultKind>([
   'broken-link',
   'delay',
   'slow',
+  'kill-source',
+  'kill-threads',
 ]);
+
+/** The kinds of faults that need a large store. A small one has no index file, and writes a snapshot at once. */
+export const needKeys: ReadonlySet<FaultKind> = new Set<FaultKind>([
+  'damage-index',
+  'kill-source',
+  'kill-threads',
+]);
+export const largeStoreMinKeys = 50_000;
 
 /** The mean time between the starts of faults. Some faults then overlap, and others do not. */
 const meanGapMs = 2_500;
 const shortestGapMs = 100;
+/** A large store needs longer to recover. At the pace of a small one, it would answer hardly any call. */
+const gapMsPerKey = 0.03;
 
 /** Draws faults of these kinds. The same arguments give the same schedule. */
 export function drawSchedule(options: {
   readonly seed: number;
   readonly members: number;
+  /** The size of the store. */
+  readonly keys: number;
   readonly durationMs: number;
   readonly kinds: readonly FaultKind[];
 }): readonly Fault[] {
-  const kinds = options.kinds.filter((kind) => options.members > 1 || !needOthers.has(kind));
+  const kinds = options.kinds
+    .filter((kind) => options.members > 1 || !needOthers.has(kind))
+    .filter((kind) => options.keys >= largeStoreMinKeys || !needKeys.has(kind));
   if (kinds.length === 0) {
     return [];
   }
   const random = seededRandom(options.seed, 'chaos.faults');
+  const gapMs = meanGapMs + options.keys * gapMsPerKey;
   const faults: Fault[] = [];
   for (;;) {
     const previousMs = faults.at(-1)?.atMs ?? 0;
-    const atMs = previousMs + shortestGapMs + Math.round(random.exponential(meanGapMs - shortestGapMs));
+    const atMs = previousMs + shortestGapMs + Math.round(random.exponential(gapMs - shortestGapMs));
     if (atMs >= options.durationMs) {
       return faults;
     }
@@ -136,9 +168,13 @@ function drawBody(kind: FaultKind, members: number, random: RandomStream): Fault
     case 'restart':
       return { kind, target, downMs };
     case 'kill-all':
+    case 'kill-source':
       return { kind, downMs };
     case 'rolling-restart':
+    case 'kill-threads':
       return { kind };
+    case 'damage-index':
+      return { kind, target, damage: random.pick(fileDamages), percent: random.integer(100) };
     case 'pause':
       return { kind, target, forMs };
     case 'partition': {

@@ -1,7 +1,7 @@
 import type { StoreOperation } from '@quorate/simulator';
 import type { CallRecord } from '../../chaos/call-history.ts';
 import type { StoreAccess } from '../../chaos/store-access.ts';
-import { type StoreView, viewOperation, viewResult } from './store-view.ts';
+import { type StoreView, viewOperation, viewResult } from '../../chaos/store-view.ts';
 
 /**
  * The keys with a prefix as a store of their own, so that clients and checks that know only whole stores can use a part

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { type MemberStatus, QuorateClient, type QuorateClientOptions } from '@quorate/client';
+import { type KeyRange, type MemberStatus, QuorateClient, type QuorateClientOptions } from '@quorate/client';
 import { type ClusterSecurity, MutualTls, plaintext } from './cluster-security.ts';
 import { eventually, HopelessError } from './eventually.ts';
 import { freePorts } from './free-ports.ts';
@@ -13,6 +13,8 @@ export type TestClusterOptions = {
   readonly flags?: readonly string[];
   /** Additional flags for the member with this index, from 0. */
   readonly flagsOf?: (index: number) => readonly string[];
+  /** Additional variables for all members. */
+  readonly environment?: Readonly<Record<string, string>>;
   /**
    * The election timeout. Default: 10,000. It is long, so that a leader is not deposed because the machine is busy. If
    * a leader is killed, its connections close, and followers notice that at once. Tests with leaders that hang use a
@@ -185,10 +187,10 @@ export class TestCluster implements AsyncDisposable {
     });
   }
 
-  /** All keys and values in one member's own data, as text. */
-  async contentOf(member: MemberProcess): Promise<readonly string[]> {
+  /** The keys and values in one member's own data, as text. */
+  async contentOf(member: MemberProcess, range: KeyRange = { prefix: '' }): Promise<readonly string[]> {
     return this.onlyThrough(member, async (client) => {
-      const { items } = await client.rangePage({ prefix: '' }, { serializable: true });
+      const { items } = await client.rangePage(range, { serializable: true });
       return items.map(
         (entry) => `${entry.keyText()}=${entry.text()} @${entry.modRevision} v${entry.version}`,
       );
@@ -196,9 +198,11 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /** Waits until all running members have the same content, and returns it. */
-  async agreedContent(): Promise<readonly string[]> {
+  async agreedContent(range?: KeyRange): Promise<readonly string[]> {
     return eventually('the members have the same content', async () => {
-      const [first, ...others] = await Promise.all(this.running.map((member) => this.contentOf(member)));
+      const [first, ...others] = await Promise.all(
+        this.running.map((member) => this.contentOf(member, range)),
+      );
       assert(first !== undefined);
       for (const other of others) {
         assert.deepEqual(other, first);
@@ -249,6 +253,7 @@ async function planMembers(
       peerPort,
       dataDirectory,
       logFile: join(directory, `${name}.log`),
+      environment: options.environment ?? {},
       args: [
         `--name=${name}`,
         `--data-dir=${dataDirectory}`,
