@@ -39,7 +39,7 @@ export const checkpointMutations: readonly Mutation[] = [
         replace: 'getUint32(0, true);',
       },
     ],
-    detectors: [checkpointTests],
+    detectors: [simulate(10, '--scenario', 'large-state'), checkpointTests],
   },
   {
     name: 'record-after-checkpoint-lost',

@@ -1,4 +1,4 @@
-import { type Mutation, tests } from './mutation.ts';
+import { type Mutation, simulate, tests } from './mutation.ts';
 
 const kv = 'packages/kv/src';
 const kvTests = [
@@ -58,7 +58,19 @@ export const snapshotContentMutations: readonly Mutation[] = [
         replace: 'next = lastPosition + 2;',
       },
     ],
-    detectors: [streamTests],
+    detectors: [simulate(10, '--scenario', 'large-state'), streamTests],
+  },
+  {
+    name: 'dead-thread-awaited',
+    fault: "an installation waits for ever when the thread that copies SQLite's log has died",
+    edits: [
+      {
+        file: `${kv}/engine/sqlite-checkpointer.ts`,
+        find: "worker.once('exit', () => this.#ended());",
+        replace: '',
+      },
+    ],
+    detectors: [tests(`${kv}/engine/sqlite-checkpointer.test.ts`)],
   },
   {
     name: 'snapshot-drops-the-boundary',

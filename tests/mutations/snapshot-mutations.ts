@@ -232,7 +232,7 @@ export const snapshotMutations: readonly Mutation[] = [
         replace: 'break;',
       },
     ],
-    detectors: [draftTests],
+    detectors: [simulate(10, '--scenario', 'large-state'), draftTests],
   },
   {
     name: 'drafts-mixed',

@@ -3,15 +3,13 @@ import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { describe, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import type { EngineView } from './engine/engine.ts';
 import { MemoryEngine } from './engine/memory-engine.ts';
-import type { EncodedRecords } from './engine/record-thread.ts';
 import { SqliteEngine } from './engine/sqlite-engine.ts';
 import { KeyIndex } from './key-index.ts';
-import { recordChunks } from './snapshot-encoder.ts';
 import { Store } from './store.ts';
 import { decodeState } from './store-state.ts';
 import { StoreSnapshot } from './store-snapshot.ts';
+import { DyingThread } from './testing/dying-thread.ts';
 import { withDirectory } from './testing/engine-contract.ts';
 import { StoreDriver } from './testing/store-driver.ts';
 
@@ -79,21 +77,9 @@ describe('the stream of a large snapshot', () => {
     const engine = new MemoryEngine();
     fill(new StoreDriver(Store.open(engine, { commitMaxEntries: 1 })));
     const whole = [...new StoreSnapshot(engine.openView(), new KeyIndex(), () => undefined).chunks()];
-    const counts = { facts: 0, records: 0 };
-    const encoded: EncodedRecords[] = [];
-    for (const chunk of recordChunks(engine.openView().records(), counts)) {
-      encoded.push({ chunk, records: counts.records, lastPosition: counts.records });
-    }
-    for (const sent of [0, 1, encoded.length]) {
-      const view: EngineView = Object.assign(engine.openView(), {
-        encodeInThread: () => ({
-          async *chunks() {
-            yield* encoded.slice(0, sent);
-          },
-          close: async () => undefined,
-          failure: new Error('it has died'),
-        }),
-      });
+    for (const sent of [0, 1, Infinity]) {
+      const view = engine.openView();
+      view.encodeInThread = () => new DyingThread(view, sent);
       const snapshot = new StoreSnapshot(view, new KeyIndex(), () => undefined);
       assert.equal(await summaryOf(snapshot.stream()), await summaryOf(whole), `after ${sent} chunks`);
     }

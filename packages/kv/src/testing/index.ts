@@ -1,3 +1,4 @@
+export { DyingThread } from './dying-thread.ts';
 export { ModelAuth } from './model/model-auth.ts';
 export { execute } from './model/store-execution.ts';
 export {

@@ -9,12 +9,14 @@ import {
   type PositionedRecord,
   type StoredRecord,
 } from '@quorate/kv';
+import { DyingThread } from '@quorate/kv/testing';
 import type { RandomStream } from '@quorate/raft/testing';
 import type { FileSystem } from '@quorate/storage';
 import type { Life } from '../host/life.ts';
 
 /** The one file in an engine's directory that represents all its files. */
 const engineFile = 'engine';
+const threadChunksBound = 8;
 
 /** The engine of a host, and how it behaves when a process ends. */
 export type EngineMedium = {
@@ -220,8 +222,11 @@ class HostedEngine implements Engine {
     return this.#inner.readFrom(position, maxRecords);
   }
 
+  /** The thread for a snapshot dies after a few chunks. The entry decides when, so that no random number is used. */
   openView(): EngineView {
-    return this.#inner.openView();
+    const view = this.#inner.openView();
+    view.encodeInThread = ({ appliedIndex }) => new DyingThread(view, appliedIndex % threadChunksBound);
+    return view;
   }
 
   /** Does not wait for a real disk, which would take all of the simulated time. */

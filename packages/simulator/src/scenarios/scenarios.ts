@@ -5,6 +5,7 @@ import { followerAfterCompaction } from './follower-after-compaction.ts';
 import { halfWrittenSnapshot } from './half-written-snapshot.ts';
 import { interruptedInstall } from './interrupted-install.ts';
 import { laggingFollower } from './lagging-follower.ts';
+import { largeState } from './large-state.ts';
 import { leaderChangeDuringTransfer } from './leader-change-during-transfer.ts';
 import { misdirectedRepair } from './misdirected-repair.ts';
 import { pausedLeader } from './paused-leader.ts';
@@ -36,6 +37,7 @@ export const scenarios: readonly Scenario[] = [
   misdirectedRepair,
   laggingFollower,
   halfWrittenSnapshot,
+  largeState,
 ];
 
 /** Throws a RangeError for an unknown name. */
