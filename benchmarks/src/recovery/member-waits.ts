@@ -5,6 +5,7 @@ import { keyName, keyPrefix, type MemberPlan } from '@quorate/bench';
 import { type MemberStatus, QuorateClient, QuorateError } from '@quorate/client';
 
 const pollMs = 10;
+const writeEveryMs = 100;
 const timeoutMs = 300_000;
 
 /** A client of a single member with short pauses between attempts, because the waiting time is measured. */
@@ -39,7 +40,10 @@ export async function awaitServing(member: MemberPlan, signal: AbortSignal): Pro
   await client.get(keyName(0), { signal });
 }
 
-/** Resolves when a member has applied all entries of the leader, and its own data has all keys. */
+/**
+ * Resolves when a member has applied all entries of the leader, and its own data has all keys. Meanwhile it writes a
+ * little: in an idle cluster, a member of etcd 3.7 that takes long to load a snapshot never begins to serve.
+ */
 export async function awaitCaughtUp(
   member: MemberPlan,
   leader: MemberPlan,
@@ -56,9 +60,20 @@ export async function awaitCaughtUp(
   const hasAllKeys = async (): Promise<boolean> => {
     return (await client.count({ prefix: keyPrefix }, { serializable: true, signal })) === keys;
   };
-  while (!((await hasApplied()) && (await hasAllKeys()))) {
-    signal.throwIfAborted();
-    await sleep(pollMs);
+  let isOver = false;
+  const poll = async (): Promise<void> => {
+    while (!((await hasApplied()) && (await hasAllKeys()))) await sleep(pollMs, undefined, { signal });
+  };
+  const write = async (): Promise<void> => {
+    while (!isOver) {
+      await leading.put('sign-of-life', '', { signal });
+      await sleep(writeEveryMs);
+    }
+  };
+  try {
+    await Promise.race([poll(), write()]);
+  } finally {
+    isOver = true;
   }
 }
 
