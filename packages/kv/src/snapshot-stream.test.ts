@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { describe, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
+import type { Worker } from 'node:worker_threads';
 import { MemoryEngine } from './engine/memory-engine.ts';
 import { SqliteEngine } from './engine/sqlite-engine.ts';
 import { KeyIndex } from './key-index.ts';
@@ -84,6 +86,28 @@ describe('the stream of a large snapshot', () => {
       assert.equal(await summaryOf(snapshot.stream()), await summaryOf(whole), `after ${sent} chunks`);
     }
   });
+
+  test(
+    'is complete when a real thread is killed, and tells of that',
+    { skip: availableParallelism() === 1 },
+    () =>
+      withDirectory(async (directory) => {
+        const engine = SqliteEngine.open({ directory });
+        const driver = new StoreDriver(Store.open(engine));
+        fill(driver);
+        const snapshot = driver.store.openSnapshot();
+        await setTimeout(0); // Until then, the process may still announce the engine's own thread.
+        const started = once(process, 'worker');
+        const chunks: Uint8Array[] = [];
+        for await (const chunk of snapshot.stream()) {
+          if (chunks.push(chunk) === 5) await ((await started)[0] as Worker).terminate();
+        }
+        assert.equal(await summaryOf(chunks), await summaryOf(snapshot.chunks()));
+        assert.match(snapshot.threadFailure?.message ?? '', /ended with code 1/);
+        snapshot.close();
+        await driver.store.close();
+      }),
+  );
 
   test('ends when the snapshot is closed while it waits', () =>
     withDirectory(async (directory) => {

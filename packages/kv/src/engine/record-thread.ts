@@ -1,4 +1,4 @@
-import { on, once } from 'node:events';
+import { on } from 'node:events';
 import type { Worker } from 'node:worker_threads';
 import { startThread } from './start-thread.ts';
 
@@ -55,12 +55,15 @@ export class RecordThread {
     this.#worker = worker;
     this.#allowance = allowance;
     this.#messages = on(worker, 'message', { close: ['exit'] }) as AsyncIterator<[EncodedRecords]>;
-    this.ended = once(worker, 'exit').then(
-      () => undefined,
-      (error: unknown) => {
-        this.#failure = error instanceof Error ? error : new Error(String(error));
-      },
-    );
+    worker.on('error', (error: unknown) => {
+      this.#failure = error instanceof Error ? error : new Error(String(error));
+    });
+    this.ended = new Promise((resolve) => {
+      worker.once('exit', (code) => {
+        if (code !== 0) this.#failure ??= new Error(`it has ended with code ${code}`);
+        resolve();
+      });
+    });
     // A thread whose chunks nobody takes must not keep the process alive. A listener for messages would undo this.
     worker.unref();
   }

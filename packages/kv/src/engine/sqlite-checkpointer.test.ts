@@ -20,8 +20,12 @@ async function overwhelm(checkpointer: SqliteCheckpointer): Promise<Worker> {
 
 test('nobody waits for a thread that was killed, and another one takes its place', () =>
   withDirectory(async (directory) => {
-    const checkpointer = new SqliteCheckpointer(path.join(directory, 'file'), () => undefined);
+    let isReading = true;
+    const checkpointer = new SqliteCheckpointer(path.join(directory, 'file'), () => {
+      isReading = false;
+    });
     await (await overwhelm(checkpointer)).terminate();
+    assert.equal(isReading, false);
     assert.equal(checkpointer.upkeep, 'done');
     await once(await overwhelm(checkpointer), 'message');
     await checkpointer.close();

@@ -102,6 +102,7 @@ export class SqliteCheckpointer {
   /** Nobody may wait any longer for the work of the thread. */
   #ended(): void {
     if (this.#phase === 'over') return;
+    this.#release(); // It may have truncated the log, and then an older transaction cannot write.
     this.#worker = null;
     this.#deaths += 1;
     this.#phase = this.#deaths < deathsMax ? 'idle' : 'over';
