@@ -37,8 +37,13 @@ export class Ballast {
   hiddenFrom(access: StoreAccess): StoreAccess {
     const inward = shiftedBy(this.revisions);
     const outward = shiftedBy(-this.revisions);
-    return async (operation, signal) =>
-      viewResult(await access(viewOperation(operation, inward), signal), outward);
+    return async (operation, signal) => {
+      const result = viewResult(await access(viewOperation(operation, inward), signal), outward);
+      // A member that has restarted may still apply the ballast. For clients that is the empty store.
+      const mayBeOld = operation.type === 'range' && operation.serializable;
+      const isOlder = result.type === 'range' && result.revision !== null && result.revision < 1;
+      return mayBeOld && isOlder ? { ...result, revision: 1 } : result;
+    };
   }
 
   /** Calls through `hiddenFrom`, with the results as the store gave them. */

@@ -11,7 +11,7 @@ import { CallHistory } from './call-history.ts';
 import { ChaosClient } from './chaos-client.ts';
 import type { ChaosOptions } from './chaos-options.ts';
 import { ChaosWatcher, judgeWatchers } from './chaos-watcher.ts';
-import { FaultInjector, fetchesDraft, hasFetched } from './fault-injector.ts';
+import { FaultInjector } from './fault-injector.ts';
 import { judge } from './judge.ts';
 import { Members } from './members.ts';
 import type { Fault, FaultKind } from './schedule.ts';
@@ -167,8 +167,7 @@ export class ChaosRun implements AsyncDisposable {
       network.introduce((await cluster.status(member)).memberId, member.name);
     }
     const ballast = await Ballast.write(cluster.client, options.keys);
-    // A member that is behind would answer serializable reads with a revision of the ballast.
-    await checkBallast(cluster, ballast);
+    await checkBallast(cluster, ballast); // The faults begin when all members have it.
     // From now on the proxies can identify the members that connect.
     network.resetAll();
     return new ChaosRun({ options, cluster, network, ballast, doors, stack: stack.move(), tell, wrap });
@@ -280,8 +279,8 @@ export class ChaosRun implements AsyncDisposable {
       killed: this.#injector.killed,
       restarted: this.#injector.restarted,
       skipped: this.#injector.skipped,
-      snapshots: this.#members.count(hasFetched),
-      drafts: this.#members.count(fetchesDraft),
+      snapshots: this.#members.count(/^has fetched the snapshot/),
+      drafts: this.#members.count(/^fetches the snapshot .* still being written/),
       damagedIndexes: this.#members.count(/the index file is missing, old or damaged/),
       killedThreads: this.#members.count(/^a thread is killed/),
       chunks: this.#network.chunks,

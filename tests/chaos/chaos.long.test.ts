@@ -11,5 +11,6 @@ test('a large store passes every check when threads die during the transfer of a
     checks.filter(({ problem }) => problem !== null),
     [],
   );
-  assert(figures.killedThreads > 0);
+  assert(figures.snapshots > 0, 'a snapshot was fetched');
+  assert(figures.killedThreads > 0, 'threads were killed');
 });

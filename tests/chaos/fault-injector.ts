@@ -1,20 +1,13 @@
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { clientsParty, type Network, type Party, type Path } from '@quorate/bench';
 import type { MemberProcess } from '../system/harness/member-process.ts';
-import { damageFile } from './file-damage.ts';
+import { damageIndexFile } from '../system/harness/file-damage.ts';
+import { LogTail } from './log-tail.ts';
 import type { Members } from './members.ts';
 import { type Cut, type Fault, type FaultKind, faultText, type Target } from './schedule.ts';
 
-/** What a follower logs when it is offered a half-written snapshot, and when it has a whole one. */
-export const fetchesDraft = /fetches the snapshot .* still being written/;
-export const hasFetched = /^has fetched the snapshot/;
+/** So long after it has a snapshot, a member with a large store is in the middle of the installation. */
 const installingAfterMs = 500;
-/** The leader compacts its log within this time, if clients write. */
-const fallBehindMs = 4_000;
-/** After this time, a follower is taken to need no snapshot, or to have got a complete one. */
-const messageTimeoutMs = 10_000;
-const pollMs = 50;
 
 /** Injects the faults of a schedule into a cluster. */
 export class FaultInjector {
@@ -104,7 +97,7 @@ export class FaultInjector {
       case 'damage-index':
         return this.#damageIndex(await this.#resolve(fault.target), fault);
       case 'kill-source':
-        await this.#provokeDraft();
+        await this.#provokeTransfer();
         return this.#kill([await this.#resolve('leader')], fault.downMs);
       case 'kill-threads':
         return this.#killThreadsOfTransfer();
@@ -118,31 +111,30 @@ export class FaultInjector {
     await this.#claim([member], async () => {
       this.killed += 1;
       await member.kill();
-      await damageFile(join(member.plan.dataDirectory, 'state', 'index'), damage, percent);
+      await damageIndexFile(member, damage, percent);
       member.start();
     });
   }
 
-  /** Lets a follower fall behind. Resolves when it fetches a half-written snapshot, or is not going to. */
-  async #provokeDraft(): Promise<void> {
+  /** Lets a follower fall behind. Resolves to its log when it begins to fetch a snapshot, or to null if it does not. */
+  async #provokeTransfer(): Promise<LogTail | null> {
     const leader = await this.#resolve('leader');
-    const behind = this.#members.all.filter((member) => member !== leader).slice(0, 1);
-    await this.#kill(behind, fallBehindMs);
-    await this.#awaitMessage(fetchesDraft);
-  }
-
-  /** Resolves when a member logs this once more, or after the time limit. */
-  async #awaitMessage(message: RegExp): Promise<void> {
-    const before = this.#members.count(message);
-    const endMs = performance.now() + messageTimeoutMs;
-    while (this.#members.count(message) === before && performance.now() < endMs) await sleep(pollMs);
+    const follower = this.#members.at(leader === this.#members.at(0) ? 1 : 0);
+    const log = new LogTail(follower);
+    await this.#claim([follower], async () => {
+      this.killed += 1;
+      await follower.kill();
+      await new LogTail(leader).says('the log lost its entries', 2);
+      follower.start();
+    });
+    return (await log.says('fetches the snapshot')) ? log : null;
   }
 
   /** First the leader loses the thread that reads its store, then the follower the one that copies SQLite's log. */
   async #killThreadsOfTransfer(): Promise<void> {
-    await this.#provokeDraft();
+    const log = await this.#provokeTransfer();
     await this.#killThreads();
-    await this.#awaitMessage(hasFetched);
+    if (log === null || !(await log.says('has fetched the snapshot'))) return;
     await sleep(installingAfterMs);
     await this.#killThreads();
   }

@@ -1,5 +1,5 @@
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
-import { type FileDamage, fileDamages } from './file-damage.ts';
+import { type FileDamage, fileDamages } from '../system/harness/file-damage.ts';
 
 /** A member by its position, or the leader at the start of the fault. */
 export type Target = number | 'leader';

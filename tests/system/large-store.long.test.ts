@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { test } from 'node:test';
+import { damageIndexFile } from './harness/file-damage.ts';
 import { eventually } from './harness/eventually.ts';
 import type { MemberProcess } from './harness/member-process.ts';
 import { TestCluster } from './harness/test-cluster.ts';
@@ -72,10 +71,7 @@ test('a member with a large store and a damaged index file starts with all its d
   await writeAll(cluster, 'old');
   const expected = await summaryOf(cluster, member);
   await member.stop();
-  const file = join(member.plan.dataDirectory, 'state', 'index');
-  const bytes = await readFile(file);
-  const middle = bytes.length >>> 1;
-  await writeFile(file, bytes.with(middle, bytes.readUint8(middle) ^ 1));
+  await damageIndexFile(member, 'flipped-bit', 50);
   await cluster.startAll();
   assert.equal(await summaryOf(cluster, member), expected);
   assert(hasSaid(member, /the index file is missing, old or damaged/));
