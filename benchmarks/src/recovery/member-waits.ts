@@ -62,11 +62,15 @@ export async function awaitCaughtUp(
   };
   let isOver = false;
   const poll = async (): Promise<void> => {
-    while (!((await hasApplied()) && (await hasAllKeys()))) await sleep(pollMs, undefined, { signal });
+    while (!isOver && !((await hasApplied()) && (await hasAllKeys())))
+      await sleep(pollMs, undefined, { signal });
   };
   const write = async (): Promise<void> => {
     while (!isOver) {
-      await leading.put('sign-of-life', '', { signal });
+      await leading.put('sign-of-life', '', { signal }).catch((error: unknown) => {
+        // The next put serves as well.
+        if (!(error instanceof QuorateError) || signal.aborted) throw error;
+      });
       await sleep(writeEveryMs);
     }
   };
