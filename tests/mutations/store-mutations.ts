@@ -6,6 +6,14 @@ const kvTests = `${kv}/*.test.ts`;
 /** Faults in the state machine. */
 export const storeMutations: readonly Mutation[] = [
   {
+    name: 'count-of-another-revision',
+    fault: 'a page of a list says how many keys there were at another revision',
+    edits: [
+      { file: `${kv}/count-cache.ts`, find: 'const name = [revision, end]', replace: 'const name = [end]' },
+    ],
+    detectors: [simulate(50), tests(`${kv}/count-cache.test.ts`)],
+  },
+  {
     name: 'kept-answers-hold-lists',
     fault: 'an answer that is kept for a session keeps buffers with other records in memory',
     edits: [

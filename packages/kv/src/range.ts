@@ -1,4 +1,5 @@
 import type { KeyValue, RangeRequest, RangeResponse } from '@quorate/protocol';
+import type { CountCache } from './count-cache.ts';
 import type { KeyVersion } from './key-history.ts';
 import { isSingleKey, type Key, toBytes, toKey, toKeyRange } from './key-range.ts';
 import { isKeyAscending, isUnbounded, isWithinBounds, limitOf } from './range-request.ts';
@@ -13,22 +14,32 @@ type Findings = { readonly kvs: KeyValue[]; readonly matches: number; readonly c
 /**
  * Executes a RangeRequest. Throws a StoreError: `future-revision`, `compacted`, `answer-too-large`.
  *
- * It always visits all keys of the range, because the answer contains their number. It reads only the values in the
- * answer, unless that is sorted by value.
+ * It visits all keys of the range, because the answer contains their number, unless `counted` knows most of them. Commands
+ * do without that, because they must cost the same on every member. It reads only the values in the answer, unless that
+ * is sorted by value.
  */
-export function* executeRange(reader: Reader, request: RangeRequest): SlicedRead<RangeResponse> {
+export function* executeRange(
+  reader: Reader,
+  request: RangeRequest,
+  counted: CountCache | null = null,
+): SlicedRead<RangeResponse> {
   reader.map.operations.ranges += 1;
   // Clients start to watch at the next revision, so this must be the revision that is read, not a later one.
   const header = responseHeader(reader.revision);
   const revision = reader.resolveRevision(request.revision);
   const { kvs, matches, count } =
     request.countOnly || isKeyAscending(request)
-      ? yield* readInOrder(reader, request, revision)
+      ? yield* readInOrder(reader, request, revision, counted)
       : yield* readSorted(reader, request, revision);
   return { header, kvs, more: !request.countOnly && matches > kvs.length, count };
 }
 
-function* readInOrder(reader: Reader, request: RangeRequest, revision: number): SlicedRead<Findings> {
+function* readInOrder(
+  reader: Reader,
+  request: RangeRequest,
+  revision: number,
+  counted: CountCache | null,
+): SlicedRead<Findings> {
   const kvsMax = request.countOnly ? 0 : limitOf(request);
   const kvs: KeyValue[] = [];
   let matches = 0;
@@ -52,7 +63,8 @@ function* readInOrder(reader: Reader, request: RangeRequest, revision: number): 
       return isRestCounted && kvs.length === kvsMax ? false : visit(key, version);
     });
     if (start !== null) {
-      const rest = yield* reader.count({ start, end: range.end }, revision);
+      const after = { start, end: range.end };
+      const rest = yield* counted?.count(reader, after, revision) ?? reader.count(after, revision);
       matches += rest;
       count += rest;
     }

@@ -67,7 +67,7 @@ export class StoreReads {
     validateRange(request);
     return this.#readSteadily((reader) => {
       checkReader(this.#auth, request, author);
-      return executeRange(reader, request);
+      return executeRange(reader, request, reader.map.counted);
     });
   }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { KeyValue } from '@quorate/protocol';
+import { CountCache } from './count-cache.ts';
 import type { Engine, PositionedRecord, StoredRecord } from './engine/engine.ts';
 import { EngineError } from './engine/engine-error.ts';
 import type { KeyHistory, KeyVersion } from './key-history.ts';
@@ -48,6 +49,7 @@ export class VersionedMap {
   /** The records that were read lately, and those of long answers. */
   readonly latest: RecordCache;
   readonly listed: ListCache;
+  readonly counted = new CountCache();
   #currentRevision: number;
   #compacted: number;
   /** The position of the first record that the engine does not have yet. */
