@@ -8,10 +8,8 @@ export const storeMutations: readonly Mutation[] = [
   {
     name: 'count-of-another-revision',
     fault: 'a page of a list says how many keys there were at another revision',
-    edits: [
-      { file: `${kv}/count-cache.ts`, find: 'const name = [revision, end]', replace: 'const name = [end]' },
-    ],
-    detectors: [simulate(50), tests(`${kv}/count-cache.test.ts`)],
+    edits: [{ file: `${kv}/count-cache.ts`, find: 'known.revision !== revision || ', replace: '' }],
+    detectors: [tests(`${kv}/count-cache.test.ts`)],
   },
   {
     name: 'kept-answers-hold-lists',

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CountCache, type KeyCounter } from './count-cache.ts';
-import type { KeyRange } from './key-range.ts';
 import { readAtOnce, type SlicedRead } from './sliced-read.ts';
 import { operation, rangeRequest, StoreDriver } from './testing/store-driver.ts';
 
@@ -37,34 +36,36 @@ test('only the first page of a list needs several slices', () => {
   const pausesFrom = (first: number): number =>
     [...driver.store.reads.range(rangeRequest(keyOf(first), '\0', { revision, limit: 10 }))].length;
   assert.deepEqual([0, 10, 40].map(pausesFrom), [2, 0, 0]);
+  const far = driver.range(keyOf(10_000), '\0', { revision, limit: 10 });
+  assert.equal(far.count, 10_000, 'a page far from all others is counted anew');
+  assert.deepEqual([50, 10_010, 60, 10_020].map(pausesFrom), [0, 0, 0, 0], 'two lists take turns');
 });
 
 test('a count in the middle of a transaction is not taken for that of its revision', () => {
-  const driver = storeWith(3);
+  const driver = storeWith(300);
   const count = operation.range('\0', '\0', { countOnly: true });
   driver.txn({ success: [operation.put('a'), count, operation.put('b')] });
-  assert.equal(driver.range('\0', '\0', { countOnly: true }).count, 5);
+  assert.equal(driver.range('\0', '\0', { countOnly: true }).count, 302);
 });
 
-test('forgets the counts that were not used for longest, and keeps none with long keys', () => {
-  let counted: KeyRange | null = null;
-  const counter: KeyCounter = {
-    *count(range): SlicedRead<number> {
-      counted = range;
-      yield;
-      return 0;
-    },
-  };
+test('forgets the oldest counts, and keeps none that are small or have long keys', () => {
   const cache = new CountCache();
-  const isKnown = (revision: number, start = 'a'): boolean => {
+  const isKnown = (revision: number, start = 'a', keys = 1000): boolean => {
+    let isCounted = false;
+    const counter: KeyCounter = {
+      *count(): SlicedRead<number> {
+        isCounted = true;
+        yield;
+        return keys;
+      },
+      countFew: () => 0,
+    };
     readAtOnce(cache.count(counter, { start, end: null }, revision));
-    return counted?.end !== null;
+    return !isCounted;
   };
-  for (let revision = 1; revision <= 256; revision += 1) isKnown(revision);
-  assert.deepEqual(
-    [1, 257, 1, 2].map((revision) => isKnown(revision)),
-    [true, false, true, false],
-  );
+  for (let revision = 1; revision <= 257; revision += 1) isKnown(revision);
+  assert.deepEqual([isKnown(2), isKnown(1)], [true, false]);
   const long = 'x'.repeat(5000);
   assert.deepEqual([isKnown(300, long), isKnown(300, long)], [false, false]);
+  assert.deepEqual([isKnown(301, 'a', 10), isKnown(301, 'a', 10)], [false, false]);
 });

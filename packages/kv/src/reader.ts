@@ -181,6 +181,13 @@ export class Reader {
     return sum;
   }
 
+  /** The same without a pause. Null if that takes more than a slice. */
+  countFew(range: KeyRange, revision: number): number | null {
+    const { count, cost, next } = this.map.index.count(range, revision, sliceMaxCost);
+    this.#totalCost += singleKeyCost + cost;
+    return next === null ? count : null;
+  }
+
   /** Pauses if this slice has cost enough. Throws `reads-too-much` beyond the limit. */
   *pause(): SlicedRead<void> {
     if (!this.#isSliceOver) return;
