@@ -17,8 +17,8 @@ const slotsCount = 2 ** 18;
  * need them.
  */
 export class ListCache {
-  readonly #buffers: Uint8Array<ArrayBuffer>[];
-  /** How many bytes were ever written, with the unused ends of buffers. */
+  #buffers: Uint8Array<ArrayBuffer>[];
+  /** How many bytes were written so far, with the unused ends of buffers. */
   #end = 0;
   /** The position and the start of a record. A position has only one slot, so that nothing must be searched for. */
   #positions = new Float64Array(0);
@@ -57,6 +57,14 @@ export class ListCache {
     this.#positions[slot] = position;
     this.#starts[slot] = this.#end;
     this.#end += bytes;
+  }
+
+  /** Gives up all records and their memory. */
+  clear(): void {
+    this.#buffers = new Array<Uint8Array<ArrayBuffer>>(this.#buffers.length);
+    this.#end = 0;
+    this.#positions = new Float64Array(0);
+    this.#starts = new Float64Array(0);
   }
 
   /** Where the oldest buffer begins. */

@@ -200,6 +200,8 @@ export class VersionedMap {
       throw new StoreError('future-revision');
     }
     this.#compacted = revision;
+    // Otherwise it would fill with records that nobody can read any more, however small the store is.
+    this.listed.clear();
   }
 
   /** Returns the records that the engine does not have yet. The caller must commit them. */
