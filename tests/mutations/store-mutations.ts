@@ -6,6 +6,12 @@ const kvTests = `${kv}/*.test.ts`;
 /** Faults in the state machine. */
 export const storeMutations: readonly Mutation[] = [
   {
+    name: 'cache-keeps-compacted-records',
+    fault: 'the cache for lists fills with records that are compacted',
+    edits: [{ file: `${kv}/versioned-map.ts`, find: 'this.listed.clear();', replace: '' }],
+    detectors: [tests(`${kv}/list-cache.test.ts`)],
+  },
+  {
     name: 'count-of-another-revision',
     fault: 'a page of a list says how many keys there were at another revision',
     edits: [{ file: `${kv}/count-cache.ts`, find: 'known.revision !== revision || ', replace: '' }],

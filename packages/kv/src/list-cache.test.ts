@@ -2,7 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import type { StoredRecord } from './engine/engine.ts';
+import { MemoryEngine } from './engine/memory-engine.ts';
+import { KeyIndex } from './key-index.ts';
+import { LeaseTable } from './lease-table.ts';
 import { ListCache } from './list-cache.ts';
+import { initialState } from './store-state.ts';
+import { VersionedMap } from './versioned-map.ts';
 
 const bufferBytes = 64 * 1024;
 
@@ -14,6 +19,18 @@ function recordOf(position: number, valueBytes: number): StoredRecord {
 }
 
 describe('the cache for lists', () => {
+  test('is emptied by a compaction, and answers keep their records', () => {
+    const engine = Object.defineProperty(new MemoryEngine(), 'isPersistent', { value: true });
+    const map = new VersionedMap(engine, new KeyIndex(), new LeaseTable(), initialState);
+    map.listed.add(1, recordOf(1, 100));
+    const answered = map.listed.get(1);
+    map.compact(1);
+    assert.equal(map.listed.get(1), undefined);
+    map.listed.add(2, recordOf(2, 100));
+    assert.deepEqual([map.listed.get(1), map.listed.get(2)], [undefined, recordOf(2, 100)]);
+    assert.deepEqual(answered, recordOf(1, 100));
+  });
+
   test('returns only what was added, and the latest of it always', () => {
     const positions = fc.integer({ min: 0, max: 2_000_000 });
     const adds = fc.array(fc.tuple(positions, fc.integer({ min: 0, max: 20_000 })), { maxLength: 200 });
