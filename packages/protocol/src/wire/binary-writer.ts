@@ -25,11 +25,13 @@ type Memory = {
   readonly buffer: ArrayBuffer;
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly forks: number[];
+  /** Finished messages lie before this offset. */
+  end: number;
 };
 
-/** A buffer with room behind `spareEnd` for the next message. Null while a message is being written. */
-let spare: Memory | null = null;
-let spareEnd = 0;
+/** Shared buffers that no writer has now. There are two, because a message may be encoded while another one is written. */
+const spares: Memory[] = [];
+const sparesMax = 2;
 
 /** Messages that are longer than `sharedBytes` are written here, and copied when their length is known. */
 let desk: Memory | null = null;
@@ -59,12 +61,11 @@ export class BinaryWriter {
   #depth = 0;
 
   constructor() {
-    this.#start = spare === null ? 0 : spareEnd;
+    this.#memory = spares.pop() ?? allocate(sharedBytes);
+    this.#start = this.#memory.end;
     this.#position = this.#start;
-    this.#memory = spare ?? allocate(sharedBytes);
     this.#buffer = this.#memory.bytes;
     this.#forks = this.#memory.forks;
-    spare = null;
   }
 
   /** How much was written. */
@@ -82,9 +83,9 @@ export class BinaryWriter {
       desk = memory;
       return this.#buffer.slice(start, this.#position);
     }
-    spare = memory;
+    if (spares.length < sparesMax) spares.push(memory);
     const isShared = length <= sharingMaxBytes;
-    spareEnd = isShared ? this.#position : start;
+    memory.end = isShared ? this.#position : start;
     return isShared
       ? new Uint8Array(memory.buffer, start, length)
       : this.#buffer.slice(start, this.#position);
@@ -321,7 +322,7 @@ function makeRoom(written: number, bytes: number): Memory {
 
 function allocate(length: number): Memory {
   const buffer = new ArrayBuffer(length);
-  return { buffer, bytes: new Uint8Array(buffer), forks: [] };
+  return { buffer, bytes: new Uint8Array(buffer), forks: [], end: 0 };
 }
 
 function varintBytes(value: number): number {

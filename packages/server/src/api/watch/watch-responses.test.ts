@@ -65,3 +65,20 @@ test('each watcher gets its events under its own id, in fragments only if it all
     }),
   );
 });
+
+test('short responses to many streams need few buffers', () => {
+  const watcher = new Watcher(outlet, 1n, WatchCreateRequest.create());
+  const events = [Event.create()];
+  const headerBuffers = new Set<ArrayBufferLike>();
+  const makeHeader = (revision: number) => {
+    // The header is encoded while the responses are being written, and so is this.
+    headerBuffers.add(Event.encode(Event.create()).finish().buffer);
+    return { clusterId: 1n, memberId: 2n, revision, raftTerm: 3 };
+  };
+  for (let stream = 0; stream < 100; stream += 1) {
+    const responses = new WatchResponses(makeHeader, 500);
+    responses.add({ type: 'events', watcher, events, revision: 1 });
+    responses.finish();
+  }
+  assert(headerBuffers.size <= 2, `${headerBuffers.size} buffers`);
+});
