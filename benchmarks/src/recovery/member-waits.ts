@@ -60,13 +60,13 @@ export async function awaitCaughtUp(
   const hasAllKeys = async (): Promise<boolean> => {
     return (await client.count({ prefix: keyPrefix }, { serializable: true, signal })) === keys;
   };
-  let isOver = false;
+  const over = new AbortController();
   const poll = async (): Promise<void> => {
-    while (!isOver && !((await hasApplied()) && (await hasAllKeys())))
+    while (!over.signal.aborted && !((await hasApplied()) && (await hasAllKeys())))
       await sleep(pollMs, undefined, { signal });
   };
   const write = async (): Promise<void> => {
-    while (!isOver) {
+    while (!over.signal.aborted) {
       await leading.put('sign-of-life', '', { signal }).catch((error: unknown) => {
         // The next put serves as well.
         if (!(error instanceof QuorateError) || signal.aborted) throw error;
@@ -77,7 +77,7 @@ export async function awaitCaughtUp(
   try {
     await Promise.race([poll(), write()]);
   } finally {
-    isOver = true;
+    over.abort();
   }
 }
 
