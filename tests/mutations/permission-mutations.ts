@@ -27,8 +27,8 @@ export const permissionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/store-reads.ts`,
-        find: '      checkReader(this.#auth, request, author);\n      return executeRange(reader, request);',
-        replace: '      return executeRange(reader, request);',
+        find: '      checkReader(this.#auth, request, author);\n      return executeRange(reader, request, reader.map.counted);',
+        replace: '      return executeRange(reader, request, reader.map.counted);',
       },
     ],
     detectors: [simulate(60)],
