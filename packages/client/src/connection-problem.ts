@@ -16,7 +16,8 @@ export type ConnectionStage = 'plain' | 'handshake' | 'secured' | 'greeted';
 const lost: ConnectionProblem = { reason: 'the connection was lost', code: 'unavailable' };
 
 const mismatch: ConnectionProblem = {
-  reason: 'it ended the connection at once, as members do if only one side speaks TLS',
+  reason:
+    'it ended the connection at once, as members do if only one side speaks TLS, and proxies if their member is down',
   code: 'tls-mismatch',
 };
 

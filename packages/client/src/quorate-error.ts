@@ -60,7 +60,7 @@ export const errorCodes = {
   },
   'tls-mismatch': {
     meaning: 'Only one side of the connection speaks TLS.',
-    hint: 'Write https:// before endpoints with TLS, and http:// before others.',
+    hint: 'Write https:// before endpoints with TLS, and http:// before others. Behind a proxy, check that the member runs.',
     isOutage: true,
   },
   'unknown-authority': {
