@@ -54,6 +54,24 @@ describe('three members with TLS', () => {
     for (const member of members) assert.doesNotMatch(member.output(), /lost the connection/);
   });
 
+  test('go on serving a client with a certificate when authentication is turned on', async () => {
+    await cluster.client.authentication.disable();
+    await using client = cluster.connect();
+    await using watch = client.watch('during', { startRevision: (await client.put('a', 'b')).revision });
+    const events = watch[Symbol.asyncIterator]();
+    const write = async (): Promise<void> => {
+      const [{ revision }, { value }] = await Promise.all([client.put('during', ''), events.next()]);
+      assert.equal(value?.revision, revision);
+    };
+    await write();
+    // The streams of the watch and of the puts are open now, and have no user.
+    const enabled = new AbortController();
+    const enabling = cluster.client.authentication.enable().finally(() => enabled.abort());
+    while (!enabled.signal.aborted) await write();
+    await enabling;
+    await write();
+  });
+
   test('know the users of etcdctl by their certificates', {
     skip: missingCommand('etcdctl', 'etcd-client'),
   }, async () => {

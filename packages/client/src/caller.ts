@@ -439,9 +439,11 @@ export class Caller {
 
   /** Whether another login may help after a member refused something for which this token was sent. */
   #canLogIn({ error, advice }: CallFailure, token: string | null): boolean {
+    const { login, tls } = this.#settings;
+    // A certificate is a login at the beginning of each call, but only if the member has authentication on by then.
+    if (advice === 'log-in') return login.refused(token) || tls.hasCertificate;
     // Authentication was off, and is on now. The member has taken the client for the user whom its certificate names.
-    const isTakenForOther = token === null && error.code === 'permission-denied';
-    return (advice === 'log-in' || isTakenForOther) && this.#settings.login.refused(token);
+    return token === null && error.code === 'permission-denied' && login.refused(token);
   }
 
   /** Exchanges a password for a token. Resolves to null if authentication is off. */

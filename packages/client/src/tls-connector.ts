@@ -39,6 +39,11 @@ export class TlsConnector {
     if (ca !== undefined || cert !== undefined) this.#context = this.#load();
   }
 
+  /** Whether members can know the client by a certificate. */
+  get hasCertificate(): boolean {
+    return this.#options.cert !== undefined;
+  }
+
   connect({ host, port }: Endpoint): Socket {
     const { serverName = host, skipVerification = false } = this.#options;
     const { connect, checkServerIdentity } = tls();
