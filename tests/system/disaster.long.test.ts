@@ -18,6 +18,8 @@ test('a backup restores a lost cluster, and revisions do not go back', async () 
   const file = join(lost.directory, 'backup.snapshot');
   const [, second] = lost.members;
   assert(second !== undefined);
+  // A backup has what its member has applied. This read lets the member catch up.
+  await lost.onlyThrough(second, (client) => client.get('key 7'));
   await quorate(lost, 'snapshot', 'save', file, `--endpoints=${second.endpoint}`);
   const { revision } = await lost.client.put('late', 'not in the backup');
   await Promise.all(lost.members.map((member) => member.kill()));
