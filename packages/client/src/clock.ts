@@ -15,7 +15,8 @@ export const systemClock: Clock = {
   nowMs: () => performance.now(),
   dateMs: () => Date.now(),
   setTimer(delayMs, callback) {
-    const timer = setTimeout(callback, delayMs);
+    // A deadline may have passed. Node.js would print a warning about a negative delay.
+    const timer = setTimeout(callback, Math.max(0, delayMs));
     return () => clearTimeout(timer);
   },
 };

@@ -97,7 +97,7 @@ export class OperationStream {
     clearTimeout(this.#timer);
     this.#timerMs = ms;
     if (ms === Infinity) return;
-    this.#timer = setTimeout(() => this.#endLate(), Math.ceil(ms - performance.now()));
+    this.#timer = setTimeout(() => this.#endLate(), Math.max(0, Math.ceil(ms - performance.now())));
     this.#timer.unref(); // While operations wait, the stream keeps the process running.
   }
 
