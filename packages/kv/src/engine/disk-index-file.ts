@@ -44,7 +44,11 @@ export class DiskIndexFile implements IndexFile {
   }
 
   finish(): void {
-    this.#guard(() => keepOpen(this.#file, () => renameSync(this.#newFile, this.#file)));
+    this.#guard(() => {
+      // A rename that replaces a file makes ext4 write out the new one first: a quarter of a second for ten million keys.
+      keepOpen(this.#file, () => rmSync(this.#file, { force: true }));
+      renameSync(this.#newFile, this.#file);
+    });
     this.#closeNew();
   }
 
