@@ -39,7 +39,7 @@ test('members join by themselves, and again when they have lost their data or we
   });
   const all = [...founders, fourth];
 
-  /** Waits until all four vote, and returns their ids by name. */
+  /** Waits until all four vote and have started, and returns their ids by name. */
   const voters = async (): Promise<ReadonlyMap<string, bigint>> =>
     eventually('four members vote', async () => {
       const members = await cluster.client.members();
@@ -47,6 +47,8 @@ test('members join by themselves, and again when they have lost their data or we
         members.map(({ name, isLearner }) => `${name} ${isLearner}`).sort(),
         all.map(({ name }) => `${name} false`),
       );
+      // A founding member is listed as a voter before its first start. Until then, the cluster cannot spare another one.
+      for (const { name, clientUrls } of members) assert(clientUrls.length > 0, `${name} has not started`);
       return new Map(members.map(({ name, id }) => [name, id]));
     });
 
