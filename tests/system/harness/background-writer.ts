@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { QuorateClient } from '@quorate/client';
+import { type QuorateClient, QuorateError } from '@quorate/client';
 import { eventually } from './eventually.ts';
 
 /** The pause between two writes of a loop, so that writes do not keep the members busy. */
@@ -17,7 +17,7 @@ export class BackgroundWriter {
   #stopping = false;
   readonly #loops: readonly Promise<void>[];
 
-  /** Starts at once, with `parallel` requests in flight. */
+  /** Starts at once, with `parallel` requests in flight. Ends with `stop`, or when the client is closed. */
   constructor(client: QuorateClient, prefix: string, parallel = 4) {
     this.#loops = Array.from({ length: parallel }, (_, index) => this.#loop(client, `${prefix}/${index}`));
   }
@@ -50,6 +50,8 @@ export class BackgroundWriter {
         () => true,
         (error: unknown) => {
           this.failures.push(String(error));
+          // A test that has failed does not call `stop`, and these loops would keep its process running for ever.
+          if (error instanceof QuorateError && error.code === 'client-closed') this.#stopping = true;
           return false;
         },
       );
