@@ -109,19 +109,41 @@ describe('a member without data', () => {
   test('founds the cluster when all founding members are there, and not before', async () => {
     const [first, second, third] = await Promise.all([openPort(), openPort(), openPort()]);
     const founders = named(first.url, second.url, third.url);
-    const logger = new RecordingLogger();
+    const loggers = [new RecordingLogger(), new RecordingLogger()] as const;
     let decided = 0;
-    const found = async (name: string, port: Port): Promise<void> => {
+    const found = async (name: string, port: Port, logger = new RecordingLogger()): Promise<void> => {
       assert.equal(await place(name, port, founders, { logger }), null);
       decided += 1;
       // From now on it runs, and still knows no configuration.
       const answers = new NewMemberAnswers(0n, toMemberId(1n), new SystemClock());
       port.listener.serve((socket) => answers.accept(socket));
     };
-    const early = [found('n1', first), found('n2', second)];
-    await until('both wait', () => logger.count('waiting for the founding members') === 2);
+    const early = [found('n1', first, loggers[0]), found('n2', second, loggers[1])];
+    await until('both wait', () =>
+      loggers.every((each) => each.count('waiting for the founding members') > 0),
+    );
     assert.equal(decided, 0);
     await Promise.all([...early, found('n3', third)]);
+  });
+
+  test('says what it waits for whenever that changes, and not at each attempt', async () => {
+    const port = await openPort();
+    let inquiries = 0;
+    let reply: Reply = { configuration: null, started: [] };
+    const other = await running(0n, () => {
+      inquiries += 1;
+      return reply;
+    });
+    const logger = new RecordingLogger();
+    const stop = new AbortController();
+    const founders = named(port.url, other, 'http://127.0.0.1:1');
+    const waiting = place('n1', port, founders, { logger, signal: stop.signal });
+    await until('it has asked again and again', () => inquiries >= 10);
+    assert.equal(logger.count(`${other} is ready`), 1);
+    reply = { ...reply, isIncomplete: true };
+    await until('it tells the new reason', () => logger.count(`${other} has data`) > 0);
+    stop.abort();
+    await assert.rejects(waiting, { code: 'start-cancelled' });
   });
 
   test('is alone if nobody else founds the cluster', async () => {

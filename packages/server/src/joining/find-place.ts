@@ -30,7 +30,7 @@ const answerTimeoutMs = 2_000;
 const defaultListenMs = 3_000;
 /** The log index of the configuration with which a cluster is founded. */
 const foundingIndex = 1;
-/** A member that waits says so again after this time, in milliseconds. */
+/** A member that waits says so again when the reason changes, and after this time, in milliseconds. */
 const reportEveryMs = 60_000;
 
 /**
@@ -58,7 +58,7 @@ export async function findPlace(options: PlaceOptions): Promise<Joined | null> {
   using answers = new NewMemberAnswers(clusterId, memberId, clock);
   peerListener.serve((socket) => answers.accept(socket));
   const sinceMs = clock.monotonicMs();
-  let reportedMs = Number.NEGATIVE_INFINITY;
+  let reported = { reason: '', atMs: sinceMs };
   for (;;) {
     const [own, asked] = await Promise.all([
       ask(peerUrl, options, { answerTimeoutMs }),
@@ -70,9 +70,12 @@ export async function findPlace(options: PlaceOptions): Promise<Joined | null> {
     const place = isJoining && !(await isConfirmed(found, asked, options)) ? 'unconfirmed' : found;
     const isEarly = clock.monotonicMs() - sinceMs < (options.listenMs ?? defaultListenMs);
     if (typeof place !== 'string' && (place !== null || !isEarly)) return place;
-    if (place !== null && clock.monotonicMs() - reportedMs >= reportEveryMs) {
-      reportedMs = clock.monotonicMs();
-      logger.warn({}, explainWaiting(place, peerUrl, asked));
+    if (place !== null) {
+      const reason = explainWaiting(place, peerUrl, asked);
+      if (reason !== reported.reason || clock.monotonicMs() - reported.atMs >= reportEveryMs) {
+        reported = { reason, atMs: clock.monotonicMs() };
+        logger.warn({}, reason);
+      }
     }
     await pause(clock, options.retryMs ?? 1_000, signal);
   }
