@@ -2,14 +2,12 @@ import { grpcStatus } from '@quorate/grpc/client';
 import {
   authService,
   clusterService,
-  type Codec,
   diagnosticsService,
   maintenanceService,
   sessionsService,
 } from '@quorate/protocol';
-import { answerMarginMs } from './answer-margin.ts';
 import { backoffDelayMs } from './backoff.ts';
-import { type CallFailure, type CallKind, judgeFailure } from './call-failure.ts';
+import { type CallFailure, judgeFailure } from './call-failure.ts';
 import { CallLimiter } from './call-limiter.ts';
 import { integer, type Settings } from './client-options.ts';
 import type { MessageStream, UnaryResult } from './connection.ts';
@@ -17,8 +15,8 @@ import { EndpointSet, type Route } from './endpoint-set.ts';
 import { type FastOperation, FastWriter } from './fast-writer.ts';
 import { LeaderTracker } from './leader-tracker.ts';
 import { loginsMax } from './login.ts';
-import { operationMethodOf } from './operation-stream.ts';
-import { QuorateError, type QuorateErrorCode } from './quorate-error.ts';
+import { PreparedCall, type UnaryCall } from './prepared-call.ts';
+import { QuorateError, type QuorateErrorCode, rejected } from './quorate-error.ts';
 import { moreUseful, Round } from './round.ts';
 import type { TransportFailure } from './transport-failure.ts';
 import { type WritePlace, WriteSessions } from './write-sessions.ts';
@@ -31,37 +29,11 @@ export type CallOptions = {
   readonly signal?: AbortSignal | undefined;
 };
 
-/** A method of the API with one request and one response. */
-export type UnaryMethod<Request, Response> = {
-  readonly path: string;
-  readonly request: Codec<Request>;
-  readonly response: Codec<Response>;
-};
-
-export type UnaryCall<Request, Response> = {
-  readonly method: UnaryMethod<Request, Response>;
-  readonly request: Request;
-  readonly kind: CallKind;
-  /** `leader`: the leader if it is known, else any member. `any`: the members in turn. Otherwise only this endpoint. */
-  readonly to: 'leader' | 'any' | Route;
-};
-
-/** A call with its encoded request and its limits, for all its attempts. */
-type PreparedCall = {
-  readonly path: string;
-  readonly request: object;
-  readonly body: Uint8Array;
-  readonly kind: CallKind;
-  readonly to: 'leader' | 'any' | Route;
-  readonly deadlineMs: number;
-  /** No further attempt begins if less time than this is left. */
-  readonly retryMinMs: number;
-  readonly signal: AbortSignal | undefined;
-  /** The place of a write in the client's session. Null for other calls, and if the cluster has no sessions. */
-  place: WritePlace | null;
-  /** The last attempt that may have had an effect, or null. */
-  uncertain: QuorateError | null;
-};
+/** How an attempt at an endpoint has ended, and the token that it had. */
+type Attempted = { readonly route: Route; readonly token: string | null } & (
+  | { readonly body: Uint8Array; readonly failure: null }
+  | { readonly body: null; readonly failure: CallFailure }
+);
 
 /** A stream to an endpoint, with the token of its user, or the reason why it could not be opened. */
 export type OpenedStream = { readonly route: Route; readonly token: string | null } & (
@@ -69,10 +41,7 @@ export type OpenedStream = { readonly route: Route; readonly token: string | nul
   | { readonly stream: null; readonly failure: CallFailure }
 );
 
-/**
- * If there are several endpoints, a read waits for one of them for half of its remaining time, and at least this long.
- */
-const attemptMinMs = 1_000;
+const noRoutes: ReadonlySet<Route> = new Set();
 const { authenticate } = authService.methods;
 /**
  * Without a majority nobody can log in, and then people want to know the state of the members. They tell it to whom they
@@ -138,76 +107,112 @@ export class Caller {
     call: UnaryCall<Request, Response>,
     options: CallOptions = {},
   ): Promise<Response> {
-    return this.#run(call, options, null) as Promise<Response>;
+    return this.callFor(call, options, itself);
+  }
+
+  /**
+   * Like `call`, but resolves to what `toResult` makes of the response.
+   *
+   * Nearly every call ends with its first attempt, and waits for that in no async function. Each of those takes more memory
+   * than the call itself, and the garbage collector would copy it for thousands of calls.
+   */
+  callFor<Request extends object, Response extends object, Result>(
+    call: UnaryCall<Request, Response>,
+    options: CallOptions,
+    toResult: (response: Response) => Result,
+  ): Promise<Result> {
+    try {
+      const prepared = this.#prepare(call, options);
+      const wait = this.#limiter.acquire(prepared.deadlineMs, prepared.signal);
+      return wait === null
+        ? this.#begin(prepared, toResult)
+        : wait.then(() => this.#begin(prepared, toResult));
+    } catch (error) {
+      return rejected(error);
+    }
   }
 
   /**
    * Makes a write whose response nobody needs. If the cluster takes such writes, it is durable after one round trip to all
    * voters. `operation` is the request of the call.
    */
-  write<Request extends object, Response extends object>(
+  async write<Request extends object, Response extends object>(
     call: UnaryCall<Request, Response>,
     operation: FastOperation,
     options: CallOptions,
-  ): Promise<unknown> {
-    return this.#run(call, options, operation);
-  }
-
-  /**
-   * Resolves to null if there is a `fast` operation. A call waits in few functions, because the garbage collector copies
-   * each of them for thousands of calls.
-   */
-  async #run<Request extends object, Response extends object>(
-    call: UnaryCall<Request, Response>,
-    options: CallOptions,
-    fast: FastOperation | null,
-  ): Promise<Response | null> {
+  ): Promise<void> {
     const prepared = this.#prepare(call, options);
     const wait = this.#limiter.acquire(prepared.deadlineMs, prepared.signal);
     if (wait !== null) await wait;
     try {
-      if (call.kind === 'session-write')
-        prepared.place = this.#sessions.next() ?? (await this.#enterSession(prepared));
-      const writing = fast && prepared.place && this.#fastWriter.write(prepared.place, fast, prepared);
+      prepared.place = this.#sessions.next() ?? (await this.#enterSession(prepared));
+      const writing = prepared.place && this.#fastWriter.write(prepared.place, operation, prepared);
       const outcome = writing === null ? 'refused' : await writing;
-      if (outcome === 'complete') return null;
+      if (outcome === 'complete') return;
       if (outcome === 'unknown') {
         const message = 'some members did not answer a write, which may or may not have taken effect';
         prepared.uncertain = new QuorateError('unknown-outcome', message);
       }
-      const answer = await this.#tryUntilDone(prepared);
-      return fast === null ? this.#decode(call, answer.body, answer.route) : null;
+      await this.#tryUntilDone(prepared);
     } finally {
-      prepared.place?.release();
-      this.#limiter.release();
+      this.#end(prepared);
     }
   }
 
-  #prepare<Request extends object, Response>(
+  #prepare<Request extends object, Response extends object>(
     call: UnaryCall<Request, Response>,
-    options: CallOptions,
-  ): PreparedCall {
-    const { clock } = this.#settings;
-    const timeoutMs = integer('timeoutMs', options.timeoutMs ?? this.#settings.timeoutMs, 1);
-    const deadlineMs = clock.nowMs() + timeoutMs;
-    const { signal } = options;
+    { timeoutMs, signal }: CallOptions,
+  ): PreparedCall<Request, Response> {
+    const checkedMs = integer('timeoutMs', timeoutMs ?? this.#settings.timeoutMs, 1);
     if (signal?.aborted === true) throw cancelled(signal, 'none');
-    const body = this.#encode(call);
-    const { method, request, kind, to } = call;
-    return {
-      path: method.path,
-      request,
-      body,
-      kind,
-      to,
-      deadlineMs,
-      // An attempt that runs out of time has an unknown outcome, which is worse than the known error of the last
-      // attempt.
-      retryMinMs: kind === 'read' ? 0 : 2 * answerMarginMs(timeoutMs),
-      signal,
-      place: null,
-      uncertain: null,
-    };
+    return new PreparedCall(call, checkedMs, signal, this.#settings);
+  }
+
+  /** Begins a call that has its slot. */
+  #begin<Response extends object, Result>(
+    call: PreparedCall<object, Response>,
+    toResult: (response: Response) => Result,
+  ): Promise<Result> {
+    const { login } = this.#settings;
+    if (call.wantsSession) {
+      call.place = this.#sessions.next();
+      if (call.place === null && this.#hasSessions) return this.#complete(call, null).then(toResult);
+    }
+    const route = this.#pick(call, noRoutes);
+    if (!login.isReady || !route.connection.isReady) {
+      return this.#complete(call, this.#try(call, route, false)).then(toResult);
+    }
+    const { token } = login;
+    return this.#send(call, route).then(
+      (result) => {
+        const first = this.#judge(call, route, token, result);
+        if (first.failure !== null) return this.#complete(call, first).then(toResult);
+        this.#end(call);
+        return toResult(this.#decode(call, first.body, route));
+      },
+      (error: unknown) => {
+        this.#end(call);
+        throw error;
+      },
+    );
+  }
+
+  /** Completes a call after its first attempt. Without one, it begins with a new session. */
+  async #complete<Response extends object>(
+    call: PreparedCall<object, Response>,
+    first: Attempted | Promise<Attempted> | null,
+  ): Promise<Response> {
+    try {
+      if (first === null) call.place = await this.#enterSession(call);
+      return await this.#tryUntilDone(call, await first);
+    } finally {
+      this.#end(call);
+    }
+  }
+
+  #end(call: PreparedCall): void {
+    call.place?.release();
+    this.#limiter.release();
   }
 
   /**
@@ -316,26 +321,13 @@ export class Caller {
   }
 
   async #openSession({ deadlineMs, signal }: PreparedCall): Promise<bigint | null> {
-    const { path, request: codec, response } = sessionsService.methods.open;
-    const request = { idleMs: 0 };
-    const body = codec.encode(request).finish();
+    const method = sessionsService.methods.open;
+    // It does no harm to open two: a session ends when it is idle.
+    const call = { method, request: { idleMs: 0 }, kind: 'read', to: 'leader' } as const;
+    const timeoutMs = deadlineMs - this.#settings.clock.nowMs();
     this.#opening = new AbortController();
     try {
-      // It does no harm to open two: a session ends when it is idle.
-      const kind = 'read';
-      const answer = await this.#tryUntilDone({
-        path,
-        request,
-        body,
-        kind,
-        to: 'leader',
-        deadlineMs,
-        retryMinMs: 0,
-        signal,
-        place: null,
-        uncertain: null,
-      });
-      return response.decode(answer.body).session;
+      return (await this.#tryUntilDone(new PreparedCall(call, timeoutMs, signal, this.#settings))).session;
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
       if (error.code === 'unimplemented') this.#hasSessions = false;
@@ -366,27 +358,22 @@ export class Caller {
     this.#farewells.add(farewell);
   }
 
-  async #tryUntilDone(call: PreparedCall): Promise<{ body: Uint8Array; route: Route }> {
-    const { clock, backoff, login, random } = this.#settings;
+  /** Makes attempts until one succeeds. `first` is the first one if it was made already. */
+  async #tryUntilDone<Response extends object>(
+    call: PreparedCall<object, Response>,
+    first: Attempted | null = null,
+  ): Promise<Response> {
+    const { clock, backoff, random } = this.#settings;
     // The calls that wait for a login repeat it.
     const retriesMax = call.path === authenticate.path ? 0 : this.#settings.retriesMax;
     const round = new Round();
     let retries = 0;
     let logins = 0;
     let mostUseful: QuorateError | null = null;
-    for (;;) {
-      const route = this.#pick(call, round.tried);
-      const isReady = login.isReady && route.connection.isReady;
-      let failure = isReady ? null : await this.#getReady(call, route, logins > 0);
-      const token = failure === null ? login.token : null;
-      if (failure === null) {
-        const result = await this.#attempt(call, route);
-        if (result.ok) {
-          this.endpoints.succeeded(route);
-          return { body: result.body, route };
-        }
-        failure = this.#attemptFailed(call, route, result.failure);
-      }
+    for (let made = first; ; made = null) {
+      const { route, token, body, failure } =
+        made ?? (await this.#try(call, this.#pick(call, round.tried), logins > 0));
+      if (failure === null) return this.#decode(call, body, route);
       const { error, advice } = failure;
       if (error.outcome === 'unknown') call.uncertain = error;
       const { uncertain } = call;
@@ -448,15 +435,9 @@ export class Caller {
 
   /** Exchanges a password for a token. Resolves to null if authentication is off. */
   async #authenticate(name: string, password: string): Promise<string | null> {
-    const { clock, timeoutMs } = this.#settings;
-    const request = { name, password };
-    const deadlineMs = clock.nowMs() + timeoutMs;
-    const call = { method: authenticate, request, kind: 'read', to: 'leader' } as const;
-    const limits = { deadlineMs, retryMinMs: 0, signal: undefined, place: null, uncertain: null };
+    const call = { method: authenticate, request: { name, password }, kind: 'read', to: 'leader' } as const;
     try {
-      const { path } = authenticate;
-      const answer = await this.#tryUntilDone({ path, body: this.#encode(call), ...call, ...limits });
-      return this.#decode(call, answer.body, answer.route).token;
+      return (await this.#tryUntilDone(this.#prepare(call, {}))).token;
     } catch (error) {
       if (error instanceof QuorateError && error.code === 'authentication-off') return null;
       throw error;
@@ -489,30 +470,39 @@ export class Caller {
     return null;
   }
 
-  #attempt(call: PreparedCall, route: Route): Promise<UnaryResult> {
-    const { path, body, signal, place, request } = call;
-    const timeoutMs = this.#attemptMs(call);
-    const session = place?.stamp() ?? null;
-    const operation = operationMethodOf(path, request);
-    return route.connection.unary({ path, body, timeoutMs, signal, session, operation });
+  /** Makes an attempt, and logs in and connects first if necessary. `#getReady` explains `wasRefused`. */
+  async #try(call: PreparedCall, route: Route, wasRefused: boolean): Promise<Attempted> {
+    const { login } = this.#settings;
+    const isReady = login.isReady && route.connection.isReady;
+    const failure = isReady ? null : await this.#getReady(call, route, wasRefused);
+    if (failure !== null) return { route, token: null, body: null, failure };
+    const { token } = login;
+    return this.#judge(call, route, token, await this.#send(call, route));
   }
 
-  #attemptFailed(call: PreparedCall, route: Route, failure: TransportFailure): CallFailure {
-    const { grpcCode } = failure;
+  /** Never throws, because the call would keep its slot. Rejects only if the connection has a fault. */
+  #send(call: PreparedCall, route: Route): Promise<UnaryResult> {
+    try {
+      return route.connection.unary(call.attempt(this.#settings.clock.nowMs(), this.endpoints.routes.length));
+    } catch (error) {
+      return rejected(error);
+    }
+  }
+
+  /** Notes whether the endpoint works, and translates a failure. */
+  #judge(call: PreparedCall, route: Route, token: string | null, result: UnaryResult): Attempted {
+    if (result.ok) {
+      this.endpoints.succeeded(route);
+      return { route, token, body: result.body, failure: null };
+    }
+    const { grpcCode } = result.failure;
     // Any other status is an answer, so the endpoint works.
     if (grpcCode === grpcStatus.unavailable || grpcCode === grpcStatus.deadlineExceeded)
       this.#noteUnavailable(route);
     const { responseMaxBytes } = this.#settings;
-    return judgeFailure(failure, kindOf(call), route.endpoint.address, responseMaxBytes, call.request);
-  }
-
-  /** The time limit of one attempt. A call that may be repeated leaves time for another endpoint. */
-  #attemptMs(call: PreparedCall): number {
-    const remainingMs = Math.max(1, call.deadlineMs - this.#settings.clock.nowMs());
-    const isLast = typeof call.to !== 'string' || this.endpoints.routes.length === 1;
-    return isLast || kindOf(call) === 'write'
-      ? remainingMs
-      : Math.min(remainingMs, Math.max(remainingMs / 2, attemptMinMs));
+    const { address } = route.endpoint;
+    const failure = judgeFailure(result.failure, call.kind, address, responseMaxBytes, call.decodeRequest());
+    return { route, token, body: null, failure };
   }
 
   #noteUnavailable(route: Route): void {
@@ -526,30 +516,14 @@ export class Caller {
     return this.endpoints.pick(preferred, tried);
   }
 
-  #encode<Request, Response>(call: UnaryCall<Request, Response>): Uint8Array {
-    const body = call.method.request.encode(call.request).finish();
-    const { requestMaxBytes } = this.#settings;
-    if (body.length > requestMaxBytes) {
-      const message = `the request is too large: ${body.length} bytes, and at most ${requestMaxBytes} are sent`;
-      throw new QuorateError('request-too-large', message);
-    }
-    return body;
-  }
-
-  #decode<Request, Response extends object>(
-    call: UnaryCall<Request, Response>,
+  #decode<Response extends object>(
+    call: PreparedCall<object, Response>,
     body: Uint8Array,
     route: Route,
   ): Response {
-    try {
-      const response = call.method.response.decode(body);
-      this.#leader.observe(route, response);
-      return response;
-    } catch (cause) {
-      const outcome = call.kind === 'read' ? 'none' : 'unknown';
-      const message = `${route.endpoint.address} answered with a malformed message`;
-      throw new QuorateError('server-error', message, { outcome, endpoint: route.endpoint.address, cause });
-    }
+    const response = call.decodeResponse(body, route.endpoint.address);
+    this.#leader.observe(route, response);
+    return response;
   }
 
   /** Throws `cancelled` or `client-closed` instead of the transport's error if the signal or `close` ended the call. */
@@ -578,9 +552,8 @@ export class Caller {
   }
 }
 
-/** Without a session, a write must not be repeated. */
-function kindOf({ kind, place }: PreparedCall): CallKind {
-  return kind === 'session-write' && place === null ? 'write' : kind;
+function itself<Value>(value: Value): Value {
+  return value;
 }
 
 function cancelled(signal: AbortSignal, outcome: 'none' | 'unknown'): QuorateError {

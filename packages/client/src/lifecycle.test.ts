@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import test from 'node:test';
 import { promisify } from 'node:util';
+import type { Connection, UnaryResult } from './connection.ts';
 import { QuorateClient } from './quorate-client.ts';
 import { QuorateError } from './quorate-error.ts';
 import { FakeCluster } from './testing/fake-cluster.ts';
@@ -63,4 +64,32 @@ test('a process ends by itself, whether or not it has closed its client', async 
     const { stdout } = await run(process.execPath, args, { cwd: import.meta.dirname, timeout: 300_000 });
     assert.equal(stdout, '1\n');
   }
+});
+
+test('a call frees its slot however it ends', async () => {
+  const fault = new Error('a fault of the connection');
+  const ends: (() => Promise<UnaryResult>)[] = [
+    () => Promise.reject(fault),
+    () => {
+      throw fault;
+    },
+    () => Promise.resolve({ ok: true, body: Uint8Array.of(0xff) }),
+    () => Promise.resolve({ ok: true, body: new Uint8Array() }),
+  ];
+  const connection: Connection = {
+    isReady: true,
+    connect: () => Promise.resolve('ready'),
+    forgetFailure: () => undefined,
+    unary: () => ends.shift()?.() ?? assert.fail('an attempt was repeated'),
+    openStream: () => assert.fail('a stream was opened'),
+    close: () => undefined,
+  };
+  await using client = new QuorateClient({
+    ...{ endpoints: '127.0.0.1:1', callsMax: 1, queuedCallsMax: 0 },
+    connect: () => connection,
+  });
+  await assert.rejects(client.get('rejected'), fault);
+  await assert.rejects(client.get('thrown'), fault);
+  await assert.rejects(client.get('malformed'), { code: 'server-error' });
+  assert.equal(await client.get('answered'), null);
 });

@@ -11,7 +11,7 @@ import { answerMarginMs } from './answer-margin.ts';
 import { isForUser } from './call-failure.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { toFailure, type TransportFailure } from './transport-failure.ts';
-import { WaitingOperations } from './waiting-operations.ts';
+import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 
 /**
  * The most operations and bytes of requests in a message. One request may be larger. If all calls of a client were in one
@@ -81,7 +81,7 @@ export class OperationStream {
   ask(attempt: OperationAttempt): Promise<UnaryResult> {
     const { promise, resolve } = Promise.withResolvers<UnaryResult>();
     const endMs = performance.now() + attempt.timeoutMs;
-    const id = this.#waiting.add({ attempt, endMs, resolve });
+    const id = this.#waiting.add(new WaitingOperation(attempt, endMs, resolve));
     if (endMs < this.#timerMs) this.#setTimer(endMs);
     if (this.#unsent.length === 0) setImmediate(() => this.#send());
     this.#unsent.push(id);

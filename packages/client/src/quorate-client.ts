@@ -9,11 +9,12 @@ import {
   kvService,
   leaseService,
   maintenanceService,
+  type PutResponse,
 } from '@quorate/protocol';
 import { type Alarm, fromAlarm, toAlarm } from './alarm.ts';
 import { Authentication } from './authentication.ts';
 import type { Bytes } from './bytes.ts';
-import { Caller, type CallOptions, type UnaryMethod } from './caller.ts';
+import { Caller, type CallOptions } from './caller.ts';
 import { type QuorateClientOptions, toSettings } from './client-options.ts';
 import {
   type AddedMember,
@@ -42,7 +43,8 @@ import {
   toPutRequest,
 } from './operation.ts';
 import { type LockOptions, own, ownerOf } from './ownership.ts';
-import { QuorateError } from './quorate-error.ts';
+import type { UnaryMethod } from './prepared-call.ts';
+import { QuorateError, rejected } from './quorate-error.ts';
 import { type RangeOptions, readPages } from './range-pages.ts';
 import {
   natural,
@@ -126,20 +128,24 @@ export class QuorateClient implements AsyncDisposable {
   }
 
   /** Sets the value of a key. Every put creates a new revision. */
-  async put(
+  put(
     key: Bytes,
     value: Bytes,
     options: PutOptions & ExpiringPutOptions & CallOptions = {},
   ): Promise<PutResult> {
-    if (options.ttlSeconds !== undefined) return this.#putExpiring(key, value, options.ttlSeconds, options);
-    const request = toPutRequest(key, value, options);
-    const method = kvService.methods.put;
-    const { header, prevKv } = await this.#caller.call(
-      { method, request, kind: 'session-write', to: 'leader' },
-      options,
-    );
-    const previous = prevKv === undefined ? null : new KeyValue(prevKv);
-    return { revision: header?.revision ?? 0, previous, lease: 0n };
+    // Not async: see `Caller.callFor`.
+    try {
+      if (options.ttlSeconds !== undefined) return this.#putExpiring(key, value, options.ttlSeconds, options);
+      const request = toPutRequest(key, value, options);
+      const method = kvService.methods.put;
+      return this.#caller.callFor(
+        { method, request, kind: 'session-write', to: 'leader' },
+        options,
+        toPutResult,
+      );
+    } catch (error) {
+      return rejected(error);
+    }
   }
 
   /**
@@ -553,4 +559,9 @@ export class QuorateClient implements AsyncDisposable {
     if (route !== undefined) return route;
     throw new QuorateError('invalid-argument', `${address} is not one of this client's endpoints`);
   }
+}
+
+function toPutResult({ header, prevKv }: PutResponse): PutResult {
+  const previous = prevKv === undefined ? null : new KeyValue(prevKv);
+  return { revision: header?.revision ?? 0, previous, lease: 0n };
 }

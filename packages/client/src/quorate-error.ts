@@ -247,3 +247,8 @@ export class QuorateError extends Error {
     return description.isOutage === true && this.outcome === 'none';
   }
 }
+
+/** The promise of a function that is not async, and has caught this error. */
+export function rejected(error: unknown): Promise<never> {
+  return Promise.reject(error instanceof Error ? error : new Error(String(error)));
+}

@@ -1,5 +1,6 @@
 import { auth, authService } from '@quorate/protocol';
-import type { Caller, CallOptions, UnaryMethod } from './caller.ts';
+import type { Caller, CallOptions } from './caller.ts';
+import type { UnaryMethod } from './prepared-call.ts';
 import { fromWireRange, type KeyRange, toWireRange } from './key-range.ts';
 import { named } from './users.ts';
 

@@ -1,5 +1,6 @@
 import { authService } from '@quorate/protocol';
-import type { Caller, CallOptions, UnaryMethod } from './caller.ts';
+import type { Caller, CallOptions } from './caller.ts';
+import type { UnaryMethod } from './prepared-call.ts';
 import { QuorateError } from './quorate-error.ts';
 
 const { methods } = authService;

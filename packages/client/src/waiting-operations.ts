@@ -1,11 +1,18 @@
 import type { OperationAttempt, UnaryResult } from './connection.ts';
 
-export type WaitingOperation = {
+/** A class, because it waits for an answer: see `PreparedCall`. */
+export class WaitingOperation {
   readonly attempt: OperationAttempt;
   /** When it is given up, by `performance.now()`. */
   readonly endMs: number;
   readonly resolve: (result: UnaryResult | Promise<UnaryResult>) => void;
-};
+
+  constructor(attempt: OperationAttempt, endMs: number, resolve: WaitingOperation['resolve']) {
+    this.attempt = attempt;
+    this.endMs = endMs;
+    this.resolve = resolve;
+  }
+}
 
 /** After so many results, the memory for them is given back. */
 const finishedMax = 1024;

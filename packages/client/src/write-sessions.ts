@@ -82,8 +82,7 @@ export class WritePlace {
 
   /** What an attempt must send. */
   stamp(): SessionStamp {
-    const { id, firstIncomplete } = this.#session;
-    return { session: id, sequence: this.#sequence, firstIncomplete, nonce: this.#nonce };
+    return new Stamp(this.#session, this.#sequence, this.#nonce);
   }
 
   /** Called once, when the write has its answer or is given up. The cluster then refuses late attempts. */
@@ -96,5 +95,20 @@ export class WritePlace {
     do session.firstIncomplete += 1;
     while (session.answeredEarly.delete(session.firstIncomplete));
     if (session.firstIncomplete === session.nextSequence) session.drained();
+  }
+}
+
+/** A class, because it waits for an answer: see `PreparedCall`. */
+class Stamp implements SessionStamp {
+  readonly session: bigint;
+  readonly sequence: number;
+  readonly firstIncomplete: number;
+  readonly nonce: number;
+
+  constructor({ id, firstIncomplete }: Session, sequence: number, nonce: number) {
+    this.session = id;
+    this.sequence = sequence;
+    this.firstIncomplete = firstIncomplete;
+    this.nonce = nonce;
   }
 }
