@@ -93,7 +93,7 @@ export class RaftCore {
     finishLeaderStep(step);
     noteLeaderChange(step, leaderBefore, termBefore);
     handOutEntries(step);
-    evictFromCache(state.log, evictableIndex(state), step.options.logCacheMaxBytes);
+    trimCache(step);
     return finishStep(step, input.type === 'tick');
   }
 
@@ -308,6 +308,20 @@ function noteLeaderChange(step: Step, leaderBefore: MemberId | null, termBefore:
   }
   refuseForwardedReads(step, 'no-leader');
   emit(step, { type: 'leader-changed', term: state.term, leader });
+}
+
+/**
+ * Keeps at most `logCacheMaxBytes` of committed entries, and an eighth of that of those which nobody waits for. An entry
+ * that stays for long survives the collections of young garbage, and only a full collection frees it then.
+ */
+function trimCache({ state, options }: Step): void {
+  const evictable = evictableIndex(state);
+  evictFromCache(state.log, evictable, options.logCacheMaxBytes);
+  let done = state.applying.handedOut < evictable ? state.applying.handedOut : evictable;
+  if (state.role.kind === 'leader') {
+    for (const { match } of state.role.peers.values()) if (match < done) done = match;
+  }
+  evictFromCache(state.log, done, options.logCacheMaxBytes / 8);
 }
 
 /** The last entry that may leave the cache: it is committed and can be read from storage again. */

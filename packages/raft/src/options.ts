@@ -26,7 +26,10 @@ export type RaftOptions = {
   /** The most entries, and bytes of entries, that are being applied at any time. Default 1,024 and 4 MiB. */
   readonly applyMaxEntries: number;
   readonly applyMaxBytes: number;
-  /** The most bytes of committed entries in memory. The core asks for older ones with `logReads`. Default 8 MiB. */
+  /**
+   * The most bytes of committed entries in memory, and eight times as many as stay there when the state machine and all
+   * peers have them. The core asks for older ones with `logReads`. Default 8 MiB.
+   */
   readonly logCacheMaxBytes: number;
   /** The most reads that wait for an index, including forwarded ones. Default 65,536. */
   readonly pendingReadsMax: number;

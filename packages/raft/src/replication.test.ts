@@ -189,6 +189,26 @@ describe('entries that have left memory', () => {
     );
   });
 
+  test('are nearly all that every peer and the state machine have, and none that one of them needs', () => {
+    const member = SoloMember.inCluster(3, [], { logCacheMaxBytes: 80_000, applyMaxEntries: 10 });
+    member.leadUnopposed();
+    member.propose(...Array.from({ length: 50 }, () => 'x'.repeat(1000)));
+    member.persist();
+    const { log, applying } = member.core.state;
+    const applyAll = (): void => {
+      while (applying.applied < member.lastIndex) {
+        assert.deepEqual(member.give({ type: 'applied', index: applying.handedOut }).logReads, []);
+      }
+    };
+    member.acknowledge(2, member.lastIndex);
+    member.acknowledge(3, 32);
+    assert.equal(log.cache[0]?.index, applying.handedOut + 1);
+    applyAll();
+    assert.equal(log.cache[0]?.index, 33);
+    member.acknowledge(3, member.lastIndex);
+    assert(log.cacheBytes > 0 && log.cacheBytes <= 10_000, `${log.cacheBytes} bytes are in memory`);
+  });
+
   test('are not sent if the peer has moved on', () => {
     const { member, read } = leaderOfAForgottenLog();
     member.acknowledge(2, 4);
