@@ -118,8 +118,8 @@ export const operationsMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/driver/message-check.ts`,
-        find: 'this.#options.core.findFault(message) ?? faultInCommands(message)',
-        replace: 'faultInCommands(message)',
+        find: 'this.#options.core.findFault(message) ?? this.#faultInCommands(message)',
+        replace: 'this.#faultInCommands(message)',
       },
     ],
     detectors: [tests(messageTests)],
@@ -130,7 +130,7 @@ export const operationsMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/driver/message-check.ts`,
-        find: 'this.#options.core.findFault(message) ?? faultInCommands(message)',
+        find: 'this.#options.core.findFault(message) ?? this.#faultInCommands(message)',
         replace: 'this.#options.core.findFault(message)',
       },
     ],

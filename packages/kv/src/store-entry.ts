@@ -1,11 +1,13 @@
 import type { RequestId, SessionStamp } from '@quorate/protocol';
-import type { CommandOutcome } from './command.ts';
+import type { CommandOutcome, DecodedCommand } from './command.ts';
 
 /** An entry of the replicated log. `data` is null if it holds no command. */
 export type StoreEntry = {
   readonly index: number;
   readonly term: number;
   readonly data: Uint8Array | null;
+  /** What `decodeCommand` has made of `data`, if the caller has that already. */
+  readonly decoded?: DecodedCommand | undefined;
 };
 
 /** The result of a command. */

@@ -488,12 +488,12 @@ export class Store {
   }
 
   #applyCommand(
-    { index, term }: StoreEntry,
+    { index, term, decoded }: StoreEntry,
     data: Uint8Array,
     reader: Reader,
     receiver: AnswerReceiver,
   ): ApplyResult {
-    const command = decodeCommand(data);
+    const command = decoded ?? decodeCommand(data);
     const { requestId } = command;
     const isAwaited = receiver.awaits(requestId);
     const outcome = this.#executor.execute(command, { term, reader, isAwaited });

@@ -1,6 +1,7 @@
 import type { AnswerReceiver } from '@quorate/kv';
 import type { RequestId } from '@quorate/protocol';
 import { type Entry, type LogIndex, type SnapshotDescription, type Term, toTerm } from '@quorate/raft';
+import { DecodedCommands } from './decoded-commands.ts';
 import type { AppliedBatch } from './feature.ts';
 import type { PendingReads } from './pending-reads.ts';
 import type { PendingWrites } from './pending-writes.ts';
@@ -16,6 +17,8 @@ type ApplierOptions = Pick<ReplicaOptions, 'memberId' | 'store' | 'limits'> & {
 
 /** Applies committed entries to the state machine, and tells the callers that wait for them. */
 export class Applier implements AnswerReceiver {
+  /** Commands that need not be decoded again. */
+  readonly decoded = new DecodedCommands();
   readonly #options: ApplierOptions;
   readonly #writes: PendingWrites;
   readonly #reads: PendingReads;
@@ -66,6 +69,7 @@ export class Applier implements AnswerReceiver {
         index: entry.index,
         term: entry.term,
         data: entry.kind === 'command' ? entry.data : null,
+        decoded: entry.kind === 'command' ? this.decoded.take(entry.data) : undefined,
       })),
       this,
     );

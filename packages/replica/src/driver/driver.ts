@@ -97,7 +97,15 @@ export class Driver {
       read: (read, entries) => this.enqueue({ type: 'log-read', read, entries }),
       failed: (error) => this.fail(error),
     });
-    this.#messageCheck = new MessageCheck({ core, clock, logger, observer, nameOf: (id) => this.nameOf(id) });
+    const { decoded } = this.applier;
+    this.#messageCheck = new MessageCheck({
+      core,
+      decoded,
+      clock,
+      logger,
+      observer,
+      nameOf: (id) => this.nameOf(id),
+    });
   }
 
   /** Why the member has stopped itself. Null if it has not. */

@@ -2,9 +2,12 @@ import { decodeCommand, StoreError, validateCommand } from '@quorate/kv';
 import type { MemberId, Message, MonotonicMs, RaftCore } from '@quorate/raft';
 import type { CoreObserver } from '../options/core-observer.ts';
 import type { Clock, Logger } from '../ports.ts';
+import type { DecodedCommands } from './decoded-commands.ts';
 
 export type MessageCheckOptions = {
   readonly core: Pick<RaftCore, 'findFault'>;
+  /** Gets the commands that a leader sends. */
+  readonly decoded: Pick<DecodedCommands, 'add'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly nameOf: (id: MemberId) => string;
@@ -29,11 +32,36 @@ export class MessageCheck {
 
   /** Whether the core may get the message in this turn. Logs the reason if not. */
   passes(message: Message): boolean {
-    const fault = this.#options.core.findFault(message) ?? faultInCommands(message);
+    const fault = this.#options.core.findFault(message) ?? this.#faultInCommands(message);
     if (fault === null) return true;
     this.#options.observer?.refused(message, fault);
     this.#report(message, fault);
     return false;
+  }
+
+  /**
+   * Checks the commands in a message, because every member executes logged commands, and again after each start. A leader
+   * accepts from others only what it accepts from its own clients. A follower accepts everything that this release can
+   * read.
+   */
+  #faultInCommands(message: Message): string | null {
+    try {
+      if (message.type === 'append-request') {
+        for (const entry of message.entries) {
+          if (entry.kind === 'command') this.#options.decoded.add(entry.data);
+        }
+      } else if (message.type === 'forwarded-proposals') {
+        for (const { data } of message.proposals) {
+          const { requestId, body } = decodeCommand(data);
+          if (requestId?.member !== message.from) return 'it has a command with the id of another member';
+          validateCommand(body);
+        }
+      }
+      return null;
+    } catch (error) {
+      if (error instanceof StoreError) return `it has an invalid command: ${error.message}`;
+      return `it has a command that this release cannot read: ${error instanceof Error ? error.message : String(error)}`;
+    }
   }
 
   #report({ from, type }: Message, fault: string): void {
@@ -43,44 +71,5 @@ export class MessageCheck {
     this.#silentUntilMs.set(from, nowMs + warningPauseMs);
     const name = nameOf(from);
     logger.warn({ from: name, type }, `refused a message from ${name} (${type}): ${fault}`);
-  }
-}
-
-/**
- * Checks the commands in a message, because every member executes logged commands, and again after each start. A leader
- * accepts from others only what it accepts from its own clients. A follower accepts everything that this release can
- * read.
- */
-function faultInCommands(message: Message): string | null {
-  if (message.type === 'forwarded-proposals') {
-    return firstFault(message.proposals, ({ data }) => faultInCommand(data, message.from));
-  }
-  if (message.type === 'append-request') {
-    return firstFault(message.entries, (entry) =>
-      entry.kind === 'command' ? faultInCommand(entry.data, null) : null,
-    );
-  }
-  return null;
-}
-
-function firstFault<Item>(items: readonly Item[], faultIn: (item: Item) => string | null): string | null {
-  for (const item of items) {
-    const fault = faultIn(item);
-    if (fault !== null) return fault;
-  }
-  return null;
-}
-
-/** `proposer` is the member that wants to log the command, or null if a leader has logged it already. */
-function faultInCommand(data: Uint8Array, proposer: MemberId | null): string | null {
-  try {
-    const { requestId, body } = decodeCommand(data);
-    if (proposer === null) return null;
-    if (requestId?.member !== proposer) return 'it has a command with the id of another member';
-    validateCommand(body);
-    return null;
-  } catch (error) {
-    if (error instanceof StoreError) return `it has an invalid command: ${error.message}`;
-    return `it has a command that this release cannot read: ${error instanceof Error ? error.message : String(error)}`;
   }
 }
