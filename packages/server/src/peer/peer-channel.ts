@@ -76,7 +76,6 @@ export class PeerChannel {
   #attempts = 0;
   /** The number of successive attempts that failed. */
   #failures = 0;
-  #flushScheduled = false;
   /** The traffic of earlier connections. */
   #pastTraffic = noTraffic;
   /** The last logged refusal, so that it is logged only once. */
@@ -136,20 +135,30 @@ export class PeerChannel {
     this.#dial();
   }
 
-  /** Queues a message. Returns false if it is dropped, because the peer is not connected or reads too slowly. */
+  /**
+   * Queues a message for `flush`. Returns false if it is dropped, because the peer is not connected or reads too slowly.
+   */
   send(message: Message): boolean {
     if (this.#state.kind !== 'established' || !this.#queue.add(message)) {
       this.#lostMessages += 1;
       return false;
     }
-    if (!this.#flushScheduled) {
-      this.#flushScheduled = true;
-      queueMicrotask(() => {
-        this.#flushScheduled = false;
-        this.#flush();
-      });
-    }
     return true;
+  }
+
+  /** Writes queued messages, as far as the peer reads. */
+  flush(): void {
+    const { bulkWindowBytes, urgentWindowBytes, payloadMaxBytes } = this.#options.limits;
+    while (this.#state.kind === 'established' && !this.#queue.isEmpty) {
+      const { connection } = this.#state;
+      const { bufferedBytes } = connection;
+      if (bufferedBytes >= urgentWindowBytes) return;
+      const messages = this.#queue.take(bufferedBytes < bulkWindowBytes ? bulkWindowBytes : 0);
+      if (messages.length === 0) return;
+      const payload = encodeBatch(messages);
+      assert(payload.length <= payloadMaxBytes, 'a batch fits into a frame, because requests are limited');
+      connection.writeBatch(payload);
+    }
   }
 
   /** Sends a call, unless the peer is not connected or reads too slowly. */
@@ -202,7 +211,7 @@ export class PeerChannel {
       clock: this.#options.clock,
       limits: this.#options.limits,
       established: () => this.#establish(connection, url),
-      drained: () => this.#flush(),
+      drained: () => this.flush(),
       answered: this.#options.answered,
       pingAnswered: (roundTripMs) => this.roundTrips.observe(roundTripMs / 1000),
       ended: (end) => this.#ended(end, url),
@@ -271,20 +280,6 @@ export class PeerChannel {
       } else {
         logger.debug(fields, `cannot reach ${name} at ${url}: ${explanation}`);
       }
-    }
-  }
-
-  #flush(): void {
-    const { bulkWindowBytes, urgentWindowBytes, payloadMaxBytes } = this.#options.limits;
-    while (this.#state.kind === 'established' && !this.#queue.isEmpty) {
-      const { connection } = this.#state;
-      const { bufferedBytes } = connection;
-      if (bufferedBytes >= urgentWindowBytes) return;
-      const messages = this.#queue.take(bufferedBytes < bulkWindowBytes ? bulkWindowBytes : 0);
-      if (messages.length === 0) return;
-      const payload = encodeBatch(messages);
-      assert(payload.length <= payloadMaxBytes, 'a batch fits into a frame, because requests are limited');
-      connection.writeBatch(payload);
     }
   }
 }

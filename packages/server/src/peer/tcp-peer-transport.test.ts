@@ -78,10 +78,13 @@ test("members receive their peers' messages in order", async () => {
   assert.deepEqual(first.received, [heartbeat(n2, n1, 5)]);
 });
 
-test('messages of one turn are sent as one batch', async () => {
+test('messages that are sent together leave at once, as one batch', async () => {
   const host = await open(1n);
   const peer = await playedConversation(host);
-  for (let round = 0; round < 50; round += 1) host.transport.send([heartbeat(n1, n2, round)]);
+  const sentBytes = (): number => host.transport.peers()[0]?.sentBytes ?? 0;
+  const before = sentBytes();
+  host.transport.send(Array.from({ length: 50 }, (_, round) => heartbeat(n1, n2, round)));
+  assert(sentBytes() > before, 'they wait for the work that the member does next');
   await until('a batch has arrived', () => peer.frames.length > 1);
   assert.deepEqual(
     peer.frames.map((frame) => frame.type),

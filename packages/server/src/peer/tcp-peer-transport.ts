@@ -141,6 +141,8 @@ export class TcpPeerTransport implements PeerTransport {
 
   send(messages: readonly Message[]): readonly Message[] {
     const dropped = messages.filter((message) => this.#channels.get(message.to)?.send(message) !== true);
+    // They leave at once, so that the peers work on them while this member applies entries.
+    for (const channel of this.#channels.values()) channel.flush();
     for (const { to } of dropped) this.#reportUnreachable(to);
     return dropped;
   }
