@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import test from 'node:test';
 import { promisify } from 'node:util';
 import type { Connection, UnaryResult } from './connection.ts';
+import { operation } from './operation.ts';
 import { QuorateClient } from './quorate-client.ts';
 import { QuorateError } from './quorate-error.ts';
 import { FakeCluster } from './testing/fake-cluster.ts';
@@ -68,12 +69,16 @@ test('a process ends by itself, whether or not it has closed its client', async 
 
 test('a call frees its slot however it ends', async () => {
   const fault = new Error('a fault of the connection');
+  const refusal = { grpcCode: 3, details: 'nested too deep', isStated: true };
+  let deep = operation.get('a');
+  for (let depth = 0; depth < 300; depth += 1) deep = operation.transaction({ success: [deep] });
   const ends: (() => Promise<UnaryResult>)[] = [
     () => Promise.reject(fault),
     () => {
       throw fault;
     },
     () => Promise.resolve({ ok: true, body: Uint8Array.of(0xff) }),
+    () => Promise.resolve({ ok: false, failure: { ...refusal, statedOutcome: 'none', neverSent: false } }),
     () => Promise.resolve({ ok: true, body: new Uint8Array() }),
   ];
   const connection: Connection = {
@@ -91,5 +96,6 @@ test('a call frees its slot however it ends', async () => {
   await assert.rejects(client.get('rejected'), fault);
   await assert.rejects(client.get('thrown'), fault);
   await assert.rejects(client.get('malformed'), { code: 'server-error' });
+  await assert.rejects(client.transaction().then(deep).commit(), { code: 'invalid-argument' });
   assert.equal(await client.get('answered'), null);
 });

@@ -1,4 +1,4 @@
-import type { Codec, OperationMethod, SessionStamp } from '@quorate/protocol';
+import { type Codec, type OperationMethod, type SessionStamp, WireError } from '@quorate/protocol';
 import { answerMarginMs } from './answer-margin.ts';
 import type { CallKind } from './call-failure.ts';
 import type { Settings } from './client-options.ts';
@@ -85,9 +85,14 @@ export class PreparedCall<Request extends object = object, Response extends obje
     return this.wantsSession && this.place === null ? 'write' : this.#kind;
   }
 
-  /** The request, for the message of an error. */
-  decodeRequest(): Request {
-    return this.#method.request.decode(this.#body);
+  /** The request, for the message of an error. It is empty if it is nested too deep for anybody to decode it. */
+  decodeRequest(): object {
+    try {
+      return this.#method.request.decode(this.#body);
+    } catch (error) {
+      if (error instanceof WireError) return {};
+      throw error;
+    }
   }
 
   /** Throws `server-error` if the answer of this endpoint is malformed. */
