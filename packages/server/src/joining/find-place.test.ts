@@ -126,7 +126,7 @@ describe('a member without data', () => {
     await Promise.all([...early, found('n3', third)]);
   });
 
-  test('says what it waits for whenever that changes, and not at each attempt', async () => {
+  test('says what it waits for whenever that changes, and not at each attempt', async (context) => {
     const port = await openPort();
     let inquiries = 0;
     let reply: Reply = { configuration: null, started: [] };
@@ -136,10 +136,13 @@ describe('a member without data', () => {
     });
     const logger = new RecordingLogger();
     const stop = new AbortController();
+    context.after(() => stop.abort());
     const founders = named(port.url, other, 'http://127.0.0.1:1');
     const waiting = place('n1', port, founders, { logger, signal: stop.signal });
-    await until('it has asked again and again', () => inquiries >= 10);
-    assert.equal(logger.count(`${other} is ready`), 1);
+    await until(
+      'it asks in silence',
+      () => logger.count(`${other} is ready`) > 0 && inquiries > logger.lines.length + 10,
+    );
     reply = { ...reply, isIncomplete: true };
     await until('it tells the new reason', () => logger.count(`${other} has data`) > 0);
     stop.abort();
