@@ -17,7 +17,7 @@ import { LeaderTracker } from './leader-tracker.ts';
 import { loginsMax } from './login.ts';
 import { PreparedCall, type UnaryCall } from './prepared-call.ts';
 import { QuorateError, type QuorateErrorCode, rejected } from './quorate-error.ts';
-import { moreUseful, Round } from './round.ts';
+import { moreUseful, noRoutes, Round } from './round.ts';
 import type { TransportFailure } from './transport-failure.ts';
 import { type WritePlace, WriteSessions } from './write-sessions.ts';
 
@@ -41,7 +41,6 @@ export type OpenedStream = { readonly route: Route; readonly token: string | nul
   | { readonly stream: null; readonly failure: CallFailure }
 );
 
-const noRoutes: ReadonlySet<Route> = new Set();
 const { authenticate } = authService.methods;
 /**
  * Without a majority nobody can log in, and then people want to know the state of the members. They tell it to whom they

@@ -2,12 +2,13 @@ import { grpcStatus } from '@quorate/grpc/client';
 import type { Route } from './endpoint-set.ts';
 import { QuorateError } from './quorate-error.ts';
 
-const none: ReadonlySet<Route> = new Set();
+/** What a call has tried before its first attempt. */
+export const noRoutes: ReadonlySet<Route> = new Set();
 
 /** The endpoints that a call has tried since its last pause, and the errors of those that were not available. */
 export class Round {
   /** Most calls need no second endpoint, and no set. */
-  #tried: ReadonlySet<Route> = none;
+  #tried: ReadonlySet<Route> = noRoutes;
   #unavailable: QuorateError[] = [];
 
   get tried(): ReadonlySet<Route> {
@@ -27,7 +28,7 @@ export class Round {
   }
 
   restart(): void {
-    this.#tried = none;
+    this.#tried = noRoutes;
     this.#unavailable = [];
   }
 }
