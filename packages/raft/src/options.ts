@@ -27,8 +27,8 @@ export type RaftOptions = {
   readonly applyMaxEntries: number;
   readonly applyMaxBytes: number;
   /**
-   * The most bytes of committed entries in memory, and eight times as many as stay there when the state machine and all
-   * peers have them. The core asks for older ones with `logReads`. Default 8 MiB.
+   * The most bytes of committed entries in memory. Only an eighth of this is kept when the state machine and all peers
+   * have them. The core asks for older ones with `logReads`. Default 8 MiB.
    */
   readonly logCacheMaxBytes: number;
   /** The most reads that wait for an index, including forwarded ones. Default 65,536. */
