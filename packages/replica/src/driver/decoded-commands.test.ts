@@ -24,10 +24,8 @@ test('only the newest commands are kept', () => {
   const commands = new DecodedCommands();
   const all = Array.from({ length: 30 }, (_, number) => put(`${number}`, 100_000));
   for (const data of [...all, put('too large', 2_000_000)]) commands.add(data);
-  assert.deepEqual(
-    all.filter((data) => commands.take(data) !== undefined),
-    all.slice(-10),
-  );
+  const kept = all.flatMap((data, number) => (commands.take(data) === undefined ? [] : [number]));
+  assert.deepEqual(kept, [20, 21, 22, 23, 24, 25, 26, 27, 28, 29]);
 });
 
 test('a command that cannot be read is refused, whatever its size', () => {
