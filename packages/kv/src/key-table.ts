@@ -4,6 +4,8 @@ import type { Key } from './key-range.ts';
 /** A power of two. The lowest bits of a hash select the shard, the next ones the slot. */
 const shardCount = 256;
 const shardBits = 8;
+/** Up to so many keys one shard is enough. It needs far fewer lines of the processor's cache than many small ones. */
+const singleShardMaxKeys = 8192;
 const slotsMin = 8;
 /** The hash of an empty slot, which no key has. */
 const free = 0;
@@ -18,14 +20,15 @@ export const noRow = -1;
  * Gives each key a *row*: a small number, under which other data of the key is kept in lists and typed arrays. The rows
  * of removed keys are used again.
  *
- * A row is found by a hash table. This consists of many small tables, so that it never pauses for long when it grows.
+ * A row is found by a hash table. When it is large, it consists of many small tables, so that it never pauses for long when it grows.
  * One large table would copy all entries each time it doubles.
  *
  * JavaScript's Map is no alternative, because V8 adds each string that is a Map's key to a global table. With a million
  * keys the garbage collector needs 20 ms for that table in every full collection, and look-ups take twice as long.
  */
 export class KeyTable {
-  readonly #shards: readonly Shard[];
+  #shards: readonly Shard[];
+  readonly #reach: number;
   readonly #keys = new KeyList();
   readonly #freeRows: number[] = [];
   /** One more than the highest row that was ever used. */
@@ -33,7 +36,8 @@ export class KeyTable {
 
   /** `reach` is the number of slots, from its first one on, in which an entry may be. */
   constructor(reach = defaultReach) {
-    this.#shards = Array.from({ length: shardCount }, () => new Shard(this.#keys, reach));
+    this.#reach = reach;
+    this.#shards = [new Shard(this.#keys, reach)];
   }
 
   /** The number of keys. */
@@ -59,6 +63,7 @@ export class KeyTable {
 
   /** Adds a key that is not in the table, and returns its row. */
   add(key: Key): number {
+    if (this.#shards.length === 1 && this.size === singleShardMaxKeys) this.#divide();
     const row = this.#freeRows.pop() ?? this.#end++;
     this.#keys.set(row, key);
     const hash = hashOf(key);
@@ -77,7 +82,17 @@ export class KeyTable {
   }
 
   #shardOf(hash: number): Shard {
-    return this.#shards[hash & (shardCount - 1)] as Shard;
+    return this.#shards[hash & (this.#shards.length - 1)] as Shard;
+  }
+
+  /** Replaces the single shard. The table has never had more keys, so all rows are in use. */
+  #divide(): void {
+    this.#shards = Array.from({ length: shardCount }, () => new Shard(this.#keys, this.#reach));
+    for (let row = 0; row < this.#end; row++) {
+      const key = this.#keys.get(row);
+      const hash = hashOf(key);
+      this.#shardOf(hash).add(key, hash, row);
+    }
   }
 }
 
