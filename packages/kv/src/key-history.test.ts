@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitingMax } from './history-part.ts';
 import { HistoryTable, type KeyHistory } from './key-history.ts';
+import { partRows } from './packed-lists.ts';
 
 function startedAt(
   modRevision: number,
@@ -89,4 +91,20 @@ test('many versions are removed in several steps', () => {
   );
   history.append(1001, 1, 1001, 1001);
   assert.deepEqual([history.at(950)?.position, history.at(1001)?.position], [950, 1001]);
+});
+
+test('versions that wait for their lists reach the right rows, also of other parts and after a row is used again', () => {
+  const table = new HistoryTable();
+  const first = { modRevision: 1, createRevision: 1, version: 1, position: 1 };
+  for (let row = 0; row <= partRows; row += 1) table.begin(row, first);
+  const rows = [0, 1, partRows];
+  const last = 2 * waitingMax + 10;
+  for (let revision = 2; revision <= last; revision += 1) {
+    table.at(rows[revision % 3] as number).append(revision, 1, revision, revision);
+  }
+  table.begin(1, { modRevision: last + 1, createRevision: last + 1, version: 1, position: last + 1 });
+  for (let revision = 2; revision <= last; revision += 1) {
+    const row = rows[revision % 3] as number;
+    assert.equal(table.at(row).at(revision)?.position, row === 1 ? undefined : revision);
+  }
 });

@@ -1,4 +1,5 @@
-import { PackedLists, partBits, partRows } from './packed-lists.ts';
+import { HistoryPart, ReplacedVersions, width } from './history-part.ts';
+import { partBits, partRows } from './packed-lists.ts';
 
 /** The index's data of one version of a key. `version` 0 marks a deletion, and `createRevision` is 0 then. */
 export type KeyVersion = {
@@ -15,24 +16,7 @@ export type KeyVersion = {
 /** `unfinished`: the limit was reached, and more versions may have to be removed. `gone`: no version is left. */
 export type CompactionOutcome = 'kept' | 'gone' | 'unfinished';
 
-/** The number of elements for one version in a list: the fields of KeyVersion, in their order. */
-const width = 4;
 export const versionBytes = width * 8;
-
-function allocate(length: number): Float64Array {
-  return new Float64Array(length);
-}
-
-/** Stands for the older versions of all parts that never had any. It is not changed. */
-const noOlderVersions = new PackedLists(allocate);
-
-/** The histories of some rows. */
-class HistoryPart {
-  /** The newest version of each row, `width` numbers each. */
-  readonly newest = new Float64Array(partRows * width);
-  /** The versions before the newest one of each row, oldest first, `width` numbers each. */
-  older = noOlderVersions;
-}
 
 /**
  * The histories of many keys, by the rows of a KeyTable. There is no object for a single key, unless it has many
@@ -40,6 +24,7 @@ class HistoryPart {
  */
 export class HistoryTable {
   readonly #parts: HistoryPart[] = [];
+  readonly #replaced = new ReplacedVersions();
 
   /** The history of a row. It is valid until the row gets a new one. */
   at(row: number): KeyHistory {
@@ -59,7 +44,7 @@ export class HistoryTable {
 
   /** Begins a new history in a row. Rows are used in their order, and may be used again. */
   begin(row: number, first: KeyVersion): KeyHistory {
-    if (row >>> partBits === this.#parts.length) this.#parts.push(new HistoryPart());
+    if (row >>> partBits === this.#parts.length) this.#parts.push(new HistoryPart(this.#replaced));
     const history = this.at(row);
     history.begin(first);
     return history;
@@ -144,22 +129,17 @@ export class KeyHistory implements KeyVersion {
     let count = 0;
     for (let at = last === null ? this.#start : last + width; at < end && count < max; at += width) {
       if ((older[at + 3] as number) >= endPosition) return count;
-      copyVersion(older, at, target, offset + count * versionBytes);
+      writeVersion(older, at, target, offset + count * versionBytes);
       count += 1;
     }
     if (this.modRevision <= revision || this.position >= endPosition || count === max) return count;
-    copyVersion(this.#part.newest, this.#row * width, target, offset + count * versionBytes);
+    writeVersion(this.#part.newest, this.#row * width, target, offset + count * versionBytes);
     return count + 1;
   }
 
   /** Adds a newer version. `modRevision` must be greater than the last one's. */
   append(modRevision: number, createRevision: number, version: number, position: number): void {
-    const part = this.#part;
-    if (part.older === noOlderVersions) part.older = new PackedLists(allocate);
-    const at = part.older.extend(this.#row, width);
-    const older = this.#older;
-    for (let field = 0; field < width; field++)
-      older[at + field] = part.newest[this.#row * width + field] as number;
+    this.#part.keepNewest(this.#row);
     this.#setNewest(modRevision, createRevision, version, position);
   }
 
@@ -270,7 +250,7 @@ export class KeyHistory implements KeyVersion {
   }
 }
 
-function copyVersion(numbers: Float64Array, start: number, target: DataView, offset: number): void {
+function writeVersion(numbers: Float64Array, start: number, target: DataView, offset: number): void {
   for (let field = 0; field < width; field++)
     target.setFloat64(offset + field * 8, numbers[start + field] as number, true);
 }

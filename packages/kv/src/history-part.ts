@@ -1,0 +1,77 @@
+import { PackedLists, partRows } from './packed-lists.ts';
+
+/** The number of elements for one version in a list: the fields of KeyVersion, in their order. */
+export const width = 4;
+
+/** So many replaced versions move to their lists in less than a millisecond. */
+export const waitingMax = 2048;
+
+function allocate(length: number): Float64Array {
+  return new Float64Array(length);
+}
+
+/** Stands for the older versions of all parts that never had any. It is not changed. */
+const noOlderVersions = new PackedLists(allocate);
+
+/** The histories of some rows. */
+export class HistoryPart {
+  /** The newest version of each row, `width` numbers each. */
+  readonly newest = new Float64Array(partRows * width);
+  readonly #replaced: ReplacedVersions;
+  #older = noOlderVersions;
+
+  constructor(replaced: ReplacedVersions) {
+    this.#replaced = replaced;
+  }
+
+  /** The versions before the newest one of each row, oldest first, `width` numbers each. */
+  get older(): PackedLists<Float64Array> {
+    this.#replaced.flush();
+    return this.#older;
+  }
+
+  /** Adds a copy of a row's newest version to its older ones, before it is replaced. */
+  keepNewest(row: number): void {
+    this.#replaced.add(this, row);
+  }
+
+  /** Appends the version at `start` of `versions` to the list of a row. For `ReplacedVersions`. */
+  appendOlder(row: number, versions: Float64Array, start: number): void {
+    if (this.#older === noOlderVersions) this.#older = new PackedLists(allocate);
+    const at = this.#older.extend(row, width);
+    copyVersion(versions, start, this.#older.itemsOf(row), at);
+  }
+}
+
+/**
+ * Replaced versions on their way to the lists of their rows. Each list is at another place in memory, for which a single
+ * put would wait. In a loop over many, the processor waits for several places at once.
+ */
+export class ReplacedVersions {
+  readonly #parts: HistoryPart[] = [];
+  readonly #rows = new Int32Array(waitingMax);
+  readonly #versions = new Float64Array(waitingMax * width);
+  #count = 0;
+
+  /** Takes a copy of a row's newest version. */
+  add(part: HistoryPart, row: number): void {
+    if (this.#count === waitingMax) this.flush();
+    this.#parts[this.#count] = part;
+    this.#rows[this.#count] = row;
+    copyVersion(part.newest, row * width, this.#versions, this.#count * width);
+    this.#count += 1;
+  }
+
+  /** Moves all versions to their lists. */
+  flush(): void {
+    for (let place = 0; place < this.#count; place++) {
+      const part = this.#parts[place] as HistoryPart;
+      part.appendOlder(this.#rows[place] as number, this.#versions, place * width);
+    }
+    this.#count = 0;
+  }
+}
+
+function copyVersion(source: Float64Array, start: number, target: Float64Array, at: number): void {
+  for (let field = 0; field < width; field++) target[at + field] = source[start + field] as number;
+}
