@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '@quorate/replica';
-import type { File, FileSystem } from '@quorate/storage';
+import type { File, FileSystem, OpenMode } from '@quorate/storage';
 import type { CpuMeter } from './cpu-meter.ts';
 
 /** The real clock. The time of its callbacks counts for the member. */
@@ -50,7 +50,7 @@ export class MeteredFileSystem implements FileSystem {
     this.#member = member;
   }
 
-  async open(path: string, mode: 'read' | 'write' | 'create'): Promise<File> {
+  async open(path: string, mode: OpenMode): Promise<File> {
     const file = await this.#inner.open(path, mode);
     return {
       size: () => this.#metered(file.size()),

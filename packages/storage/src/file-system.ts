@@ -1,3 +1,15 @@
+/** The size of the blocks in a file of the mode `create-blocks`. */
+export const blockBytes = 4096;
+
+/**
+ * - `read`: the file must exist.
+ * - `write`: the file must exist; reads and writes.
+ * - `create`: the file must not exist (`EEXIST`); reads and writes.
+ * - `create-blocks`: like `create`, with rules that allow cheaper writes. Writes do not overlap in time. Each begins at a
+ *   multiple of `blockBytes` or where the last one has ended, and may fill the rest of its last block with zeros.
+ */
+export type OpenMode = 'read' | 'write' | 'create' | 'create-blocks';
+
 /**
  * The disk. It is an interface so that tests can simulate a disk and its faults.
  *
@@ -9,12 +21,7 @@
  * end of a process loses nothing that was written.
  */
 export interface FileSystem {
-  /**
-   * - `read`: the file must exist.
-   * - `write`: the file must exist; reads and writes.
-   * - `create`: the file must not exist (`EEXIST`); reads and writes.
-   */
-  open(path: string, mode: 'read' | 'write' | 'create'): Promise<File>;
+  open(path: string, mode: OpenMode): Promise<File>;
   /** The names in a directory, in no particular order. Rejects with `ENOENT` if there is no such directory. */
   list(directory: string): Promise<readonly string[]>;
   /** Creates a directory in an existing parent. Returns false if it exists already. */

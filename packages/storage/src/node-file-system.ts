@@ -2,7 +2,8 @@ import { close, constants, fdatasync, fstat, open, read, write } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import type { File, FileLock, FileSystem, LockResult } from './file-system.ts';
+import { DirectFile } from './direct-file.ts';
+import type { File, FileLock, FileSystem, LockResult, OpenMode } from './file-system.ts';
 import { diskErrorCode } from './storage-error.ts';
 
 /** Only the member's user may read its data. */
@@ -29,7 +30,8 @@ const sqliteBusy = 5;
 
 /** The real disk. */
 export class NodeFileSystem implements FileSystem {
-  async open(path: string, mode: 'read' | 'write' | 'create'): Promise<File> {
+  async open(path: string, mode: OpenMode): Promise<File> {
+    if (mode === 'create-blocks') return bypassCache(await this.open(path, 'create'), path);
     // A FileHandle would double the CPU time of every write, so this uses a descriptor and callbacks.
     return new NodeFile(await openDescriptor(path, openFlags[mode]));
   }
@@ -175,6 +177,21 @@ class NodeFile implements File {
         error === null ? resolve(count) : reject(error),
       );
     });
+  }
+}
+
+/** Returns the file itself if the system or the file system has no direct writes. Closes it after an error. */
+async function bypassCache(file: File, path: string): Promise<File> {
+  if (process.platform !== 'linux') return file;
+  try {
+    return new DirectFile(
+      file,
+      new NodeFile(await openDescriptor(path, openFlags.write | constants.O_DIRECT)),
+    );
+  } catch (error) {
+    if (diskErrorCode(error) === 'EINVAL') return file;
+    await file.close();
+    throw error;
   }
 }
 

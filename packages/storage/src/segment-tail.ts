@@ -1,4 +1,4 @@
-import type { File, FileSystem } from './file-system.ts';
+import { blockBytes, type File, type FileSystem } from './file-system.ts';
 import type { LogImage } from './log-image.ts';
 import { addToDigest, emptyRecordView, readRecordHeader, recordBytes } from './record.ts';
 import { RecordWriter } from './record-writer.ts';
@@ -24,7 +24,6 @@ type SegmentTailOptions = {
 
 const firstSegmentMaxBytes = 1024 * 1024;
 const copyBytes = 1024 * 1024;
-const pageBytes = 4096;
 
 /** The segment that is being written. */
 type Segment = {
@@ -199,7 +198,7 @@ class NextSegment {
     this.#checkpoint.start(this.#salt, segmentHeaderBytes);
     this.#checkpoint.checkpoint(image.checkpoint());
     const least = segmentHeaderBytes + this.#checkpoint.length + recordLength + sealBytes;
-    this.capacity = Math.max(regularCapacity(options, sequence), Math.ceil(least / pageBytes) * pageBytes);
+    this.capacity = Math.max(regularCapacity(options, sequence), wholeBlocks(least));
   }
 
   async install(spare: SpareSegment, previous: Segment | null): Promise<Segment> {
@@ -234,7 +233,12 @@ class NextSegment {
 
 /** The size of a segment, which doubles with each one up to the maximum. */
 function regularCapacity(options: SegmentTailOptions, sequence: number): number {
-  return Math.min(options.segmentMaxBytes, firstSegmentMaxBytes * 2 ** Math.min(sequence - 1, 20));
+  const maxBytes = wholeBlocks(options.segmentMaxBytes);
+  return Math.min(maxBytes, firstSegmentMaxBytes * 2 ** Math.min(sequence - 1, 20));
+}
+
+function wholeBlocks(bytes: number): number {
+  return Math.ceil(bytes / blockBytes) * blockBytes;
 }
 
 async function openFound(found: FoundSegment, fileSystem: FileSystem): Promise<Segment> {

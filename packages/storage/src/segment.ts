@@ -1,5 +1,6 @@
+import assert from 'node:assert/strict';
 import { crc32 } from 'node:zlib';
-import type { File, FileSystem } from './file-system.ts';
+import { blockBytes, type File, type FileSystem } from './file-system.ts';
 import { damaged, diskErrorCode, newerFormat, toStorageError } from './storage-error.ts';
 
 /** The header of a segment (FORMAT.md, "Segment"). */
@@ -107,10 +108,11 @@ export async function prepareSpare(
   capacity: number,
   signal?: AbortSignal,
 ): Promise<SpareSegment> {
+  assert(capacity % blockBytes === 0, 'a segment consists of whole blocks');
   const path = `${directory}/${spareName}`;
   try {
     await removeIfPresent(fileSystem, path);
-    const file = await fileSystem.open(path, 'create');
+    const file = await fileSystem.open(path, 'create-blocks');
     try {
       for (let at = 0; at < capacity; at += zeros.length) {
         signal?.throwIfAborted();

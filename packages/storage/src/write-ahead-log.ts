@@ -19,7 +19,8 @@ export type WriteAheadLogOptions = {
   readonly random: { integer(bound: number): number };
   /**
    * The largest size of a segment, in bytes. The first segment has at most 1 MiB, and each next one is twice as large.
-   * Disk space is allocated and freed by segments. From 4 KiB to 1 GiB; default 64 MiB.
+   * Disk space is allocated and freed by segments. From 4 KiB to 1 GiB, rounded up to a multiple of 4 KiB; default
+   * 64 MiB.
    */
   readonly segmentMaxBytes?: number;
   /** The most bytes of data in `recovered.entries`. Default 64 MiB. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { File, FileLock, FileSystem, LockResult } from '../file-system.ts';
+import type { File, FileLock, FileSystem, LockResult, OpenMode } from '../file-system.ts';
 import { MemoryDirectory } from './memory-directory.ts';
 import { type DiskFault, type DiskOperation, diskError, type MemoryDisk } from './memory-disk.ts';
 import { MemoryInode } from './memory-inode.ts';
@@ -35,7 +35,8 @@ export class MemoryFileSystem implements FileSystem {
     this.#isAlive = false;
   }
 
-  open(path: string, mode: 'read' | 'write' | 'create'): Promise<File> {
+  open(path: string, mode: OpenMode): Promise<File> {
+    if (mode === 'create-blocks') return this.open(path, 'create');
     return this.perform(mode === 'create' ? 'create' : 'open', path, () => {
       const { directory, name } = this.#disk.locate(path);
       const found = directory.get(name);
