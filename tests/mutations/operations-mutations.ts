@@ -15,9 +15,9 @@ export const operationsMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/validation.ts`,
-        find: "    case 'put':\n    case 'putWithTtl':\n    case 'leaseGrant':\n      return true;",
+        find: "    case 'put':\n    case 'putMany':\n    case 'putWithTtl':\n    case 'leaseGrant':\n      return true;",
         replace:
-          "    case 'put':\n      return false;\n    case 'putWithTtl':\n    case 'leaseGrant':\n      return true;",
+          "    case 'put':\n      return false;\n    case 'putMany':\n    case 'putWithTtl':\n    case 'leaseGrant':\n      return true;",
       },
     ],
     detectors: [tests(`${kv}/alarm-table.test.ts`), tests(alarmTests)],

@@ -41,6 +41,7 @@ export type CommandResponse =
   | { readonly $case: 'authChange' }
   /** The outcomes of the writes, in their order. */
   | { readonly $case: 'writeBatch'; readonly outcomes: readonly CommandOutcome[] }
+  | { readonly $case: 'putMany'; readonly outcomes: readonly CommandOutcome[] }
   | { readonly $case: 'alarm'; readonly alarm: AlarmResponse };
 
 /** How a command ended. */

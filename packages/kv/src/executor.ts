@@ -4,6 +4,7 @@ import type { AlarmTable } from './alarm-table.ts';
 import { executeAuthChange } from './auth/auth-change.ts';
 import type { AuthTable } from './auth/auth-table.ts';
 import { checkAuthor } from './auth/command-rights.ts';
+import { batchedWritesOf } from './batched-writes.ts';
 import type { CommandBody, CommandOutcome, CommandResponse, DecodedCommand } from './command.ts';
 import { CommandAnswer } from './command-answer.ts';
 import { executeCheckpoint, executeGrant, executePutWithTtl, executeRevoke } from './lease-commands.ts';
@@ -56,6 +57,11 @@ export class Executor {
   }
 
   execute({ body, session, author }: DecodedCommand, execution: Execution): CommandOutcome {
+    if (body.$case === 'putMany') {
+      const puts = batchedWritesOf(body.putMany, author ?? undefined);
+      const outcomes = puts.map((put) => this.#executeWrite(put, execution));
+      return { ok: true, response: { $case: 'putMany', outcomes } };
+    }
     if (body.$case !== 'writeBatch') return this.#executeOnce(body, session, author, execution);
     const { writes, isAcknowledged } = body.writeBatch;
     const one = { ...execution, isAcknowledged };
@@ -159,6 +165,7 @@ export class Executor {
         if (body.authChange.change !== undefined) executeAuthChange(auth, body.authChange.change);
         return { $case: 'authChange' };
       case 'writeBatch':
+      case 'putMany':
         throw new RangeError('a batch contains no other batch');
       case 'alarm': {
         const raised = [...alarms.execute(body.alarm)];

@@ -22,6 +22,8 @@ export {
 export type { RangePart } from './range.ts';
 export { type DigestRange, RecordDigest } from './record-digest.ts';
 export { firstOf, readAtOnce, type SlicedRead } from './sliced-read.ts';
+export { batchedWritesOf } from './batched-writes.ts';
+export { sessionWritesOf } from './sessions/session-writes.ts';
 export * from './store.ts';
 export * from './store-error.ts';
 export type { ApplyResult, StoreEntry } from './store-entry.ts';

@@ -1,4 +1,4 @@
-import type { RequestId, SessionStamp } from '@quorate/protocol';
+import type { RequestId } from '@quorate/protocol';
 import type { CommandOutcome, DecodedCommand } from './command.ts';
 
 /** An entry of the replicated log. `data` is null if it holds no command. */
@@ -15,7 +15,6 @@ export type ApplyResult = {
   /** The index of the command's log entry. */
   readonly index: number;
   readonly requestId: RequestId | null;
+  readonly command: DecodedCommand;
   readonly outcome: CommandOutcome;
-  /** The places of its writes in sessions. Their repetitions have no effect from now on. */
-  readonly sessionWrites: readonly SessionStamp[];
 };

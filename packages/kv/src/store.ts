@@ -19,7 +19,6 @@ import { Reader } from './reader.ts';
 import { type DigestRange, RecordDigest } from './record-digest.ts';
 import { restoreIndex } from './restore-index.ts';
 import type { OperationCounts } from './operation-counts.ts';
-import { sessionWritesOf } from './sessions/session-writes.ts';
 import { SessionTable } from './sessions/session-table.ts';
 import { discardPartlyInstalled, type EngineContent, installContent } from './snapshot-installation.ts';
 import { readAtOnce } from './sliced-read.ts';
@@ -497,7 +496,7 @@ export class Store {
     const { requestId } = command;
     const isAwaited = receiver.awaits(requestId);
     const outcome = this.#executor.execute(command, { term, reader, isAwaited });
-    return { index, requestId, outcome, sessionWrites: sessionWritesOf(command) };
+    return { index, requestId, command, outcome };
   }
 
   #stepCompaction(maxRecords: number): void {

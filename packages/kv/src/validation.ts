@@ -25,6 +25,9 @@ export function validateCommand(body: CommandBody): void {
     case 'put':
       validatePut(body.put);
       return;
+    case 'putMany':
+      body.putMany.keys.forEach(requireKey);
+      return;
     case 'deleteRange':
       validateDeleteRange(body.deleteRange);
       return;
@@ -59,6 +62,7 @@ export function validateCommand(body: CommandBody): void {
 export function takesSpace(body: CommandBody): boolean {
   switch (body.$case) {
     case 'put':
+    case 'putMany':
     case 'putWithTtl':
     case 'leaseGrant':
       return true;

@@ -1,3 +1,4 @@
+import { batchedWritesOf } from '@quorate/kv';
 import {
   type AlarmRequest,
   AlarmRequest_AlarmAction as AlarmAction,
@@ -49,6 +50,8 @@ export function describeCommand(command: Command | null): string {
       return describeAuthChange(body.authChange);
     case 'writeBatch':
       return `${body.writeBatch.writes.length} writes: ${describeWrites(body.writeBatch.writes)}`;
+    case 'putMany':
+      return `${body.putMany.keys.length} writes: ${describeWrites(batchedWritesOf(body.putMany))}`;
     case 'alarm':
       return describeAlarm(body.alarm);
     case undefined:

@@ -48,6 +48,8 @@ function permitsCommand(rights: Rights, leases: Leases, body: CommandBody): bool
   switch (body.$case) {
     case 'put':
       return permitsPut(rights, leases, body.put);
+    case 'putMany':
+      return body.putMany.keys.every((key) => rights.mayWrite(toKeyRange(key, noBytes)));
     case 'deleteRange':
       return permitsDeleteRange(rights, body.deleteRange);
     case 'txn':

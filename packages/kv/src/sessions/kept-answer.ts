@@ -68,6 +68,7 @@ function toWire(outcome: CommandOutcome): WireOutcome | undefined {
     case 'closeSession':
     case 'advanceSessionClock':
     case 'writeBatch':
+    case 'putMany':
       return undefined;
   }
 }

@@ -1,11 +1,14 @@
-import type { SessionStamp } from '@quorate/protocol';
+import type { BatchedWrite, SessionStamp } from '@quorate/protocol';
+import { batchedWritesOf } from '../batched-writes.ts';
 import type { DecodedCommand } from '../command.ts';
 
-const none: readonly SessionStamp[] = [];
-
-/** The places of a command's writes in the sessions of clients. */
+/** The places of a command's writes in the sessions of clients. Once it is applied, their repetitions have no effect. */
 export function sessionWritesOf({ body, session }: DecodedCommand): readonly SessionStamp[] {
-  if (session !== null) return [session];
-  if (body.$case !== 'writeBatch') return none;
-  return body.writeBatch.writes.map((write) => write.session).filter((stamp) => stamp !== undefined);
+  if (body.$case === 'putMany') return stampsOf(batchedWritesOf(body.putMany));
+  if (body.$case === 'writeBatch') return stampsOf(body.writeBatch.writes);
+  return session === null ? [] : [session];
+}
+
+function stampsOf(writes: readonly BatchedWrite[]): readonly SessionStamp[] {
+  return writes.map((write) => write.session).filter((stamp) => stamp !== undefined);
 }

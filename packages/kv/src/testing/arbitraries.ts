@@ -219,6 +219,18 @@ const writeBatch = fc
   .chain((writes) => fc.record({ writes: fc.constant(writes), isAcknowledged: fc.boolean() }))
   .map((batch) => ({ $case: 'writeBatch', writeBatch: batch }) as const);
 
+const putMany = fc
+  .tuple(sessionStamp, fc.array(fc.tuple(maybeEmptyKey, value, sessionStamp), { maxLength: 4 }))
+  .map(([{ session, firstIncomplete }, puts]): CommandBody => {
+    const lists = {
+      keys: puts.map(([each]) => each),
+      values: puts.map(([, each]) => each),
+      sequences: puts.map(([, , { sequence }]) => sequence),
+      nonces: puts.map(([, , { nonce }]) => nonce),
+    };
+    return { $case: 'putMany', putMany: { session, firstIncomplete, ...lists } };
+  });
+
 const sessionChange: fc.Arbitrary<CommandBody> = fc.oneof(
   {
     weight: 4,
@@ -250,5 +262,6 @@ export const sessionCommand: fc.Arbitrary<HistoryCommand> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ body: commandBody, session: fc.constant(undefined) }) },
   { weight: 6, arbitrary: fc.record({ body: clientCommand, session: sessionStamp }) },
   { weight: 2, arbitrary: fc.record({ body: writeBatch, session: fc.constant(undefined) }) },
+  { weight: 1, arbitrary: fc.record({ body: putMany, session: fc.constant(undefined) }) },
   { weight: 3, arbitrary: fc.record({ body: sessionChange, session: fc.constant(undefined) }) },
 );

@@ -1,4 +1,4 @@
-import { encodeCommand, isAuthChange, StoreError } from '@quorate/kv';
+import { encodeCommand, sessionWritesOf, isAuthChange, StoreError } from '@quorate/kv';
 import type { DurableWrite } from '@quorate/protocol';
 import { type Input, type LogIndex, type MemberId, type Output, type Term, toTerm } from '@quorate/raft';
 import type { Call } from '../call.ts';
@@ -197,8 +197,8 @@ export class FastWrites implements Feature {
 
   applied({ results, last }: AppliedBatch): void {
     if (this.#held.size > 0) {
-      for (const { sessionWrites } of results) {
-        for (const stamp of sessionWrites) this.#remove(this.#held.remove(stamp));
+      for (const { command } of results) {
+        for (const stamp of sessionWritesOf(command)) this.#remove(this.#held.remove(stamp));
       }
     }
     if (this.#recoveryIndex !== null && last.index >= this.#recoveryIndex) this.#isRecovered = true;

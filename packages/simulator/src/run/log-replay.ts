@@ -1,4 +1,5 @@
 import {
+  batchedWritesOf,
   type CommandBody,
   type CommandOutcome,
   type DecodedCommand,
@@ -84,7 +85,8 @@ export class LogReplay {
       return;
     }
     const command = decodeCommand(data);
-    if (command.requestId !== null && command.session === null && command.body.$case !== 'writeBatch') {
+    const isBatch = command.body.$case === 'writeBatch' || command.body.$case === 'putMany';
+    if (command.requestId !== null && command.session === null && !isBatch) {
       this.requests.push({ ...command.requestId, index });
     }
     for (const single of singleCommands(command)) this.#observe(index, term, single);
@@ -144,8 +146,11 @@ type SingleCommand = DecodedCommand & {
 /** The writes of a batch as commands of their own, or the command itself. */
 function singleCommands(command: DecodedCommand): readonly SingleCommand[] {
   const { requestId, body } = command;
-  if (body.$case !== 'writeBatch') return [{ ...command, isAcknowledged: false }];
-  const { writes, isAcknowledged } = body.writeBatch;
+  if (body.$case !== 'writeBatch' && body.$case !== 'putMany') return [{ ...command, isAcknowledged: false }];
+  const { writes, isAcknowledged } =
+    body.$case === 'writeBatch'
+      ? body.writeBatch
+      : { writes: batchedWritesOf(body.putMany, command.author ?? undefined), isAcknowledged: false };
   return writes.flatMap(({ operation, session = null, author = null }) => {
     return operation === undefined ? [] : [{ requestId, body: operation, session, author, isAcknowledged }];
   });

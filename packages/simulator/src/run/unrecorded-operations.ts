@@ -52,6 +52,7 @@ export function unrecordedOperation(
     case 'advanceSessionClock':
     case 'authChange':
     case 'writeBatch':
+    case 'putMany':
     case 'alarm':
       return null;
   }

@@ -55,6 +55,8 @@ export function describeCall(call: Call): string {
       return `change of users: ${body.authChange.change?.$case}`;
     case 'writeBatch':
       return `${body.writeBatch.writes.length} writes`;
+    case 'putMany':
+      return `${body.putMany.keys.length} puts`;
     case 'alarm':
       return `alarm ${body.alarm.alarm} of member ${body.alarm.memberID.toString(16)}`;
   }
@@ -100,6 +102,7 @@ function responseText(response: CommandResponse): string {
     case 'authChange':
       return 'changed';
     case 'writeBatch':
+    case 'putMany':
       return `${response.outcomes.filter(({ ok }) => ok).length} of ${response.outcomes.length} done`;
     case 'alarm':
       return `${response.alarm.alarms.length} alarms`;

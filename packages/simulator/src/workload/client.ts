@@ -13,6 +13,7 @@ import { CallGenerator } from './call-generator.ts';
 import { describeAnswer, describeCall } from './call-text.ts';
 import { toResult } from './call-translation.ts';
 import type { HistoryRecorder, OpenCall } from './history-recorder.ts';
+import { proposeAsMany } from './put-many.ts';
 import { writtenKey } from './requests.ts';
 import { rootAuthor } from './root-author.ts';
 import { ClientSession } from './client-session.ts';
@@ -240,7 +241,12 @@ export class Client {
       ...(stamp === null ? {} : { session: stamp }),
     };
     if (call.kind === 'command') {
-      return { kind: 'command', response: await replica.propose(call.body, options) };
+      // A repetition at another member may have the other form.
+      const mayJoin = stamp !== null && (stamp.nonce + this.#cluster.members.indexOf(member)) % 2 === 0;
+      const propose = mayJoin
+        ? proposeAsMany(replica, call.body, options)
+        : replica.propose(call.body, options);
+      return { kind: 'command', response: await propose };
     }
     if (!call.request.serializable) {
       await replica.linearize(options);

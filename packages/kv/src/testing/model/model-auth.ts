@@ -232,6 +232,7 @@ function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]
     case 'advanceSessionClock':
     case 'authChange':
     case 'writeBatch':
+    case 'putMany':
     case 'alarm':
       return [];
   }

@@ -6,9 +6,9 @@ import { type StoreResponse, toStoreResult } from './store-protocol.ts';
 /** The reply to a command, with the parts about keys in the form of the model. */
 export type ModelReply =
   | StoreResult
-  | Exclude<CommandResponse, StoreResponse | { $case: 'putWithTtl' | 'writeBatch' }>
+  | Exclude<CommandResponse, StoreResponse | { $case: 'putWithTtl' | 'writeBatch' | 'putMany' }>
   | { readonly $case: 'putWithTtl'; readonly put: StoreResult; readonly lease: bigint; readonly ttl: number }
-  | { readonly $case: 'writeBatch'; readonly outcomes: readonly ModelOutcome[] };
+  | { readonly $case: 'writeBatch' | 'putMany'; readonly outcomes: readonly ModelOutcome[] };
 
 /** A reply, or the code of the refusal. */
 export type ModelOutcome = ModelReply | StoreErrorCode;
@@ -40,6 +40,7 @@ function toModelReply(response: CommandResponse): ModelReply {
     case 'alarm':
       return response;
     case 'writeBatch':
-      return { $case: 'writeBatch', outcomes: response.outcomes.map(toModelOutcome) };
+    case 'putMany':
+      return { $case: response.$case, outcomes: response.outcomes.map(toModelOutcome) };
   }
 }

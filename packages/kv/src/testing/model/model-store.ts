@@ -55,6 +55,15 @@ export class ModelStore {
       this.#isAcknowledged = false;
       return { $case: 'writeBatch', outcomes };
     }
+    if (body.$case === 'putMany') {
+      const { session: id, firstIncomplete, keys, values, sequences, nonces } = body.putMany;
+      const outcomes = keys.map((key, place) => {
+        const put = PutRequest.create({ key, value: values[place] as Uint8Array });
+        const [sequence, nonce] = [sequences[place] as number, nonces[place] as number];
+        return this.execute({ $case: 'put', put }, { session: id, sequence, firstIncomplete, nonce }, author);
+      });
+      return { $case: 'putMany', outcomes };
+    }
     const refusal = this.auth.refusalOf(body, author, (lease) => this.keysOf(lease));
     const run = (): ModelOutcome => outcomeOf(() => this.#run(body));
     return session === undefined ? (refusal ?? run()) : this.#sessions.once(session, refusal, run);
@@ -114,6 +123,7 @@ export class ModelStore {
         if (body.authChange.change !== undefined) this.auth.change(body.authChange.change);
         return { $case: 'authChange' };
       case 'writeBatch':
+      case 'putMany':
         throw new RangeError('a batch contains no other batch');
       case 'alarm':
         return { $case: 'alarm', alarm: { header: this.#header(), alarms: this.#alarm(body.alarm) } };

@@ -10,8 +10,10 @@ import {
   leaseService,
   LeaseTimeToLiveRequest,
   maintenanceService,
+  OperationBatch,
   OperationMethod,
   operationsService,
+  PutManyRequest,
   PutRequest,
   RangeRequest,
   WatchCreateRequest,
@@ -135,6 +137,26 @@ test('a write of a stream is refused only by those who have caught up', async ()
   );
   const proposed = solo.proposals.slice(before).map(({ body }) => body.$case);
   assert.deepEqual(proposed.sort(), ['put', 'writeBatch']);
+});
+
+test('many puts do not enter the log if their user may not make one of them', async () => {
+  await using member = await GuardedMember.open();
+  const { client, member: solo } = member.frontend;
+  const { session } = await client.sessions.open({ idleMs: 0 }, member.ada);
+  const failureOf = async (names: readonly string[]): Promise<string | undefined> => {
+    const keys = names.map(bytes);
+    const puts = { session, firstIncomplete: 1, keys, values: keys, sequences: [1, 2], nonces: [0, 0] };
+    const request = PutManyRequest.encode(puts).finish();
+    const operations = [{ id: 1, method: OperationMethod.PUT_MANY, request, sequence: 0, nonce: 0 }];
+    const message = OperationBatch.create({ operations });
+    const [answer] = await client.exchange(operationsService.methods.execute, [message], member.ada);
+    return answer?.results[0]?.failure?.message;
+  };
+  const { revision } = solo.store;
+  assert.equal(await failureOf(['ada/1', 'secret']), 'etcdserver: permission denied');
+  assert.equal(solo.store.revision, revision);
+  assert.equal(await failureOf(['ada/1', 'ada/2']), undefined);
+  assert.equal(solo.store.revision, revision + 2);
 });
 
 test('a path in another spelling leads to no method', async () => {

@@ -6,19 +6,25 @@ import {
   type KeyRange,
   StoreError,
 } from '@quorate/kv';
-import type { BatchedWrite, Operation, OperationBatch, SessionStamp } from '@quorate/protocol';
+import {
+  type BatchedWrite,
+  type Operation,
+  type OperationBatch,
+  PutManyResponse,
+  type SessionStamp,
+} from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import type { AuditLog } from '../../authentication/audit-log.ts';
 import type { CallStatistics } from '../call-statistics.ts';
-import { statusNumbers } from '../status-numbers.ts';
-import { ApiError, type StatusName } from '../api-error.ts';
-import { toApiError } from '../error-table.ts';
+import { ApiError } from '../api-error.ts';
 import { execute } from '../execute.ts';
 import type { Guard } from '../guard.ts';
 import { keysOf, readRange, readTransaction } from '../kv-reads.ts';
 import { completeHeader, type Member } from '../member.ts';
 import { checkStamp } from '../session-metadata.ts';
 import type { StreamContext } from '../stream-context.ts';
+import { OperationAudit } from './operation-audit.ts';
+import { failureOf, toOperationFailure } from './operation-failure.ts';
 import {
   decodeRequest,
   encodeResponse,
@@ -27,10 +33,13 @@ import {
   isSerializable,
   type OperationRequest,
   type OperationResponse,
+  operationsMax,
   pathOf,
+  payloadOf,
   type ReadRequest,
   type WriteRequest,
 } from './operation-request.ts';
+import { checkPutMany, toPutManyResponse } from './put-many.ts';
 import type { ResultQueue } from './result-queue.ts';
 
 /** The most bytes of requests in one entry of the log. One request may be larger. */
@@ -52,8 +61,7 @@ export class OperationExecutor {
   readonly #options: OperationOptions;
   readonly #context: StreamContext;
   readonly #results: ResultQueue;
-  /** The requests that run, by id, for the audit log. */
-  readonly #audited = new Map<number, OperationRequest>();
+  readonly #audit: OperationAudit | null;
   #responseMaxBytes = Infinity;
 
   constructor(member: Member, options: OperationOptions, context: StreamContext, results: ResultQueue) {
@@ -61,6 +69,7 @@ export class OperationExecutor {
     this.#options = options;
     this.#context = context;
     this.#results = results;
+    this.#audit = options.audit === undefined ? null : new OperationAudit(options.audit, context);
   }
 
   /** Resolves when all operations of the message have their results. Rejects only if the server has a fault. */
@@ -70,14 +79,21 @@ export class OperationExecutor {
     const reads: Read[] = [];
     const lightWrites: LightWrite[] = [];
     const running: Promise<void>[] = [];
+    let roomForPuts = operationsMax;
     for (const operation of batch.operations) {
       const { id } = operation;
       try {
         const request = decodeRequest(operation);
-        if (this.#options.audit !== undefined) this.#audited.set(id, request);
+        if (request.$case === 'putMany') {
+          checkPutMany(request.putMany, roomForPuts);
+          roomForPuts -= request.putMany.keys.length;
+        }
+        this.#audit?.began(id, request);
         this.#admit(request);
         const session = stampOf(batch, operation);
-        if (isRead(request)) {
+        if (request.$case === 'putMany') {
+          running.push(this.#settlePuts(id, execute(this.#member, request, call)));
+        } else if (isRead(request)) {
           reads.push({ id, request });
         } else if (isLight(request) && this.#isPermitted(request, call)) {
           lightWrites.push({
@@ -162,6 +178,22 @@ export class OperationExecutor {
     }
   }
 
+  async #settlePuts(
+    id: number,
+    proposed: Promise<{ readonly outcomes: readonly CommandOutcome[] }>,
+  ): Promise<void> {
+    const startMs = this.#member.clock.monotonicMs();
+    try {
+      const { outcomes } = await proposed;
+      this.#count('writes', outcomes.length, startMs);
+      const response = PutManyResponse.encode(toPutManyResponse(this.#member, outcomes)).finish();
+      this.#results.add({ id, response, failure: undefined });
+      this.#audit?.ended(id, 'ok', outcomes);
+    } catch (error) {
+      this.#fail(id, error);
+    }
+  }
+
   async #readAll(reads: readonly Read[], call: Call): Promise<void> {
     const startMs = this.#member.clock.monotonicMs();
     const serializable = reads.filter(({ request }) => isSerializable(request));
@@ -211,7 +243,7 @@ export class OperationExecutor {
     const response = encodeResponse(answer);
     if (response.length <= this.#responseMaxBytes) {
       this.#results.add({ id, response, failure: undefined });
-      this.#audit(id, 'ok');
+      this.#audit?.ended(id, 'ok');
     } else {
       // The words of a client that receives too much.
       const message = `Received message larger than max (${response.length} vs ${this.#responseMaxBytes})`;
@@ -221,47 +253,13 @@ export class OperationExecutor {
 
   /** Throws the error if it is a fault of the server. */
   #fail(id: number, error: unknown): void {
-    const failure = toApiError(error);
-    if (failure === null) throw error;
-    const { status, message, outcome } = failure;
-    this.#results.add({
-      id,
-      response: noBytes,
-      failure: { code: statusNumbers[status], message, mayHaveEffect: outcome === 'unknown' },
-    });
-    this.#audit(id, status);
-  }
-
-  #audit(id: number, status: StatusName | 'ok'): void {
-    const request = this.#audited.get(id);
-    if (request === undefined) return;
-    this.#audited.delete(id);
-    const { author, connection } = this.#context;
-    this.#options.audit?.record({
-      user: author?.user ?? null,
-      address: connection.remoteAddress,
-      method: pathOf[request.$case],
-      request: payloadOf(request),
-      status,
-    });
+    const failure = failureOf(error);
+    this.#results.add({ id, response: noBytes, failure: toOperationFailure(failure) });
+    this.#audit?.ended(id, failure.status);
   }
 }
 
 const noBytes = new Uint8Array(0);
-
-/** The message in a request, as guards get it. */
-function payloadOf(request: OperationRequest): object {
-  switch (request.$case) {
-    case 'range':
-      return request.range;
-    case 'put':
-      return request.put;
-    case 'deleteRange':
-      return request.deleteRange;
-    case 'txn':
-      return request.txn;
-  }
-}
 
 /** Completes the header of a response from the state machine. */
 function withHeader(member: Member, response: CommandResponse): OperationResponse {

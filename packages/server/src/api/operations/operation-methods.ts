@@ -4,13 +4,12 @@ import { bidiStream, type HandledMethod } from '../api-method.ts';
 import type { Member } from '../member.ts';
 import type { StreamContext } from '../stream-context.ts';
 import { OperationExecutor, type OperationOptions } from './operation-executor.ts';
+import { operationsMax } from './operation-request.ts';
 import { ResultQueue } from './result-queue.ts';
 import { RunningWork } from './running-work.ts';
 
 /** The most messages of one stream that are executed at a time. */
 const batchesMax = 64;
-/** The most operations in a message. */
-const operationsMax = 4096;
 
 /** Quorate's own Operations service. */
 export function operationMethods(member: Member, options: OperationOptions): readonly HandledMethod[] {

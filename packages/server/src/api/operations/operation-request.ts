@@ -6,6 +6,7 @@ import {
   kvService,
   type Operation,
   OperationMethod,
+  PutManyRequest,
   PutRequest,
   PutResponse,
   RangeRequest,
@@ -16,13 +17,17 @@ import {
 } from '@quorate/protocol';
 import { ApiError } from '../api-error.ts';
 
-/** A decoded request of the KV service. */
+/** The most operations in a message, and the most puts in all of its PUT_MANY. */
+export const operationsMax = 4096;
+
+/** A decoded request of an operation. */
 export type OperationRequest =
   | { readonly $case: 'range'; readonly range: RangeRequest }
-  | NonNullable<BatchedWrite['operation']>;
+  | { readonly $case: 'putMany'; readonly putMany: PutManyRequest }
+  | WriteRequest;
 
 export type ReadRequest = Extract<OperationRequest, { readonly $case: 'range' | 'txn' }>;
-export type WriteRequest = Exclude<OperationRequest, { readonly $case: 'range' }>;
+export type WriteRequest = NonNullable<BatchedWrite['operation']>;
 
 /** The response to a request, with the same case. */
 export type OperationResponse =
@@ -37,6 +42,7 @@ const { methods } = kvService;
 export const pathOf: Readonly<Record<OperationRequest['$case'], string>> = {
   range: methods.range.path,
   put: methods.put.path,
+  putMany: methods.put.path,
   deleteRange: methods.deleteRange.path,
   txn: methods.txn.path,
 };
@@ -49,6 +55,8 @@ export function decodeRequest({ method, request }: Operation): OperationRequest 
         return { $case: 'range', range: RangeRequest.decode(request) };
       case OperationMethod.PUT:
         return { $case: 'put', put: PutRequest.decode(request) };
+      case OperationMethod.PUT_MANY:
+        return { $case: 'putMany', putMany: PutManyRequest.decode(request) };
       case OperationMethod.DELETE_RANGE:
         return { $case: 'deleteRange', deleteRange: DeleteRangeRequest.decode(request) };
       case OperationMethod.TXN:
@@ -63,6 +71,22 @@ export function decodeRequest({ method, request }: Operation): OperationRequest 
     );
   }
   throw new ApiError('unimplemented', `there is no method ${String(method)} for operations`, 'none');
+}
+
+/** The message in a request, as guards get it. */
+export function payloadOf(request: OperationRequest): object {
+  switch (request.$case) {
+    case 'range':
+      return request.range;
+    case 'put':
+      return request.put;
+    case 'putMany':
+      return request.putMany;
+    case 'deleteRange':
+      return request.deleteRange;
+    case 'txn':
+      return request.txn;
+  }
 }
 
 export function encodeResponse(response: OperationResponse): Uint8Array {

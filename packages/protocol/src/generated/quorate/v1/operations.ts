@@ -2,18 +2,21 @@
 import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
 import { type MessageCodec, noBytes } from '../../../wire/message-codec.ts';
+import { ResponseHeader } from '../../etcdserverpb/header.ts';
 
-/** The methods of etcd's KV service that can be batched. */
+/** The methods of etcd's KV service that can be batched, and one of our own. */
 export const OperationMethod = {
   RANGE: 0,
   PUT: 1,
   DELETE_RANGE: 2,
   TXN: 3,
+  /** The request is a PutManyRequest, and the response a PutManyResponse, of any size. */
+  PUT_MANY: 4,
 } as const;
 export type OperationMethod = (typeof OperationMethod)[keyof typeof OperationMethod];
 
 export type OperationBatch = {
-  /** At most 4,096. */
+  /** At most 4,096. Their PUT_MANY may have 4,096 puts together. */
   operations: Operation[];
   /** How long the client waits for the results, in milliseconds. 0 leaves it to the server. */
   timeoutMs: number;
@@ -132,6 +135,186 @@ export const Operation: MessageCodec<Operation> = {
       request: base.request ?? noBytes,
       sequence: base.sequence ?? 0,
       nonce: base.nonce ?? 0,
+    };
+  },
+};
+
+/**
+ * Puts of one session that set a value and do nothing else. They cost less than as many operations, and mean the same:
+ * each is executed by itself, in this order, and makes a revision of its own. A put may be repeated in either form.
+ *
+ * If one of them would be refused at once (its key is empty, or the user may not write it), the whole operation fails
+ * without an effect. This message is also a command in the log, so never reuse a number.
+ */
+export type PutManyRequest = {
+  /** As in OperationBatch. The session is required. */
+  session: bigint;
+  firstIncomplete: number;
+  /** These lists have one element for each put. */
+  keys: Uint8Array[];
+  values: Uint8Array[];
+  sequences: number[];
+  nonces: number[];
+};
+
+export const PutManyRequest: MessageCodec<PutManyRequest> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.session !== 0n) writer.uint32(9).fixed64(message.session);
+    if (message.firstIncomplete !== 0) writer.uint32(16).uint64(message.firstIncomplete);
+    for (const each of message.keys) writer.uint32(26).bytes(each);
+    for (const each of message.values) writer.uint32(34).bytes(each);
+    if (message.sequences.length > 0) {
+      writer.uint32(42).fork();
+      for (const each of message.sequences) writer.uint64(each);
+      writer.join();
+    }
+    if (message.nonces.length > 0) {
+      writer.uint32(50).fork();
+      for (const each of message.nonces) writer.uint32(each);
+      writer.join();
+    }
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: PutManyRequest = { session: 0n, firstIncomplete: 0, keys: [], values: [], sequences: [], nonces: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 9:
+          message.session = reader.fixed64();
+          break;
+        case 16:
+          message.firstIncomplete = reader.uint64Number();
+          break;
+        case 26:
+          message.keys.push(reader.bytes());
+          break;
+        case 34:
+          message.values.push(reader.bytes());
+          break;
+        case 40:
+          message.sequences.push(reader.uint64Number());
+          break;
+        case 42:
+          for (const last = reader.packedEnd(); reader.pos < last; ) message.sequences.push(reader.uint64Number());
+          break;
+        case 48:
+          message.nonces.push(reader.uint32());
+          break;
+        case 50:
+          for (const last = reader.packedEnd(); reader.pos < last; ) message.nonces.push(reader.uint32());
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      session: base.session ?? 0n,
+      firstIncomplete: base.firstIncomplete ?? 0,
+      keys: base.keys ?? [],
+      values: base.values ?? [],
+      sequences: base.sequences ?? [],
+      nonces: base.nonces ?? [],
+    };
+  },
+};
+
+export type PutManyResponse = {
+  /** Without a revision. */
+  header: ResponseHeader | undefined;
+  /** The revision that each put has made, or 0 if it has failed. */
+  revisions: number[];
+  failures: PutFailure[];
+};
+
+export const PutManyResponse: MessageCodec<PutManyResponse> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.header !== undefined) ResponseHeader.encode(message.header, writer.uint32(10).fork()).join();
+    if (message.revisions.length > 0) {
+      writer.uint32(18).fork();
+      for (const each of message.revisions) writer.uint64(each);
+      writer.join();
+    }
+    for (const each of message.failures) PutFailure.encode(each, writer.uint32(26).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: PutManyResponse = { header: undefined, revisions: [], failures: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.header = ResponseHeader.decode(reader, reader.uint32());
+          break;
+        case 16:
+          message.revisions.push(reader.uint64Number());
+          break;
+        case 18:
+          for (const last = reader.packedEnd(); reader.pos < last; ) message.revisions.push(reader.uint64Number());
+          break;
+        case 26:
+          message.failures.push(PutFailure.decode(reader, reader.uint32()));
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      revisions: base.revisions ?? [],
+      failures: base.failures?.map((each) => PutFailure.create(each)) ?? [],
+    };
+  },
+};
+
+export type PutFailure = {
+  /** The place of the put in the request, from 0. */
+  place: number;
+  failure: OperationFailure | undefined;
+};
+
+export const PutFailure: MessageCodec<PutFailure> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.place !== 0) writer.uint32(8).uint32(message.place);
+    if (message.failure !== undefined) OperationFailure.encode(message.failure, writer.uint32(18).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: PutFailure = { place: 0, failure: undefined };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.place = reader.uint32();
+          break;
+        case 18:
+          message.failure = OperationFailure.decode(reader, reader.uint32());
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      place: base.place ?? 0,
+      failure: base.failure === undefined ? undefined : OperationFailure.create(base.failure),
     };
   },
 };

@@ -4,6 +4,7 @@ import { BinaryWriter } from '../../../../wire/binary-writer.ts';
 import { type MessageCodec } from '../../../../wire/message-codec.ts';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from '../../../etcdserverpb/kv.ts';
 import { LeaseGrantRequest } from '../../../etcdserverpb/lease.ts';
+import { PutManyRequest } from '../../v1/operations.ts';
 import { AlarmRequest } from '../../../etcdserverpb/maintenance.ts';
 import { AuthDisableRequest, AuthEnableRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserDeleteRequest, AuthUserGrantRoleRequest, AuthUserRevokeRoleRequest } from '../../../etcdserverpb/auth.ts';
 
@@ -26,9 +27,11 @@ export type Command = {
     | { $case: 'advanceSessionClock'; advanceSessionClock: AdvanceSessionClock }
     | { $case: 'writeBatch'; writeBatch: WriteBatch }
     | { $case: 'authChange'; authChange: AuthChange }
+    /** Means the same as a WriteBatch of these puts, each with the author of the command. */
+    | { $case: 'putMany'; putMany: PutManyRequest }
     | { $case: 'alarm'; alarm: AlarmRequest }
     | undefined;
-  /** Absent if the client has no session. Never set for a batch, whose writes have their own. */
+  /** Absent if the client has no session. Never set for a batch or `put_many`, whose writes have their own. */
   session: SessionStamp | undefined;
   /** The user who sent the command. Absent if nobody had to log in. Never set for a batch, either. */
   author: Author | undefined;
@@ -81,6 +84,9 @@ export const Command: MessageCodec<Command> = {
         break;
       case 'authChange':
         AuthChange.encode(message.body.authChange, writer.uint32(122).fork()).join();
+        break;
+      case 'putMany':
+        PutManyRequest.encode(message.body.putMany, writer.uint32(130).fork()).join();
         break;
       case 'alarm':
         AlarmRequest.encode(message.body.alarm, writer.uint32(162).fork()).join();
@@ -142,6 +148,9 @@ export const Command: MessageCodec<Command> = {
           break;
         case 122:
           message.body = { $case: 'authChange', authChange: AuthChange.decode(reader, reader.uint32()) };
+          break;
+        case 130:
+          message.body = { $case: 'putMany', putMany: PutManyRequest.decode(reader, reader.uint32()) };
           break;
         case 162:
           message.body = { $case: 'alarm', alarm: AlarmRequest.decode(reader, reader.uint32()) };
