@@ -10,7 +10,7 @@ import { backoffDelayMs } from './backoff.ts';
 import { type CallFailure, judgeFailure } from './call-failure.ts';
 import { CallLimiter } from './call-limiter.ts';
 import { integer, type Settings } from './client-options.ts';
-import type { MessageStream, UnaryResult } from './connection.ts';
+import type { MessageStream, UnaryAnswer, UnaryResult } from './connection.ts';
 import { EndpointSet, type Route } from './endpoint-set.ts';
 import { type FastOperation, FastWriter } from './fast-writer.ts';
 import { LeaderTracker } from './leader-tracker.ts';
@@ -31,8 +31,8 @@ export type CallOptions = {
 
 /** How an attempt at an endpoint has ended, and the token that it had. */
 type Attempted = { readonly route: Route; readonly token: string | null } & (
-  | { readonly body: Uint8Array; readonly failure: null }
-  | { readonly body: null; readonly failure: CallFailure }
+  | { readonly answer: UnaryAnswer; readonly failure: null }
+  | { readonly answer: null; readonly failure: CallFailure }
 );
 
 /** A stream to an endpoint, with the token of its user, or the reason why it could not be opened. */
@@ -187,7 +187,7 @@ export class Caller {
         const first = this.#judge(call, route, token, result);
         if (first.failure !== null) return this.#complete(call, first).then(toResult);
         this.#end(call);
-        return toResult(this.#decode(call, first.body, route));
+        return toResult(this.#decode(call, first.answer, route));
       },
       (error: unknown) => {
         this.#end(call);
@@ -370,9 +370,9 @@ export class Caller {
     let logins = 0;
     let mostUseful: QuorateError | null = null;
     for (let made = first; ; made = null) {
-      const { route, token, body, failure } =
+      const { route, token, answer, failure } =
         made ?? (await this.#try(call, this.#pick(call, round.tried), logins > 0));
-      if (failure === null) return this.#decode(call, body, route);
+      if (failure === null) return this.#decode(call, answer, route);
       const { error, advice } = failure;
       if (error.outcome === 'unknown') call.uncertain = error;
       const { uncertain } = call;
@@ -474,7 +474,7 @@ export class Caller {
     const { login } = this.#settings;
     const isReady = login.isReady && route.connection.isReady;
     const failure = isReady ? null : await this.#getReady(call, route, wasRefused);
-    if (failure !== null) return { route, token: null, body: null, failure };
+    if (failure !== null) return { route, token: null, answer: null, failure };
     const { token } = login;
     return this.#judge(call, route, token, await this.#send(call, route));
   }
@@ -492,7 +492,7 @@ export class Caller {
   #judge(call: PreparedCall, route: Route, token: string | null, result: UnaryResult): Attempted {
     if (result.ok) {
       this.endpoints.succeeded(route);
-      return { route, token, body: result.body, failure: null };
+      return { route, token, answer: result, failure: null };
     }
     const { grpcCode } = result.failure;
     // Any other status is an answer, so the endpoint works.
@@ -501,7 +501,7 @@ export class Caller {
     const { responseMaxBytes } = this.#settings;
     const { address } = route.endpoint;
     const failure = judgeFailure(result.failure, call.kind, address, responseMaxBytes, call.decodeRequest());
-    return { route, token, body: null, failure };
+    return { route, token, answer: null, failure };
   }
 
   #noteUnavailable(route: Route): void {
@@ -517,10 +517,10 @@ export class Caller {
 
   #decode<Response extends object>(
     call: PreparedCall<object, Response>,
-    body: Uint8Array,
+    answer: UnaryAnswer,
     route: Route,
   ): Response {
-    const response = call.decodeResponse(body, route.endpoint.address);
+    const response = call.decodeResponse(answer, route.endpoint.address);
     this.#leader.observe(route, response);
     return response;
   }

@@ -1,4 +1,5 @@
-import type { OperationMethod, SessionStamp } from '@quorate/protocol';
+import type { OperationMethod, PutResponse, SessionStamp } from '@quorate/protocol';
+import type { PlainPut } from './plain-put.ts';
 import type { TransportFailure } from './transport-failure.ts';
 
 /** Says who makes the calls. A connection sends the token as the metadata `token` with each of them. */
@@ -21,6 +22,8 @@ export type UnaryAttempt = {
   readonly session: SessionStamp | null;
   /** The method by which the request can travel with others in a message, or null. */
   readonly operation: OperationMethod | null;
+  /** Key and value, if the request has nothing else. */
+  readonly plainPut?: PlainPut | undefined;
 };
 
 /** An attempt whose request can travel with others. */
@@ -33,9 +36,10 @@ export function toSessionMetadata({ session, sequence, firstIncomplete, nonce }:
   return `${session} ${sequence} ${firstIncomplete} ${nonce}`;
 }
 
-export type UnaryResult =
-  | { readonly ok: true; readonly body: Uint8Array }
-  | { readonly ok: false; readonly failure: TransportFailure };
+/** The encoded response. A put that has travelled in a PUT_MANY has a `decoded` one, and an empty `body`. */
+export type UnaryAnswer = { readonly ok: true; readonly body: Uint8Array; readonly decoded?: PutResponse };
+
+export type UnaryResult = UnaryAnswer | { readonly ok: false; readonly failure: TransportFailure };
 
 /**
  * - `ready`: the connection is open.

@@ -1,25 +1,26 @@
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
 import {
   kvService,
-  type Operation,
-  OperationBatch,
+  type OperationFailure,
   OperationMethod,
   type OperationResult,
+  PutManyResponse,
   ResultBatch,
 } from '@quorate/protocol';
-import { answerMarginMs } from './answer-margin.ts';
 import { isForUser } from './call-failure.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
+import { OperationMessage } from './operation-message.ts';
 import { toFailure, type TransportFailure } from './transport-failure.ts';
 import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 
-/**
- * The most operations and bytes of requests in a message. One request may be larger. If all calls of a client were in one
- * message, then client, leader and followers would wait for each other instead of working at the same time.
- */
-const messageMaxOperations = 384;
-const messageMaxBytes = 512 * 1024;
+/** These failures of a PUT_MANY may be due to one of its puts, or to their size together. */
+const failuresOfSome: ReadonlySet<number> = new Set([
+  grpcStatus.invalidArgument,
+  grpcStatus.permissionDenied,
+  grpcStatus.unimplemented,
+]);
 
+const noBytes = new Uint8Array(0);
 const { methods } = kvService;
 
 /**
@@ -58,6 +59,8 @@ export class OperationStream {
   #stream: MessageStream | null = null;
   readonly #waiting = new WaitingOperations();
   #unsent: number[] = [];
+  /** The ids of the puts in each PUT_MANY that has no result yet, by its id. */
+  readonly #putIds = new Map<number, readonly number[]>();
   /** Fires when the first operation may have to be given up, at `#timerMs` by `performance.now()`. */
   #timer: NodeJS.Timeout | undefined;
   #timerMs = Infinity;
@@ -83,8 +86,7 @@ export class OperationStream {
     const endMs = performance.now() + attempt.timeoutMs;
     const id = this.#waiting.add(new WaitingOperation(attempt, endMs, resolve));
     if (endMs < this.#timerMs) this.#setTimer(endMs);
-    if (this.#unsent.length === 0) setImmediate(() => this.#send());
-    this.#unsent.push(id);
+    this.#enqueue(id);
     const { signal } = attempt;
     if (signal === undefined) return promise;
     const cancel = (): void => this.#giveUp(id, grpcStatus.cancelled, 'the call was cancelled');
@@ -109,41 +111,31 @@ export class OperationStream {
     this.#setTimer(this.#waiting.nextEndMs);
   }
 
+  #enqueue(id: number): void {
+    if (this.#unsent.length === 0) setImmediate(() => this.#send());
+    this.#unsent.push(id);
+  }
+
   #send(): void {
-    const stream = this.#open();
-    let operations: Operation[] = [];
-    let bytes = 0;
-    /** The shortest of the message. */
-    let timeoutMs = Infinity;
-    let session = 0n;
-    let firstIncomplete = 0;
-    const flush = (): void => {
-      if (operations.length === 0) return;
-      const { responseMaxBytes } = this.#connection;
-      const serverMs = Math.max(1, Math.floor(timeoutMs - answerMarginMs(timeoutMs)));
-      const batch = { operations, timeoutMs: serverMs, session, firstIncomplete, responseMaxBytes };
-      stream.send(OperationBatch.encode(batch).finish());
-      operations = [];
-      bytes = 0;
-      timeoutMs = Infinity;
-    };
+    let message = new OperationMessage();
     for (const id of this.#unsent) {
-      const attempt = this.#waiting.get(id)?.attempt;
-      if (attempt === undefined) continue; // It was given up.
-      const { body, operation: method, session: place } = attempt;
-      const isFull = operations.length >= messageMaxOperations || bytes + body.length > messageMaxBytes;
-      const isOfOtherSession = place !== null && session !== 0n && place.session !== session;
-      // The server gives all operations of a message the same time.
-      const hasOtherTime = attempt.timeoutMs > 2 * timeoutMs || attempt.timeoutMs < timeoutMs / 2;
-      if (isFull || isOfOtherSession || hasOtherTime) flush();
-      if (place !== null) ({ session, firstIncomplete } = place);
-      const { sequence, nonce } = place ?? { sequence: 0, nonce: 0 };
-      operations.push({ id, method, request: body, sequence, nonce });
-      bytes += body.length;
-      timeoutMs = Math.min(timeoutMs, attempt.timeoutMs);
+      const operation = this.#waiting.get(id);
+      if (operation === null) continue; // It was given up.
+      if (!message.takes(operation)) {
+        this.#sendMessage(message);
+        message = new OperationMessage();
+      }
+      message.add(id, operation);
     }
-    flush();
+    if (!message.isEmpty) this.#sendMessage(message);
     this.#unsent = [];
+  }
+
+  #sendMessage(message: OperationMessage): void {
+    const { bytes, putIds } = message.encode(this.#connection.responseMaxBytes);
+    const [id] = putIds;
+    if (id !== undefined) this.#putIds.set(id, putIds);
+    this.#open().send(bytes);
   }
 
   #open(): MessageStream {
@@ -179,16 +171,47 @@ export class OperationStream {
   }
 
   #take({ id, response, failure }: OperationResult): void {
-    const waiting = this.#waiting.take(id);
-    if (waiting === null) return; // It was given up.
-    if (failure === undefined) {
-      waiting.resolve({ ok: true, body: response });
+    const putIds = this.#putIds.get(id);
+    if (putIds === undefined) {
+      this.#settle(id, failure === undefined ? { ok: true, body: response } : refused(failure));
       return;
     }
-    const { code: grpcCode, message: details, mayHaveEffect } = failure;
-    const statedOutcome = mayHaveEffect ? 'unknown' : 'none';
-    const stated = { grpcCode, details, isStated: true, statedOutcome, neverSent: false } as const;
-    waiting.resolve({ ok: false, failure: stated });
+    this.#putIds.delete(id);
+    if (failure === undefined) this.#takePuts(putIds, PutManyResponse.decode(response));
+    else if (!failure.mayHaveEffect && failuresOfSome.has(failure.code)) this.#sendApart(putIds);
+    else for (const each of putIds) this.#settle(each, refused(failure));
+  }
+
+  /** Throws if the response lacks a put. */
+  #takePuts(ids: readonly number[], { header, revisions, failures }: PutManyResponse): void {
+    for (const { place, failure } of failures) {
+      const id = ids[place];
+      if (id !== undefined && failure !== undefined) this.#settle(id, refused(failure));
+    }
+    const { clusterId = 0n, memberId = 0n, raftTerm = 0 } = header ?? {};
+    ids.forEach((id, place) => {
+      const waiting = this.#waiting.get(id);
+      if (waiting === null) return;
+      const revision = revisions[place] ?? 0;
+      if (revision === 0) throw new RangeError('a put has neither a revision nor a failure');
+      const decoded = { header: { clusterId, memberId, revision, raftTerm }, prevKv: undefined };
+      this.#settle(id, { ok: true, body: noBytes, decoded });
+    });
+  }
+
+  /** Sends puts again as operations of their own, so that each gets its own result. */
+  #sendApart(ids: readonly number[]): void {
+    for (const id of ids) {
+      const waiting = this.#waiting.get(id);
+      if (waiting === null) continue;
+      waiting.isApart = true;
+      this.#enqueue(id);
+    }
+  }
+
+  /** Does nothing if the operation was given up. */
+  #settle(id: number, result: UnaryResult): void {
+    this.#waiting.take(id)?.resolve(result);
   }
 
   /** Ends all operations, because the stream has ended. Some may have been executed, whatever the server says. */
@@ -198,11 +221,17 @@ export class OperationStream {
     const isUnseen = isForUser(ended.details) && ended.grpcCode !== grpcStatus.unavailable;
     const failure = isUnseen ? ended : { ...ended, isStated: false, statedOutcome: null };
     this.#setTimer(Infinity);
+    this.#putIds.clear();
     for (const { attempt, resolve } of this.#waiting.takeAll())
       resolve(this.#isSupported ? { ok: false, failure } : this.#connection.askAlone(attempt, this.token));
   }
 
   #giveUp(id: number, code: number, message: string): void {
-    this.#waiting.take(id)?.resolve({ ok: false, failure: toFailure(localStatus(code, message)) });
+    this.#settle(id, { ok: false, failure: toFailure(localStatus(code, message)) });
   }
+}
+
+function refused({ code: grpcCode, message: details, mayHaveEffect }: OperationFailure): UnaryResult {
+  const statedOutcome = mayHaveEffect ? 'unknown' : 'none';
+  return { ok: false, failure: { grpcCode, details, isStated: true, statedOutcome, neverSent: false } };
 }

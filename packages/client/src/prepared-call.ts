@@ -2,9 +2,10 @@ import { type Codec, type OperationMethod, type SessionStamp, WireError } from '
 import { answerMarginMs } from './answer-margin.ts';
 import type { CallKind } from './call-failure.ts';
 import type { Settings } from './client-options.ts';
-import type { UnaryAttempt } from './connection.ts';
+import type { UnaryAnswer, UnaryAttempt } from './connection.ts';
 import type { Route } from './endpoint-set.ts';
 import { operationMethodOf } from './operation-stream.ts';
+import { PlainPut } from './plain-put.ts';
 import { QuorateError } from './quorate-error.ts';
 import type { WritePlace } from './write-sessions.ts';
 
@@ -29,7 +30,7 @@ export type UnaryCall<Request, Response> = {
 const attemptMinMs = 1_000;
 
 /**
- * A call with its encoded request and its limits, for all its attempts.
+ * A call with its request and its limits, for all its attempts.
  *
  * Everything that waits for an answer is an instance of a class, and no object literal. When V8 sees that the objects of a
  * literal survive a collection, it creates all later ones in its old generation. There they keep the rest of their call
@@ -46,7 +47,7 @@ export class PreparedCall<Request extends object = object, Response extends obje
   /** The last attempt that may have had an effect, or null. */
   uncertain: QuorateError | null = null;
   readonly #method: UnaryMethod<Request, Response>;
-  readonly #body: Uint8Array;
+  readonly #request: Uint8Array | PlainPut;
   readonly #kind: CallKind;
   readonly #operation: OperationMethod | null;
 
@@ -63,11 +64,16 @@ export class PreparedCall<Request extends object = object, Response extends obje
     this.retryMinMs = kind === 'read' ? 0 : 2 * answerMarginMs(timeoutMs);
     this.signal = signal;
     this.#method = method;
-    this.#body = method.request.encode(request).finish();
     this.#kind = kind;
     this.#operation = operationMethodOf(method.path, request);
-    if (this.#body.length > requestMaxBytes) {
-      const message = `the request is too large: ${this.#body.length} bytes, and at most ${requestMaxBytes} are sent`;
+    const put = PlainPut.of(method.path, request);
+    if (put !== undefined && put.maxBytes <= requestMaxBytes) {
+      this.#request = put;
+      return;
+    }
+    this.#request = method.request.encode(request).finish();
+    if (this.#request.length > requestMaxBytes) {
+      const message = `the request is too large: ${this.#request.length} bytes, and at most ${requestMaxBytes} are sent`;
       throw new QuorateError('request-too-large', message);
     }
   }
@@ -88,7 +94,7 @@ export class PreparedCall<Request extends object = object, Response extends obje
   /** The request, for the message of an error. It is empty if it is nested too deep for anybody to decode it. */
   decodeRequest(): object {
     try {
-      return this.#method.request.decode(this.#body);
+      return this.#method.request.decode(bodyOf(this.#request));
     } catch (error) {
       if (error instanceof WireError) return {};
       throw error;
@@ -96,7 +102,8 @@ export class PreparedCall<Request extends object = object, Response extends obje
   }
 
   /** Throws `server-error` if the answer of this endpoint is malformed. */
-  decodeResponse(body: Uint8Array, endpoint: string): Response {
+  decodeResponse({ body, decoded }: UnaryAnswer, endpoint: string): Response {
+    if (decoded !== undefined) return decoded as Response;
     try {
       return this.#method.response.decode(body);
     } catch (cause) {
@@ -111,24 +118,41 @@ export class PreparedCall<Request extends object = object, Response extends obje
     const remainingMs = Math.max(1, this.deadlineMs - nowMs);
     const isLast = typeof this.to !== 'string' || endpoints === 1 || this.kind === 'write';
     const timeoutMs = isLast ? remainingMs : Math.min(remainingMs, Math.max(remainingMs / 2, attemptMinMs));
-    return new Attempt(this, this.#body, timeoutMs, this.#operation);
+    return new Attempt(this, this.#request, timeoutMs, this.#operation);
   }
 }
 
 class Attempt implements UnaryAttempt {
   readonly path: string;
-  readonly body: Uint8Array;
+  readonly #request: Uint8Array | PlainPut;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
   readonly session: SessionStamp | null;
   readonly operation: OperationMethod | null;
 
-  constructor(call: PreparedCall, body: Uint8Array, timeoutMs: number, operation: OperationMethod | null) {
+  constructor(
+    call: PreparedCall,
+    request: Uint8Array | PlainPut,
+    timeoutMs: number,
+    operation: OperationMethod | null,
+  ) {
     this.path = call.path;
-    this.body = body;
+    this.#request = request;
     this.timeoutMs = timeoutMs;
     this.signal = call.signal;
     this.session = call.place?.stamp() ?? null;
     this.operation = operation;
   }
+
+  get body(): Uint8Array {
+    return bodyOf(this.#request);
+  }
+
+  get plainPut(): PlainPut | undefined {
+    return this.#request instanceof PlainPut ? this.#request : undefined;
+  }
+}
+
+function bodyOf(request: Uint8Array | PlainPut): Uint8Array {
+  return request instanceof PlainPut ? request.encode() : request;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OperationMethod } from '@quorate/protocol';
 import fc from 'fast-check';
-import { type WaitingOperation, WaitingOperations } from './waiting-operations.ts';
+import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 
 function operationUntil(endMs: number): WaitingOperation {
   const attempt = {
@@ -13,7 +13,7 @@ function operationUntil(endMs: number): WaitingOperation {
     session: null,
     operation: OperationMethod.PUT,
   };
-  return { attempt, endMs, resolve: () => undefined };
+  return new WaitingOperation(attempt, endMs, () => undefined);
 }
 
 test('operations are found until they are taken, like in a map', () => {

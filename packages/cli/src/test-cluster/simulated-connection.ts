@@ -134,7 +134,8 @@ export class SimulatedConnection implements Connection {
     if ((await journey.out()) === 'lost') return { ok: false, failure: connectionLost };
     const timeoutMs = isUnary ? attempt.timeoutMs : realTimeoutMs;
     // Without `operation`, the request does not wait for others of the same turn of the real event loop.
-    const result = await local.unary({ ...attempt, timeoutMs, operation: null });
+    const { path, body, signal, session } = attempt;
+    const result = await local.unary({ path, body, signal, session, timeoutMs, operation: null });
     return (await journey.back()) === 'lost' ? { ok: false, failure: connectionLost } : result;
   }
 
