@@ -119,6 +119,7 @@ export class ClientInterface {
       access: this.#access,
       authentication: options.authentication,
       audit: options.audit,
+      requestMaxBytes: options.requestMaxBytes,
       watch: {
         progressIntervalMs: options.watchProgressIntervalMs,
         fragmentBytes: messageMaxBytes,

@@ -62,6 +62,7 @@ class TestApi {
   readonly limit = new CallLimit({ callsMax: 6, waitingCallsMax: 6 });
   readonly #methods = new Map(
     createApi({
+      requestMaxBytes: 1024 * 1024,
       member: this.member,
       health: this.health,
       watch,

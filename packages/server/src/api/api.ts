@@ -49,6 +49,8 @@ import type { WatchSettings } from './watch/watch-session.ts';
 export type ApiOptions = BindOptions & {
   readonly member: Member;
   readonly health: HealthMethods;
+  /** The largest command that the member proposes, in bytes. */
+  readonly requestMaxBytes: number;
   readonly watch: WatchSettings;
   /** Aborted when the server stops. It ends the calls that wait for a lock or an election. */
   readonly stopping: AbortSignal;

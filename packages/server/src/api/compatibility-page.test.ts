@@ -21,6 +21,7 @@ const sections = new Map(
 const clock = new ManualClock();
 const member = new SoloMember(clock);
 const methods = createApi({
+  requestMaxBytes: 1024 * 1024,
   member,
   health: new HealthMethods(serviceNames),
   watch: { progressIntervalMs: 1_000, fragmentBytes: 1_000, random: { integer: () => 0 } },

@@ -1,6 +1,7 @@
+import assert from 'node:assert/strict';
 import type { CommandOutcome } from '@quorate/kv';
 import type { AuditLog } from '../../authentication/audit-log.ts';
-import type { StatusName } from '../api-error.ts';
+import type { ApiError, StatusName } from '../api-error.ts';
 import type { StreamContext } from '../stream-context.ts';
 import { failureOf } from './operation-failure.ts';
 import { type OperationRequest, pathOf, payloadOf } from './operation-request.ts';
@@ -17,24 +18,45 @@ export class OperationAudit {
     this.#context = context;
   }
 
+  /** Whether a request with this id has begun, and has no line yet. */
+  awaits(id: number): boolean {
+    return this.#requests.has(id);
+  }
+
   began(id: number, request: OperationRequest): void {
     this.#requests.set(id, request);
   }
 
-  /** `outcomes` are those of a PUT_MANY that was executed. */
-  ended(id: number, status: StatusName | 'ok', outcomes: readonly CommandOutcome[] = []): void {
-    const request = this.#requests.get(id);
+  /**
+   * A PUT_MANY that fails without an effect has one line, like a transaction, because not each of its keys is the reason.
+   * Otherwise each key must be named.
+   */
+  ended(id: number, failure: ApiError | null): void {
+    const request = this.#take(id);
     if (request === undefined) return;
-    this.#requests.delete(id);
-    const method = pathOf[request.$case];
+    const status = failure?.status ?? 'ok';
     if (request.$case !== 'putMany') {
-      this.#record(method, payloadOf(request), status);
+      this.#record(pathOf[request.$case], payloadOf(request), status);
       return;
     }
-    request.putMany.keys.forEach((key, place) => {
-      const outcome = outcomes[place];
-      this.#record(method, { key }, outcome?.ok === false ? failureOf(outcome.error).status : status);
+    const puts = request.putMany.keys.map((key) => ({ key }));
+    for (const each of failure?.outcome === 'unknown' ? puts : [puts]) this.#record(pathOf.put, each, status);
+  }
+
+  /** Ends a PUT_MANY that was executed. */
+  putsEnded(id: number, outcomes: readonly CommandOutcome[]): void {
+    const request = this.#take(id);
+    assert(request?.$case === 'putMany', 'the puts have begun');
+    outcomes.forEach((outcome, place) => {
+      const status = outcome.ok ? 'ok' : failureOf(outcome.error).status;
+      this.#record(pathOf.put, { key: request.putMany.keys[place] }, status);
     });
+  }
+
+  #take(id: number): OperationRequest | undefined {
+    const request = this.#requests.get(id);
+    this.#requests.delete(id);
+    return request;
   }
 
   #record(method: string, request: object, status: StatusName | 'ok'): void {

@@ -44,6 +44,8 @@ import type { ResultQueue } from './result-queue.ts';
 
 /** The most bytes of requests in one entry of the log. One request may be larger. */
 const entryMaxBytes = 1024 * 1024;
+/** The most bytes that a command adds to its writes, and that each write adds to its request and the name of its user. */
+const overheadBytes = 80;
 
 type Read = { readonly id: number; readonly request: ReadRequest };
 type LightWrite = { readonly id: number; readonly write: BatchedWrite; readonly bytes: number };
@@ -52,6 +54,8 @@ type LightWrite = { readonly id: number; readonly write: BatchedWrite; readonly 
 export type OperationOptions = {
   readonly guards: readonly Guard[];
   readonly audit?: Pick<AuditLog, 'record'> | undefined;
+  /** The largest command that the member proposes, in bytes. */
+  readonly requestMaxBytes: number;
   readonly statistics: Pick<CallStatistics, 'writes' | 'reads'>;
 };
 
@@ -82,6 +86,11 @@ export class OperationExecutor {
     let roomForPuts = operationsMax;
     for (const operation of batch.operations) {
       const { id } = operation;
+      // The operation that runs would lose its line in the audit log.
+      if (this.#audit?.awaits(id) === true) {
+        this.#results.add({ id, response: noBytes, failure: idInUse });
+        continue;
+      }
       try {
         const request = decodeRequest(operation);
         if (request.$case === 'putMany') {
@@ -108,7 +117,8 @@ export class OperationExecutor {
         this.#fail(id, error);
       }
     }
-    for (const writes of entriesOf(lightWrites)) running.push(this.#writeTogether(writes, call));
+    for (const writes of entriesOf(lightWrites, this.#options.requestMaxBytes, call))
+      running.push(this.#writeTogether(writes, call));
     running.push(this.#readAll(reads, call));
     return Promise.all(running);
   }
@@ -188,7 +198,7 @@ export class OperationExecutor {
       this.#count('writes', outcomes.length, startMs);
       const response = PutManyResponse.encode(toPutManyResponse(this.#member, outcomes)).finish();
       this.#results.add({ id, response, failure: undefined });
-      this.#audit?.ended(id, 'ok', outcomes);
+      this.#audit?.putsEnded(id, outcomes);
     } catch (error) {
       this.#fail(id, error);
     }
@@ -243,7 +253,7 @@ export class OperationExecutor {
     const response = encodeResponse(answer);
     if (response.length <= this.#responseMaxBytes) {
       this.#results.add({ id, response, failure: undefined });
-      this.#audit?.ended(id, 'ok');
+      this.#audit?.ended(id, null);
     } else {
       // The words of a client that receives too much.
       const message = `Received message larger than max (${response.length} vs ${this.#responseMaxBytes})`;
@@ -255,11 +265,14 @@ export class OperationExecutor {
   #fail(id: number, error: unknown): void {
     const failure = failureOf(error);
     this.#results.add({ id, response: noBytes, failure: toOperationFailure(failure) });
-    this.#audit?.ended(id, failure.status);
+    this.#audit?.ended(id, failure);
   }
 }
 
 const noBytes = new Uint8Array(0);
+const idInUse = toOperationFailure(
+  new ApiError('invalid-argument', 'an operation with this id has no result yet', 'none'),
+);
 
 /** Completes the header of a response from the state machine. */
 function withHeader(member: Member, response: CommandResponse): OperationResponse {
@@ -280,18 +293,24 @@ function stampOf(
   return stamp;
 }
 
-/** Divides writes into entries of the log. */
-function* entriesOf(writes: readonly LightWrite[]): Generator<readonly LightWrite[]> {
+/** Divides writes into entries of the log. An entry of several must not be refused for its size. */
+function* entriesOf(
+  writes: readonly LightWrite[],
+  requestMaxBytes: number,
+  { author }: Call,
+): Generator<readonly LightWrite[]> {
+  const maxBytes = Math.min(entryMaxBytes, requestMaxBytes - overheadBytes);
+  const addedBytes = overheadBytes + Buffer.byteLength(author?.user ?? '');
   let entry: LightWrite[] = [];
   let bytes = 0;
   for (const write of writes) {
-    if (entry.length > 0 && bytes + write.bytes > entryMaxBytes) {
+    if (entry.length > 0 && bytes + write.bytes + addedBytes > maxBytes) {
       yield entry;
       entry = [];
       bytes = 0;
     }
     entry.push(write);
-    bytes += write.bytes;
+    bytes += write.bytes + addedBytes;
   }
   if (entry.length > 0) yield entry;
 }

@@ -69,6 +69,16 @@ describe('operations', () => {
     }
   });
 
+  test('cannot hide each other from the audit log by one id', async () => {
+    await using frontend = await TestFrontend.open();
+    const answers = await frontend.client.exchange(execute, [batch([put(1, 'a'), get(1, 'a')])]);
+    const messages = answers.flatMap(({ results }) => results).map(({ failure }) => failure?.message);
+    assert.deepEqual(messages, ['an operation with this id has no result yet', undefined]);
+    assert(
+      frontend.audited.some(({ method, status }) => method === '/etcdserverpb.KV/Put' && status === 'ok'),
+    );
+  });
+
   test('of a message are executed together, and each gets its own result', async () => {
     await using frontend = await TestFrontend.open();
     const deletion = DeleteRangeRequest.encode(DeleteRangeRequest.create({ key: bytes('b') })).finish();

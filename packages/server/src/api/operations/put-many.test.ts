@@ -39,6 +39,12 @@ function responseOf(result: OperationResult | undefined): PutManyResponse {
   return PutManyResponse.decode(result.response);
 }
 
+function auditedPuts({ audited }: TestFrontend): readonly object[] {
+  return audited
+    .filter(({ method }) => method === '/etcdserverpb.KV/Put')
+    .map(({ request }) => subjectOf(request));
+}
+
 test('the puts share an entry of the log, and each makes a revision, once', async () => {
   await using frontend = await TestFrontend.open();
   const { session } = await frontend.client.sessions.open({ idleMs: 0 });
@@ -92,6 +98,7 @@ test('a request that makes no sense fails as a whole, before the log', async () 
     assert.deepEqual([result?.failure?.code, result?.failure?.mayHaveEffect], [3, false]);
   }
   assert.equal(frontend.member.store.revision, 1);
+  assert.deepEqual(auditedPuts(frontend), [{ ranges: [{ key: 'a' }, { key: '' }] }]);
 });
 
 test('the puts of a message are limited together', async () => {
@@ -108,4 +115,5 @@ test('puts whose outcome is unknown say so', async () => {
   frontend.member.failure = new ReplicaError('unknown-outcome', 'lost');
   const [result] = await ask(frontend, puts(1n, 1, 'a', 'b'));
   assert.equal(result?.failure?.mayHaveEffect, true);
+  assert.deepEqual(auditedPuts(frontend), [{ ranges: [{ key: 'a' }] }, { ranges: [{ key: 'b' }] }]);
 });
