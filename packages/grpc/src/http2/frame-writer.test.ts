@@ -31,6 +31,21 @@ test('the frames of one turn leave in one piece', async () => {
   );
 });
 
+test('a long message, and the end of one, do not wait for the end of the turn', async () => {
+  const { stream, written } = recorder(true);
+  const writer = new FrameWriter(stream);
+  const nextTick = (): Promise<void> => new Promise((resolve) => process.nextTick(resolve));
+  writer.message(1, Buffer.alloc(600), false, false);
+  writer.message(3, Buffer.alloc(1), false, false);
+  await nextTick();
+  writer.data(1, Buffer.alloc(20_000), 19_990, 20_000, false);
+  await nextTick();
+  assert.deepEqual(
+    written.map(({ length }) => length),
+    [14 + 600 + 14 + 1, 9 + 10],
+  );
+});
+
 test('frames that are written later do not change those that still wait for the network', async () => {
   const { stream, written } = recorder(false);
   const writer = new FrameWriter(stream);

@@ -16,6 +16,9 @@ const slabBytes = 32 * 1024;
 /** What leaves at the end of a turn and is not longer is copied, so that its slab can be used again at once. */
 const copyMaxBytes = 4 * 1024;
 
+/** A message of this size is worth a system call of its own. It does not wait for the other work of the event loop's turn. */
+const promptMinBytes = 512;
+
 /** Slabs that no connection uses now. Only a connection that is writing needs one. */
 const freeSlabs: Buffer[] = [];
 const freeSlabsMax = 64;
@@ -28,7 +31,8 @@ export const messageHeadBytes = 5;
 
 /**
  * Writes frames. Those of one turn of the event loop leave together, in one system call: they are written one behind
- * the other into a slab of memory, so that a frame costs no buffer of its own.
+ * the other into a slab of memory, so that a frame costs no buffer of its own. After a long message they leave
+ * earlier.
  */
 export class FrameWriter {
   readonly #stream: Duplex;
@@ -36,6 +40,7 @@ export class FrameWriter {
   #slab: Buffer | null = null;
   #end = 0;
   #isScheduled = false;
+  #isPrompt = false;
 
   constructor(stream: Duplex) {
     this.#stream = stream;
@@ -92,6 +97,7 @@ export class FrameWriter {
     }
     this.#head(frameType.data, flags, streamId, length).set(part, this.#end);
     this.#end += length;
+    if (bytes.length >= promptMinBytes) this.#flushPromptly();
   }
 
   /** Runs `work`, and gives the parts that it does not copy to the network together. */
@@ -111,6 +117,7 @@ export class FrameWriter {
     writeMessageHead(slab, this.#end, message.length, isCompressed);
     slab.set(message, this.#end + messageHeadBytes);
     this.#end += bytes;
+    if (bytes >= promptMinBytes) this.#flushPromptly();
   }
 
   settings(settings: readonly (readonly [id: number, value: number])[]): void {
@@ -211,6 +218,16 @@ export class FrameWriter {
     this.#isScheduled = false;
     this.flush();
   };
+
+  /** Flushes when the present callback and its promises have ended. */
+  #flushPromptly(): void {
+    if (this.#isPrompt) return;
+    this.#isPrompt = true;
+    process.nextTick(() => {
+      this.#isPrompt = false;
+      this.flush();
+    });
+  }
 
   /** A peer that asks and does not read must not fill the memory with answers. */
   #checkWaiting(): void {
