@@ -7,7 +7,7 @@ import type { WaitingOperation } from './waiting-operations.ts';
  * The most operations and bytes of requests in a message. One request may be larger. If all calls of a client were in one
  * message, then client, leader and followers would wait for each other instead of working at the same time.
  */
-const operationsMax = 384;
+export const operationsMax = 384;
 const requestsMaxBytes = 512 * 1024;
 
 /** An encoded `OperationBatch`, and the ids of the puts in its PUT_MANY. The first one is also the id of that. */

@@ -23,7 +23,7 @@ test('the requests of a turn leave in few messages, and each gets its own result
     cancel: () => undefined,
     // It returns each request as its response, the last message first.
     async *messages() {
-      await Promise.resolve();
+      await new Promise(setImmediate);
       for (const { operations } of sent.toReversed()) {
         const results = operations.map(({ id, request }) => ({ id, response: request, failure: undefined }));
         yield ResultBatch.encode({ results }).finish();
@@ -40,7 +40,9 @@ test('the requests of a turn leave in few messages, and each gets its own result
     null,
   );
   const bodies = Array.from({ length: 400 }, (_, number) => new TextEncoder().encode(`${number}`));
-  const results = await Promise.all(bodies.map((body) => stream.ask({ ...put, body })));
+  const asked = bodies.map((body) => stream.ask({ ...put, body }));
+  assert.equal(sent.length, 1, 'a full message leaves at once');
+  const results = await Promise.all(asked);
   assert.deepEqual(
     sent.map(({ operations }) => operations.length),
     [384, 16],

@@ -9,7 +9,7 @@ import {
 } from '@quorate/protocol';
 import { isForUser } from './call-failure.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
-import { OperationMessage } from './operation-message.ts';
+import { OperationMessage, operationsMax } from './operation-message.ts';
 import { toFailure, type TransportFailure } from './transport-failure.ts';
 import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 
@@ -113,7 +113,8 @@ export class OperationStream {
 
   #enqueue(id: number): void {
     if (this.#unsent.length === 0) setImmediate(() => this.#send());
-    this.#unsent.push(id);
+    // A full message does not wait, so that the member works on it while the callers make more requests.
+    if (this.#unsent.push(id) === operationsMax) this.#send();
   }
 
   #send(): void {
