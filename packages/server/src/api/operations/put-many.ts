@@ -7,7 +7,10 @@ import { checkStamp } from '../session-metadata.ts';
 import { failureOf, toOperationFailure } from './operation-failure.ts';
 import { operationsMax } from './operation-request.ts';
 
-/** Throws `invalid-argument` if there are more than `putsMax` puts, the lists do not match, or a place in the session makes no sense. */
+/**
+ * Throws `invalid-argument` if there are more than `putsMax` puts, the lists do not match, or a place in the session makes no
+ * sense.
+ */
 export function checkPutMany(request: PutManyRequest, putsMax: number): void {
   const { session, firstIncomplete, keys, values, sequences, nonces } = request;
   if (keys.length > putsMax) {
