@@ -3,7 +3,7 @@ import { PackedLists, partRows } from './packed-lists.ts';
 /** The number of elements for one version in a list: the fields of KeyVersion, in their order. */
 export const width = 4;
 
-/** So many replaced versions move to their lists in less than a millisecond. */
+/** The most replaced versions that wait. It is small, because all move to their lists without a pause. */
 export const waitingMax = 2048;
 
 function allocate(length: number): Float64Array {

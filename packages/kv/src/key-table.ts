@@ -20,8 +20,8 @@ export const noRow = -1;
  * Gives each key a *row*: a small number, under which other data of the key is kept in lists and typed arrays. The rows
  * of removed keys are used again.
  *
- * A row is found by a hash table. When it is large, it consists of many small tables, so that it never pauses for long when it grows.
- * One large table would copy all entries each time it doubles.
+ * A row is found by a hash table. When it is large, it consists of many small tables, so that it never pauses for long
+ * when it grows. One large table would copy all entries each time it doubles.
  *
  * JavaScript's Map is no alternative, because V8 adds each string that is a Map's key to a global table. With a million
  * keys the garbage collector needs 20 ms for that table in every full collection, and look-ups take twice as long.
