@@ -48,6 +48,7 @@ describe('etcdctl watch', { skip: missingCommand('etcdctl', 'etcd-client') }, ()
       revisions.push((await cluster.client.put('resumed', value)).revision);
     const [, second = 0] = revisions;
     await cluster.client.compact(second);
+    await cluster.catchUp();
     await using watch = etcdctl('watch', 'resumed', `--rev=${second}`);
     await watch.prints('PUT\nresumed\n2\nPUT\nresumed\n3\n');
     await using late = etcdctl('watch', 'resumed', `--rev=${second - 1}`);

@@ -81,6 +81,7 @@ describe('the live page', { skip: noBrowser }, () => {
     await page.getByRole('button', { name: 'Continue' }).click();
     await page.getByText('5,001 changes').waitFor();
     await client.compact(revision);
+    await cluster.catchUp();
     await page.getByLabel('From revision').fill('2');
     await page.getByRole('button', { name: 'Watch' }).click();
     await page.getByRole('link', { name: `Watch from revision ${revision}` }).click();

@@ -60,7 +60,9 @@ test('a watch fails if its next events are compacted', async () => {
   for (const value of ['1', '2', '3']) await client.put('key', value);
   const { revision } = await client.put('key', '4');
   await client.compact(revision - 1);
-  await assert.rejects(follow(client.watch('key', { startRevision: revision - 2 })).end, {
+  await cluster.catchUp();
+  const late = client.watch('key', { startRevision: revision - 2 }).batches();
+  await assert.rejects(late.next(), {
     code: 'compacted',
     compactedRevision: revision - 1,
   });

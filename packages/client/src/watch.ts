@@ -51,7 +51,8 @@ type StreamEnd = { readonly advice: Advice; readonly error: QuorateError };
  * If no member can be reached because of the settings for TLS, the watch fails, unless it was served before.
  *
  * The watch fails with `compacted` if the next changes have been compacted. `compactedRevision` of the error is then
- * the oldest revision at which a new watch can start.
+ * the oldest revision at which a new watch can start. A member that has not applied a compaction yet still delivers
+ * the changes before it.
  */
 export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   readonly #caller: Caller;

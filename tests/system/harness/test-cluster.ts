@@ -179,6 +179,11 @@ export class TestCluster implements AsyncDisposable {
     return await work(client);
   }
 
+  /** Waits until all running members have applied every change that was acknowledged, such as a compaction. */
+  async catchUp(): Promise<void> {
+    await Promise.all(this.running.map((member) => this.onlyThrough(member, (client) => client.get('any'))));
+  }
+
   /** Reads a key from one member's own data. Null if it does not exist there. */
   async readLocally(member: MemberProcess, key: string): Promise<string | null> {
     return this.onlyThrough(member, async (client) => {
