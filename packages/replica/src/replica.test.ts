@@ -108,6 +108,18 @@ test('a write that could not be sent to the leader is sent when they are connect
   assert.equal(leader.status().term, term, 'nobody had to be elected for that');
 });
 
+test('a read that could not be sent to the leader is sent at the first tick after they are connected', async () => {
+  await using cluster = await ReplicaCluster.start({ members: 3 });
+  const { memberId } = (await cluster.awaitLeader()).status();
+  const id = cluster.ids.find((other) => other !== memberId) ?? memberId;
+  cluster.unconnected.add(id);
+  // A request without an answer is repeated only after 50 ms.
+  const read = cluster.member(Number(id)).linearize(call(cluster, 40));
+  await cluster.clock.advance(15);
+  cluster.unconnected.delete(id);
+  assert.equal(await cluster.clock.outcome(read), 'done');
+});
+
 test('a restarted member replays its log and has all acknowledged writes', async () => {
   await using cluster = await ReplicaCluster.start({ members: 3 });
   await cluster.awaitLeader();

@@ -116,12 +116,16 @@ export class ClientRequests {
     }
   }
 
-  /** Called for messages that were not sent. Their writes are in no log, so they are proposed again. */
+  /** Called for messages that were not sent. Their writes are in no log, so they are tried again, and so are reads. */
   dropped(messages: readonly Message[]): void {
     for (const message of messages) {
-      if (message.type !== 'forwarded-proposals') continue;
-      for (const { id } of message.proposals) this.writes.refuse(id, 'no-leader');
-      this.#holdProposals = true;
+      if (message.type === 'forwarded-proposals') {
+        for (const { id } of message.proposals) this.writes.refuse(id, 'no-leader');
+        this.#holdProposals = true;
+      } else if (message.type === 'forwarded-read') {
+        this.reads.requestLost();
+        this.#holdReads = true;
+      }
     }
   }
 

@@ -115,6 +115,11 @@ export class PendingReads {
     }
   }
 
+  /** Called when the request for a read index has not reached the leader. */
+  requestLost(): void {
+    for (const id of this.#batches.keys()) this.refused(id);
+  }
+
   /** The state machine has applied everything up to `index`. */
   applied(index: LogIndex): void {
     for (const [id, batch] of this.#batches) {
