@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type DurableWrite, PutRequest, RangeRequest } from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
+import type { ReplicaLimits } from '../options/replica-options.ts';
 import type { Replica } from '../replica.ts';
 import { ada, changeAccess, requireLogins, revokeAda, root } from '../testing/logins.ts';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
@@ -18,8 +19,8 @@ class World implements AsyncDisposable {
     this.cluster = cluster;
   }
 
-  static async start(): Promise<World> {
-    const world = new World(await ReplicaCluster.start(options));
+  static async start(limits: Partial<ReplicaLimits> = {}): Promise<World> {
+    const world = new World(await ReplicaCluster.start({ ...options, limits }));
     const leader = await world.cluster.awaitLeader();
     world.session = (await world.finish(leader.sessions.open(0, world.call()))).id;
     // Every member knows the session when it has applied its beginning.
@@ -90,7 +91,7 @@ describe('a write that is durable after one round trip', () => {
   });
 
   test('is recovered from logs that are larger than a message between members may be', async () => {
-    await using world = await World.start();
+    await using world = await World.start({ requestMaxBytes: 1_500_000 });
     const { cluster } = world;
     const leader = await cluster.awaitLeader();
     const value = Buffer.alloc(200_000, 'x');
@@ -157,6 +158,21 @@ describe('a write that is durable after one round trip', () => {
     assert.equal(await world.read(leader, 'a'), null);
     await world.cluster.clock.advance(10_000);
     assert.equal(await world.read(leader, 'a'), '1');
+  });
+
+  test('is ordered in the end also if a follower has more of them than fit into a request', async () => {
+    await using world = await World.start({ requestMaxBytes: 1_000 });
+    const leader = await world.cluster.awaitLeader();
+    const follower = world.cluster.member(leader.status().memberId === 1n ? 2 : 1);
+    const author = { user: '€'.repeat(80), revision: 0 };
+    const writes = [990, 10, 10, 10, 10, 10].map((bytes, place) => {
+      const { write, timestamp } = world.write(place + 1, `k${place + 1}`, 0, { value: Buffer.alloc(bytes) });
+      return { write: write && { ...write, author }, timestamp };
+    });
+    assert.deepEqual(await world.record(follower, ...writes), [2, 3, 4, 5, 6]);
+    await world.cluster.clock.advance(20_000);
+    for (const sequence of [2, 3, 4, 5, 6])
+      assert.equal((await world.read(leader, `k${sequence}`))?.length, 10);
   });
 
   test('comes before an ordinary write that is made later', async () => {

@@ -18,7 +18,7 @@ const orderingDelayMs = 5;
 const orderingMinWrites = 1_024;
 /** A write that is held for so long was not ordered by the leader, so its holder proposes it. */
 const staleMs = 5_000;
-/** The most bytes of writes in one message to a new leader, and in one proposal of old writes. */
+/** The most bytes of writes in one message to a new leader. */
 const pageMaxBytes = 512 * 1024;
 
 /** The inputs by which a leader may append entries. */
@@ -238,6 +238,11 @@ export class FastWrites implements Feature {
     return core.leader !== null && core.termAt(lastIndex) === core.term && core.termAt(before) === core.term;
   }
 
+  /** The most bytes of writes in one proposal of old writes. It leaves room, because `sizeOf` is not exact. */
+  get #proposalMaxBytes(): number {
+    return this.#driver.options.limits.requestMaxBytes / 2;
+  }
+
   /** Whether these are all voters, this member among them, and no change of them is under way. */
   #areVoters(voters: readonly MemberId[]): boolean {
     const [current, ...later] = this.#driver.core.configurations;
@@ -258,7 +263,9 @@ export class FastWrites implements Feature {
     const session = write.write?.session;
     if (key === null || session === undefined || !this.#isAllowed(write)) return false;
     if (!store.sessions.hasRoomFor(session, stepMaxMs)) return false;
-    return this.#held.accepts(key, write.timestamp, sizeOf(write), clock.wallMs() * 1000);
+    const bytes = sizeOf(write);
+    if (bytes > this.#proposalMaxBytes) return false;
+    return this.#held.accepts(key, write.timestamp, bytes, clock.wallMs() * 1000);
   }
 
   /**
@@ -392,7 +399,7 @@ export class FastWrites implements Feature {
     if (stale.length === 0) return;
     const oldest = firstOf(
       stale.map(({ write }) => write),
-      pageMaxBytes,
+      this.#proposalMaxBytes,
     );
     const writes = oldest.flatMap(({ write }) => write ?? []);
     const call = { deadlineMs: nowMs + staleMs / 5 };

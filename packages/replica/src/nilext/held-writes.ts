@@ -9,7 +9,7 @@ const writesMax = 8_192;
 const bytesMax = 4 * 1024 * 1024;
 /** A larger write gains little by a saved round trip. */
 const writeMaxBytes = 256 * 1024;
-/** What a write takes beside its key and value. */
+/** What a write takes beside its key, its value and the name of its user. */
 const overheadBytes = 64;
 
 /** A write that this member has in its durability log, and that is not applied yet. */
@@ -112,11 +112,12 @@ export function keyOf({ write }: DurableWrite): Key | null {
   return rangeEnd.length > 0 || prevKv ? null : toKey(key);
 }
 
-/** The memory that a write takes, roughly. */
+/** The bytes that a write takes in a message, roughly. */
 export function sizeOf({ write }: DurableWrite): number {
   const operation = write?.operation;
   const dataBytes = operation?.$case === 'put' ? operation.put.key.length + operation.put.value.length : 0;
-  return dataBytes + overheadBytes;
+  // UTF-8 takes up to three bytes for each unit of a string.
+  return dataBytes + 3 * (write?.author?.user.length ?? 0) + overheadBytes;
 }
 
 /** The first writes that have at most `maxBytes` together, and at least one. */
