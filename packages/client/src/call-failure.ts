@@ -22,6 +22,20 @@ export type Advice = 'give-up' | 'next-endpoint' | 'pause' | 'log-in';
 
 export type CallFailure = { readonly error: QuorateError; readonly advice: Advice };
 
+/**
+ * These errors of a repeated write are found before the cluster looks for its first answer, so they do not tell what an
+ * earlier attempt did.
+ */
+export const saysNothingOfEarlierAttempts: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
+  'database-full',
+  'unimplemented',
+  'unauthenticated',
+  'wrong-password',
+  'permission-denied',
+  'failed-precondition',
+  'server-error',
+]);
+
 /** The messages of members that want another token, or one at all. They have not begun with the request then. */
 const loginWanted: readonly string[] = [
   'invalid auth token',

@@ -45,10 +45,10 @@ export class CallLimiter {
   }
 
   release(): void {
-    const next = this.#waiters.values().next();
-    if (!next.done) {
+    const next = this.#waiters.size === 0 ? undefined : this.#waiters.values().next().value;
+    if (next !== undefined) {
       // The next call takes over the slot, so `#active` does not change.
-      next.value.settle(null);
+      next.settle(null);
       return;
     }
     this.#active -= 1;

@@ -3,11 +3,13 @@ import {
   authService,
   clusterService,
   diagnosticsService,
+  kvService,
   maintenanceService,
+  type PutRequest,
   sessionsService,
 } from '@quorate/protocol';
 import { backoffDelayMs } from './backoff.ts';
-import { type CallFailure, judgeFailure } from './call-failure.ts';
+import { type CallFailure, judgeFailure, saysNothingOfEarlierAttempts } from './call-failure.ts';
 import { CallLimiter } from './call-limiter.ts';
 import { integer, type Settings } from './client-options.ts';
 import type { MessageStream, UnaryAnswer, UnaryResult } from './connection.ts';
@@ -15,8 +17,11 @@ import { EndpointSet, type Route } from './endpoint-set.ts';
 import { type FastOperation, FastWriter } from './fast-writer.ts';
 import { LeaderTracker } from './leader-tracker.ts';
 import { loginsMax } from './login.ts';
-import { PreparedCall, type UnaryCall } from './prepared-call.ts';
-import { QuorateError, type QuorateErrorCode, rejected } from './quorate-error.ts';
+import { type PutResult, toPutResult } from './operation.ts';
+import { Pauses } from './pauses.ts';
+import { PreparedCall, type TimeLimit, type UnaryCall } from './prepared-call.ts';
+import { type EndedAttempt, PutBatcher, type PutCaller } from './put-batcher.ts';
+import { QuorateError, rejected } from './quorate-error.ts';
 import { moreUseful, noRoutes, Round } from './round.ts';
 import type { TransportFailure } from './transport-failure.ts';
 import { type WritePlace, WriteSessions } from './write-sessions.ts';
@@ -56,35 +61,21 @@ const sameForAllUsers: ReadonlySet<string> = new Set([
 const farewellMs = 250;
 
 /**
- * These errors of a repeated write are found before the cluster looks for its first answer, so they do not tell what an
- * earlier attempt did.
- */
-const saysNothingOfEarlierAttempts: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
-  'database-full',
-  'unimplemented',
-  'unauthenticated',
-  'wrong-password',
-  'permission-denied',
-  'failed-precondition',
-  'server-error',
-]);
-
-/**
  * Makes calls: limits their number, chooses endpoints, enforces deadlines, and repeats calls where that is safe.
  *
  * It is always safe to repeat a read, and a write in a session of a Quorate cluster, which recognizes repetitions. Any
  * other write is repeated only if it certainly had no effect: there was no connection to send it on, or the server
  * answered that it did not propose it.
  */
-export class Caller {
+export class Caller implements PutCaller {
   readonly endpoints: EndpointSet;
   readonly #settings: Settings;
   readonly #limiter: CallLimiter;
   readonly #leader: LeaderTracker;
   readonly #fastWriter: FastWriter;
-  /** Functions that end the current pauses early. */
-  readonly #pauses = new Set<() => void>();
+  readonly #pauses: Pauses;
   readonly #sessions: WriteSessions;
+  readonly #puts: PutBatcher;
   /** False if the servers have no sessions, like etcd. */
   #hasSessions = true;
   /** Aborted when the attempt to open a session has ended. Null if there is none. */
@@ -96,9 +87,18 @@ export class Caller {
     this.#settings = settings;
     this.endpoints = new EndpointSet(settings);
     this.#limiter = new CallLimiter(settings.callsMax, settings.queuedCallsMax, settings.clock);
+    this.#pauses = new Pauses(settings.clock);
     this.#leader = new LeaderTracker(this.endpoints, settings);
     this.#fastWriter = new FastWriter(this.endpoints, settings);
     this.#sessions = new WriteSessions(settings.random, (session) => this.#endSession(session));
+    this.#puts = new PutBatcher({
+      caller: this,
+      endpoints: this.endpoints,
+      leader: this.#leader,
+      limiter: this.#limiter,
+      sessions: this.#sessions,
+      settings,
+    });
   }
 
   /** Rejects only with a QuorateError. */
@@ -131,6 +131,26 @@ export class Caller {
     }
   }
 
+  /** Like `callFor`, but the put may share its first attempt with others. Throws `invalid-argument`. */
+  put(request: PutRequest, options: CallOptions): Promise<PutResult> {
+    const isBatched = options.signal === undefined && this.#puts.takes(request);
+    return isBatched
+      ? this.#puts.put(request, this.#limitOf(options))
+      : this.callFor(putCall(request), options, toPutResult);
+  }
+
+  completePut(
+    request: PutRequest,
+    limit: TimeLimit,
+    place: WritePlace | null,
+    first: EndedAttempt | null,
+  ): Promise<PutResult> {
+    const call = new PreparedCall(putCall(request), limit, undefined, this.#settings.requestMaxBytes);
+    call.place = place;
+    if (first === null) return this.#begin(call, toPutResult);
+    return this.#complete(call, this.#judge(call, first.route, first.token, first.result)).then(toPutResult);
+  }
+
   /**
    * Makes a write whose response nobody needs. If the cluster takes such writes, it is durable after one round trip to all
    * voters. `operation` is the request of the call.
@@ -144,6 +164,7 @@ export class Caller {
     const wait = this.#limiter.acquire(prepared.deadlineMs, prepared.signal);
     if (wait !== null) await wait;
     try {
+      this.#puts.dissolve();
       prepared.place = this.#sessions.next() ?? (await this.#enterSession(prepared));
       const writing = prepared.place && this.#fastWriter.write(prepared.place, operation, prepared);
       const outcome = writing === null ? 'refused' : await writing;
@@ -160,11 +181,17 @@ export class Caller {
 
   #prepare<Request extends object, Response extends object>(
     call: UnaryCall<Request, Response>,
-    { timeoutMs, signal }: CallOptions,
+    options: CallOptions,
   ): PreparedCall<Request, Response> {
-    const checkedMs = integer('timeoutMs', timeoutMs ?? this.#settings.timeoutMs, 1);
+    const { signal } = options;
+    const limit = this.#limitOf(options);
     if (signal?.aborted === true) throw cancelled(signal, 'none');
-    return new PreparedCall(call, checkedMs, signal, this.#settings);
+    return new PreparedCall(call, limit, signal, this.#settings.requestMaxBytes);
+  }
+
+  #limitOf(options: CallOptions): TimeLimit {
+    const timeoutMs = integer('timeoutMs', options.timeoutMs ?? this.#settings.timeoutMs, 1);
+    return { deadlineMs: this.#settings.clock.nowMs() + timeoutMs, timeoutMs };
   }
 
   /** Begins a call that has its slot. */
@@ -173,8 +200,9 @@ export class Caller {
     toResult: (response: Response) => Result,
   ): Promise<Result> {
     const { login } = this.#settings;
+    if (call.kind !== 'read') this.#puts.dissolve();
     if (call.wantsSession) {
-      call.place = this.#sessions.next();
+      call.place ??= this.#sessions.next();
       if (call.place === null && this.#hasSessions) return this.#complete(call, null).then(toResult);
     }
     const route = this.#pick(call, noRoutes);
@@ -257,7 +285,7 @@ export class Caller {
   /** Pauses before retry number `attempt`, from 1 on. Ends early if the signal is aborted or the client is closed. */
   async pauseBefore(attempt: number, signal: AbortSignal): Promise<void> {
     const { backoff, random } = this.#settings;
-    await this.#pause(backoffDelayMs(attempt, backoff, random), signal);
+    await this.#pauses.wait(backoffDelayMs(attempt, backoff, random), signal);
   }
 
   /**
@@ -286,6 +314,7 @@ export class Caller {
 
   /** Closes all connections. Calls in flight and later calls reject with `client-closed`. */
   async close(): Promise<void> {
+    this.#puts.dissolve();
     this.#closed = true;
     const settled = this.#limiter.close();
     this.#sessions.leave();
@@ -293,7 +322,7 @@ export class Caller {
     this.#settings.login.close();
     this.endpoints.close();
     this.#fastWriter.close();
-    for (const end of this.#pauses) end();
+    this.#pauses.endAll();
     await Promise.all([settled, this.#leader.close()]);
   }
 
@@ -308,7 +337,7 @@ export class Caller {
         const { signal } = this.#opening;
         const ended = call.signal === undefined ? signal : AbortSignal.any([signal, call.signal]);
         const { clock } = this.#settings;
-        await this.#pause(call.deadlineMs - clock.nowMs(), ended);
+        await this.#pauses.wait(call.deadlineMs - clock.nowMs(), ended);
         const error = new QuorateError('deadline-exceeded', 'no session could be opened in time');
         this.#throwIfEnded(call, error);
         if (clock.nowMs() >= call.deadlineMs) throw error;
@@ -323,10 +352,11 @@ export class Caller {
     const method = sessionsService.methods.open;
     // It does no harm to open two: a session ends when it is idle.
     const call = { method, request: { idleMs: 0 }, kind: 'read', to: 'leader' } as const;
-    const timeoutMs = deadlineMs - this.#settings.clock.nowMs();
+    const { clock, requestMaxBytes } = this.#settings;
+    const limit = { deadlineMs, timeoutMs: deadlineMs - clock.nowMs() };
     this.#opening = new AbortController();
     try {
-      return (await this.#tryUntilDone(new PreparedCall(call, timeoutMs, signal, this.#settings))).session;
+      return (await this.#tryUntilDone(new PreparedCall(call, limit, signal, requestMaxBytes))).session;
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
       if (error.code === 'unimplemented') this.#hasSessions = false;
@@ -398,7 +428,7 @@ export class Caller {
       const pauseMs = backoffDelayMs(retries, backoff, random);
       if (retries > retriesMax || clock.nowMs() + pauseMs + call.retryMinMs >= call.deadlineMs)
         throw mostUseful;
-      await this.#pause(pauseMs, call.signal);
+      await this.#pauses.wait(pauseMs, call.signal);
       this.#throwIfEnded(call, mostUseful);
       round.restart();
     }
@@ -419,7 +449,7 @@ export class Caller {
         ended.abort();
       });
     const signals = signal === undefined ? [ended.signal] : [ended.signal, signal];
-    await this.#pause(deadlineMs - clock.nowMs(), AbortSignal.any(signals));
+    await this.#pauses.wait(deadlineMs - clock.nowMs(), AbortSignal.any(signals));
     return failure === null ? null : { error: failure, advice: failure.isOutage ? 'pause' : 'give-up' };
   }
 
@@ -534,21 +564,10 @@ export class Caller {
       });
     }
   }
+}
 
-  async #pause(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
-    if (signal?.aborted === true) return;
-    await new Promise<void>((resolve) => {
-      const end = (): void => {
-        cancelTimer();
-        signal?.removeEventListener('abort', end);
-        this.#pauses.delete(end);
-        resolve();
-      };
-      const cancelTimer = this.#settings.clock.setTimer(delayMs, end);
-      signal?.addEventListener('abort', end);
-      this.#pauses.add(end);
-    });
-  }
+function putCall(request: PutRequest) {
+  return { method: kvService.methods.put, request, kind: 'session-write', to: 'leader' } as const;
 }
 
 function itself<Value>(value: Value): Value {

@@ -1,5 +1,4 @@
-import type { OperationMethod, PutResponse, SessionStamp } from '@quorate/protocol';
-import type { PlainPut } from './plain-put.ts';
+import type { OperationMethod, SessionStamp } from '@quorate/protocol';
 import type { TransportFailure } from './transport-failure.ts';
 
 /** Says who makes the calls. A connection sends the token as the metadata `token` with each of them. */
@@ -22,8 +21,6 @@ export type UnaryAttempt = {
   readonly session: SessionStamp | null;
   /** The method by which the request can travel with others in a message, or null. */
   readonly operation: OperationMethod | null;
-  /** Key and value, if the request has nothing else. */
-  readonly plainPut?: PlainPut | undefined;
 };
 
 /** An attempt whose request can travel with others. */
@@ -36,8 +33,8 @@ export function toSessionMetadata({ session, sequence, firstIncomplete, nonce }:
   return `${session} ${sequence} ${firstIncomplete} ${nonce}`;
 }
 
-/** The encoded response. A put that has travelled in a PUT_MANY has a `decoded` one, and an empty `body`. */
-export type UnaryAnswer = { readonly ok: true; readonly body: Uint8Array; readonly decoded?: PutResponse };
+/** The encoded response. */
+export type UnaryAnswer = { readonly ok: true; readonly body: Uint8Array };
 
 export type UnaryResult = UnaryAnswer | { readonly ok: false; readonly failure: TransportFailure };
 
@@ -80,6 +77,8 @@ export function failedStream(failure: TransportFailure): MessageStream {
 export interface Connection {
   /** True if the connection is open, as far as this process knows. */
   readonly isReady: boolean;
+  /** Whether `unary` can send a PUT_MANY now, which is an operation and no call. Default false. */
+  readonly takesPutMany?: boolean;
   /** Connects if necessary, and waits for that for at most `timeoutMs`. */
   connect(timeoutMs: number, signal: AbortSignal | undefined): Promise<ConnectResult>;
   /** Allows the next `connect` to make an attempt at once, even if the last attempt has just failed. */

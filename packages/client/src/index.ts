@@ -44,6 +44,7 @@ export {
   operation,
   type OperationResult,
   type PutOptions,
+  type PutResult,
   type TransactionParts,
 } from './operation.ts';
 export type { OperationConnection } from './operation-stream.ts';
@@ -52,7 +53,6 @@ export type { LockOptions, WaitOptions } from './ownership.ts';
 export {
   type DeleteResult,
   type ExpiringPutOptions,
-  type PutResult,
   QuorateClient,
 } from './quorate-client.ts';
 export { errorCodes, type Outcome, QuorateError, type QuorateErrorCode } from './quorate-error.ts';

@@ -22,6 +22,7 @@ const reconnectPauses: BackoffPolicy = { baseMs: 100, maxMs: 3_000 };
  * pauses, first for 100 ms and later for up to 3 s.
  */
 export class NetworkConnection implements Connection {
+  readonly takesPutMany = true;
   readonly #settings: Settings;
   readonly #endpoint: Endpoint;
   /**

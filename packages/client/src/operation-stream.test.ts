@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { grpcStatus } from '@quorate/grpc/client';
+import { grpcStatus, localStatus } from '@quorate/grpc/client';
 import { OperationBatch, OperationMethod, ResultBatch } from '@quorate/protocol';
 import { systemClock } from './clock.ts';
-import type { MessageStream } from './connection.ts';
+import { failedStream, type MessageStream } from './connection.ts';
 import { OperationStream } from './operation-stream.ts';
+import { Operations } from './operations.ts';
+import { toFailure } from './transport-failure.ts';
 
 const put = {
   path: '',
@@ -51,6 +53,30 @@ test('the requests of a turn leave in few messages, and each gets its own result
     results,
     bodies.map((body) => ({ ok: true, body })),
   );
+});
+
+test('a PUT_MANY leaves at once behind earlier requests, and is no call if the server has no such stream', async () => {
+  const sent: OperationMethod[][] = [];
+  const unimplemented = toFailure(localStatus(grpcStatus.unimplemented, 'unknown service'));
+  const server: MessageStream = {
+    ...failedStream(unimplemented),
+    send: (body) => void sent.push(OperationBatch.decode(body).operations.map(({ method }) => method)),
+  };
+  const body = new Uint8Array();
+  const operations = new Operations({
+    responseMaxBytes: 0,
+    openOperations: () => server,
+    askAlone: async () => ({ ok: true, body }),
+  });
+  const ask = async (operation: OperationMethod): Promise<unknown> => {
+    const result = await operations.ask({ ...put, operation, body }, null);
+    return result.ok || result.failure.grpcCode;
+  };
+  const { PUT, PUT_MANY } = OperationMethod;
+  const asked = [PUT, PUT, PUT_MANY].map(ask);
+  assert.deepEqual(sent, [[PUT, PUT], [PUT_MANY]]);
+  assert.deepEqual(await Promise.all(asked), [true, true, grpcStatus.unimplemented]);
+  assert.equal(await ask(PUT_MANY), grpcStatus.unimplemented);
 });
 
 test('a time limit that has passed ends the request, without a warning from Node.js', async (context) => {

@@ -1,26 +1,11 @@
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
-import {
-  kvService,
-  type OperationFailure,
-  OperationMethod,
-  type OperationResult,
-  PutManyResponse,
-  ResultBatch,
-} from '@quorate/protocol';
+import { kvService, OperationMethod, type OperationResult, ResultBatch } from '@quorate/protocol';
 import { isForUser } from './call-failure.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { OperationMessage, operationsMax } from './operation-message.ts';
-import { toFailure, type TransportFailure } from './transport-failure.ts';
+import { refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
 import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 
-/** These failures of a PUT_MANY may be due to one of its puts, or to their size together. */
-const failuresOfSome: ReadonlySet<number> = new Set([
-  grpcStatus.invalidArgument,
-  grpcStatus.permissionDenied,
-  grpcStatus.unimplemented,
-]);
-
-const noBytes = new Uint8Array(0);
 const { methods } = kvService;
 
 /**
@@ -59,8 +44,6 @@ export class OperationStream {
   #stream: MessageStream | null = null;
   readonly #waiting = new WaitingOperations();
   #unsent: number[] = [];
-  /** The ids of the puts in each PUT_MANY that has no result yet, by its id. */
-  readonly #putIds = new Map<number, readonly number[]>();
   /** Fires when the first operation may have to be given up, at `#timerMs` by `performance.now()`. */
   #timer: NodeJS.Timeout | undefined;
   #timerMs = Infinity;
@@ -86,7 +69,8 @@ export class OperationStream {
     const endMs = performance.now() + attempt.timeoutMs;
     const id = this.#waiting.add(new WaitingOperation(attempt, endMs, resolve));
     if (endMs < this.#timerMs) this.#setTimer(endMs);
-    this.#enqueue(id);
+    if (attempt.operation === OperationMethod.PUT_MANY) this.#sendAlone(id);
+    else this.#enqueue(id);
     const { signal } = attempt;
     if (signal === undefined) return promise;
     const cancel = (): void => this.#giveUp(id, grpcStatus.cancelled, 'the call was cancelled');
@@ -117,26 +101,30 @@ export class OperationStream {
     if (this.#unsent.push(id) === operationsMax) this.#send();
   }
 
+  /** A PUT_MANY has waited for its puts already. In the message of earlier writes it would overtake them. */
+  #sendAlone(id: number): void {
+    this.#send();
+    this.#unsent.push(id);
+    this.#send();
+  }
+
   #send(): void {
     let message = new OperationMessage();
     for (const id of this.#unsent) {
       const operation = this.#waiting.get(id);
       if (operation === null) continue; // It was given up.
-      if (!message.takes(operation)) {
+      if (!message.takes(operation.attempt)) {
         this.#sendMessage(message);
         message = new OperationMessage();
       }
-      message.add(id, operation);
+      message.add(id, operation.attempt);
     }
     if (!message.isEmpty) this.#sendMessage(message);
     this.#unsent = [];
   }
 
   #sendMessage(message: OperationMessage): void {
-    const { bytes, putIds } = message.encode(this.#connection.responseMaxBytes);
-    const [id] = putIds;
-    if (id !== undefined) this.#putIds.set(id, putIds);
-    this.#open().send(bytes);
+    this.#open().send(message.encode(this.#connection.responseMaxBytes));
   }
 
   #open(): MessageStream {
@@ -172,42 +160,8 @@ export class OperationStream {
   }
 
   #take({ id, response, failure }: OperationResult): void {
-    const putIds = this.#putIds.get(id);
-    if (putIds === undefined) {
-      this.#settle(id, failure === undefined ? { ok: true, body: response } : refused(failure));
-      return;
-    }
-    this.#putIds.delete(id);
-    if (failure === undefined) this.#takePuts(putIds, PutManyResponse.decode(response));
-    else if (!failure.mayHaveEffect && failuresOfSome.has(failure.code)) this.#sendApart(putIds);
-    else for (const each of putIds) this.#settle(each, refused(failure));
-  }
-
-  /** Throws if the response lacks a put. */
-  #takePuts(ids: readonly number[], { header, revisions, failures }: PutManyResponse): void {
-    for (const { place, failure } of failures) {
-      const id = ids[place];
-      if (id !== undefined && failure !== undefined) this.#settle(id, refused(failure));
-    }
-    const { clusterId = 0n, memberId = 0n, raftTerm = 0 } = header ?? {};
-    ids.forEach((id, place) => {
-      const waiting = this.#waiting.get(id);
-      if (waiting === null) return;
-      const revision = revisions[place] ?? 0;
-      if (revision === 0) throw new RangeError('a put has neither a revision nor a failure');
-      const decoded = { header: { clusterId, memberId, revision, raftTerm }, prevKv: undefined };
-      this.#settle(id, { ok: true, body: noBytes, decoded });
-    });
-  }
-
-  /** Sends puts again as operations of their own, so that each gets its own result. */
-  #sendApart(ids: readonly number[]): void {
-    for (const id of ids) {
-      const waiting = this.#waiting.get(id);
-      if (waiting === null) continue;
-      waiting.isApart = true;
-      this.#enqueue(id);
-    }
+    const isOk = failure === undefined;
+    this.#settle(id, isOk ? { ok: true, body: response } : { ok: false, failure: refusalOf(failure) });
   }
 
   /** Does nothing if the operation was given up. */
@@ -222,17 +176,13 @@ export class OperationStream {
     const isUnseen = isForUser(ended.details) && ended.grpcCode !== grpcStatus.unavailable;
     const failure = isUnseen ? ended : { ...ended, isStated: false, statedOutcome: null };
     this.#setTimer(Infinity);
-    this.#putIds.clear();
-    for (const { attempt, resolve } of this.#waiting.takeAll())
-      resolve(this.#isSupported ? { ok: false, failure } : this.#connection.askAlone(attempt, this.token));
+    for (const { attempt, resolve } of this.#waiting.takeAll()) {
+      const goesAlone = !this.#isSupported && attempt.operation !== OperationMethod.PUT_MANY;
+      resolve(goesAlone ? this.#connection.askAlone(attempt, this.token) : { ok: false, failure });
+    }
   }
 
   #giveUp(id: number, code: number, message: string): void {
     this.#settle(id, { ok: false, failure: toFailure(localStatus(code, message)) });
   }
-}
-
-function refused({ code: grpcCode, message: details, mayHaveEffect }: OperationFailure): UnaryResult {
-  const statedOutcome = mayHaveEffect ? 'unknown' : 'none';
-  return { ok: false, failure: { grpcCode, details, isStated: true, statedOutcome, neverSent: false } };
 }

@@ -1,4 +1,10 @@
-import { DeleteRangeRequest, PutRequest, type RequestOp, type ResponseOp } from '@quorate/protocol';
+import {
+  DeleteRangeRequest,
+  type PutRequest,
+  type PutResponse,
+  type RequestOp,
+  type ResponseOp,
+} from '@quorate/protocol';
 import { type Bytes, toBytes } from './bytes.ts';
 import type { Comparison } from './compare.ts';
 import { type KeyRange, toWireRange } from './key-range.ts';
@@ -20,6 +26,15 @@ export type PutOptions = {
   readonly previous?: boolean;
   /** Keep the key attached to its lease. The key must exist. */
   readonly keepLease?: boolean;
+};
+
+export type PutResult = {
+  /** The revision of the put. */
+  readonly revision: number;
+  /** The previous entry. Null if there was none, or `previous` was not set. */
+  readonly previous: KeyValue | null;
+  /** The lease that was granted for `ttlSeconds`. 0n without that option. */
+  readonly lease: bigint;
 };
 
 /** The options of a deletion. */
@@ -92,13 +107,19 @@ export const operation = {
 } as const;
 
 export function toPutRequest(key: Bytes, value: Bytes, options: PutOptions): PutRequest {
-  return PutRequest.create({
+  return {
     key: toBytes(key),
     value: toBytes(value),
     lease: options.lease ?? 0n,
     prevKv: options.previous ?? false,
+    ignoreValue: false,
     ignoreLease: options.keepLease ?? false,
-  });
+  };
+}
+
+export function toPutResult({ header, prevKv }: PutResponse): PutResult {
+  const previous = prevKv === undefined ? null : new KeyValue(prevKv);
+  return { revision: header?.revision ?? 0, previous, lease: 0n };
 }
 
 export function toDeleteRequest(range: KeyRange, options: DeleteOptions): DeleteRangeRequest {

@@ -1,3 +1,4 @@
+import { OperationMethod } from '@quorate/protocol';
 import type { OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { type OperationConnection, OperationStream } from './operation-stream.ts';
 
@@ -16,7 +17,9 @@ export class Operations {
 
   /** Sends a request with others if it can travel with them and the server takes that, and alone otherwise. */
   ask(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
-    if (!isOperation(attempt) || !this.#stream.isSupported) return this.#connection.askAlone(attempt, token);
+    // A PUT_MANY is no call. Without the service it fails.
+    const mayTravel = this.#stream.isSupported || attempt.operation === OperationMethod.PUT_MANY;
+    if (!isOperation(attempt) || !mayTravel) return this.#connection.askAlone(attempt, token);
     if (this.#stream.token !== token) {
       this.#stream.finish();
       this.#stream = new OperationStream(this.#connection, token);

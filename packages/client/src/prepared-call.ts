@@ -1,11 +1,9 @@
 import { type Codec, type OperationMethod, type SessionStamp, WireError } from '@quorate/protocol';
 import { answerMarginMs } from './answer-margin.ts';
 import type { CallKind } from './call-failure.ts';
-import type { Settings } from './client-options.ts';
 import type { UnaryAnswer, UnaryAttempt } from './connection.ts';
 import type { Route } from './endpoint-set.ts';
 import { operationMethodOf } from './operation-stream.ts';
-import { PlainPut } from './plain-put.ts';
 import { QuorateError } from './quorate-error.ts';
 import type { WritePlace } from './write-sessions.ts';
 
@@ -23,6 +21,9 @@ export type UnaryCall<Request, Response> = {
   /** `leader`: the leader if it is known, else any member. `any`: the members in turn. Otherwise only this endpoint. */
   readonly to: 'leader' | 'any' | Route;
 };
+
+/** When a call ends, by the client's clock, and how much time it had at first. */
+export type TimeLimit = { readonly deadlineMs: number; readonly timeoutMs: number };
 
 /**
  * If there are several endpoints, a read waits for one of them for half of its remaining time, and at least this long.
@@ -47,30 +48,25 @@ export class PreparedCall<Request extends object = object, Response extends obje
   /** The last attempt that may have had an effect, or null. */
   uncertain: QuorateError | null = null;
   readonly #method: UnaryMethod<Request, Response>;
-  readonly #request: Uint8Array | PlainPut;
+  readonly #request: Uint8Array;
   readonly #kind: CallKind;
   readonly #operation: OperationMethod | null;
 
   /** Throws `request-too-large`. */
   constructor(
     { method, request, kind, to }: UnaryCall<Request, Response>,
-    timeoutMs: number,
+    { deadlineMs, timeoutMs }: TimeLimit,
     signal: AbortSignal | undefined,
-    { clock, requestMaxBytes }: Pick<Settings, 'clock' | 'requestMaxBytes'>,
+    requestMaxBytes: number,
   ) {
     this.to = to;
-    this.deadlineMs = clock.nowMs() + timeoutMs;
+    this.deadlineMs = deadlineMs;
     // An attempt that runs out of time has an unknown outcome, which is worse than the known error of the last attempt.
     this.retryMinMs = kind === 'read' ? 0 : 2 * answerMarginMs(timeoutMs);
     this.signal = signal;
     this.#method = method;
     this.#kind = kind;
     this.#operation = operationMethodOf(method.path, request);
-    const put = PlainPut.of(method.path, request);
-    if (put !== undefined && put.maxBytes <= requestMaxBytes) {
-      this.#request = put;
-      return;
-    }
     this.#request = method.request.encode(request).finish();
     if (this.#request.length > requestMaxBytes) {
       const message = `the request is too large: ${this.#request.length} bytes, and at most ${requestMaxBytes} are sent`;
@@ -94,7 +90,7 @@ export class PreparedCall<Request extends object = object, Response extends obje
   /** The request, for the message of an error. It is empty if it is nested too deep for anybody to decode it. */
   decodeRequest(): object {
     try {
-      return this.#method.request.decode(bodyOf(this.#request));
+      return this.#method.request.decode(this.#request);
     } catch (error) {
       if (error instanceof WireError) return {};
       throw error;
@@ -102,8 +98,7 @@ export class PreparedCall<Request extends object = object, Response extends obje
   }
 
   /** Throws `server-error` if the answer of this endpoint is malformed. */
-  decodeResponse({ body, decoded }: UnaryAnswer, endpoint: string): Response {
-    if (decoded !== undefined) return decoded as Response;
+  decodeResponse({ body }: UnaryAnswer, endpoint: string): Response {
     try {
       return this.#method.response.decode(body);
     } catch (cause) {
@@ -115,44 +110,32 @@ export class PreparedCall<Request extends object = object, Response extends obje
 
   /** The next attempt. A call that may be repeated leaves time for another one of so many endpoints. */
   attempt(nowMs: number, endpoints: number): UnaryAttempt {
-    const remainingMs = Math.max(1, this.deadlineMs - nowMs);
     const isLast = typeof this.to !== 'string' || endpoints === 1 || this.kind === 'write';
-    const timeoutMs = isLast ? remainingMs : Math.min(remainingMs, Math.max(remainingMs / 2, attemptMinMs));
+    const timeoutMs = attemptTimeoutMs(this.deadlineMs - nowMs, isLast);
     return new Attempt(this, this.#request, timeoutMs, this.#operation);
   }
 }
 
+/** The time for an attempt. Unless it is the last one, it leaves time for another. */
+export function attemptTimeoutMs(remainingMs: number, isLast: boolean): number {
+  const wholeMs = Math.max(1, remainingMs);
+  return isLast ? wholeMs : Math.min(wholeMs, Math.max(wholeMs / 2, attemptMinMs));
+}
+
 class Attempt implements UnaryAttempt {
   readonly path: string;
-  readonly #request: Uint8Array | PlainPut;
+  readonly body: Uint8Array;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
   readonly session: SessionStamp | null;
   readonly operation: OperationMethod | null;
 
-  constructor(
-    call: PreparedCall,
-    request: Uint8Array | PlainPut,
-    timeoutMs: number,
-    operation: OperationMethod | null,
-  ) {
+  constructor(call: PreparedCall, request: Uint8Array, timeoutMs: number, operation: OperationMethod | null) {
     this.path = call.path;
-    this.#request = request;
+    this.body = request;
     this.timeoutMs = timeoutMs;
     this.signal = call.signal;
     this.session = call.place?.stamp() ?? null;
     this.operation = operation;
   }
-
-  get body(): Uint8Array {
-    return bodyOf(this.#request);
-  }
-
-  get plainPut(): PlainPut | undefined {
-    return this.#request instanceof PlainPut ? this.#request : undefined;
-  }
-}
-
-function bodyOf(request: Uint8Array | PlainPut): Uint8Array {
-  return request instanceof PlainPut ? request.encode() : request;
 }

@@ -9,7 +9,6 @@ import {
   kvService,
   leaseService,
   maintenanceService,
-  type PutResponse,
 } from '@quorate/protocol';
 import { type Alarm, fromAlarm, toAlarm } from './alarm.ts';
 import { Authentication } from './authentication.ts';
@@ -39,6 +38,7 @@ import {
   type DeleteOptions,
   type Operation,
   type PutOptions,
+  type PutResult,
   toDeleteRequest,
   toPutRequest,
 } from './operation.ts';
@@ -60,15 +60,6 @@ import { readSnapshot, type SnapshotPart } from './snapshot.ts';
 import { Transaction, type TransactionResult } from './transaction.ts';
 import { Users } from './users.ts';
 import { Watch, type WatchOptions } from './watch.ts';
-
-export type PutResult = {
-  /** The revision of the put. */
-  readonly revision: number;
-  /** The previous entry. Null if there was none, or `previous` was not set. */
-  readonly previous: KeyValue | null;
-  /** The lease that was granted for `ttlSeconds`. 0n without that option. */
-  readonly lease: bigint;
-};
 
 export type ExpiringPutOptions = {
   /**
@@ -136,13 +127,7 @@ export class QuorateClient implements AsyncDisposable {
     // Not async: see `Caller.callFor`.
     try {
       if (options.ttlSeconds !== undefined) return this.#putExpiring(key, value, options.ttlSeconds, options);
-      const request = toPutRequest(key, value, options);
-      const method = kvService.methods.put;
-      return this.#caller.callFor(
-        { method, request, kind: 'session-write', to: 'leader' },
-        options,
-        toPutResult,
-      );
+      return this.#caller.put(toPutRequest(key, value, options), options);
     } catch (error) {
       return rejected(error);
     }
@@ -559,9 +544,4 @@ export class QuorateClient implements AsyncDisposable {
     if (route !== undefined) return route;
     throw new QuorateError('invalid-argument', `${address} is not one of this client's endpoints`);
   }
-}
-
-function toPutResult({ header, prevKv }: PutResponse): PutResult {
-  const previous = prevKv === undefined ? null : new KeyValue(prevKv);
-  return { revision: header?.revision ?? 0, previous, lease: 0n };
 }

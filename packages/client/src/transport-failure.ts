@@ -1,6 +1,7 @@
 import { type CallStatus, grpcStatus, localStatus } from '@quorate/grpc/client';
 import type { ConnectionProblem } from './connection-problem.ts';
 import type { Outcome, QuorateErrorCode } from './quorate-error.ts';
+import type { OperationFailure } from '@quorate/protocol';
 
 /** The failure of one attempt. `judgeFailure` decides what it means for the call. */
 export type TransportFailure = {
@@ -34,4 +35,14 @@ export function toFailure({ code, message, trailers, isUnprocessed }: CallStatus
 export function unsent({ reason, code }: ConnectionProblem): TransportFailure {
   const failure = toFailure(localStatus(grpcStatus.unavailable, reason));
   return { ...failure, neverSent: true, connectionCode: code };
+}
+
+/** The failure of an operation, as a member has stated it. */
+export function refusalOf({
+  code: grpcCode,
+  message: details,
+  mayHaveEffect,
+}: OperationFailure): TransportFailure {
+  const statedOutcome = mayHaveEffect ? 'unknown' : 'none';
+  return { grpcCode, details, isStated: true, statedOutcome, neverSent: false };
 }

@@ -6,8 +6,6 @@ export class WaitingOperation {
   /** When it is given up, by `performance.now()`. */
   readonly endMs: number;
   readonly resolve: (result: UnaryResult | Promise<UnaryResult>) => void;
-  /** Whether it is a put that must not travel in a PUT_MANY again. */
-  isApart = false;
 
   constructor(attempt: OperationAttempt, endMs: number, resolve: WaitingOperation['resolve']) {
     this.attempt = attempt;

@@ -67,13 +67,13 @@ export class WriteSessions {
 /** The place of one write in a session. All attempts to send the write have the same. */
 export class WritePlace {
   readonly #session: Session;
-  readonly #sequence: number;
-  readonly #nonce: number;
+  readonly sequence: number;
+  readonly nonce: number;
 
   constructor(session: Session, sequence: number, nonce: number) {
     this.#session = session;
-    this.#sequence = sequence;
-    this.#nonce = nonce;
+    this.sequence = sequence;
+    this.nonce = nonce;
   }
 
   get session(): bigint {
@@ -82,14 +82,14 @@ export class WritePlace {
 
   /** What an attempt must send. */
   stamp(): SessionStamp {
-    return new Stamp(this.#session, this.#sequence, this.#nonce);
+    return new Stamp(this.#session, this.sequence, this.nonce);
   }
 
   /** Called once, when the write has its answer or is given up. The cluster then refuses late attempts. */
   release(): void {
     const session = this.#session;
-    if (this.#sequence !== session.firstIncomplete) {
-      session.answeredEarly.add(this.#sequence);
+    if (this.sequence !== session.firstIncomplete) {
+      session.answeredEarly.add(this.sequence);
       return;
     }
     do session.firstIncomplete += 1;

@@ -55,6 +55,11 @@ export class LocalConnection implements Connection, OperationConnection {
     return !this.#closing.aborted;
   }
 
+  /** The first write does not wait for others. */
+  get takesPutMany(): boolean {
+    return this.#writesUnderWay > 0;
+  }
+
   async connect(): ReturnType<Connection['connect']> {
     return this.isReady ? 'ready' : 'gave-up';
   }
