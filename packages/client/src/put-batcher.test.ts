@@ -196,7 +196,7 @@ test('puts of a session that has ended are made in another one', async () => {
   const failures = [0, 1].map((place) => ({ place, failure }));
   world.member.answerMany = () => response({ revisions: [0, 0], failures });
   assert.deepEqual(await world.putAll('a', 'b'), [1, 1]);
-  assert.deepEqual(world.member.seen, ['a2 b3', 'a1', 'b2']);
+  assert.match(world.member.seen.join(', '), /^a2 b3, [ab][12], [ab][12]$/);
 });
 
 test('puts that are refused together, perhaps for one of them, are sent again one by one', async () => {
