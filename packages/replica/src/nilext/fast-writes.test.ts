@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type DurableWrite, PutRequest, RangeRequest } from '@quorate/protocol';
+import { DeleteRangeRequest, type DurableWrite, PutRequest, RangeRequest } from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
 import type { ReplicaLimits } from '../options/replica-options.ts';
 import type { Replica } from '../replica.ts';
@@ -173,6 +173,19 @@ describe('a write that is durable after one round trip', () => {
     await world.cluster.clock.advance(20_000);
     for (const sequence of [2, 3, 4, 5, 6])
       assert.equal((await world.read(leader, `k${sequence}`))?.length, 10);
+  });
+
+  test('is refused if it deletes a key that is too long for a proposal', async () => {
+    await using world = await World.start({ requestMaxBytes: 1_000 });
+    const deletions = [100, 990].map((bytes, place) => {
+      const { write, timestamp } = world.write(place + 1, 'unused');
+      const deleteRange = DeleteRangeRequest.create({ key: Buffer.alloc(bytes, 'k') });
+      return {
+        write: write && { ...write, operation: { $case: 'deleteRange', deleteRange } as const },
+        timestamp,
+      };
+    });
+    assert.deepEqual(await world.record(world.cluster.member(1), ...deletions), [1]);
   });
 
   test('comes before an ordinary write that is made later', async () => {

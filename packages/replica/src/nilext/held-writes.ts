@@ -115,7 +115,9 @@ export function keyOf({ write }: DurableWrite): Key | null {
 /** The bytes that a write takes in a message, roughly. */
 export function sizeOf({ write }: DurableWrite): number {
   const operation = write?.operation;
-  const dataBytes = operation?.$case === 'put' ? operation.put.key.length + operation.put.value.length : 0;
+  const keyBytes = operation?.$case === 'deleteRange' ? operation.deleteRange.key.length : 0;
+  const dataBytes =
+    operation?.$case === 'put' ? operation.put.key.length + operation.put.value.length : keyBytes;
   // UTF-8 takes up to three bytes for each unit of a string.
   return dataBytes + 3 * (write?.author?.user.length ?? 0) + overheadBytes;
 }
