@@ -25,6 +25,10 @@ test('puts that are made together get their own results, also beyond the size of
     many.map((_, number) => 8 + number),
   );
   assert.deepEqual(await outcomes(['d', 'k'.repeat(5000)]), [108, 'request-too-large']);
+  assert.deepEqual(await outcomes(['e', 'k'.repeat(600_000), 'f']), [109, 'request-too-large', 110]);
+  const large = Array.from({ length: 140 }, (_, number) => `${number}`.padEnd(3_500, '.'));
+  const refused = (await outcomes([...large, 'k'.repeat(60_000)])).filter((each) => typeof each === 'string');
+  assert.deepEqual(refused, ['request-too-large'], 'no message is too large for the member');
 
   const bytes = new Uint8Array(1);
   await Promise.all([1, 2].map((byte) => client.put(bytes.fill(byte), bytes)));

@@ -183,7 +183,7 @@ test('a member that refuses the user of a stream of operations has executed none
   const put = (): Promise<UnaryResult> => ask(connection, Buffer.from('put'), OperationMethod.PUT);
   assert.equal(await failureOf(put()), '7 etcdserver: permission denied, none, sent');
   assert.equal(await failureOf(put()), '3 etcdserver: user name is empty, none, sent');
-  assert.match(await failureOf(put()), /has ended, no outcome, sent$/, 'it was served before');
+  assert.match(await failureOf(put()), /has ended, unknown, sent$/, 'it was served before');
 });
 
 test('an answer that is too large is refused before all of it has arrived', async (context) => {

@@ -3,11 +3,12 @@ import { answerMarginMs } from './answer-margin.ts';
 import type { OperationAttempt } from './connection.ts';
 
 /**
- * The most operations and bytes of requests in a message. One request may be larger. If all calls of a client were in one
- * message, then client, leader and followers would wait for each other instead of working at the same time.
+ * The most operations in a message. If all calls of a client were in one message, then client, leader and followers would
+ * wait for each other instead of working at the same time.
  */
 export const operationsMax = 384;
-export const requestsMaxBytes = 512 * 1024;
+/** The most bytes of requests in a message. With what surrounds them they stay within the 512 KiB that every member takes. */
+export const requestsMaxBytes = 480 * 1024;
 
 /** Collects the operations of one message. */
 export class OperationMessage {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
 import { OperationBatch, OperationMethod, ResultBatch } from '@quorate/protocol';
+import { judgeFailure } from './call-failure.ts';
 import { systemClock } from './clock.ts';
 import { failedStream, type MessageStream } from './connection.ts';
 import { OperationStream } from './operation-stream.ts';
@@ -77,6 +78,20 @@ test('a PUT_MANY leaves at once behind earlier requests, and is no call if the s
   assert.deepEqual(sent, [[PUT, PUT], [PUT_MANY]]);
   assert.deepEqual(await Promise.all(asked), [true, true, grpcStatus.unimplemented]);
   assert.equal(await ask(PUT_MANY), grpcStatus.unimplemented);
+});
+
+test('a write has an unknown outcome if the stream ends, even if that is for the size of some message', async () => {
+  const tooLarge = toFailure(
+    localStatus(grpcStatus.resourceExhausted, 'Received message larger than max (9 vs 8)'),
+  );
+  const askAlone = (): never => assert.fail('a request went alone');
+  const stream = new OperationStream(
+    { responseMaxBytes: 0, openOperations: () => failedStream({ ...tooLarge, neverSent: false }), askAlone },
+    null,
+  );
+  const result = await stream.ask({ ...put, body: new Uint8Array() });
+  assert(!result.ok);
+  assert.equal(judgeFailure(result.failure, 'write', 'member', 0).error.outcome, 'unknown');
 });
 
 test('a time limit that has passed ends the request, without a warning from Node.js', async (context) => {

@@ -174,7 +174,8 @@ export class OperationStream {
     if (ended.grpcCode === grpcStatus.unimplemented) this.#isSupported = false;
     // A member that refuses the user has looked at no request. It ends streams that it has served as unavailable.
     const isUnseen = isForUser(ended.details) && ended.grpcCode !== grpcStatus.unavailable;
-    const failure = isUnseen ? ended : { ...ended, isStated: false, statedOutcome: null };
+    const failure: TransportFailure =
+      isUnseen || !this.#isSupported ? ended : { ...ended, isStated: false, statedOutcome: 'unknown' };
     this.#setTimer(Infinity);
     for (const { attempt, resolve } of this.#waiting.takeAll()) {
       const goesAlone = !this.#isSupported && attempt.operation !== OperationMethod.PUT_MANY;

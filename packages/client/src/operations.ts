@@ -1,5 +1,6 @@
 import { OperationMethod } from '@quorate/protocol';
 import type { OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
+import { requestsMaxBytes } from './operation-message.ts';
 import { type OperationConnection, OperationStream } from './operation-stream.ts';
 
 /**
@@ -17,14 +18,18 @@ export class Operations {
 
   /** Sends a request with others if it can travel with them and the server takes that, and alone otherwise. */
   ask(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
-    // A PUT_MANY is no call. Without the service it fails.
-    const mayTravel = this.#stream.isSupported || attempt.operation === OperationMethod.PUT_MANY;
-    if (!isOperation(attempt) || !mayTravel) return this.#connection.askAlone(attempt, token);
+    if (!isOperation(attempt) || !this.#mayTravel(attempt)) return this.#connection.askAlone(attempt, token);
     if (this.#stream.token !== token) {
       this.#stream.finish();
       this.#stream = new OperationStream(this.#connection, token);
     }
     return this.#stream.ask(attempt);
+  }
+
+  /** A message that is too large for the member would end the stream, and with it all other requests. */
+  #mayTravel({ operation, body }: OperationAttempt): boolean {
+    if (operation === OperationMethod.PUT_MANY) return true; // It is no call. Without the service it fails.
+    return this.#stream.isSupported && body.length <= requestsMaxBytes;
   }
 }
 

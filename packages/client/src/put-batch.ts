@@ -35,13 +35,14 @@ export class PutBatch {
   }
 
   get isFull(): boolean {
-    return this.puts.length >= operationsMax || this.#writer.length >= requestsMaxBytes;
+    return this.puts.length >= operationsMax;
   }
 
-  /** Whether a put is of the same session and has a similar deadline, because the server gives all the same time. */
-  takes(place: WritePlace, { deadlineMs, timeoutMs }: TimeLimit): boolean {
+  /** Whether a put fits, is of the same session, and has a similar deadline, because the server gives all the same time. */
+  takes(bytes: number, place: WritePlace, { deadlineMs, timeoutMs }: TimeLimit): boolean {
     const first = this.puts[0];
     if (first === undefined) return true;
+    if (this.#writer.length + bytes > requestsMaxBytes) return false;
     const toleranceMs = Math.min(timeoutMs, first.timeoutMs) / 4;
     return place.session === first.place.session && Math.abs(deadlineMs - first.deadlineMs) <= toleranceMs;
   }

@@ -157,7 +157,7 @@ test('writes leave in the order in which they were made', async () => {
   assert.deepEqual(member.seen, ['a7', 'b8', 'delete']);
 });
 
-test('a batch leaves at once when it is full of puts or of bytes', async () => {
+test('a batch leaves at once when it is full, and has a limit of bytes', async () => {
   await using world = await start();
   const { client, member } = world;
   const sizes = (): number[] => member.batches.splice(0).map(({ keys }) => keys.length);
@@ -166,7 +166,7 @@ test('a batch leaves at once when it is full of puts or of bytes', async () => {
   await small;
   assert.deepEqual(sizes(), [16]);
   await Promise.all(Array.from({ length: 12 }, () => client.put('k', new Uint8Array(60_000))));
-  assert.deepEqual(sizes(), [9, 3]);
+  assert.deepEqual(sizes(), [8, 4]);
 });
 
 test('puts that have waited for a slot travel together, with the bytes that they had', async () => {

@@ -78,14 +78,15 @@ export class PutBatcher {
     this.#parts = parts;
   }
 
-  /** Whether this put can travel in a PUT_MANY now. */
+  /** Whether this put can travel in a PUT_MANY. */
   takes({ key, value, lease, prevKv, ignoreValue, ignoreLease }: PutRequest): boolean {
     if (lease !== 0n || prevKv || ignoreValue || ignoreLease) return false;
     const maxBytes = Math.min(putMaxBytes, this.#parts.settings.requestMaxBytes - overheadMaxBytes);
-    return key.length + value.length <= maxBytes && (this.#batch !== null || this.#readyRoute() !== null);
+    if (key.length + value.length > maxBytes) return false;
+    return this.#batch !== null || this.#route().connection.takesPutMany === true;
   }
 
-  /** Rejects only with a QuorateError. */
+  /** Makes a put that `takes` has accepted. */
   put({ key, value }: PutRequest, limit: TimeLimit): Promise<PutResult> {
     const wait = this.#parts.limiter.acquire(limit.deadlineMs, undefined);
     if (wait === null) return this.#add(key, value, limit);
@@ -105,7 +106,7 @@ export class PutBatcher {
     const { sessions, caller } = this.#parts;
     const place = sessions.next();
     if (place === null) return caller.completePut(PutRequest.create({ key, value }), limit, null, null);
-    if (this.#batch?.takes(place, limit) === false) this.dissolve();
+    if (this.#batch?.takes(key.length + value.length, place, limit) === false) this.#send();
     const batch = (this.#batch ??= this.#open());
     const { promise, resolve } = Promise.withResolvers<PutResult>();
     batch.add(key, value, new BatchedPut(place, limit, resolve));
@@ -125,23 +126,22 @@ export class PutBatcher {
     return new PutBatch();
   }
 
-  /** The endpoint for the next write, if a PUT_MANY can be sent to it at once. */
-  #readyRoute(): Route | null {
-    const { endpoints, leader, settings } = this.#parts;
-    const route = endpoints.pick(leader.route(), noRoutes);
-    const { isReady, takesPutMany = false } = route.connection;
-    return settings.login.isReady && isReady && takesPutMany ? route : null;
+  #route(): Route {
+    return this.#parts.endpoints.pick(this.#parts.leader.route(), noRoutes);
   }
 
+  /** Ordinary calls know how to wait for a connection and a login. */
   #send(): void {
     const batch = this.#batch;
-    const route = batch === null || batch.puts.length === 1 ? null : this.#readyRoute();
-    if (batch === null || route === null) {
+    if (batch === null) return;
+    const route = this.#route();
+    const { isReady, takesPutMany = false } = route.connection;
+    if (batch.puts.length > 1 && isReady && takesPutMany && this.#parts.settings.login.isReady) {
+      this.#batch = null;
+      void this.#attempt(batch, route);
+    } else {
       this.dissolve();
-      return;
     }
-    this.#batch = null;
-    void this.#attempt(batch, route);
   }
 
   async #attempt(batch: PutBatch, route: Route): Promise<void> {
@@ -212,7 +212,7 @@ const noResult = toFailure(localStatus(grpcStatus.internal, 'a put has neither a
 
 /** Whether a PUT_MANY had no effect, and was refused perhaps for one of its puts, their size together, or its form. */
 function isOfSome({ statedOutcome, grpcCode }: TransportFailure): boolean {
-  if (grpcCode === grpcStatus.unimplemented) return true;
+  if (grpcCode === grpcStatus.unimplemented) return statedOutcome !== 'unknown';
   return (
     statedOutcome === 'none' &&
     (grpcCode === grpcStatus.invalidArgument || grpcCode === grpcStatus.permissionDenied)
