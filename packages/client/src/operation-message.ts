@@ -6,7 +6,7 @@ import type { OperationAttempt } from './connection.ts';
  * The most operations in a message. If all calls of a client were in one message, then client, leader and followers would
  * wait for each other instead of working at the same time.
  */
-export const operationsMax = 384;
+export const operationsMax = 256;
 /** The most bytes of requests in a message. With what surrounds them they stay within the 512 KiB that every member takes. */
 export const requestsMaxBytes = 480 * 1024;
 

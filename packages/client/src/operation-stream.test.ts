@@ -48,7 +48,7 @@ test('the requests of a turn leave in few messages, and each gets its own result
   const results = await Promise.all(asked);
   assert.deepEqual(
     sent.map(({ operations }) => operations.length),
-    [384, 16],
+    [256, 144],
   );
   assert.deepEqual(
     results,

@@ -162,9 +162,9 @@ test('a batch leaves at once when it is full, and has a limit of bytes', async (
   const { client, member } = world;
   const sizes = (): number[] => member.batches.splice(0).map(({ keys }) => keys.length);
   const small = world.putAll(...Array.from({ length: 400 }, () => 'k'));
-  assert.deepEqual(sizes(), [384]);
+  assert.deepEqual(sizes(), [256]);
   await small;
-  assert.deepEqual(sizes(), [16]);
+  assert.deepEqual(sizes(), [144]);
   await Promise.all(Array.from({ length: 12 }, () => client.put('k', new Uint8Array(60_000))));
   assert.deepEqual(sizes(), [8, 4]);
 });
