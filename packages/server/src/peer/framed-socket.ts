@@ -2,14 +2,7 @@ import type { Socket } from 'node:net';
 import type { Clock, Timer } from '@quorate/replica';
 import { explainVerification } from '../tls/certificate-refusal.ts';
 import { type Traffic } from './traffic.ts';
-import {
-  encodeFrame,
-  encodeHeader,
-  type Frame,
-  FrameReader,
-  type FrameType,
-  MalformedFrame,
-} from './frame.ts';
+import { encodeHeader, type Frame, FrameReader, type FrameType, MalformedFrame } from './frame.ts';
 
 /**
  * Why a connection ended.
@@ -122,13 +115,18 @@ export class FramedSocket {
   }
 
   write(type: FrameType, payload: Uint8Array): void {
+    this.writeFrame(encodeHeader(type, payload), payload);
+  }
+
+  /** `header` is what `encodeHeader` returns for the payload. */
+  writeFrame(header: Uint8Array, payload: Uint8Array): void {
     if (this.#ended) return;
     if (payload.length <= copiedPayloadMaxBytes) {
-      this.#socket.write(encodeFrame(type, payload));
+      this.#socket.write(Buffer.concat([header, payload]));
       return;
     }
     this.#socket.cork();
-    this.#socket.write(encodeHeader(type, payload));
+    this.#socket.write(header);
     this.#socket.write(payload);
     this.#socket.uncork();
   }

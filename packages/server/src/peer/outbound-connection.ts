@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { MemberId } from '@quorate/raft';
 import type { Clock, PeerAnswer, Timer } from '@quorate/replica';
+import type { EncodedBatch } from './batch-encoder.ts';
 import { decodeAnswer } from './call-codec.ts';
 import { FramedSocket, type EndReason } from './framed-socket.ts';
 import type { Frame } from './frame.ts';
@@ -76,8 +77,8 @@ export class OutboundConnection {
     return this.#socket.bufferedBytes;
   }
 
-  writeBatch(payload: Uint8Array): void {
-    this.#socket.write('batch', payload);
+  writeBatch({ header, payload }: EncodedBatch): void {
+    this.#socket.writeFrame(header, payload);
   }
 
   writeCall(payload: Uint8Array): void {

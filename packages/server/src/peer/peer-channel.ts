@@ -12,9 +12,9 @@ import type {
 } from '@quorate/replica';
 import { doublings, Histogram } from '../platform/histogram.ts';
 import { Backoff } from './backoff.ts';
+import type { BatchEncoder } from './batch-encoder.ts';
 import { encodeCall } from './call-codec.ts';
 import type { MemberIntroduction, HelloRefusal } from './greeting.ts';
-import { encodeBatch } from './message-codec.ts';
 import { OutboundConnection, type OutboundEnd } from './outbound-connection.ts';
 import type { PeerLinks } from './peer-links.ts';
 import { SendQueue } from './send-queue.ts';
@@ -28,6 +28,7 @@ export type PeerChannelOptions = {
   /** What this member says about itself now. */
   readonly introduction: () => MemberIntroduction;
   readonly links: PeerLinks;
+  readonly encoder: BatchEncoder;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -148,16 +149,14 @@ export class PeerChannel {
 
   /** Writes queued messages, as far as the peer reads. */
   flush(): void {
-    const { bulkWindowBytes, urgentWindowBytes, payloadMaxBytes } = this.#options.limits;
+    const { bulkWindowBytes, urgentWindowBytes } = this.#options.limits;
     while (this.#state.kind === 'established' && !this.#queue.isEmpty) {
       const { connection } = this.#state;
       const { bufferedBytes } = connection;
       if (bufferedBytes >= urgentWindowBytes) return;
       const messages = this.#queue.take(bufferedBytes < bulkWindowBytes ? bulkWindowBytes : 0);
       if (messages.length === 0) return;
-      const payload = encodeBatch(messages);
-      assert(payload.length <= payloadMaxBytes, 'a batch fits into a frame, because requests are limited');
-      connection.writeBatch(payload);
+      connection.writeBatch(this.#options.encoder.encode(messages));
     }
   }
 

@@ -21,6 +21,7 @@ import {
   type Timer,
 } from '@quorate/replica';
 import { RefusalLog, remoteOf } from '../listen/refusal-log.ts';
+import { BatchEncoder } from './batch-encoder.ts';
 import type { EndReason } from './framed-socket.ts';
 import { PeerInquiries } from './peer-inquiries.ts';
 import { encodeFrame } from './frame.ts';
@@ -63,6 +64,7 @@ export type PeerConnection = Traffic &
 export class TcpPeerTransport implements PeerTransport {
   readonly #options: TcpPeerTransportOptions;
   readonly #limits: TransportLimits;
+  readonly #encoder: BatchEncoder;
   readonly #channels = new Map<MemberId, PeerChannel>();
   readonly #inbound = new Map<MemberId, InboundConnection>();
   /** Connections without a valid Hello yet, the oldest first. */
@@ -88,6 +90,7 @@ export class TcpPeerTransport implements PeerTransport {
   constructor(options: TcpPeerTransportOptions) {
     this.#options = options;
     this.#limits = options.limits ?? defaultTransportLimits;
+    this.#encoder = new BatchEncoder(this.#limits.payloadMaxBytes);
     this.#refusals = new RefusalLog(options.clock, options.logger);
     const { links, clock } = options;
     const { clusterId, self } = options.own;
@@ -302,6 +305,7 @@ export class TcpPeerTransport implements PeerTransport {
       name: nameOf(peer.id),
       introduction: () => this.#introduction,
       links,
+      encoder: this.#encoder,
       clock,
       random,
       logger,

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import type { Message } from '@quorate/raft';
+import { encodeHeader } from './frame.ts';
+import { encodeBatch } from './message-codec.ts';
+
+/** A frame of the type `batch`. Nobody may change its bytes. */
+export type EncodedBatch = { readonly header: Uint8Array; readonly payload: Uint8Array };
+
+/**
+ * Encodes the batches of a member for all its peers. A leader mostly sends the same entries to each follower, one after
+ * the other, so they are copied and their checksum is computed only once.
+ */
+export class BatchEncoder {
+  readonly #payloadMaxBytes: number;
+  #last: { readonly messages: readonly Message[]; readonly encoded: EncodedBatch } | null = null;
+
+  constructor(payloadMaxBytes: number) {
+    this.#payloadMaxBytes = payloadMaxBytes;
+  }
+
+  encode(messages: readonly Message[]): EncodedBatch {
+    const last = this.#last;
+    const isSame =
+      last?.messages.length === messages.length &&
+      last.messages.every((each, at) => isSameAppend(each, messages[at]));
+    if (isSame) return last.encoded;
+    const payload = encodeBatch(messages);
+    assert(
+      payload.length <= this.#payloadMaxBytes,
+      'a batch fits into a frame, because requests are limited',
+    );
+    const encoded = { header: encodeHeader('batch', payload), payload };
+    this.#last = { messages, encoded };
+    return encoded;
+  }
+}
+
+/** Sender and receiver are not encoded, because the connection tells them. */
+function isSameAppend(one: Message, other: Message | undefined): boolean {
+  return (
+    one.type === 'append-request' &&
+    other?.type === 'append-request' &&
+    one.term === other.term &&
+    one.previousIndex === other.previousIndex &&
+    one.previousTerm === other.previousTerm &&
+    one.commit === other.commit &&
+    one.entries.length === other.entries.length &&
+    one.entries.every((entry, at) => entry === other.entries[at])
+  );
+}
