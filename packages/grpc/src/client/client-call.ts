@@ -69,6 +69,11 @@ export class ClientCall implements StreamUser {
     else this.cancel(localStatus(grpcStatus.resourceExhausted, 'the server does not read what it is sent'));
   }
 
+  /** Null if a message may be sent now. Otherwise much waits, and it resolves when that is sent or the call has ended. */
+  room(): Promise<void> | null {
+    return this.stream.unsentBytes < unsentMaxBytes / 2 ? null : this.#connection.sent(this.stream);
+  }
+
   /** Tells the server that nothing more will be sent. */
   end(): void {
     if (this.#status === null && !this.stream.isEnding) this.#connection.end(this.stream, null);
