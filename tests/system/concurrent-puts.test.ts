@@ -34,3 +34,12 @@ test('puts that are made together get their own results, also beyond the size of
   await Promise.all([1, 2].map((byte) => client.put(bytes.fill(byte), bytes)));
   assert.equal((await client.get('\x01'))?.text(), '\x01', 'an array may be filled again at once');
 });
+
+test('megabytes of puts that are made together need no second attempt', async () => {
+  await using cluster = await TestCluster.start({ members: 1 });
+  await using client = cluster.connect({ retry: { retriesMax: 0 } });
+  const { revision } = await client.put('session', 'is open now');
+  const sizes = [...new Array<number>(100).fill(60_000), ...new Array<number>(10).fill(400_000)];
+  const results = await Promise.all(sizes.map((bytes) => client.put('key', new Uint8Array(bytes))));
+  assert.equal(Math.max(...results.map((result) => result.revision)), revision + sizes.length);
+});

@@ -49,6 +49,8 @@ export type ConnectResult = 'ready' | 'failed' | 'gave-up';
 /** A stream of messages in both directions. If one side does not read, the other side has to wait. */
 export type MessageStream = {
   send(body: Uint8Array): void;
+  /** Null if the stream takes a message now, which is the default. Otherwise it resolves when it does, or has ended. */
+  room?(): Promise<void> | null;
   /** Tells the server that no more messages follow. */
   end(): void;
   /** While it is idle, the stream does not keep the process running. */

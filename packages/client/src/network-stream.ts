@@ -22,6 +22,10 @@ export class NetworkStream implements MessageStream {
     this.#call.send(body);
   }
 
+  room(): Promise<void> | null {
+    return this.#call.room();
+  }
+
   end(): void {
     this.#call.end();
   }

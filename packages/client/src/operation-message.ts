@@ -1,4 +1,4 @@
-import { type Operation, OperationBatch } from '@quorate/protocol';
+import { type Operation, OperationBatch, OperationMethod } from '@quorate/protocol';
 import { answerMarginMs } from './answer-margin.ts';
 import type { OperationAttempt } from './connection.ts';
 
@@ -23,8 +23,10 @@ export class OperationMessage {
     return this.#operations.length === 0;
   }
 
-  takes({ body, session: place, timeoutMs }: OperationAttempt): boolean {
+  takes({ body, session: place, timeoutMs, operation }: OperationAttempt): boolean {
     if (this.isEmpty) return true;
+    // In the message of earlier writes a PUT_MANY would overtake them.
+    if (operation === OperationMethod.PUT_MANY) return false;
     const isFull = this.#operations.length >= operationsMax || this.#bytes + body.length > requestsMaxBytes;
     const isOfOtherSession = place !== null && this.#session !== 0n && place.session !== this.#session;
     // The server gives all operations of a message the same time.

@@ -94,6 +94,38 @@ test('a write has an unknown outcome if the stream ends, even if that is for the
   assert.equal(judgeFailure(result.failure, 'write', 'member', 0).error.outcome, 'unknown');
 });
 
+test('requests wait in their order while the stream is full, and one that is given up meanwhile is not sent', async () => {
+  const sent: number[][] = [];
+  const [room, end] = [Promise.withResolvers<void>(), Promise.withResolvers<Uint8Array>()];
+  let isFull = true;
+  const server: MessageStream = {
+    send: (body) => void sent.push(OperationBatch.decode(body).operations.map(({ id }) => id)),
+    room: () => (isFull ? room.promise : null),
+    end: () => undefined,
+    setIdle: () => undefined,
+    cancel: () => undefined,
+    async *messages() {
+      yield await end.promise;
+      return null;
+    },
+  };
+  const askAlone = (): never => assert.fail('a request went alone');
+  const stream = new OperationStream({ responseMaxBytes: 0, openOperations: () => server, askAlone }, null);
+  const abort = new AbortController();
+  const many = { ...put, operation: OperationMethod.PUT_MANY };
+  const attempts = [many, many, { ...put, signal: abort.signal }, put, many];
+  const asked = attempts.map((attempt) => stream.ask({ ...attempt, body: new Uint8Array() }));
+  abort.abort();
+  await new Promise(setImmediate);
+  assert.deepEqual(sent, [[1]]);
+  isFull = false;
+  room.resolve();
+  await new Promise(setImmediate);
+  assert.deepEqual(sent, [[1], [2, 4], [5]]);
+  end.resolve(new Uint8Array());
+  await Promise.all(asked);
+});
+
 test('a time limit that has passed ends the request, without a warning from Node.js', async (context) => {
   const warnings: Error[] = [];
   const note = (warning: Error): void => void warnings.push(warning);

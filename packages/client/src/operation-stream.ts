@@ -33,7 +33,7 @@ export interface OperationConnection {
 
 /**
  * Sends requests to the KV service over one stream of a connection. Those that are made in one turn of the event loop
- * leave in one message.
+ * leave together, in as few messages as they fit into.
  */
 export class OperationStream {
   readonly #connection: OperationConnection;
@@ -44,6 +44,8 @@ export class OperationStream {
   #stream: MessageStream | null = null;
   readonly #waiting = new WaitingOperations();
   #unsent: number[] = [];
+  /** Whether the unsent operations wait for room in the stream. */
+  #isHeld = false;
   /** Fires when the first operation may have to be given up, at `#timerMs` by `performance.now()`. */
   #timer: NodeJS.Timeout | undefined;
   #timerMs = Infinity;
@@ -69,8 +71,7 @@ export class OperationStream {
     const endMs = performance.now() + attempt.timeoutMs;
     const id = this.#waiting.add(new WaitingOperation(attempt, endMs, resolve));
     if (endMs < this.#timerMs) this.#setTimer(endMs);
-    if (attempt.operation === OperationMethod.PUT_MANY) this.#sendAlone(id);
-    else this.#enqueue(id);
+    this.#enqueue(id, attempt.operation);
     const { signal } = attempt;
     if (signal === undefined) return promise;
     const cancel = (): void => this.#giveUp(id, grpcStatus.cancelled, 'the call was cancelled');
@@ -95,36 +96,49 @@ export class OperationStream {
     this.#setTimer(this.#waiting.nextEndMs);
   }
 
-  #enqueue(id: number): void {
-    if (this.#unsent.length === 0) setImmediate(() => this.#send());
-    // A full message does not wait, so that the member works on it while the callers make more requests.
-    if (this.#unsent.push(id) === operationsMax) this.#send();
-  }
-
-  /** A PUT_MANY has waited for its puts already. In the message of earlier writes it would overtake them. */
-  #sendAlone(id: number): void {
-    this.#send();
-    this.#unsent.push(id);
-    this.#send();
+  #enqueue(id: number, method: OperationMethod): void {
+    const count = this.#unsent.push(id);
+    if (this.#isHeld) {
+      // Those that were given up must not pile up before a server that does not read.
+      if (count > 2 * this.#waiting.size)
+        this.#unsent = this.#unsent.filter((each) => this.#waiting.get(each) !== null);
+    } else if (count === operationsMax || method === OperationMethod.PUT_MANY) {
+      // A full message does not wait, so that the member works on it while the callers make more requests. A PUT_MANY has
+      // waited for its puts already.
+      this.#send();
+    } else if (count === 1) {
+      setImmediate(() => this.#send());
+    }
   }
 
   #send(): void {
-    let message = new OperationMessage();
-    for (const id of this.#unsent) {
-      const operation = this.#waiting.get(id);
-      if (operation === null) continue; // It was given up.
-      if (!message.takes(operation.attempt)) {
-        this.#sendMessage(message);
-        message = new OperationMessage();
-      }
-      message.add(id, operation.attempt);
+    while (this.#unsent.length > 0 && !this.#isHeld) {
+      const room = this.#stream?.room?.() ?? null;
+      if (room === null) this.#sendMessage();
+      else void this.#holdUntil(room);
     }
-    if (!message.isEmpty) this.#sendMessage(message);
-    this.#unsent = [];
   }
 
-  #sendMessage(message: OperationMessage): void {
-    this.#open().send(message.encode(this.#connection.responseMaxBytes));
+  async #holdUntil(room: Promise<void>): Promise<void> {
+    this.#isHeld = true;
+    await room;
+    this.#isHeld = false;
+    this.#sendMessage();
+    this.#send();
+  }
+
+  /** Sends the first of the unsent operations. */
+  #sendMessage(): void {
+    const message = new OperationMessage();
+    let taken = 0;
+    for (const id of this.#unsent) {
+      const attempt = this.#waiting.get(id)?.attempt; // None if it was given up.
+      if (attempt !== undefined && !message.takes(attempt)) break;
+      if (attempt !== undefined) message.add(id, attempt);
+      taken += 1;
+    }
+    this.#unsent.splice(0, taken);
+    if (!message.isEmpty) this.#open().send(message.encode(this.#connection.responseMaxBytes));
   }
 
   #open(): MessageStream {
@@ -171,14 +185,15 @@ export class OperationStream {
 
   /** Ends all operations, because the stream has ended. Some may have been executed, whatever the server says. */
   #fail(ended: TransportFailure): void {
-    if (ended.grpcCode === grpcStatus.unimplemented) this.#isSupported = false;
+    const isUnknownService = ended.grpcCode === grpcStatus.unimplemented;
+    if (isUnknownService) this.#isSupported = false;
     // A member that refuses the user has looked at no request. It ends streams that it has served as unavailable.
     const isUnseen = isForUser(ended.details) && ended.grpcCode !== grpcStatus.unavailable;
     const failure: TransportFailure =
-      isUnseen || !this.#isSupported ? ended : { ...ended, isStated: false, statedOutcome: 'unknown' };
+      isUnseen || isUnknownService ? ended : { ...ended, isStated: false, statedOutcome: 'unknown' };
     this.#setTimer(Infinity);
     for (const { attempt, resolve } of this.#waiting.takeAll()) {
-      const goesAlone = !this.#isSupported && attempt.operation !== OperationMethod.PUT_MANY;
+      const goesAlone = isUnknownService && attempt.operation !== OperationMethod.PUT_MANY;
       resolve(goesAlone ? this.#connection.askAlone(attempt, this.token) : { ok: false, failure });
     }
   }

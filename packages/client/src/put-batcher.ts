@@ -65,9 +65,9 @@ export type PutBatcherParts = {
 };
 
 /**
- * Sends the puts of one turn of the event loop that set a value and do nothing else as one PUT_MANY. That is their common
- * first attempt. Each put that does not succeed with it continues as an ordinary call, so it is repeated, and fails, like
- * one.
+ * Sends the puts of one turn of the event loop that set a value and do nothing else together, in as few PUT_MANY as they
+ * fit into. That is their common first attempt. Each put that does not succeed with it continues as an ordinary call, so it is
+ * repeated, and fails, like one.
  */
 export class PutBatcher {
   readonly #parts: PutBatcherParts;
