@@ -7,11 +7,11 @@ export type FileContents = ReadonlyMap<string, Buffer>;
 /** The largest file in bytes. Only lists of revoked certificates can be long. */
 const fileMaxBytes = 16 * 1024 * 1024;
 
-/** Rejects with a CredentialsError if one of the files cannot be read. */
+/** Rejects with a CredentialsError that names the first file that cannot be read. */
 export async function readFiles(paths: readonly string[], fileSystem: FileSystem): Promise<FileContents> {
-  return new Map(
-    await Promise.all(paths.map(async (path) => [path, await readFile(path, fileSystem)] as const)),
-  );
+  const contents = new Map<string, Buffer>();
+  for (const path of paths) contents.set(path, await readFile(path, fileSystem));
+  return contents;
 }
 
 /** The paths of the files whose content has changed. */
