@@ -49,7 +49,7 @@ export type ConnectResult = 'ready' | 'failed' | 'gave-up';
 /** A stream of messages in both directions. If one side does not read, the other side has to wait. */
 export type MessageStream = {
   send(body: Uint8Array): void;
-  /** Null if the stream takes a message now, which is the default. Otherwise it resolves when it does, or has ended. */
+  /** Null if the stream takes a message now, which is the default. Otherwise wait for this before the next one. */
   room?(): Promise<void> | null;
   /** Tells the server that no more messages follow. */
   end(): void;

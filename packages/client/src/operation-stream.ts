@@ -123,6 +123,7 @@ export class OperationStream {
     this.#isHeld = true;
     await room;
     this.#isHeld = false;
+    // One message goes in any case, or this would loop for ever before a stream that is not open yet.
     this.#sendMessage();
     this.#send();
   }

@@ -20,7 +20,7 @@ import { noRoutes } from './round.ts';
 import { refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
 import type { WritePlace, WriteSessions } from './write-sessions.ts';
 
-/** A larger put gains nothing by a batch. */
+/** A larger put is a call of its own. Few would fit into a batch, and it would be copied more often. */
 const putMaxBytes = 64 * 1024;
 /** The most bytes for the tags and the lengths of key and value. */
 const overheadMaxBytes = 12;

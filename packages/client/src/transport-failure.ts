@@ -1,7 +1,7 @@
 import { type CallStatus, grpcStatus, localStatus } from '@quorate/grpc/client';
+import type { OperationFailure } from '@quorate/protocol';
 import type { ConnectionProblem } from './connection-problem.ts';
 import type { Outcome, QuorateErrorCode } from './quorate-error.ts';
-import type { OperationFailure } from '@quorate/protocol';
 
 /** The failure of one attempt. `judgeFailure` decides what it means for the call. */
 export type TransportFailure = {

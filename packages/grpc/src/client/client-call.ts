@@ -69,7 +69,10 @@ export class ClientCall implements StreamUser {
     else this.cancel(localStatus(grpcStatus.resourceExhausted, 'the server does not read what it is sent'));
   }
 
-  /** Null if a message may be sent now. Otherwise much waits, and it resolves when that is sent or the call has ended. */
+  /**
+   * Null if a message may be sent now. Otherwise much waits, and it resolves when that is sent or the call has ended. It
+   * resolves at once if the stream is not open yet.
+   */
   room(): Promise<void> | null {
     return this.stream.unsentBytes < unsentMaxBytes / 2 ? null : this.#connection.sent(this.stream);
   }
