@@ -19,6 +19,7 @@ import { QuorateError } from './quorate-error.ts';
 import { refusalOf } from './transport-failure.ts';
 
 const header = { clusterId: 1n, memberId: 2n, revision: 0, raftTerm: 3 };
+const sessionEnded = 'quorate: the session has ended, or never existed; open another one';
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const answer = (body: Uint8Array): UnaryResult => ({ ok: true, body });
 
@@ -191,12 +192,31 @@ test('a put that fails does not affect the others', async () => {
 
 test('puts of a session that has ended are made in another one', async () => {
   await using world = await start();
-  const message = 'quorate: the session has ended, or never existed; open another one';
-  const failure = { code: grpcStatus.failedPrecondition, message, mayHaveEffect: false };
+  const failure = { code: grpcStatus.failedPrecondition, message: sessionEnded, mayHaveEffect: false };
   const failures = [0, 1].map((place) => ({ place, failure }));
   world.member.answerMany = () => response({ revisions: [0, 0], failures });
   assert.deepEqual(await world.putAll('a', 'b'), [1, 1]);
   assert.match(world.member.seen.join(', '), /^a2 b3, [ab][12], [ab][12]$/);
+});
+
+test('a batch has the puts of one session, also if another one is opened while it waits', async () => {
+  await using world = await start();
+  const { client, member } = world;
+  const { answerOne } = member;
+  member.answerOne = () => {
+    member.answerOne = answerOne;
+    return refusal(grpcStatus.failedPrecondition, sessionEnded);
+  };
+  const alone = client.put('x', 'v', { previous: true });
+  const early = world.putAll('a', 'b');
+  // The member answers within this turn.
+  for (let step = 0; step < 1_000; step += 1) await Promise.resolve();
+  await Promise.all([alone, early, world.putAll('c', 'd')]);
+  const batches = member.batches.map(({ session, keys }) => [session, ...keys.map(textOf)]);
+  assert.deepEqual(batches, [
+    [1n, 'a', 'b'],
+    [2n, 'c', 'd'],
+  ]);
 });
 
 test('puts that are refused together, perhaps for one of them, are sent again one by one', async () => {
