@@ -199,9 +199,6 @@ async function runMember(
       ? new CliError(error.message, { cause: error, exitCode: exitCodeFor(error) })
       : error;
   }
-  // V8 begins a full collection when its old generation has less room than the young one has size. A busy member has a large
-  // young and a small old one, and would collect several times a second. The garbage of the start should still go early.
-  setFlagsFromString('--incremental-marking-soft-trigger=80 --incremental-marking-hard-trigger=95');
   report?.({ kind: 'up' });
   if (report === null) reportToServiceManager(logger);
   const watch = report === null ? null : watchLeader(server, report);
