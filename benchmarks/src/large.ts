@@ -75,8 +75,8 @@ async function run<Document>(name: string, ...args: readonly string[]): Promise<
 }
 
 async function output(script: string, ...args: readonly string[]): Promise<string> {
-  // Benchmarks that run members in their own process get the setting of V8 that `quorate serve` has.
-  const v8 = ['--expose-gc', '--no-allocation-site-pretenuring'];
+  // Benchmarks that run members in their own process get the settings of V8 that `quorate serve` has.
+  const v8 = ['--expose-gc', '--no-allocation-site-pretenuring', '--heap-growing-percent=200'];
   const flags = ['--conditions=quorate-source', ...v8, join(root, script), ...args];
   return (await promisify(execFile)(process.execPath, flags, { maxBuffer: 2 ** 24 })).stdout;
 }

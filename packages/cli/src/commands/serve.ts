@@ -199,6 +199,9 @@ async function runMember(
       ? new CliError(error.message, { cause: error, exitCode: exitCodeFor(error) })
       : error;
   }
+  // V8 begins a full collection when its old generation has less room than the young one has size. A busy member has a large
+  // young and a small old one, and would collect again and again. The garbage of the start should still go early.
+  setFlagsFromString('--heap-growing-percent=200');
   report?.({ kind: 'up' });
   if (report === null) reportToServiceManager(logger);
   const watch = report === null ? null : watchLeader(server, report);
