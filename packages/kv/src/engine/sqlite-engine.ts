@@ -136,15 +136,18 @@ export class SqliteEngine implements Engine {
     const { insert, insertMany } = this.#statements;
     let bytes = 0;
     /** Three for each record that no statement has inserted yet. */
-    let parameters: (number | Uint8Array)[] = [];
+    let parameters: (number | null | Uint8Array)[] = [];
+    let next = 0;
     for (const { position, header, value } of records) {
       bytes += header.length + value.length;
-      parameters.push(position, header, value);
+      // For null SQLite takes the position after its highest one, and need not search for the place of the row.
+      parameters.push(position === next ? null : position, header, value);
+      next = position + 1;
       if (parameters.length < 3 * recordsPerStatement) continue;
       insertMany.run(...parameters);
       parameters = [];
     }
-    for (let next = 0; next < parameters.length; next += 3) insert.run(...parameters.slice(next, next + 3));
+    for (let at = 0; at < parameters.length; at += 3) insert.run(...parameters.slice(at, at + 3));
     return bytes;
   }
 

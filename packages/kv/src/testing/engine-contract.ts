@@ -172,6 +172,14 @@ function commitTests(withEngine: WithEngine): void {
       assert.equal(engine.read(5), null);
     }));
 
+  test('keeps the positions of many records with few gaps, also after the last records were removed', () =>
+    withEngine((engine) => {
+      engine.commit(batchOf(1, 3, { removedPositions: [2, 3] }));
+      const positions = Array.from({ length: 100 }, (_, index) => 4 + index + Math.floor(index / 7));
+      engine.commit(batchOf(1, 0, { records: positions.map(recordAt) }));
+      assert.deepEqual(look(engine).positions, [1, ...positions]);
+    }));
+
   test('accepts lower positions again when all records are removed', () =>
     withEngine((engine) => {
       engine.commit(batchOf(100, 3000));
