@@ -130,8 +130,8 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/kv/src/versioned-map.ts',
-        find: '    this.leases.attach(key, lease);\n  }',
-        replace: '    if (lease !== 0n) this.leases.attach(key, lease);\n  }',
+        find: 'if (lease !== 0n || this.leases.hasKeys) this.leases.attach(',
+        replace: 'if (lease !== 0n) this.leases.attach(',
       },
     ],
     detectors: [simulate(60), tests(...kvTests)],

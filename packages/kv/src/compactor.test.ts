@@ -14,7 +14,7 @@ function twoVersions(keys: number): VersionedMap {
   for (let round = 0; round < 2; round++) {
     for (let index = 0; index < keys; index++) {
       const key = `${index}`.padStart(6, '0');
-      map.put(key, bytes(key), bytes(''), 0n);
+      map.put(bytes(key), bytes(''), 0n);
       map.endStep();
     }
   }
@@ -38,7 +38,7 @@ test('keys without versions are removed from the index', () => {
   const map = twoVersions(10);
   map.delete({ start: '000003', end: '000007' });
   map.endStep();
-  map.put('z', bytes('z'), bytes(''), 0n);
+  map.put(bytes('z'), bytes(''), 0n);
   map.endStep();
   const compactor = new Compactor(map, 0);
   map.compact(map.revision);

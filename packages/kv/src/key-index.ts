@@ -29,7 +29,7 @@ export class KeyIndex {
   }
 
   /** The history of a key, which is valid until the key is removed from the index. */
-  get(key: Key): KeyHistory | undefined {
+  get(key: Key | Uint8Array): KeyHistory | undefined {
     const row = this.#keys.find(key);
     return row === noRow ? undefined : this.#histories.at(row);
   }

@@ -32,6 +32,17 @@ export class KeyList {
     return Math.sign(length - key.length) * (common + 1);
   }
 
+  equals(row: number, key: Key | Uint8Array): boolean {
+    if (typeof key === 'string') return this.compare(row, key) === 0;
+    const part = this.#partOf(row);
+    const place = row & placeMask;
+    const bytes = part.itemsOf(place);
+    const start = part.startOf(place);
+    if (part.endOf(place) - start !== key.length) return false;
+    for (let index = 0; index < key.length; index++) if (bytes[start + index] !== key[index]) return false;
+    return true;
+  }
+
   /** Sets the key of a row that has none. The row may be at most one after the last that was ever set. */
   set(row: number, key: Key): void {
     if (row >>> partBits === this.#parts.length) this.#parts.push(new PackedLists(allocate));

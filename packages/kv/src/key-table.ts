@@ -1,5 +1,5 @@
 import { KeyList } from './key-list.ts';
-import type { Key } from './key-range.ts';
+import { type Key, toKey } from './key-range.ts';
 
 /** A power of two. The lowest bits of a hash select the shard, the next ones the slot. */
 const shardCount = 256;
@@ -12,6 +12,7 @@ const free = 0;
 /** Among a million ordinary keys none is this far from its first slot. */
 const defaultReach = 256;
 const noSlot = -1;
+const fnvPrime = 0x01000193;
 
 /** What `KeyTable.find` returns for a key that is not in the table. */
 export const noRow = -1;
@@ -45,8 +46,8 @@ export class KeyTable {
     return this.#end - this.#freeRows.length;
   }
 
-  /** The row of a key, or `noRow`. */
-  find(key: Key): number {
+  /** The row of a key, or `noRow`. It is quicker to look for bytes than for a string. */
+  find(key: Key | Uint8Array): number {
     const hash = hashOf(key);
     return this.#shardOf(hash).find(key, hash);
   }
@@ -118,9 +119,10 @@ class Shard {
     this.#reach = reach;
   }
 
-  find(key: Key, hash: number): number {
+  find(key: Key | Uint8Array, hash: number): number {
     const slot = this.#slotOf(key, hash);
-    return this.#isTaken(slot) ? this.#rowAt(slot) : (this.#overflow?.get(key) ?? noRow);
+    if (this.#isTaken(slot)) return this.#rowAt(slot);
+    return this.#overflow?.get(typeof key === 'string' ? key : toKey(key)) ?? noRow;
   }
 
   add(key: Key, hash: number, row: number): void {
@@ -158,7 +160,7 @@ class Shard {
   }
 
   /** The slot of the key, or the first free slot, or `noSlot` if both are out of reach. */
-  #slotOf(key: Key, hash: number): number {
+  #slotOf(key: Key | Uint8Array, hash: number): number {
     const slots = this.#slots;
     const mask = this.#mask;
     const reach = this.#reach;
@@ -166,7 +168,7 @@ class Shard {
     for (let steps = 0; steps < reach; steps++) {
       const found = slots[2 * slot];
       if (found === free) return slot;
-      if (found === hash && this.#keys.compare(slots[2 * slot + 1] as number, key) === 0) return slot;
+      if (found === hash && this.#keys.equals(slots[2 * slot + 1] as number, key)) return slot;
       slot = (slot + 1) & mask;
     }
     return noSlot;
@@ -231,10 +233,12 @@ class Shard {
 }
 
 /** The hash of a key in 32 bits: FNV-1a, mixed as in MurmurHash3. */
-export function hashOf(key: Key): number {
-  let hash = 0x811c9dc5;
-  for (let index = 0; index < key.length; index++) {
-    hash = Math.imul(hash ^ key.charCodeAt(index), 0x01000193);
+export function hashOf(key: Key | Uint8Array): number {
+  let hash = 0x811c9dc5 | 0;
+  if (typeof key === 'string') {
+    for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), fnvPrime);
+  } else {
+    for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ (key[at] as number), fnvPrime);
   }
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);

@@ -64,6 +64,11 @@ export class LeaseTable {
     return this.#leases.size;
   }
 
+  /** Whether any lease has a key. */
+  get hasKeys(): boolean {
+    return this.#attachedKeys > 0;
+  }
+
   get(id: bigint): Lease | undefined {
     return this.#leases.get(id);
   }

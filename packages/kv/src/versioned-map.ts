@@ -5,7 +5,7 @@ import type { Engine, PositionedRecord, StoredRecord } from './engine/engine.ts'
 import { EngineError } from './engine/engine-error.ts';
 import type { KeyHistory, KeyVersion } from './key-history.ts';
 import type { KeyIndex } from './key-index.ts';
-import { type Key, type KeyRange, toBytes } from './key-range.ts';
+import { type Key, type KeyRange, toBytes, toKey } from './key-range.ts';
 import type { LeaseTable } from './lease-table.ts';
 import { ListCache } from './list-cache.ts';
 import { encodeHeader, leaseOf } from './record.ts';
@@ -148,23 +148,20 @@ export class VersionedMap {
     this.#stepHasChanges = false;
   }
 
-  put(key: Key, keyBytes: Uint8Array, value: Uint8Array, lease: bigint): void {
+  put(key: Uint8Array, value: Uint8Array, lease: bigint): void {
     const history = this.index.get(key);
     const exists = history !== undefined && !history.isDeleted;
     const modRevision = this.#currentRevision + 1;
     const createRevision = exists ? history.createRevision : modRevision;
     const version = exists ? history.version + 1 : 1;
-    const position = this.#append(
-      encodeHeader({ modRevision, createRevision, version, lease }, keyBytes),
-      value,
-    );
+    const position = this.#append(encodeHeader({ modRevision, createRevision, version, lease }, key), value);
     if (history === undefined) {
-      this.index.insert(key, { modRevision, createRevision, version, position });
+      this.index.insert(toKey(key), { modRevision, createRevision, version, position });
     } else {
       assert(history.modRevision < modRevision, 'a key changes at most once in a revision');
       history.append(modRevision, createRevision, version, position);
     }
-    this.leases.attach(key, lease);
+    if (lease !== 0n || this.leases.hasKeys) this.leases.attach(toKey(key), lease);
   }
 
   /** Deletes all keys of a range. Returns the keys that existed, in order, with their last versions. */

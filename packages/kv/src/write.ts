@@ -23,8 +23,8 @@ export function checkPutTo(map: VersionedMap, request: PutRequest): void {
 /** Executes a put that `checkPut` has passed. */
 export function executePut(map: VersionedMap, request: PutRequest, answer: CommandAnswer): PutResponse {
   map.operations.puts += 1;
-  const key = toKey(request.key);
   const isPreviousNeeded = request.prevKv || request.ignoreValue || request.ignoreLease;
+  const key = isPreviousNeeded ? toKey(request.key) : '';
   const current = isPreviousNeeded ? map.current(key) : null;
   const prevKv =
     request.prevKv && current !== null
@@ -34,7 +34,7 @@ export function executePut(map: VersionedMap, request: PutRequest, answer: Comma
     (request.ignoreValue || request.ignoreLease) && current !== null ? map.load(key, current) : undefined;
   const value = request.ignoreValue && kept !== undefined ? kept.value : request.value;
   const lease = request.ignoreLease && kept !== undefined ? kept.lease : request.lease;
-  map.put(key, request.key, value, lease);
+  map.put(request.key, value, lease);
   return { header: responseHeader(map.revision), prevKv };
 }
 
