@@ -26,8 +26,8 @@ export const sessionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${sessions}/session-table.ts`,
-        find: 'this.#forget(session, Math.min(firstIncomplete, sequence));',
-        replace: 'this.#forget(session, Math.max(firstIncomplete, sequence));',
+        find: 'this.#use(id, Math.min(firstIncomplete, sequence));',
+        replace: 'this.#use(id, Math.max(firstIncomplete, sequence));',
       },
     ],
     detectors: [sessionTests, simulated],

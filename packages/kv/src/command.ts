@@ -41,7 +41,7 @@ export type CommandResponse =
   | { readonly $case: 'authChange' }
   /** The outcomes of the writes, in their order. */
   | { readonly $case: 'writeBatch'; readonly outcomes: readonly CommandOutcome[] }
-  | { readonly $case: 'putMany'; readonly outcomes: readonly CommandOutcome[] }
+  | { readonly $case: 'putMany'; readonly outcomes: readonly PutOutcome[] }
   | { readonly $case: 'alarm'; readonly alarm: AlarmResponse };
 
 /** How a command ended. */
@@ -49,6 +49,9 @@ export type CommandOutcome =
   | { readonly ok: true; readonly response: CommandResponse }
   /** If the command was executed, but its answer is too large, there is a response without the large parts. */
   | { readonly ok: false; readonly error: StoreError; readonly response?: CommandResponse };
+
+/** How a put of `put_many` ended: the revision that it has made, or why it was refused. */
+export type PutOutcome = number | StoreError;
 
 /**
  * Encodes a command for the log. `session` is its place in a client's session, if it has one. `author` is the user in

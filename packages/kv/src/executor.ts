@@ -1,11 +1,17 @@
 import assert from 'node:assert/strict';
-import { AlarmType, type Author, type BatchedWrite, type SessionStamp } from '@quorate/protocol';
+import {
+  AlarmType,
+  type Author,
+  type BatchedWrite,
+  type PutManyRequest,
+  type SessionStamp,
+} from '@quorate/protocol';
 import type { AlarmTable } from './alarm-table.ts';
 import { executeAuthChange } from './auth/auth-change.ts';
 import type { AuthTable } from './auth/auth-table.ts';
 import { checkAuthor } from './auth/command-rights.ts';
 import { batchedWritesOf } from './batched-writes.ts';
-import type { CommandBody, CommandOutcome, CommandResponse, DecodedCommand } from './command.ts';
+import type { CommandBody, CommandOutcome, CommandResponse, DecodedCommand, PutOutcome } from './command.ts';
 import { CommandAnswer } from './command-answer.ts';
 import { executeCheckpoint, executeGrant, executePutWithTtl, executeRevoke } from './lease-commands.ts';
 import type { MemberAttributesTable } from './member-attributes.ts';
@@ -58,8 +64,11 @@ export class Executor {
 
   execute({ body, session, author }: DecodedCommand, execution: Execution): CommandOutcome {
     if (body.$case === 'putMany') {
-      const puts = batchedWritesOf(body.putMany, author ?? undefined);
-      const outcomes = puts.map((put) => this.#executeWrite(put, execution));
+      const outcomes = this.#refusesNone(body, author)
+        ? this.#putAll(body.putMany)
+        : batchedWritesOf(body.putMany, author ?? undefined).map((put) =>
+            toPutOutcome(this.#executeWrite(put, execution)),
+          );
       return { ok: true, response: { $case: 'putMany', outcomes } };
     }
     if (body.$case !== 'writeBatch') return this.#executeOnce(body, session, author, execution);
@@ -67,6 +76,36 @@ export class Executor {
     const one = { ...execution, isAcknowledged };
     const outcomes = writes.map((write) => this.#executeWrite(write, one));
     return { ok: true, response: { $case: 'writeBatch', outcomes } };
+  }
+
+  /** Whether all puts are new and will be executed, as is usual. Then they need not be checked one by one. */
+  #refusesNone(body: CommandBody & { readonly $case: 'putMany' }, author: Author | null): boolean {
+    const { sessions, auth, map } = this.#tables;
+    if (!sessions.admitsAll(body.putMany)) return false;
+    try {
+      checkAuthor(auth, map.leases, body, author);
+      this.validate(body);
+      return true;
+    } catch (error) {
+      return refusal(error).ok;
+    }
+  }
+
+  /** Returns the revisions. */
+  #putAll(request: PutManyRequest): number[] {
+    const { map, watches, sessions } = this.#tables;
+    const { keys, values } = request;
+    const revisions: number[] = [];
+    for (let place = 0; place < keys.length; place++) {
+      const position = map.nextPosition;
+      map.put(keys[place] as Uint8Array, values[place] as Uint8Array, 0n);
+      map.endStep();
+      watches.changed(position, position + 1);
+      revisions.push(map.revision);
+    }
+    map.operations.puts += keys.length;
+    sessions.keepAll(request, revisions);
+    return revisions;
   }
 
   #executeWrite({ operation, session, author }: BatchedWrite, execution: Execution): CommandOutcome {
@@ -173,6 +212,13 @@ export class Executor {
       }
     }
   }
+}
+
+/** A repetition gets the first answer to its number, which was no put if the client has used the number twice. */
+function toPutOutcome(outcome: CommandOutcome): PutOutcome {
+  if (!outcome.ok) return outcome.error;
+  const { response } = outcome;
+  return response.$case === 'put' ? (response.put.header?.revision ?? 0) : new StoreError('session-shared');
 }
 
 /** The outcome of a refused command. Throws any other error again. */

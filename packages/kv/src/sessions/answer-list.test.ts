@@ -24,7 +24,7 @@ test('answers are found and forgotten by their numbers, in whatever order they c
         }
         assert.equal(list.get(number)?.nonce, kept.includes(number) ? number : undefined);
         assert.deepEqual(
-          Array.from(list, (answer) => answer.sequence),
+          list.all.map((answer) => answer.sequence),
           kept,
         );
       }

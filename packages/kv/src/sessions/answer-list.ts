@@ -7,15 +7,16 @@ const none: readonly Answer[] = [];
  * Such tables are garbage that keeps all later answers alive until the next full collection.
  */
 export class AnswerList {
-  /** In the order of their sequence numbers. */
   readonly #answers: Answer[] = [];
 
-  get size(): number {
-    return this.#answers.length;
+  /** In the order of their sequence numbers. */
+  get all(): readonly Answer[] {
+    return this.#answers;
   }
 
-  [Symbol.iterator](): Iterator<Answer> {
-    return this.#answers.values();
+  /** The highest sequence number, or 0. */
+  get lastSequence(): number {
+    return this.#answers.at(-1)?.sequence ?? 0;
   }
 
   get(sequence: number): Answer | undefined {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type SessionStamp, SessionState } from '@quorate/protocol';
+import { type PutManyRequest, type SessionStamp, SessionState } from '@quorate/protocol';
 import type { CommandOutcome } from '../command.ts';
 import type { Fact } from '../engine/engine.ts';
 import { EngineError } from '../engine/engine-error.ts';
@@ -81,8 +81,8 @@ export class SessionTable {
       id,
       unusedMs: unusedMs(session),
       idleMs: session.idleMs,
-      answers: session.answers.size,
-      answerBytes: Iterator.from(session.answers).reduce((sum, { dataBytes }) => sum + dataBytes, 0),
+      answers: session.answers.all.length,
+      answerBytes: session.answers.all.reduce((sum, { dataBytes }) => sum + dataBytes, 0),
     }));
   }
 
@@ -159,11 +159,7 @@ export class SessionTable {
     { session: id, sequence, firstIncomplete, nonce }: SessionStamp,
     isAcknowledged = false,
   ): CommandOutcome | null {
-    const session = this.#sessions.get(id);
-    if (session === undefined) throw new StoreError('session-expired');
-    session.usedMs = null;
-    this.#changed.add(id);
-    this.#forget(session, Math.min(firstIncomplete, sequence));
+    const session = this.#use(id, Math.min(firstIncomplete, sequence));
     if (sequence < session.firstIncomplete) throw new StoreError('request-finished');
     const answer = session.answers.get(sequence);
     if (answer !== undefined) {
@@ -197,6 +193,34 @@ export class SessionTable {
     this.#add(session, answer);
   }
 
+  /** Whether these puts are in order and newer than all writes of their session, and there is room for their answers. */
+  admitsAll({ session: id, firstIncomplete, keys, values, sequences, nonces }: PutManyRequest): boolean {
+    const session = this.#sessions.get(id);
+    const count = keys.length;
+    if (session === undefined || count === 0) return false;
+    if (values.length !== count || sequences.length !== count || nonces.length !== count) return false;
+    const first = Math.max(session.firstIncomplete, firstIncomplete);
+    let last = Math.max(first - 1, session.answers.lastSequence);
+    for (const sequence of sequences) {
+      if (sequence <= last) return false;
+      last = sequence;
+    }
+    return this.#heldBytes + count * answerOverheadBytes <= answersMaxBytes && last - first < windowMax;
+  }
+
+  /** Does what `recall` and `keep` would do for each put, after `admitsAll`. */
+  keepAll(
+    { session: id, firstIncomplete, sequences, nonces }: PutManyRequest,
+    revisions: readonly number[],
+  ): void {
+    const session = this.#use(id, firstIncomplete);
+    for (let place = 0; place < revisions.length; place++) {
+      const sequence = sequences[place] as number;
+      const nonce = nonces[place] as number;
+      this.#add(session, { sequence, nonce, outcome: revisions[place] as number, dataBytes: 0 });
+    }
+  }
+
   /** Hands over what the engine does not have, for it to commit at once. */
   takeFacts(): { readonly facts: readonly Fact[]; readonly removedFacts: readonly string[] } {
     const facts: Fact[] = [];
@@ -219,6 +243,16 @@ export class SessionTable {
       content: encodeSession(session),
     }));
     return facts.sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** Notes a write whose client has all answers before `firstIncomplete`. Throws `session-expired`. */
+  #use(id: bigint, firstIncomplete: number): Session {
+    const session = this.#sessions.get(id);
+    if (session === undefined) throw new StoreError('session-expired');
+    session.usedMs = null;
+    this.#changed.add(id);
+    this.#forget(session, firstIncomplete);
+    return session;
   }
 
   /** Removes the answers before `firstIncomplete`. */
@@ -256,7 +290,7 @@ function encodeSession({ idleMs, usedMs, firstIncomplete, answers }: Session): U
     idleMs,
     usedMs: usedMs ?? undefined,
     firstIncomplete,
-    answers: Array.from(answers, toKeptAnswer),
+    answers: answers.all.map(toKeptAnswer),
   }).finish();
 }
 

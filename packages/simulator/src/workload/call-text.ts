@@ -102,8 +102,9 @@ function responseText(response: CommandResponse): string {
     case 'authChange':
       return 'changed';
     case 'writeBatch':
-    case 'putMany':
       return `${response.outcomes.filter(({ ok }) => ok).length} of ${response.outcomes.length} done`;
+    case 'putMany':
+      return `${response.outcomes.filter((each) => typeof each === 'number').length} of ${response.outcomes.length} done`;
     case 'alarm':
       return `${response.alarm.alarms.length} alarms`;
   }

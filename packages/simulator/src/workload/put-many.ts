@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { CommandBody, CommandResponse } from '@quorate/kv';
+import { ResponseHeader } from '@quorate/protocol';
 import type { Call, Replica } from '@quorate/replica';
 
 /** Like `propose`, but a plain put in a session goes as `put_many`, as it does if a client has more of them. */
@@ -24,6 +25,6 @@ export async function proposeAsMany(
   const response = await replica.propose({ $case: 'putMany', putMany }, limits);
   const outcome = response.$case === 'putMany' ? response.outcomes[0] : undefined;
   assert(outcome !== undefined, 'each put has an outcome');
-  if (!outcome.ok) throw outcome.error;
-  return outcome.response;
+  if (typeof outcome !== 'number') throw outcome;
+  return { $case: 'put', put: { header: ResponseHeader.create({ revision: outcome }), prevKv: undefined } };
 }

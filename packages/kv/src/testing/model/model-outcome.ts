@@ -8,7 +8,9 @@ export type ModelReply =
   | StoreResult
   | Exclude<CommandResponse, StoreResponse | { $case: 'putWithTtl' | 'writeBatch' | 'putMany' }>
   | { readonly $case: 'putWithTtl'; readonly put: StoreResult; readonly lease: bigint; readonly ttl: number }
-  | { readonly $case: 'writeBatch' | 'putMany'; readonly outcomes: readonly ModelOutcome[] };
+  | { readonly $case: 'writeBatch'; readonly outcomes: readonly ModelOutcome[] }
+  /** The revision of each put, or the code of its refusal. */
+  | { readonly $case: 'putMany'; readonly outcomes: readonly (number | null | StoreErrorCode)[] };
 
 /** A reply, or the code of the refusal. */
 export type ModelOutcome = ModelReply | StoreErrorCode;
@@ -40,7 +42,11 @@ function toModelReply(response: CommandResponse): ModelReply {
     case 'alarm':
       return response;
     case 'writeBatch':
+      return { $case: 'writeBatch', outcomes: response.outcomes.map(toModelOutcome) };
     case 'putMany':
-      return { $case: response.$case, outcomes: response.outcomes.map(toModelOutcome) };
+      return {
+        $case: 'putMany',
+        outcomes: response.outcomes.map((each) => (typeof each === 'number' ? each : each.code)),
+      };
   }
 }

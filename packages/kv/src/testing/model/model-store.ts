@@ -60,7 +60,13 @@ export class ModelStore {
       const outcomes = keys.map((key, place) => {
         const put = PutRequest.create({ key, value: values[place] as Uint8Array });
         const [sequence, nonce] = [sequences[place] as number, nonces[place] as number];
-        return this.execute({ $case: 'put', put }, { session: id, sequence, firstIncomplete, nonce }, author);
+        const outcome = this.execute(
+          { $case: 'put', put },
+          { session: id, sequence, firstIncomplete, nonce },
+          author,
+        );
+        if (typeof outcome === 'string') return outcome;
+        return 'type' in outcome && outcome.type === 'put' ? outcome.revision : 'session-shared';
       });
       return { $case: 'putMany', outcomes };
     }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { CommandOutcome } from '@quorate/kv';
+import type { PutOutcome } from '@quorate/kv';
 import type { AuditLog } from '../../authentication/audit-log.ts';
 import type { ApiError, StatusName } from '../api-error.ts';
 import type { StreamContext } from '../stream-context.ts';
@@ -44,11 +44,11 @@ export class OperationAudit {
   }
 
   /** Ends a PUT_MANY that was executed. */
-  putsEnded(id: number, outcomes: readonly CommandOutcome[]): void {
+  putsEnded(id: number, outcomes: readonly PutOutcome[]): void {
     const request = this.#take(id);
     assert(request?.$case === 'putMany', 'the puts have begun');
     outcomes.forEach((outcome, place) => {
-      const status = outcome.ok ? 'ok' : failureOf(outcome.error).status;
+      const status = typeof outcome === 'number' ? 'ok' : failureOf(outcome).status;
       this.#record(pathOf.put, { key: request.putMany.keys[place] }, status);
     });
   }

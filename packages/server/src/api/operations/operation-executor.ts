@@ -4,6 +4,7 @@ import {
   type CommandResponse,
   isAccessRefusal,
   type KeyRange,
+  type PutOutcome,
   StoreError,
 } from '@quorate/kv';
 import {
@@ -190,7 +191,7 @@ export class OperationExecutor {
 
   async #settlePuts(
     id: number,
-    proposed: Promise<{ readonly outcomes: readonly CommandOutcome[] }>,
+    proposed: Promise<{ readonly outcomes: readonly PutOutcome[] }>,
   ): Promise<void> {
     const startMs = this.#member.clock.monotonicMs();
     try {

@@ -1,5 +1,4 @@
-import assert from 'node:assert/strict';
-import type { CommandOutcome } from '@quorate/kv';
+import type { PutOutcome } from '@quorate/kv';
 import type { PutFailure, PutManyRequest, PutManyResponse } from '@quorate/protocol';
 import { ApiError } from '../api-error.ts';
 import { headerAt, type Member } from '../member.ts';
@@ -26,14 +25,11 @@ export function checkPutMany(request: PutManyRequest, putsMax: number): void {
 }
 
 /** Throws the error of a put if it is a fault of the server. */
-export function toPutManyResponse(member: Member, outcomes: readonly CommandOutcome[]): PutManyResponse {
+export function toPutManyResponse(member: Member, outcomes: readonly PutOutcome[]): PutManyResponse {
   const failures: PutFailure[] = [];
   const revisions = outcomes.map((outcome, place) => {
-    if (outcome.ok) {
-      assert(outcome.response.$case === 'put', 'a put is answered in kind');
-      return outcome.response.put.header?.revision ?? 0;
-    }
-    failures.push({ place, failure: toOperationFailure(failureOf(outcome.error)) });
+    if (typeof outcome === 'number') return outcome;
+    failures.push({ place, failure: toOperationFailure(failureOf(outcome)) });
     return 0;
   });
   return { header: headerAt(member, 0), revisions, failures };
