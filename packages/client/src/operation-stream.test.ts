@@ -94,7 +94,7 @@ test('a write has an unknown outcome if the stream ends, even if that is for the
   assert.equal(judgeFailure(result.failure, 'write', 'member', 0).error.outcome, 'unknown');
 });
 
-test('requests wait in their order while the stream is full, and one that is given up meanwhile is not sent', async () => {
+test('requests wait in their order while the stream is full, and those that are given up meanwhile are not sent', async () => {
   const sent: number[][] = [];
   const [room, end] = [Promise.withResolvers<void>(), Promise.withResolvers<Uint8Array>()];
   let isFull = true;
@@ -116,6 +116,12 @@ test('requests wait in their order while the stream is full, and one that is giv
   const attempts = [many, many, { ...put, signal: abort.signal }, put, many];
   const asked = attempts.map((attempt) => stream.ask({ ...attempt, body: new Uint8Array() }));
   abort.abort();
+  // So many that the stream forgets them while it is full.
+  for (let count = 0; count < 20; count += 1) {
+    const impatient = new AbortController();
+    asked.push(stream.ask({ ...put, signal: impatient.signal, body: new Uint8Array() }));
+    impatient.abort();
+  }
   await new Promise(setImmediate);
   assert.deepEqual(sent, [[1]]);
   isFull = false;
