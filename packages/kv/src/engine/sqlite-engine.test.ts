@@ -34,6 +34,20 @@ test('a full disk causes a clear error, and keeps earlier commits', () =>
     await reopened.close();
   }));
 
+test('records that are not after the last one are refused, and none of them is stored', () =>
+  withDirectory(async (directory) => {
+    let engine = SqliteEngine.open({ directory });
+    engine.commit(batchOf(1, 0, { records: [1, 4].map(recordAt) }));
+    for (const positions of [[3], [3, 4], [4], [7, 5, 6]]) {
+      const batch = batchOf(1, 0, { records: positions.map(recordAt) });
+      assert.throws(engine.commit.bind(engine, batch), { code: 'failed' });
+      await engine.close();
+      engine = SqliteEngine.open({ directory });
+      assert.deepEqual(engine.readFrom(1, 10), [1, 4].map(recordAt));
+    }
+    await engine.close();
+  }));
+
 test('a file that is not a database causes a clear error', () =>
   withDirectory((directory) => {
     writeFileSync(path.join(directory, fileName), 'not a database, but long enough to be one'.repeat(100));

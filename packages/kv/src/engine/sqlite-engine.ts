@@ -133,22 +133,33 @@ export class SqliteEngine implements Engine {
 
   /** Returns the bytes of the records. */
   #insert(records: readonly PositionedRecord[]): number {
-    const { insert, insertMany } = this.#statements;
-    let bytes = 0;
+    const { insert, insertMany, lastPosition } = this.#statements;
+    const [first] = records;
+    if (first === undefined) return 0;
+    // This comes before the read, because a transaction that has read does not wait for the write lock.
+    insert.run(first.position, first.header, first.value);
+    let [last] = lastPosition.get() as unknown as [number];
+    if (last !== first.position) throw this.#misplaced(first.position);
+    let bytes = first.header.length + first.value.length;
     /** Three for each record that no statement has inserted yet. */
     let parameters: (number | null | Uint8Array)[] = [];
-    let next = 0;
-    for (const { position, header, value } of records) {
+    for (const { position, header, value } of records.slice(1)) {
+      if (position <= last) throw this.#misplaced(position);
       bytes += header.length + value.length;
-      // For null SQLite takes the position after its highest one, and need not search for the place of the row.
-      parameters.push(position === next ? null : position, header, value);
-      next = position + 1;
+      // For null SQLite takes the position after its last one, and need not search for the place of the row.
+      parameters.push(position === last + 1 ? null : position, header, value);
+      last = position;
       if (parameters.length < 3 * recordsPerStatement) continue;
       insertMany.run(...parameters);
       parameters = [];
     }
     for (let at = 0; at < parameters.length; at += 3) insert.run(...parameters.slice(at, at + 3));
     return bytes;
+  }
+
+  #misplaced(position: number): EngineError {
+    const message = `${this.#file} has a record at or after position ${position} already`;
+    return new EngineError('failed', message, { path: this.#file });
   }
 
   get upkeep(): EngineUpkeep {
@@ -259,6 +270,7 @@ type Statements = {
   readonly begin: StatementSync;
   readonly insert: StatementSync;
   readonly insertMany: StatementSync;
+  readonly lastPosition: StatementSync;
   readonly remove: StatementSync;
   readonly setFact: StatementSync;
   readonly removeFact: StatementSync;
@@ -279,6 +291,7 @@ function prepareStatements(database: DatabaseSync): Statements {
     insertMany: database.prepare(
       `${insertion} ${new Array(recordsPerStatement).fill('(?, ?, ?)').join(', ')}`,
     ),
+    lastPosition: asArrays(database.prepare('SELECT max(position) FROM record')),
     remove: database.prepare('DELETE FROM record WHERE position = ?'),
     setFact: database.prepare('INSERT OR REPLACE INTO fact (name, content) VALUES (?, ?)'),
     removeFact: database.prepare('DELETE FROM fact WHERE name = ?'),
