@@ -87,7 +87,8 @@ export class Executor {
       this.validate(body);
       return true;
     } catch (error) {
-      return refusal(error).ok;
+      if (error instanceof StoreError) return false;
+      throw error;
     }
   }
 

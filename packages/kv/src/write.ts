@@ -23,9 +23,12 @@ export function checkPutTo(map: VersionedMap, request: PutRequest): void {
 /** Executes a put that `checkPut` has passed. */
 export function executePut(map: VersionedMap, request: PutRequest, answer: CommandAnswer): PutResponse {
   map.operations.puts += 1;
-  const isPreviousNeeded = request.prevKv || request.ignoreValue || request.ignoreLease;
-  const key = isPreviousNeeded ? toKey(request.key) : '';
-  const current = isPreviousNeeded ? map.current(key) : null;
+  if (!request.prevKv && !request.ignoreValue && !request.ignoreLease) {
+    map.put(request.key, request.value, request.lease);
+    return { header: responseHeader(map.revision), prevKv: undefined };
+  }
+  const key = toKey(request.key);
+  const current = map.current(key);
   const prevKv =
     request.prevKv && current !== null
       ? answer.part(undefined, (reader) => reader.answer(key, current, false))

@@ -200,7 +200,8 @@ async function runMember(
       : error;
   }
   // V8 begins a full collection when its old generation has less room than the young one has size. A busy member has a large
-  // young and a small old one, and would collect again and again. The garbage of the start should still go early.
+  // young and a small old one, and would collect again and again. So the old one may grow to three times what has survived.
+  // This is set only now, so that the garbage of the start goes early.
   setFlagsFromString('--heap-growing-percent=200');
   report?.({ kind: 'up' });
   if (report === null) reportToServiceManager(logger);
