@@ -15,11 +15,23 @@ export const permissionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/executor.ts`,
-        find: '      checkAuthor(auth, map.leases, body, author);\n',
-        replace: '',
+        find: '      checkAuthor(auth, map.leases, body, author);\n    } catch',
+        replace: '    } catch',
       },
     ],
     detectors: [simulate(100), rightsTests],
+  },
+  {
+    name: 'put-many-unchecked',
+    fault: 'puts that come together are executed, whatever their user may write',
+    edits: [
+      {
+        file: `${kv}/executor.ts`,
+        find: '      checkAuthor(auth, map.leases, body, author);\n      this.validate(body);',
+        replace: '      this.validate(body);',
+      },
+    ],
+    detectors: [tests(`${kv}/put-many.property.test.ts`)],
   },
   {
     name: 'read-unchecked',
@@ -165,8 +177,8 @@ export const permissionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/executor.ts`,
-        find: '      checkAuthor(auth, map.leases, body, author);',
-        replace: '      if (!isAcknowledged) checkAuthor(auth, map.leases, body, author);',
+        find: '      checkAuthor(auth, map.leases, body, author);\n    } catch',
+        replace: '      if (!isAcknowledged) checkAuthor(auth, map.leases, body, author);\n    } catch',
       },
     ],
     detectors: [fastWriteTests],

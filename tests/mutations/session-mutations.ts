@@ -21,6 +21,18 @@ export const sessionMutations: readonly Mutation[] = [
     detectors: [sessionTests, simulate(100)],
   },
   {
+    name: 'repeated-put-many-executed-again',
+    fault: 'puts that come together are taken for new ones although they were executed',
+    edits: [
+      {
+        file: `${sessions}/session-table.ts`,
+        find: 'Math.max(first - 1, session.answers.lastSequence)',
+        replace: 'first - 1',
+      },
+    ],
+    detectors: [tests('packages/kv/src/put-many.property.test.ts'), simulate(100)],
+  },
+  {
     name: 'session-high-water-mark',
     fault: 'a session remembers only its newest write, and refuses older ones that arrive later',
     edits: [
