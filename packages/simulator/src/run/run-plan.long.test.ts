@@ -7,6 +7,8 @@ import { assertNoViolation } from './testing/assert-no-violation.ts';
 
 /** The first ones are those of run-plan.test.ts. */
 const firstSeed = 1_000_000;
+/** `.ci/run` has time only for a short version. */
+const otherSeeds = process.env['QUORATE_TEST_SHORT'] === undefined ? [2, 3] : [2];
 
 describe('simulated clusters', () => {
   test('violate nothing under swarms of faults', async () => {
@@ -31,7 +33,7 @@ describe('simulated clusters', () => {
 
 test('the scenarios violate nothing with other seeds', async () => {
   for (const { name, plan } of scenarios) {
-    for (const seed of [2, 3]) {
+    for (const seed of otherSeeds) {
       const { violation } = await runPlan(plan(seed), 'off');
       assert.equal(violation, null, `${name}, seed ${seed}: ${violation?.explanation}`);
     }
