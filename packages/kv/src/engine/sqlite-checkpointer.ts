@@ -3,8 +3,10 @@ import type { EngineUpkeep } from './engine.ts';
 import type { Checkpointed, CheckpointRequest } from './sqlite-checkpoint-worker.ts';
 import { startThread } from './start-thread.ts';
 
-/** The number of committed bytes between two checkpoints. */
-const checkpointBytes = 4 * 1024 * 1024;
+/** The number of committed bytes between two checkpoints. It is small, because writes to the log wait behind their flushes. */
+const checkpointBytes = 1024 * 1024;
+/** The thread is behind if so many bytes are committed during one checkpoint. */
+const behindBytes = 4 * 1024 * 1024;
 /** A log longer than this, 16 MiB, should start again from its beginning. */
 const longLogPages = 2048;
 /** The file of a log longer than this, 64 MiB, should also be truncated. */
@@ -32,7 +34,7 @@ export class SqliteCheckpointer {
   #bytes = 0;
   #deaths = 0;
 
-  /** `release` is called after each copy. It must end an open read transaction, which blocks the log. */
+  /** `release` must end an open read transaction, which prevents the log from starting again. */
   constructor(file: string, release: () => void) {
     this.#file = file;
     this.#release = release;
@@ -44,14 +46,14 @@ export class SqliteCheckpointer {
     this.#askIfDue();
   }
 
-  /** `behind` if another copy is due before the current one has ended. */
+  /** `behind` if much more was committed since the current copy began. */
   get upkeep(): EngineUpkeep {
     switch (this.#phase) {
       case 'finishing':
       case 'truncating':
         return 'finishing';
       case 'copying':
-        return this.#bytes >= checkpointBytes ? 'behind' : 'done';
+        return this.#bytes >= behindBytes ? 'behind' : 'done';
       case 'idle':
       case 'over':
         return 'done';
@@ -111,7 +113,8 @@ export class SqliteCheckpointer {
   #checkpointed({ logPages }: Checkpointed): void {
     if (this.#phase === 'over') return;
     this.#deaths = 0;
-    this.#release();
+    // A short log should go on, because the commit with which it starts again waits for a flush.
+    if (this.#phase !== 'copying' || logPages > longLogPages) this.#release();
     if (this.#phase === 'copying' && logPages > longLogPages) {
       this.#ask('finishing', 'checkpoint');
     } else if (this.#phase === 'finishing' && logPages > veryLongLogPages) {

@@ -3,7 +3,7 @@ import { closeSync, openSync, readFileSync, statSync, writeFileSync, writeSync }
 import path from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import { batchOf, recordAt } from '../testing/engine-batches.ts';
 import { assertEngineError, engineContract, withDirectory } from '../testing/engine-contract.ts';
 import type { EngineBatch } from './engine.ts';
@@ -222,4 +222,19 @@ test("a thread copies SQLite's log, which starts again, during commits and reads
     const reopened = SqliteEngine.open({ directory });
     for (const position of [1, 9000, 18_000]) assert.notEqual(reopened.read(position), null);
     await reopened.close();
+  }));
+
+test("SQLite's log does not start again while it is short", () =>
+  withDirectory(async (directory) => {
+    const engine = SqliteEngine.open({ directory });
+    const sizeOf = (name: string): number => statSync(path.join(directory, name)).size;
+    for (let committed = 0; committed < 1200; committed += 200) {
+      engine.commit(largeBatch(committed + 1, 200));
+      engine.shrink(); // As the store does after a commit.
+      while (sizeOf(fileName) < (committed + 200) * 8000) await setImmediate();
+      await setTimeout(50); // Time for the answer of the thread, which changes nothing.
+    }
+    // It may still start again, if the thread has copied it before the read transaction began.
+    assert.ok(sizeOf(`${fileName}-wal`) > 2 * 200 * 8000);
+    await engine.close();
   }));
