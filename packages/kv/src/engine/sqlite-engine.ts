@@ -133,7 +133,7 @@ export class SqliteEngine implements Engine {
 
   /** Returns the bytes of the records. */
   #insert(records: readonly PositionedRecord[]): number {
-    const { insert, insertMany, lastPosition } = this.#statements;
+    const { insert, insertMany, appendMany, lastPosition } = this.#statements;
     const [first] = records;
     if (first === undefined) return 0;
     // This comes before the read, because a transaction that has read does not wait for the write lock.
@@ -141,19 +141,21 @@ export class SqliteEngine implements Engine {
     let [last] = lastPosition.get() as unknown as [number];
     if (last !== first.position) throw this.#misplaced(first.position);
     let bytes = first.header.length + first.value.length;
-    /** Three for each record that no statement has inserted yet. */
-    let parameters: (number | null | Uint8Array)[] = [];
-    for (const { position, header, value } of records.slice(1)) {
-      if (position <= last) throw this.#misplaced(position);
-      bytes += header.length + value.length;
-      // For null SQLite takes the position after its last one, and need not search for the place of the row.
-      parameters.push(position === last + 1 ? null : position, header, value);
-      last = position;
-      if (parameters.length < 3 * recordsPerStatement) continue;
-      insertMany.run(...parameters);
-      parameters = [];
+    for (let at = 1; at < records.length; at += recordsPerStatement) {
+      const group = records.slice(at, at + recordsPerStatement);
+      const isFull = group.length === recordsPerStatement;
+      const isGapless = group.at(-1)?.position === last + group.length;
+      const parameters: (number | Uint8Array)[] = [];
+      for (const { position, header, value } of group) {
+        if (position <= last) throw this.#misplaced(position);
+        last = position;
+        bytes += header.length + value.length;
+        if (!isFull) insert.run(position, header, value);
+        else if (isGapless) parameters.push(header, value);
+        else parameters.push(position, header, value);
+      }
+      if (isFull) (isGapless ? appendMany : insertMany).run(...parameters);
     }
-    for (let at = 0; at < parameters.length; at += 3) insert.run(...parameters.slice(at, at + 3));
     return bytes;
   }
 
@@ -270,6 +272,8 @@ type Statements = {
   readonly begin: StatementSync;
   readonly insert: StatementSync;
   readonly insertMany: StatementSync;
+  /** Gives the records the positions after the last one, and need not search for the places of their rows. */
+  readonly appendMany: StatementSync;
   readonly lastPosition: StatementSync;
   readonly remove: StatementSync;
   readonly setFact: StatementSync;
@@ -282,15 +286,17 @@ type Statements = {
 };
 
 /** With OR FAIL, SQLite keeps no journal to undo a single statement. A failure rolls back the whole transaction. */
-const insertion = 'INSERT OR FAIL INTO record (position, header, value) VALUES';
+function insertion(columns: readonly string[], rows: number): string {
+  const row = `(${columns.map(() => '?').join(', ')})`;
+  return `INSERT OR FAIL INTO record (${columns.join(', ')}) VALUES ${new Array(rows).fill(row).join(', ')}`;
+}
 
 function prepareStatements(database: DatabaseSync): Statements {
   return {
     begin: database.prepare('BEGIN'),
-    insert: database.prepare(`${insertion} (?, ?, ?)`),
-    insertMany: database.prepare(
-      `${insertion} ${new Array(recordsPerStatement).fill('(?, ?, ?)').join(', ')}`,
-    ),
+    insert: database.prepare(insertion(['position', 'header', 'value'], 1)),
+    insertMany: database.prepare(insertion(['position', 'header', 'value'], recordsPerStatement)),
+    appendMany: database.prepare(insertion(['header', 'value'], recordsPerStatement)),
     lastPosition: asArrays(database.prepare('SELECT max(position) FROM record')),
     remove: database.prepare('DELETE FROM record WHERE position = ?'),
     setFact: database.prepare('INSERT OR REPLACE INTO fact (name, content) VALUES (?, ?)'),
