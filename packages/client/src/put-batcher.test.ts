@@ -123,7 +123,7 @@ test('the plain puts of a turn travel as one operation, also beside reads', asyn
   const [keys, values] = ['ab', '12'].map((text) =>
     Array.from(Buffer.from(text), (byte) => Uint8Array.of(byte)),
   );
-  const nonces = [2 ** 31, 2 ** 31];
+  const nonces = [2 ** 30, 2 ** 30];
   assert.deepEqual(member.batches, [
     { session: 1n, firstIncomplete: 2, keys, values, sequences: [2, 3], nonces },
   ]);

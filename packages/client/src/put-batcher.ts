@@ -108,8 +108,10 @@ export class PutBatcher {
     if (place === null) return caller.completePut(PutRequest.create({ key, value }), limit, null, null);
     if (this.#batch?.takes(key.length + value.length, place, limit) === false) this.#send();
     const batch = (this.#batch ??= this.#open());
-    const { promise, resolve } = Promise.withResolvers<PutResult>();
-    batch.add(key, value, new BatchedPut(place, limit, resolve));
+    // This is quicker than Promise.withResolvers.
+    const promise = new Promise<PutResult>((resolve) =>
+      batch.add(key, value, new BatchedPut(place, limit, resolve)),
+    );
     // A full batch does not wait, so that the member works on it while the callers make more puts.
     if (batch.isFull) this.#send();
     return promise;

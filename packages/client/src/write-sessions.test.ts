@@ -122,7 +122,7 @@ test('the first incomplete write is the lowest one that has no answer', () => {
   const [first, second, third] = places;
   assert.ok(first !== undefined && second !== undefined && third !== undefined);
   second.release();
-  assert.deepEqual({ ...third.stamp() }, { session: 7n, sequence: 3, firstIncomplete: 1, nonce: 2 ** 31 });
+  assert.deepEqual({ ...third.stamp() }, { session: 7n, sequence: 3, firstIncomplete: 1, nonce: 2 ** 30 });
   first.release();
   assert.equal(third.stamp().firstIncomplete, 3);
   third.release();

@@ -53,7 +53,8 @@ export class WriteSessions {
     const sequence = session.nextSequence;
     session.nextSequence += 1;
     if (sequence - session.firstIncomplete >= windowMax) this.#current = null;
-    return new WritePlace(session, sequence, Math.floor(this.#random() * 2 ** 32));
+    // A nonce has 31 bits, because V8 needs an object for a larger number.
+    return new WritePlace(session, sequence, Math.floor(this.#random() * 2 ** 31));
   }
 
   /** Begins no more writes. Calls `ended` at once, or after the last write that has no answer yet. */

@@ -81,7 +81,8 @@ export class BinaryWriter {
     if (memory.bytes.length > deskMaxBytes) return new Uint8Array(memory.buffer, start, length);
     if (memory.bytes.length !== sharedBytes) {
       desk = memory;
-      return this.#buffer.slice(start, this.#position);
+      // Unlike slice, the constructor does not fill its memory with zeros first.
+      return new Uint8Array(new Uint8Array(memory.buffer, start, length));
     }
     if (spares.length < sparesMax) spares.push(memory);
     const isShared = length <= sharingMaxBytes;
