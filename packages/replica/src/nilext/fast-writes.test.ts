@@ -90,6 +90,22 @@ describe('a write that is durable after one round trip', () => {
     assert.equal(await world.read(next, 'a'), '1');
   });
 
+  test('is recovered with all others in one entry, which follows the no-op of the new leader', async () => {
+    await using world = await World.start();
+    const { cluster } = world;
+    const old = (await cluster.awaitLeader()).status();
+    const writes = ['a', 'b', 'c'].map((key, place) => world.write(place + 1, key));
+    const recordings = [1, 2, 3].map(async (number) =>
+      cluster.member(number).fastWrites.record(voters, writes),
+    );
+    await cluster.clock.settling(Promise.all(recordings));
+    cluster.disconnect(old.memberId);
+    const next = await cluster.awaitLeader();
+    assert.equal(await world.read(next, 'c'), '3');
+    assert.equal(next.store.revision, 4);
+    assert.equal(next.status().lastIndex, old.lastIndex + 2);
+  });
+
   test('is recovered from logs that are larger than a message between members may be', async () => {
     await using world = await World.start({ requestMaxBytes: 1_500_000 });
     const { cluster } = world;
