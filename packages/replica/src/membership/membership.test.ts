@@ -255,6 +255,35 @@ describe('a removed member', () => {
     assert.equal('code' in error && error.code, 'removed');
   });
 
+  test('learns it from the voters if it is a learner, even if another learner is removed with it', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 3 });
+    const leader = await cluster.awaitLeader();
+    const remaining = leader.status().memberId;
+    const [one, other] = cluster.ids.filter((id) => id !== remaining);
+    assert(one !== undefined && other !== undefined);
+    const { failed } = cluster.member(cluster.ids.indexOf(one) + 1);
+    const failures: Error[] = [];
+    void failed.then((error) => failures.push(error));
+    const changes = [one, other].map((id) => ({ kind: 'remove', id }) as const);
+    const learners = (): readonly unknown[] =>
+      cluster.coreOf(one).configurations.at(-1)?.configuration.learners ?? [];
+    const cutOff = (): void => {
+      if (learners().length === 2) cluster.disconnect(one);
+      else cluster.clock.defer(cutOff);
+    };
+    const gone = leader.changeMembership(changes, { deadlineMs: Infinity });
+    cutOff();
+    await cluster.clock.finish(gone);
+    assert.equal(learners().length, 2);
+    cluster.eventsOf(one).turnedAway(other, toLogIndex(99));
+    await cluster.clock.advance(100);
+    assert.deepEqual(failures, [], 'a learner is not believed');
+    cluster.eventsOf(one).turnedAway(other, toLogIndex(1));
+    cluster.eventsOf(one).turnedAway(remaining, toLogIndex(99));
+    const error = await cluster.clock.finish(failed);
+    assert.equal('code' in error && error.code, 'removed');
+  });
+
   test('still answers the request for its own removal', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();

@@ -142,9 +142,9 @@ export class Membership implements Feature {
   /**
    * Called when a peer does not know this member, according to its committed configuration at the log index `asOf`. A
    * single peer may be wrong or an attacker. So this member stops only when more than half of the other members that it
-   * knows say so. Members that are silent for long do not count, because they may be gone for good. If the newest
-   * configuration in the log lacks this member, more than half of that configuration is enough, because members that
-   * were removed together with it do not know better.
+   * knows say so. Members that are silent for long do not count, because they may be gone for good. If this member is no
+   * voter in the newest configuration of its log, more than half of those voters are enough, because members that were
+   * removed together with it do not know better.
    */
   turnedAway(by: MemberId, asOf: LogIndex): void {
     const nowMs = this.#driver.clock.monotonicMs();
@@ -295,11 +295,10 @@ export class Membership implements Feature {
     return members.filter((id) => id !== memberId);
   }
 
-  /** The members of the newest configuration in the log, if it lacks this member. */
+  /** The voters of the newest configuration in the log, if this member is none of them. */
   #remaining(): readonly MemberId[] {
-    const newest = this.#driver.core.configurations.at(-1)?.configuration;
-    const members = newest === undefined ? [] : [...newest.voters, ...newest.learners];
-    return members.includes(this.#driver.memberId) ? [] : members;
+    const voters = this.#driver.core.configurations.at(-1)?.configuration.voters ?? [];
+    return voters.includes(this.#driver.memberId) ? [] : voters;
   }
 
   /** Whether this member has received a message from the other one within an election timeout. */
