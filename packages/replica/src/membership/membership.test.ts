@@ -284,6 +284,29 @@ describe('a removed member', () => {
     assert.equal('code' in error && error.code, 'removed');
   });
 
+  test('does not believe one of several voters if it is a learner', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 4 });
+    const leader = await cluster.awaitLeader();
+    const learner = follower(cluster, leader);
+    const { memberId } = learner.status();
+    const failures: Error[] = [];
+    void learner.failed.then((error) => failures.push(error));
+    const cutOff = (): void => {
+      if (learner.status().configuration.learners.includes(memberId)) cluster.disconnect(memberId);
+      else cluster.clock.defer(cutOff);
+    };
+    const gone = leader.changeMembership([{ kind: 'remove', id: memberId }], { deadlineMs: Infinity });
+    cutOff();
+    await cluster.clock.finish(gone);
+    const [one, other] = cluster.ids.filter((id) => id !== memberId);
+    assert(one !== undefined && other !== undefined);
+    cluster.eventsOf(memberId).turnedAway(one, toLogIndex(99));
+    await cluster.clock.advance(100);
+    assert.deepEqual(failures, []);
+    cluster.eventsOf(memberId).turnedAway(other, toLogIndex(99));
+    await cluster.clock.finish(learner.failed);
+  });
+
   test('still answers the request for its own removal', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();
