@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
+import { type Configuration, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import { MemoryDisk } from '@quorate/storage/testing';
 import type { MembershipChange } from '../peers/membership-change.ts';
@@ -42,6 +42,24 @@ async function grow(cluster: ReplicaCluster, asked: Replica, asLearner = false):
   const [id] = outcome.added;
   assert(id !== undefined);
   return cluster.join(id, asked.status().commitIndex);
+}
+
+/** Removes members, and disconnects the first one in the turn in which its newest configuration `isLast`. */
+async function removeUnheard(
+  cluster: ReplicaCluster,
+  leader: Replica,
+  ids: readonly [MemberId, ...MemberId[]],
+  isLast: (configuration: Configuration) => boolean,
+): Promise<void> {
+  const cutOff = (): void => {
+    const newest = cluster.coreOf(ids[0]).configurations.at(-1);
+    if (newest !== undefined && isLast(newest.configuration)) cluster.disconnect(ids[0]);
+    else cluster.clock.defer(cutOff);
+  };
+  const changes = ids.map((id) => ({ kind: 'remove', id }) as const);
+  const gone = leader.changeMembership(changes, { deadlineMs: Infinity });
+  cutOff();
+  await cluster.clock.finish(gone);
 }
 
 function votersOf(replica: Replica): readonly MemberId[] {
@@ -239,17 +257,9 @@ describe('a removed member', () => {
     const [one, other] = cluster.ids.filter((id) => id !== remaining);
     assert(one !== undefined && other !== undefined);
     const { failed } = cluster.member(cluster.ids.indexOf(one) + 1);
-    const changes = [one, other].map((id) => ({ kind: 'remove', id }) as const);
-    const core = cluster.coreOf(one);
-    // In the turn in which it hears of the change: it never hears that this was committed.
-    const cutOff = (): void => {
-      if (core.configurations.at(-1)?.configuration.voters.includes(one) === false) cluster.disconnect(one);
-      else cluster.clock.defer(cutOff);
-    };
-    const gone = leader.changeMembership(changes, { deadlineMs: Infinity });
-    cutOff();
-    await cluster.clock.finish(gone);
-    assert.equal(core.committedConfiguration?.configuration.voters.length, 3);
+    // It never hears that the change was committed.
+    await removeUnheard(cluster, leader, [one, other], ({ voters }) => !voters.includes(one));
+    assert.equal(cluster.coreOf(one).committedConfiguration?.configuration.voters.length, 3);
     cluster.eventsOf(one).turnedAway(remaining, toLogIndex(99));
     const error = await cluster.clock.finish(failed);
     assert.equal('code' in error && error.code, 'removed');
@@ -264,17 +274,8 @@ describe('a removed member', () => {
     const { failed } = cluster.member(cluster.ids.indexOf(one) + 1);
     const failures: Error[] = [];
     void failed.then((error) => failures.push(error));
-    const changes = [one, other].map((id) => ({ kind: 'remove', id }) as const);
-    const learners = (): readonly unknown[] =>
-      cluster.coreOf(one).configurations.at(-1)?.configuration.learners ?? [];
-    const cutOff = (): void => {
-      if (learners().length === 2) cluster.disconnect(one);
-      else cluster.clock.defer(cutOff);
-    };
-    const gone = leader.changeMembership(changes, { deadlineMs: Infinity });
-    cutOff();
-    await cluster.clock.finish(gone);
-    assert.equal(learners().length, 2);
+    await removeUnheard(cluster, leader, [one, other], ({ learners }) => learners.length === 2);
+    assert.equal(cluster.coreOf(one).configurations.at(-1)?.configuration.learners.length, 2);
     cluster.eventsOf(one).turnedAway(other, toLogIndex(99));
     await cluster.clock.advance(100);
     assert.deepEqual(failures, [], 'a learner is not believed');
@@ -291,13 +292,7 @@ describe('a removed member', () => {
     const { memberId } = learner.status();
     const failures: Error[] = [];
     void learner.failed.then((error) => failures.push(error));
-    const cutOff = (): void => {
-      if (learner.status().configuration.learners.includes(memberId)) cluster.disconnect(memberId);
-      else cluster.clock.defer(cutOff);
-    };
-    const gone = leader.changeMembership([{ kind: 'remove', id: memberId }], { deadlineMs: Infinity });
-    cutOff();
-    await cluster.clock.finish(gone);
+    await removeUnheard(cluster, leader, [memberId], ({ learners }) => learners.includes(memberId));
     const [one, other] = cluster.ids.filter((id) => id !== memberId);
     assert(one !== undefined && other !== undefined);
     cluster.eventsOf(memberId).turnedAway(one, toLogIndex(99));
