@@ -9,7 +9,7 @@ export const authenticationMutations: readonly Mutation[] = [
   {
     name: 'data-before-the-rules-are-known',
     fault: 'a member that has just started gives data to everybody until it learns that users must log in',
-    edits: [{ file: access, find: "(rule.knowing === 'start' && !this.#hasCaughtUp)", replace: 'false' }],
+    edits: [{ file: access, find: "(rule.knowing === 'start' && isInDoubt)", replace: 'false' }],
     detectors: [accessTests],
   },
   {

@@ -341,7 +341,7 @@ test('a watcher needs the permission for all of its keys, and ends when it is re
   caller.close();
 });
 
-test('a member that has started serves no call before it knows whether users must log in', async () => {
+test('a member neither serves nor refuses a call before it knows whether users must log in', async () => {
   const clock = new ManualClock();
   const member = new SoloMember(clock);
   const access = new AccessControl({
@@ -374,6 +374,15 @@ test('a member that has started serves no call before it knows whether users mus
   }
   resolve();
   await assert.rejects(range, /user name is empty/);
+  // It does not refuse before it knows whether they still must.
+  const behind = Promise.withResolvers<void>();
+  member.gate = behind.promise;
+  const later = admit(kvService.methods.range);
+  member.gate = Promise.resolve();
+  const disable = { $case: 'authChange', authChange: { change: { $case: 'disable', disable: {} } } } as const;
+  await member.propose(disable, { ...call, author: { user: 'root', revision: member.store.auth.revision } });
+  behind.resolve();
+  await later;
   access.close();
 });
 

@@ -67,8 +67,9 @@ export class AccessControl {
   async admit(path: string, caller: Caller & { author: Author | undefined }, call: Call): Promise<void> {
     const rule = ruleOf(path);
     if (rule.needs === 'nothing') return;
-    if (rule.knowing === 'latest' || (rule.knowing === 'start' && !this.#hasCaughtUp))
-      await this.#catchUp(call);
+    // A caller without a name must not be refused if authentication has just been turned off.
+    const isInDoubt = !this.#hasCaughtUp || (this.#isEnabled && this.#isAnonymous(caller));
+    if (rule.knowing === 'latest' || (rule.knowing === 'start' && isInDoubt)) await this.#catchUp(call);
     if (!this.#isEnabled) return;
     const author = await this.#identify(caller, call);
     caller.author = author;
@@ -107,6 +108,11 @@ export class AccessControl {
   async #catchUp(call: Call): Promise<void> {
     await this.#options.member.linearize(call, () => []);
     this.caughtUp();
+  }
+
+  #isAnonymous(caller: Caller): boolean {
+    const hasLoggedIn = caller.login !== undefined || tokenOf(caller) !== null;
+    return !hasLoggedIn && this.#options.certifiedNameOf(caller.connection) === null;
   }
 
   async #identify(caller: Caller, call: Call): Promise<Author> {
