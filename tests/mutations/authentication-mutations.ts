@@ -9,7 +9,13 @@ export const authenticationMutations: readonly Mutation[] = [
   {
     name: 'data-before-the-rules-are-known',
     fault: 'a member that has just started gives data to everybody until it learns that users must log in',
-    edits: [{ file: access, find: "(rule.knowing === 'start' && isInDoubt)", replace: 'false' }],
+    edits: [{ file: access, find: "(rule.knowing === 'start' && !this.#hasCaughtUp)", replace: 'false' }],
+    detectors: [accessTests],
+  },
+  {
+    name: 'strangers-wait-without-limit',
+    fault: 'any number of strangers may keep their requests in the memory of a member that has no leader',
+    edits: [{ file: access, find: 'this.#waitingStrangers >= waitingStrangersMax', replace: 'false' }],
     detectors: [accessTests],
   },
   {

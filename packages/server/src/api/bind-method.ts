@@ -13,7 +13,7 @@ import { StreamContext } from './stream-context.ts';
 import { untilAborted } from './until-aborted.ts';
 
 export type BindOptions = {
-  /** Called in this order, before `access`. They keep the member from harm. */
+  /** Called in this order, before `access` admits a call. They keep the member from harm. */
   readonly guards: readonly Guard[];
   /** Decides who may call what. */
   readonly access: AccessControl;
@@ -124,6 +124,7 @@ async function answer<Response>(
   count.started += 1;
   try {
     context = new CallContext(call, startMs, times);
+    if (!access.isOpen(path)) await access.refuseStranger(path, context, context);
     request = form.decode();
     end = admit(guards, { kind: 'call', path, request, context });
     if (!access.isOpen(path)) await access.admit(path, context, context);
@@ -160,6 +161,7 @@ async function* streamAnswers(
   let status: StatusName | 'ok' = 'cancelled';
   count.started += 1;
   try {
+    if (!access.isOpen(path)) await access.refuseStranger(path, context, context.call());
     const begun = begin(context);
     request = begun.request;
     end = admit(guards, { kind: 'stream', path, request, context });

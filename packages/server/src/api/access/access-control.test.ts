@@ -27,7 +27,7 @@ import { SoloMember } from '../../testing/solo-member.ts';
 import { methodDescriptions } from '../api.ts';
 import { TestFrontend } from '../../testing/test-frontend.ts';
 import { until } from '../../testing/until.ts';
-import { AccessControl } from './access-control.ts';
+import { AccessControl, waitingStrangersMax } from './access-control.ts';
 import { accessRules } from './access-rules.ts';
 
 /** The reason that etcd gives when it ends a watcher. */
@@ -341,7 +341,7 @@ test('a watcher needs the permission for all of its keys, and ends when it is re
   caller.close();
 });
 
-test('a member neither serves nor refuses a call before it knows whether users must log in', async () => {
+test('a member that has started serves no call before it knows whether users must log in', async () => {
   const clock = new ManualClock();
   const member = new SoloMember(clock);
   const access = new AccessControl({
@@ -374,16 +374,59 @@ test('a member neither serves nor refuses a call before it knows whether users m
   }
   resolve();
   await assert.rejects(range, /user name is empty/);
-  // It does not refuse before it knows whether they still must.
-  const behind = Promise.withResolvers<void>();
-  member.gate = behind.promise;
-  const later = admit(kvService.methods.range);
-  member.gate = Promise.resolve();
-  const disable = { $case: 'authChange', authChange: { change: { $case: 'disable', disable: {} } } } as const;
-  await member.propose(disable, { ...call, author: { user: 'root', revision: member.store.auth.revision } });
-  behind.resolve();
-  await later;
   access.close();
+});
+
+test('a stranger is served by a member that has yet to learn that authentication is off', async () => {
+  await using member = await GuardedMember.open();
+  const { client, member: solo } = member.frontend;
+  const { promise, resolve } = Promise.withResolvers<void>();
+  solo.gate = promise;
+  const readsBefore = solo.reads.length;
+  const calls = [client.kv.range(get('secret')), client.cluster.memberList({ linearizable: false })];
+  await until('the member catches up', () => solo.reads.length === readsBefore + calls.length);
+  solo.gate = Promise.resolve();
+  await client.auth.authDisable({}, member.root);
+  resolve();
+  await Promise.all(calls);
+});
+
+test('the request of a stranger is not decoded', async () => {
+  await using member = await GuardedMember.open();
+  const { client } = member.frontend;
+  const sendGarbage = async (path: string, login?: Login): Promise<string> => {
+    const stream = client.openStream(path, login);
+    stream.end(Buffer.from([0xff]));
+    return new Promise((resolve) => stream.once('status', ({ details }) => resolve(details)).resume());
+  };
+  for (const { path } of [kvService.methods.txn, kvService.methods.rangeStream, kvService.methods.compact]) {
+    assert.match(await sendGarbage(path, member.root), /no valid protobuf message/);
+    assert.match(await sendGarbage(path), /user name is empty/);
+    assert.match(await sendGarbage(path, { metadata: { token: 'guess' } }), /invalid auth token/);
+  }
+});
+
+test('few strangers wait for a member without a leader, and they keep no user waiting', async () => {
+  await using member = await GuardedMember.open();
+  const { client, member: solo } = member.frontend;
+  const read = { ...get('ada/1'), serializable: true };
+  const { promise, resolve } = Promise.withResolvers<void>();
+  solo.gate = promise;
+  const readsBefore = solo.reads.length;
+  const refusals: string[] = [];
+  const calls = Array.from({ length: waitingStrangersMax + 1 }, async () =>
+    client.kv.range(read).catch((error: unknown) => refusals.push(String(error))),
+  );
+  await until('all have arrived', () => solo.reads.length - readsBefore + refusals.length === calls.length);
+  await client.kv.range(read, member.ada);
+  const waiting = solo.reads.length - readsBefore;
+  solo.failure = new ReplicaError('no-leader', 'there is none');
+  resolve();
+  await Promise.all(calls);
+  assert.equal(waiting, waitingStrangersMax);
+  assert.equal(refusals.filter((refusal) => refusal.includes('user name is empty')).length, calls.length);
+  await assert.rejects(client.kv.range(read), /user name is empty/);
+  assert.equal(solo.reads.length - readsBefore, waitingStrangersMax + 1, 'their places are free again');
 });
 
 test('lists leave out the keys that the user may not read, and only root sees sessions', async () => {
