@@ -73,7 +73,7 @@ const connectionStreamsMax = 1_024;
 const messageOverheadBytes = 512 * 1024;
 /** The most memory for requests over gRPC that are under way, and for answers that were not read. */
 const memoryMaxBytes = 256 * 1024 * 1024;
-/** The most memory for requests in JSON that are being received. */
+/** The most memory for requests in JSON that are being received or executed. */
 const receivingMaxBytes = 256 * 1024 * 1024;
 /** A request in JSON may be larger by this factor, because it has bytes in base64. */
 const jsonExpansion = 1.5;

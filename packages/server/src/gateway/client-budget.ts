@@ -1,7 +1,7 @@
 import { replicaFailure } from '../api/error-table.ts';
 import type { Connection, FairPool } from '../api/fair-pool.ts';
 
-/** One connection's share of the memory for requests that are being received. */
+/** One connection's share of the memory for requests that are being received or executed. */
 export class ClientBudget {
   readonly #shares: FairPool;
   readonly #connection: Connection;

@@ -198,6 +198,9 @@ describe('a call by JSON that fails', () => {
 /** A gateway with a stream of the test's own, on a real port. */
 class StreamGateway implements AsyncDisposable {
   readonly limit = new StreamLimit({ streamsMax: 40, connectionStreamsMax: 2 });
+  /** How many puts have begun. They wait for `gate`. */
+  puts = 0;
+  gate = Promise.resolve();
   readonly #listener: Listener;
 
   static async open(
@@ -206,7 +209,7 @@ class StreamGateway implements AsyncDisposable {
   ): Promise<StreamGateway> {
     const clock = new SystemClock();
     const urls = ['http://127.0.0.1:0'];
-    const listener = await Listener.open({ urls, option: 'test', connectionsMax: 10, clock });
+    const listener = await Listener.open({ urls, option: 'test', connectionsMax: 20, clock });
     return new StreamGateway(listener, handle, bodyTimeoutMs);
   }
 
@@ -229,7 +232,11 @@ class StreamGateway implements AsyncDisposable {
     const unary = {
       kind: 'unary',
       path: '/etcdserverpb.KV/Put',
-      invoke: async () => new Uint8Array(),
+      invoke: async () => {
+        this.puts += 1;
+        await this.gate;
+        return new Uint8Array();
+      },
       call: async () => ({}),
     } as const;
     const gateway = new Gateway([method, unary], [watch, kvService.methods.put], {
@@ -403,4 +410,22 @@ test('an incomplete request fails after a timeout', async () => {
   assert.equal(response.statusCode, 504);
   assert.equal(response.headers.connection, 'close');
   response.resume();
+});
+
+test('requests count against the memory until they are answered', async () => {
+  await using gateway = await StreamGateway.open(answerEach);
+  const { promise, resolve } = Promise.withResolvers<void>();
+  gateway.gate = promise;
+  const put = async (): Promise<number> =>
+    (await post(gateway.url.replace('watch', 'kv/put'), `{"key":"${'A'.repeat(960)}"}`)).status;
+  const calls: Promise<number>[] = [];
+  let refused = 0;
+  // Together they are larger than the memory. One arrives after the other.
+  while (calls.length < 15) {
+    calls.push(put().finally(() => (refused += 1)));
+    await until('the put waits or is refused', () => gateway.puts + refused === calls.length);
+  }
+  resolve();
+  assert.deepEqual(new Set(await Promise.all(calls)), new Set([200, 429]));
+  assert.equal(await put(), 200);
 });

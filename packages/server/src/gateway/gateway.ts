@@ -14,7 +14,7 @@ import { ApiError } from '../api/api-error.ts';
 import type { ApiMethod } from '../api/api-method.ts';
 import { toApiError } from '../api/error-table.ts';
 import { FairPool } from '../api/fair-pool.ts';
-import { ClientBudget } from './client-budget.ts';
+import { ClientBudget, Reservation } from './client-budget.ts';
 import { HttpCall } from './http-call.ts';
 import { failureOf, streamFailureOf } from './http-failure.ts';
 import { readBody, readObjects } from './request-body.ts';
@@ -25,7 +25,7 @@ export type GatewayOptions = {
   readonly bodyMaxBytes: number;
   /** The time in which the request of a unary call must be complete, in milliseconds. */
   readonly bodyTimeoutMs: number;
-  /** The most memory for requests that are being received, in bytes, shared by all connections. */
+  /** The most memory for requests that are being received or executed, in bytes, shared by all connections. */
   readonly receivingMaxBytes: number;
 };
 
@@ -112,26 +112,34 @@ export class Gateway {
     const call = new HttpCall(request, response);
     const budget = new ClientBudget(this.#receiving, call.connection);
     const limits = { maxBytes: this.#options.bodyMaxBytes, budget };
+    // A request stays in memory while its call waits, such as for a leader.
+    const held = new Reservation(budget);
     const readOne = async (): Promise<Uint8Array> => {
       const { clock, bodyTimeoutMs } = this.#options;
-      return encodeRequest(await readBody(request, { ...limits, clock, timeoutMs: bodyTimeoutMs }));
+      const bytes = encodeRequest(await readBody(request, { ...limits, clock, timeoutMs: bodyTimeoutMs }));
+      held.resize(bytes.length);
+      return bytes;
     };
     const { signal, connection: caller } = call;
     const write = async (bytes: Uint8Array): Promise<string> => {
       return this.#turns.run(decodeResponse(bytes), { deadlineMs: Infinity, signal, caller });
     };
-    switch (method.kind) {
-      case 'unary':
-        answer(response, 200, await write(await method.invoke(await readOne(), call)));
-        return;
-      case 'server-stream':
-        await answerAll(response, method.invoke(await readOne(), call), write);
-        return;
-      case 'bidi-stream': {
-        const requests = encodeAll(readObjects(request, limits), encodeRequest);
-        await answerAll(response, method.invoke(requests, call), write);
-        return;
+    try {
+      switch (method.kind) {
+        case 'unary':
+          answer(response, 200, await write(await method.invoke(await readOne(), call)));
+          return;
+        case 'server-stream':
+          await answerAll(response, method.invoke(await readOne(), call), write);
+          return;
+        case 'bidi-stream': {
+          const requests = encodeAll(readObjects(request, limits), encodeRequest);
+          await answerAll(response, method.invoke(requests, call), write);
+          return;
+        }
       }
+    } finally {
+      held.resize(0);
     }
   }
 }
