@@ -20,14 +20,17 @@ function change(cluster: ReplicaCluster, member: Replica, ...changes: readonly M
   return cluster.clock.finish(member.changeMembership(changes, { deadlineMs }));
 }
 
-function put(cluster: ReplicaCluster, member: Replica, text: string) {
+function putOf(text: string) {
   const bytes = new TextEncoder().encode(text);
-  const body = {
+  return {
     $case: 'put',
     put: { key: bytes, value: bytes, lease: 0n, prevKv: false, ignoreValue: false, ignoreLease: false },
   } as const;
+}
+
+function put(cluster: ReplicaCluster, member: Replica, text: string) {
   const deadlineMs = cluster.clock.monotonicMs() + 3000;
-  return cluster.clock.finish(member.propose(body, { deadlineMs }));
+  return cluster.clock.finish(member.propose(putOf(text), { deadlineMs }));
 }
 
 function follower(cluster: ReplicaCluster, leader: Replica): Replica {
@@ -336,6 +339,28 @@ describe('a removed member', () => {
     await change(cluster, leader, { kind: 'remove', id: memberId });
     const back = await cluster.open(memberId);
     const error = await cluster.clock.finish(back.failed);
+    assert.equal('code' in error && error.code, 'removed');
+  });
+
+  test('learns it even if its log has a later configuration that was never committed', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 3 });
+    const leader = await cluster.awaitLeader();
+    const { memberId } = leader.status();
+    const other = follower(cluster, leader);
+    await put(cluster, leader, 'before');
+    cluster.disconnect(memberId);
+    const call = { deadlineMs: cluster.clock.monotonicMs() + 100 };
+    const writes = Array.from({ length: 20 }, async () => leader.propose(putOf('lost'), call));
+    const lost = Promise.allSettled(writes);
+    await cluster.clock.advance(10);
+    await assert.rejects(cluster.clock.finish(leader.changeMembership([newcomer], call)));
+    await lost;
+    await cluster.clock.advance(3_000);
+    await change(cluster, other, { kind: 'remove', id: memberId });
+    const uncommitted = cluster.coreOf(memberId).configurations.at(-1);
+    assert(uncommitted !== undefined && uncommitted.index > other.status().commitIndex);
+    cluster.reconnect(memberId);
+    const error = await cluster.clock.finish(leader.failed);
     assert.equal('code' in error && error.code, 'removed');
   });
 

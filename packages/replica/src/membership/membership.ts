@@ -129,8 +129,8 @@ export class Membership implements Feature {
   }
 
   /**
-   * The error if this member was removed: its log has a committed configuration without it that is later than the last
-   * one with it. Null if not. Removal is final, because member ids are never reused.
+   * The error if this member was removed: its log has a committed configuration without it that is later than those
+   * with it. Null if not. Removal is final, because member ids are never reused.
    */
   removal(): ReplicaError | null {
     const { core } = this.#driver;
@@ -272,10 +272,13 @@ export class Membership implements Feature {
     };
   }
 
-  /** The log index of the last known configuration with this member. */
+  /**
+   * The log index of the first known configuration with this member. Ids are never reused, so a later committed one without it
+   * means that it was removed. The last one would not do: it may be uncommitted, at a higher index than the removal.
+   */
   get #knownAt(): number {
     const { configurations } = this.#driver.core.state;
-    return Math.max(configurations.findLast(this.#namesSelf)?.index ?? 0, this.#joinedAt);
+    return Math.max(configurations.find(this.#namesSelf)?.index ?? 0, this.#joinedAt);
   }
 
   readonly #namesSelf = ({ configuration }: LoggedConfiguration): boolean =>
