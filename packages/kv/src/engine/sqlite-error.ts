@@ -12,6 +12,12 @@ const engineCodes: Readonly<Record<number, EngineErrorCode>> = {
   26: 'damaged', // SQLITE_NOTADB
 };
 
+/** SQLite reports a full disk also as SQLITE_IOERR or SQLITE_CANTOPEN, when it opens the files beside the database. */
+const hints: Readonly<Record<number, string>> = {
+  10: '; check that the disk works and has space, then start the member again',
+  14: '; check that the directory is writable and the disk has space, then start the member again',
+};
+
 /** Converts an error of SQLite into an EngineError. Returns other errors unchanged. */
 export function sqliteError(error: unknown, file: string): Error {
   if (!(error instanceof Error)) {
@@ -20,7 +26,11 @@ export function sqliteError(error: unknown, file: string): Error {
   if (error instanceof EngineError || !('errcode' in error) || typeof error.errcode !== 'number') {
     return error;
   }
-  const code = engineCodes[error.errcode & 0xff] ?? 'failed';
+  const primary = error.errcode & 0xff;
+  const code = engineCodes[primary] ?? 'failed';
   if (code === 'disk-full') return diskFull(file, error);
-  return new EngineError(code, `${file}: ${error.message}`, { path: file, cause: error });
+  return new EngineError(code, `${file}: ${error.message}${hints[primary] ?? ''}`, {
+    path: file,
+    cause: error,
+  });
 }
