@@ -9,13 +9,19 @@ export const authenticationMutations: readonly Mutation[] = [
   {
     name: 'data-before-the-rules-are-known',
     fault: 'a member that has just started gives data to everybody until it learns that users must log in',
-    edits: [{ file: access, find: "(rule.knowing === 'start' && !this.#hasCaughtUp)", replace: 'false' }],
+    edits: [{ file: access, find: "(rule.knowing === 'start' && isInDoubt)", replace: 'false' }],
     detectors: [accessTests],
   },
   {
-    name: 'strangers-wait-without-limit',
-    fault: 'any number of strangers may keep their requests in the memory of a member that has no leader',
-    edits: [{ file: access, find: 'this.#waitingStrangers >= waitingStrangersMax', replace: 'false' }],
+    name: 'request-of-a-stranger-decoded',
+    fault: 'a member decodes the request of a caller without a login, who can so exhaust its memory',
+    edits: [
+      {
+        file: 'packages/server/src/api/bind-method.ts',
+        find: 'const isOpen = access.isOpen(path);',
+        replace: 'const isOpen = access.isOpen(path); form.decode();',
+      },
+    ],
     detectors: [accessTests],
   },
   {

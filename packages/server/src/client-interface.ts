@@ -74,7 +74,7 @@ const messageOverheadBytes = 512 * 1024;
 /** The most memory for requests over gRPC that are under way, and for answers that were not read. */
 const memoryMaxBytes = 256 * 1024 * 1024;
 /** The most memory for requests in JSON that are being received or executed. */
-const receivingMaxBytes = 256 * 1024 * 1024;
+const jsonMemoryMaxBytes = 256 * 1024 * 1024;
 /** A request in JSON may be larger by this factor, because it has bytes in base64. */
 const jsonExpansion = 1.5;
 /** The time that a client of the JSON gateway has to send a request, in milliseconds. */
@@ -155,7 +155,7 @@ export class ClientInterface {
       clock,
       bodyMaxBytes: jsonExpansion * messageMaxBytes,
       bodyTimeoutMs,
-      receivingMaxBytes,
+      memoryMaxBytes: jsonMemoryMaxBytes,
     });
     const served = { metrics: options.metrics, member, clock, timeoutMaxMs: times.timeoutMaxMs };
     const webAccess = new WebAccess(options.webAccess);

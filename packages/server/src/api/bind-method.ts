@@ -13,7 +13,7 @@ import { StreamContext } from './stream-context.ts';
 import { untilAborted } from './until-aborted.ts';
 
 export type BindOptions = {
-  /** Called in this order, before `access` admits a call. They keep the member from harm. */
+  /** Called in this order, before `access`. They keep the member from harm. */
   readonly guards: readonly Guard[];
   /** Decides who may call what. */
   readonly access: AccessControl;
@@ -124,10 +124,12 @@ async function answer<Response>(
   count.started += 1;
   try {
     context = new CallContext(call, startMs, times);
-    if (!access.isOpen(path)) await access.refuseStranger(path, context, context);
+    end = admit(guards, { kind: 'call', path, decode: form.decode, context });
+    const isOpen = access.isOpen(path);
+    // The request of a stranger is not decoded, because that may take much time and many times its size.
+    if (!isOpen) await access.identify(path, context, context);
     request = form.decode();
-    end = admit(guards, { kind: 'call', path, request, context });
-    if (!access.isOpen(path)) await access.admit(path, context, context);
+    if (!isOpen) await access.admit(path, context.author, context);
     return form.encode(await handle(request, context));
   } catch (error) {
     const failure = translate(error, path, logger);
@@ -161,10 +163,10 @@ async function* streamAnswers(
   let status: StatusName | 'ok' = 'cancelled';
   count.started += 1;
   try {
-    if (!access.isOpen(path)) await access.refuseStranger(path, context, context.call());
+    end = admit(guards, { kind: 'stream', path, context });
+    await access.identify(path, context, context.call());
     const begun = begin(context);
     request = begun.request;
-    end = admit(guards, { kind: 'stream', path, request, context });
     leave = await access.admitStream(path, context);
     for await (const response of untilAborted(begun.handle(), context.signal)) {
       const messages =

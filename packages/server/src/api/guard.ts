@@ -6,13 +6,13 @@ export type GuardedCall = {
   /** Such as `/etcdserverpb.KV/Put`. */
   readonly path: string;
 } & (
-  | { readonly kind: 'call'; readonly request: unknown; readonly context: CallContext }
   | {
-      readonly kind: 'stream';
-      /** The decoded request, or null if the client sends a stream of requests. */
-      readonly request: unknown;
-      readonly context: StreamContext;
+      readonly kind: 'call';
+      /** Decodes the request. Not for one with lists, because it is not known yet who calls. */
+      readonly decode: () => unknown;
+      readonly context: CallContext;
     }
+  | { readonly kind: 'stream'; readonly context: StreamContext }
   | { readonly kind: 'stream-request'; readonly request: unknown; readonly context: StreamContext }
 );
 

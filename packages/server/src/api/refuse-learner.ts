@@ -10,7 +10,7 @@ import {
 import { isVoter } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
 import { replicaFailure } from './error-table.ts';
-import type { Guard } from './guard.ts';
+import type { Guard, GuardedCall } from './guard.ts';
 
 const always: ReadonlySet<string> = new Set(
   [
@@ -32,9 +32,13 @@ const rangePath = kvService.methods.range.path;
 export function refuseLearner(member: Pick<Replica, 'status'>): Guard {
   return (call) => {
     if (always.has(call.path)) return null;
-    if (call.path === rangePath && (call.request as RangeRequest).serializable) return null;
     const { configuration, memberId } = member.status();
-    if (isVoter(configuration, memberId)) return null;
+    if (isVoter(configuration, memberId) || isSerializableRead(call)) return null;
     throw replicaFailure('learner');
   };
+}
+
+function isSerializableRead(call: GuardedCall): boolean {
+  if (call.path !== rangePath || call.kind === 'stream') return false;
+  return ((call.kind === 'call' ? call.decode() : call.request) as RangeRequest).serializable;
 }

@@ -243,7 +243,7 @@ class StreamGateway implements AsyncDisposable {
       clock,
       bodyMaxBytes: 1_000,
       bodyTimeoutMs,
-      receivingMaxBytes: 10_000,
+      memoryMaxBytes: 10_000,
     });
     const server = new HttpServer(
       async (request, response) => gateway.handle(request, response, request.url ?? ''),

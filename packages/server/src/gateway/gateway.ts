@@ -26,7 +26,7 @@ export type GatewayOptions = {
   /** The time in which the request of a unary call must be complete, in milliseconds. */
   readonly bodyTimeoutMs: number;
   /** The most memory for requests that are being received or executed, in bytes, shared by all connections. */
-  readonly receivingMaxBytes: number;
+  readonly memoryMaxBytes: number;
 };
 
 /** A method with the conversions between JSON and protobuf. */
@@ -52,7 +52,7 @@ const prefixes = /^\/v3(beta)?\//;
  */
 export class Gateway {
   readonly #options: GatewayOptions;
-  readonly #receiving: FairPool;
+  readonly #memory: FairPool;
   /** Writing long responses takes turns. */
   readonly #turns: ReadTurns;
   readonly #methods: ReadonlyMap<string, JsonMethod>;
@@ -64,7 +64,7 @@ export class Gateway {
   ) {
     this.#options = options;
     this.#turns = new ReadTurns(options.clock);
-    this.#receiving = new FairPool({ size: options.receivingMaxBytes, connectionParts: 1 });
+    this.#memory = new FairPool({ size: options.memoryMaxBytes, connectionParts: 1 });
     const described = new Map(descriptions.map((description) => [description.path, description]));
     const spoken = methods.map((method) => [method.path, jsonMethod(method, described)] as const);
     this.#methods = new Map(
@@ -110,7 +110,7 @@ export class Gateway {
     assert(found !== undefined, `the gateway has the method ${route}`);
     const { method, encodeRequest, decodeResponse } = found;
     const call = new HttpCall(request, response);
-    const budget = new ClientBudget(this.#receiving, call.connection);
+    const budget = new ClientBudget(this.#memory, call.connection);
     const limits = { maxBytes: this.#options.bodyMaxBytes, budget };
     // A request stays in memory while its call waits, such as for a leader.
     const held = new Reservation(budget);

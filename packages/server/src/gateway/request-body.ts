@@ -8,7 +8,7 @@ import { JsonSplitter } from './json-splitter.ts';
 export type BodyLimits = {
   /** The largest body in bytes. In a stream, the largest object. */
   readonly maxBytes: number;
-  /** The share of the memory for requests that are being received. */
+  /** The share of the memory for requests that are being received or executed. */
   readonly budget: ClientBudget;
 };
 

@@ -387,9 +387,10 @@ test('requests in one packet with a wrong one are answered if they come before i
 test('guards are asked for the stream and for each of its requests', async () => {
   const seen: string[] = [];
   let released = 0;
-  const guard: Guard = ({ kind, request: asked }) => {
-    seen.push(kind);
-    if (kind === 'stream-request' && idOf(asked as WatchRequest) === 3n) throw replicaFailure('no-leader');
+  const guard: Guard = (asked) => {
+    seen.push(asked.kind);
+    const isThird = asked.kind === 'stream-request' && idOf(asked.request as WatchRequest) === 3n;
+    if (isThird) throw replicaFailure('no-leader');
     return () => {
       released += 1;
     };

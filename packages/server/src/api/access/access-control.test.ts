@@ -27,7 +27,7 @@ import { SoloMember } from '../../testing/solo-member.ts';
 import { methodDescriptions } from '../api.ts';
 import { TestFrontend } from '../../testing/test-frontend.ts';
 import { until } from '../../testing/until.ts';
-import { AccessControl, waitingStrangersMax } from './access-control.ts';
+import { AccessControl } from './access-control.ts';
 import { accessRules } from './access-rules.ts';
 
 /** The reason that etcd gives when it ends a watcher. */
@@ -352,7 +352,7 @@ test('a member that has started serves no call before it knows whether users mus
   });
   const call = { deadlineMs: Infinity };
   const admit = async (method: { readonly path: string }): Promise<void> =>
-    access.admit(method.path, { metadata: () => null, connection: {}, author: undefined }, call);
+    access.identify(method.path, { metadata: () => null, connection: {}, author: undefined }, call);
   // Without a leader it tells about itself, but nothing of its data.
   member.failure = new ReplicaError('no-leader', 'there is none');
   await admit(maintenanceService.methods.status);
@@ -383,12 +383,12 @@ test('a stranger is served by a member that has yet to learn that authentication
   const { promise, resolve } = Promise.withResolvers<void>();
   solo.gate = promise;
   const readsBefore = solo.reads.length;
-  const calls = [client.kv.range(get('secret')), client.cluster.memberList({ linearizable: false })];
-  await until('the member catches up', () => solo.reads.length === readsBefore + calls.length);
+  const range = client.kv.range(get('secret'));
+  await until('the member catches up', () => solo.reads.length > readsBefore);
   solo.gate = Promise.resolve();
   await client.auth.authDisable({}, member.root);
   resolve();
-  await Promise.all(calls);
+  assert.equal((await range).kvs.length, 1);
 });
 
 test('the request of a stranger is not decoded', async () => {
@@ -406,27 +406,14 @@ test('the request of a stranger is not decoded', async () => {
   }
 });
 
-test('few strangers wait for a member without a leader, and they keep no user waiting', async () => {
+test('a member without a leader serves what it can to users, and tells strangers to log in if it is sure', async () => {
   await using member = await GuardedMember.open();
   const { client, member: solo } = member.frontend;
-  const read = { ...get('ada/1'), serializable: true };
-  const { promise, resolve } = Promise.withResolvers<void>();
-  solo.gate = promise;
-  const readsBefore = solo.reads.length;
-  const refusals: string[] = [];
-  const calls = Array.from({ length: waitingStrangersMax + 1 }, async () =>
-    client.kv.range(read).catch((error: unknown) => refusals.push(String(error))),
-  );
-  await until('all have arrived', () => solo.reads.length - readsBefore + refusals.length === calls.length);
-  await client.kv.range(read, member.ada);
-  const waiting = solo.reads.length - readsBefore;
   solo.failure = new ReplicaError('no-leader', 'there is none');
-  resolve();
-  await Promise.all(calls);
-  assert.equal(waiting, waitingStrangersMax);
-  assert.equal(refusals.filter((refusal) => refusal.includes('user name is empty')).length, calls.length);
-  await assert.rejects(client.kv.range(read), /user name is empty/);
-  assert.equal(solo.reads.length - readsBefore, waitingStrangersMax + 1, 'their places are free again');
+  await client.kv.range({ ...get('ada/1'), serializable: true }, member.ada);
+  await assert.rejects(client.kv.range(get('ada/1')), /no leader/);
+  await assert.rejects(client.maintenance.status({}), /user name is empty/);
+  await assert.rejects(client.kv.range(get('ada/1'), { metadata: { token: 'old' } }), /invalid auth token/);
 });
 
 test('lists leave out the keys that the user may not read, and only root sees sessions', async () => {

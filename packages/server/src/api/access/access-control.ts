@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { StoreError } from '@quorate/kv';
 import type { Author } from '@quorate/protocol';
-import { type Call, type Clock, ReplicaError, type Timer } from '@quorate/replica';
+import type { Call, Clock, Timer } from '@quorate/replica';
 import type { Tokens } from '../../authentication/token-issuer.ts';
-import type { ApiError } from '../api-error.ts';
 import type { IncomingCall } from '../call-context.ts';
 import { authFailure } from '../error-table.ts';
 import type { Member } from '../member.ts';
@@ -25,16 +24,14 @@ type OpenStream = { readonly rule: AccessRule; readonly token: string | null };
 
 /** How often the tokens of open streams are looked at again. */
 const sweepIntervalMs = 5_000;
-/** The most strangers whose calls wait until this member has caught up. Others are refused at once. */
-export const waitingStrangersMax = 64;
 
 /**
  * Decides who may call which method, for every way into the member: gRPC, JSON, Quorate's own protocol, and clients in
  * the same process. Which keys a user may read and write is decided by the state machine, in whose log the permissions
  * are.
  *
- * This member may not have applied the latest permissions yet, so it catches up before it refuses a user. For a stranger it
- * does so only if it can, and for few at a time.
+ * This member may not have applied the latest permissions yet, so it catches up before it refuses a user, or a caller
+ * without a name. Only the methods that work without a leader refuse the latter at once.
  */
 export class AccessControl {
   readonly #options: AccessControlOptions;
@@ -42,7 +39,6 @@ export class AccessControl {
   readonly #unsubscribe: () => void;
   /** Whether this member has caught up with the cluster since it started. */
   #hasCaughtUp = false;
-  #waitingStrangers = 0;
   #sweepTimer: Timer | null = null;
 
   constructor(options: AccessControlOptions) {
@@ -58,49 +54,29 @@ export class AccessControl {
     this.#hasCaughtUp = true;
   }
 
-  /** Whether nobody has to log in for this method, as far as this member knows. Then a call needs no `admit`. */
+  /** Whether nobody has to log in for this method, as far as this member knows. Then `identify` and `admit` do nothing. */
   isOpen(path: string): boolean {
     const { needs, knowing } = ruleOf(path);
     return needs === 'nothing' || (!this.#isEnabled && this.#hasCaughtUp && knowing !== 'latest');
   }
 
   /**
-   * Rejects with an ApiError if users must log in and the caller is a stranger: it has no valid token or certificate.
-   * Called before the request is decoded, which may take a hundred times its size. `call` limits the time.
+   * Finds out who makes a call, and sets its `author` unless nobody has to log in for it. Rejects with an ApiError if the
+   * caller has no valid token or certificate. `call` limits the time.
    */
-  async refuseStranger(path: string, caller: Caller, call: Call): Promise<void> {
-    const isStranger = async (): Promise<boolean> =>
-      this.#isEnabled && (await this.#identify(caller)) === null;
-    if (ruleOf(path).needs === 'nothing' || !(await isStranger())) return;
-    if (this.#waitingStrangers >= waitingStrangersMax) throw refusalOf(caller);
-    // Authentication may just have been turned off, or the key for tokens may be new.
-    this.#waitingStrangers += 1;
-    try {
-      await this.#catchUp(call);
-    } catch (error) {
-      // Without a leader, what this member knows must do.
-      if (!(error instanceof ReplicaError)) throw error;
-    } finally {
-      this.#waitingStrangers -= 1;
-    }
-    if (await isStranger()) throw refusalOf(caller);
-  }
-
-  /**
-   * Finds out who makes a call, and sets its `author` unless nobody has to log in for it. Rejects with an ApiError or a
-   * StoreError if the call is refused. `call` limits the time.
-   */
-  async admit(path: string, caller: Caller & { author: Author | undefined }, call: Call): Promise<void> {
+  async identify(path: string, caller: Caller & { author: Author | undefined }, call: Call): Promise<void> {
     const rule = ruleOf(path);
     if (rule.needs === 'nothing') return;
-    if (rule.knowing === 'latest' || (rule.knowing === 'start' && !this.#hasCaughtUp))
-      await this.#catchUp(call);
+    // A caller without a name must not be refused if authentication has just been turned off.
+    const isInDoubt = !this.#hasCaughtUp || (this.#isEnabled && this.#isAnonymous(caller));
+    if (rule.knowing === 'latest' || (rule.knowing === 'start' && isInDoubt)) await this.#catchUp(call);
+    if (this.#isEnabled) caller.author = await this.#authorOf(caller, call);
+  }
+
+  /** Rejects with a StoreError if the author that `identify` has found may not call the method. */
+  async admit(path: string, author: Author | undefined, call: Call): Promise<void> {
     if (!this.#isEnabled) return;
-    const author = await this.#identify(caller);
-    if (author === null) throw refusalOf(caller);
-    // The user may be newer than the latest command that this member has applied.
-    if (author.revision > this.#options.member.store.auth.revision) await this.#catchUp(call);
-    caller.author = author;
+    const rule = ruleOf(path);
     try {
       this.#check(rule, author);
     } catch (error) {
@@ -115,7 +91,7 @@ export class AccessControl {
    * when the stream is over.
    */
   async admitStream(path: string, context: StreamContext): Promise<() => void> {
-    await this.admit(path, context, context.call());
+    await this.admit(path, context.author, context.call());
     this.#streams.set(context, { rule: ruleOf(path), token: tokenOf(context) });
     this.#sweepTimer ??= this.#sweepLater();
     return () => {
@@ -138,17 +114,27 @@ export class AccessControl {
     this.caughtUp();
   }
 
-  /** Null for a stranger. */
-  async #identify(caller: Caller): Promise<Author | null> {
+  #isAnonymous(caller: Caller): boolean {
+    const hasLoggedIn = caller.login !== undefined || tokenOf(caller) !== null;
+    return !hasLoggedIn && this.#options.certifiedNameOf(caller.connection) === null;
+  }
+
+  async #authorOf(caller: Caller, call: Call): Promise<Author> {
     const { tokens, member, certifiedNameOf } = this.#options;
+    const { auth } = member.store;
     if (caller.login !== undefined) return caller.login;
     const token = tokenOf(caller);
     if (token === null) {
       const user = certifiedNameOf(caller.connection);
-      return user === null ? null : { user, revision: member.store.auth.revision };
+      if (user === null) throw authFailure('not-logged-in');
+      return { user, revision: auth.revision };
     }
+    // The key for tokens, or the user, may be newer than the latest command that this member has applied.
+    if (auth.tokenKey === null) await this.#catchUp(call);
     const claims = await tokens.verify(token);
-    return claims?.user === '' ? null : claims;
+    if (claims === null || claims.user === '') throw authFailure('invalid-token');
+    if (claims.revision > auth.revision) await this.#catchUp(call);
+    return claims;
   }
 
   #check(rule: AccessRule, author: Author | undefined): void {
@@ -188,10 +174,6 @@ function ruleOf(path: string): AccessRule {
   const rule = accessRules.get(path);
   assert(rule !== undefined, `it is declared who may call ${path}`);
   return rule;
-}
-
-function refusalOf(stranger: Caller): ApiError {
-  return authFailure(tokenOf(stranger) === null ? 'not-logged-in' : 'invalid-token');
 }
 
 /** Like etcd, accepts a token as `token`, or as `authorization` with or without `Bearer`. */
