@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import {
   type Configuration,
   type LoggedConfiguration,
@@ -91,9 +92,15 @@ export class Cluster {
     return this.members.map(({ skew }) => skew.rate);
   }
 
-  /** Whether all members run, and none of them knows of an unfinished change of membership. */
+  /** Whether all members run, and know the same members and no unfinished change of them. */
   get isSettled(): boolean {
-    return this.usable.every(({ core }) => core !== null && core.configurations.length <= 1);
+    const cores = this.usable.map(({ core }) => core);
+    return cores.every(
+      (core) =>
+        core !== null &&
+        core.configurations.length <= 1 &&
+        isDeepStrictEqual(core.configuration, cores[0]?.configuration),
+    );
   }
 
   /** Whether the members in this list that are not lost are a majority of `count`. */
