@@ -31,7 +31,7 @@ const sweepIntervalMs = 5_000;
  * are.
  *
  * This member may not have applied the latest permissions yet, so it catches up before it refuses a user, or a caller
- * without a name. Only the methods that work without a leader refuse the latter at once.
+ * without a name. Methods whose rule says `knowing: 'anything'` refuse the latter at once.
  */
 export class AccessControl {
   readonly #options: AccessControlOptions;
