@@ -1,3 +1,5 @@
+import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+
 /** The reason why a call failed. Programs may depend on the codes. `errorCodes` explains them. */
 export type QuorateErrorCode = keyof typeof errorCodes;
 
@@ -217,6 +219,10 @@ export type QuorateErrorDetails = {
 
 /** Calls reject only with this class. Programs should compare `code`, because messages may change. */
 export class QuorateError extends Error {
+  static {
+    recognizeAcrossCopies(QuorateError, 'QuorateError');
+  }
+
   override readonly name = 'QuorateError';
   readonly code: QuorateErrorCode;
   readonly outcome: Outcome;

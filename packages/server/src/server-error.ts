@@ -1,4 +1,5 @@
 import { EngineError, type EngineErrorCode } from '@quorate/kv';
+import { recognizeAcrossCopies } from '@quorate/protocol/internal';
 import { ReplicaError } from '@quorate/replica';
 import { StorageError, type StorageErrorCode } from '@quorate/storage';
 
@@ -45,6 +46,10 @@ export type ServerErrorCode =
 
 /** An operating error of the server. Its message is one line that says what happened and what to do. */
 export class ServerError extends Error {
+  static {
+    recognizeAcrossCopies(ServerError, 'ServerError');
+  }
+
   override readonly name = 'ServerError';
   readonly code: ServerErrorCode;
 

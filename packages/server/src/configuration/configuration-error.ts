@@ -1,3 +1,5 @@
+import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+
 /** One problem in a configuration. */
 export type ConfigurationProblem = {
   /** The place of the value, such as `--name` or `quorate.yaml, line 3, name`. Null for a conflict between options. */
@@ -11,6 +13,10 @@ export type ConfigurationProblem = {
  * `message` has one line for each.
  */
 export class ConfigurationError extends Error {
+  static {
+    recognizeAcrossCopies(ConfigurationError, 'ConfigurationError');
+  }
+
   override readonly name = 'ConfigurationError';
   readonly problems: readonly ConfigurationProblem[];
 
