@@ -110,10 +110,10 @@ export class DiskIndexFile implements IndexFile {
 
 /**
  * Keeps a file open while `work` removes it. To free the space of a large file takes tens of milliseconds. That happens
- * when it is closed, in another thread.
+ * when it is closed, in another thread. Windows may keep the name of a removed file until it is closed, so not there.
  */
 function keepOpen(file: string, work: () => void): void {
-  const descriptor = openIfPossible(file);
+  const descriptor = process.platform === 'win32' ? null : openIfPossible(file);
   try {
     work();
   } finally {

@@ -3,8 +3,12 @@ import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { diskFull, EngineError } from './engine-error.ts';
 
+/** Windows refuses to flush a directory. NTFS has names in its journal, which the flush of a file writes. */
+const canSyncDirectories = process.platform !== 'win32';
+
 /** Makes the names in a directory durable. Throws an EngineError. */
 export function syncDirectory(directory: string): void {
+  if (!canSyncDirectories) return;
   try {
     const descriptor = openSync(directory, 'r');
     try {
@@ -20,7 +24,8 @@ export function syncDirectory(directory: string): void {
 /** Makes the content of a file durable. Rejects with an EngineError. */
 export async function syncFile(file: string): Promise<void> {
   try {
-    const handle = await open(file, 'r');
+    // Windows flushes only a file that is open for writing.
+    const handle = await open(file, 'r+');
     try {
       await handle.datasync();
     } finally {
@@ -34,7 +39,7 @@ export async function syncFile(file: string): Promise<void> {
 /** Creates an engine's directory if necessary, durably. Throws an EngineError. */
 export function ensureDirectory(directory: string): void {
   const firstCreated = createDirectory(directory);
-  if (firstCreated === null) return;
+  if (firstCreated === null || !canSyncDirectories) return;
   // The name of each new directory is in its parent.
   const top = path.dirname(firstCreated);
   for (let parent = path.dirname(path.resolve(directory)); ; parent = path.dirname(parent)) {
