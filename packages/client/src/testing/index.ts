@@ -7,3 +7,4 @@ export { InstantClock } from './instant-clock.ts';
 export { ManualClock } from './manual-clock.ts';
 export { FakeWatch, toPut } from './fake-watch.ts';
 export { type SecureFake, serveByTls } from './serve-by-tls.ts';
+export { warningsOf } from './warnings.ts';

@@ -1,3 +1,5 @@
+import { editDistance } from '@quorate/protocol';
+
 /** The most similar of `names`, or null if none is similar. */
 export function nearestName(name: string, names: readonly string[]): string | null {
   let nearest: string | null = null;
@@ -10,19 +12,4 @@ export function nearestName(name: string, names: readonly string[]): string | nu
     }
   }
   return nearest;
-}
-
-/** The number of characters to insert, remove or replace to change one word into the other (Levenshtein). */
-function editDistance(from: string, to: string): number {
-  if (Math.abs(from.length - to.length) > 3) return Number.POSITIVE_INFINITY;
-  let previous = Array.from({ length: to.length + 1 }, (_, index) => index);
-  for (let row = 1; row <= from.length; row += 1) {
-    const current = [row];
-    for (let column = 1; column <= to.length; column += 1) {
-      const replaced = (previous[column - 1] ?? 0) + (from[row - 1] === to[column - 1] ? 0 : 1);
-      current.push(Math.min(replaced, (previous[column] ?? 0) + 1, (current[column - 1] ?? 0) + 1));
-    }
-    previous = current;
-  }
-  return previous[to.length] ?? 0;
 }

@@ -1,0 +1,45 @@
+import { editDistance } from '@quorate/protocol';
+
+/** For a name of ours, what other libraries call the same thing. Case, separators and units do not matter. */
+export type Spellings = Readonly<Record<string, readonly string[]>>;
+
+const units: ReadonlySet<string> = new Set(
+  'in ms msec millis milliseconds s sec secs second seconds mins minutes hours days bytes kb mb'.split(' '),
+);
+
+/** The one of `names` that somebody who wrote `written` has most likely meant, or null if none is close. */
+export function meantName(written: string, names: readonly string[], spellings: Spellings): string | null {
+  return (
+    names.find((name) => isSameName(written, name)) ??
+    names.find((name) => spellings[name]?.some((other) => isSameName(written, other))) ??
+    names.find((name) => isTypo(letters(written), letters(name))) ??
+    names.find((name) => isTypo(withoutUnit(written).join(''), withoutUnit(name).join(''))) ??
+    null
+  );
+}
+
+/** True if the names differ only in case, separators, unit or the order of their words. */
+function isSameName(one: string, other: string): boolean {
+  const [first, second] = [withoutUnit(one), withoutUnit(other)];
+  return (
+    letters(one) === letters(other) ||
+    first.join('') === second.join('') ||
+    first.toSorted().join('') === second.toSorted().join('')
+  );
+}
+
+/** Short words that differ in one letter are usually different words, and so are those with another first letter. */
+function isTypo(written: string, name: string): boolean {
+  if (name.length < 4) return false;
+  if (name.length < 9) return written[0] === name[0] && editDistance(written, name) <= 1;
+  return editDistance(written, name) <= 2;
+}
+
+function withoutUnit(name: string): string[] {
+  const words = name.split(/[_\- ]|(?<=[a-z])(?=[A-Z])/).map(letters);
+  return words.filter((word, index) => index === 0 || !units.has(word));
+}
+
+function letters(name: string): string {
+  return name.toLowerCase().replaceAll(/[_\- ]/g, '');
+}
