@@ -30,7 +30,8 @@ import { OwnState } from './reports/own-state.ts';
 import { RepairingServer } from './repairing-server.ts';
 import type { RunningServer } from './running-server.ts';
 import { restartAlone } from './recovery/restart-alone.ts';
-import { ServerError, toServerError } from './server-error.ts';
+import { ServerError } from './server-error.ts';
+import { toServerError } from './to-server-error.ts';
 
 export type StartOptions = {
   readonly logger: Logger;

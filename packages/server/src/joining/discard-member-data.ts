@@ -1,6 +1,6 @@
 import { DataDirectory } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
-import { toServerError } from '../server-error.ts';
+import { toServerError } from '../to-server-error.ts';
 
 /** The id of the member that owns a data directory. Null if there is none. Rejects with a `ServerError`. */
 export async function ownerOf(dataDir: string): Promise<bigint | null> {
