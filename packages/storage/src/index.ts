@@ -18,5 +18,5 @@ export {
 } from './snapshot-format.ts';
 export { GrowingFile, type SnapshotWriter } from './snapshot-writer.ts';
 export { StorageError, type StorageErrorCode, toStorageError } from './storage-error.ts';
-export { passedOn } from './young-garbage.ts';
+export { collectPassedDataWith, passedOn } from './young-garbage.ts';
 export { type RecoveredLog, WriteAheadLog, type WriteAheadLogOptions } from './write-ahead-log.ts';

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { setFlagsFromString } from 'node:v8';
 import { createLogger, etcdVersion, type RunningServer, ServerError, startServer } from '@quorate/server';
 import {
   ConfigurationError,
@@ -19,6 +18,7 @@ import { clientVariables } from '../client-variables.ts';
 import type { CommandParts } from '../connection.ts';
 import type { Context } from '../context.ts';
 import { type ExitCode, exitCodes } from '../exit-code.ts';
+import { letHeapGrow, tuneHeapForRequests } from '../heap-tuning.ts';
 import { SelfAdmission, type SelfAdmissionOptions } from '../self-admission/self-admission.ts';
 import { StatefulSet } from '../self-admission/stateful-set.ts';
 import { reportToServiceManager } from '../service-manager.ts';
@@ -87,9 +87,7 @@ OS/Arch: ${platform}/${arch}
 }
 
 async function serve(flags: readonly string[], given: ServeOptions, parts: CommandParts): Promise<void> {
-  // Requests survive collections while they wait for the disk. V8 would then create all later ones in its old generation,
-  // where only a full collection frees them. An embedded member does not set this, because the process is not its own.
-  setFlagsFromString('--no-allocation-site-pretenuring');
+  tuneHeapForRequests();
   const { context } = parts;
   const isSupervised = given['supervised'] === true;
   const { configuration, warnings } = configure(flags, context);
@@ -199,10 +197,7 @@ async function runMember(
       ? new CliError(error.message, { cause: error, exitCode: exitCodeFor(error) })
       : error;
   }
-  // V8 begins a full collection when its old generation has less room than the young one has size. A busy member has a large
-  // young and a small old one, and would collect again and again. So the old one may grow to three times what has survived.
-  // This is set only now, so that the garbage of the start goes early.
-  setFlagsFromString('--heap-growing-percent=200');
+  letHeapGrow();
   report?.({ kind: 'up' });
   if (report === null) reportToServiceManager(logger);
   const watch = report === null ? null : watchLeader(server, report);

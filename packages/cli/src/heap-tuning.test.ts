@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { passedOn } from './young-garbage.ts';
+import { passedOn } from '@quorate/storage';
+import { tuneHeapForRequests } from './heap-tuning.ts';
+
+tuneHeapForRequests();
 
 const answerBytes = 1024 * 1024;
 

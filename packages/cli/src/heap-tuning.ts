@@ -1,0 +1,37 @@
+// These settings change the whole process. Only `quorate serve` makes them, because a member inside another program does
+// not own its process.
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { collectPassedDataWith } from '@quorate/storage';
+
+type Collect = (options: { readonly type: 'minor' }) => unknown;
+
+/** Call this before the member starts. */
+export function tuneHeapForRequests(): void {
+  // Requests survive collections while they wait for the disk. V8 would then create all later ones in its old generation,
+  // where only a full collection frees them.
+  setFlagsFromString('--no-allocation-site-pretenuring');
+  let collect: Collect | null = null;
+  collectPassedDataWith(() => {
+    collect ??= findCollect();
+    collect({ type: 'minor' });
+  });
+}
+
+/**
+ * V8 begins a full collection when its old generation has less room than the young one has size. A busy member has a large
+ * young and a small old one, and would collect again and again. So the old one may grow to three times what has survived.
+ * Call this after the member has started, so that the garbage of the start goes early.
+ */
+export function letHeapGrow(): void {
+  setFlagsFromString('--heap-growing-percent=200');
+}
+
+/** V8 shows this function only to new contexts, and only with a flag. */
+function findCollect(): Collect {
+  if (globalThis.gc !== undefined) return globalThis.gc; // The process has the flag, and keeps it.
+  setFlagsFromString('--expose-gc');
+  const found = runInNewContext('gc') as Collect;
+  setFlagsFromString('--no-expose-gc');
+  return found;
+}
