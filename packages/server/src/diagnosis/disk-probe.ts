@@ -1,6 +1,7 @@
 import { statfs } from 'node:fs/promises';
 import type { diagnostics } from '@quorate/protocol';
 import { type FileSystem, StorageError, toStorageError } from '@quorate/storage';
+import { toSpace } from '../platform/disk-space.ts';
 
 const probeName = 'flush-probe.tmp';
 const probeCount = 10;
@@ -16,9 +17,9 @@ export async function probeDisk(fileSystem: FileSystem, directory: string): Prom
     problem: '',
   };
   try {
-    const { bavail, blocks, bsize } = await statfs(directory);
-    disk.freeBytes = bavail * bsize;
-    disk.totalBytes = blocks * bsize;
+    const { freeBytes, sizeBytes } = toSpace(await statfs(directory));
+    disk.freeBytes = freeBytes;
+    disk.totalBytes = sizeBytes;
     disk.flushUs = await flushSomeTimes(fileSystem, `${directory}/${probeName}`);
   } catch (error) {
     disk.problem = error instanceof Error ? error.message : String(error);

@@ -1,7 +1,20 @@
+import type { StatsFs } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 
 /** The space on the disk of a directory. */
 export type Space = { readonly freeBytes: number; readonly sizeBytes: number };
+
+/** The result of `statfs`. Node.js 22 and early versions of 24 have no `frsize`. */
+type BlockCounts = Pick<StatsFs, 'bavail' | 'blocks' | 'bsize'> & { readonly frsize?: number };
+
+/**
+ * Blocks are counted in `frsize`. `bsize` is the best size of a transfer: the same on most file systems, but 256 times as
+ * much on a directory that Docker Desktop shares.
+ */
+export function toSpace({ bavail, blocks, bsize, frsize = 0 }: BlockCounts): Space {
+  const blockBytes = frsize > 0 ? frsize : bsize;
+  return { freeBytes: bavail * blockBytes, sizeBytes: blocks * blockBytes };
+}
 
 /**
  * Remembers how much space a disk has. Nobody waits for the disk, which may hang: a reader gets the space at the reading
@@ -31,7 +44,7 @@ export class DiskSpace {
       this.#isAsking = false;
     };
     statfs(this.#directory).then(
-      ({ bavail, blocks, bsize }) => answered({ freeBytes: bavail * bsize, sizeBytes: blocks * bsize }),
+      (counts) => answered(toSpace(counts)),
       () => answered(null),
     );
   }
