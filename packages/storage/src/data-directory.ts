@@ -1,4 +1,4 @@
-import { dirname } from 'node:path/posix';
+import { dirname } from 'node:path';
 import { type Identity, identityPath, readIdentity, writeIdentity } from './identity-file.ts';
 import type { FileLock, FileSystem } from './file-system.ts';
 import { parseSegmentName, removeIfPresent } from './segment.ts';
@@ -72,7 +72,7 @@ export class DataDirectory {
    */
   static async open(options: DataDirectoryOptions): Promise<DataDirectory> {
     const { fileSystem } = options;
-    const path = options.path.replace(/(?<=.)\/+$/, '');
+    const path = withoutLastSlashes(options.path);
     await createDirectories(fileSystem, path);
     const lock = await takeLock(fileSystem, path);
     try {
@@ -114,7 +114,7 @@ export class DataDirectory {
     fill: (parts: NewDirectory) => Promise<void>,
   ): Promise<void> {
     const { fileSystem, identity } = options;
-    const path = options.path.replace(/(?<=.)\/+$/, '');
+    const path = withoutLastSlashes(options.path);
     const parts = { logDirectory: logDirectory(path), snapshotDirectory: snapshotDirectory(path) };
     const directories = [parts.logDirectory, parts.snapshotDirectory, stateDirectory(path)];
     await createDirectories(fileSystem, path);
@@ -197,6 +197,11 @@ export class DataDirectory {
   async close(): Promise<void> {
     await this.#lock.release();
   }
+}
+
+/** The slash of a root stays: `C:` is not `C:/`, but the current directory on that drive. */
+function withoutLastSlashes(path: string): string {
+  return path.replace(/(?<=.)(?<!^[a-z]:)\/+$/i, '');
 }
 
 function logDirectory(path: string): string {
@@ -288,8 +293,8 @@ async function syncWithParents(fileSystem: FileSystem, path: string): Promise<vo
   if (parent !== path) await syncWithParents(fileSystem, parent);
 }
 
-/** The error codes for directories that belong to other users, are read-only, or are not real. */
-const foreignDirectoryCodes: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EINVAL']);
+/** The error codes for directories that belong to other users or programs, are read-only, or are not real. */
+const foreignDirectoryCodes: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EBUSY', 'EROFS', 'EINVAL']);
 
 async function takeLock(fileSystem: FileSystem, path: string): Promise<FileLock> {
   const result = await fileSystem.lock(`${path}/lock`).catch((error: unknown) => {

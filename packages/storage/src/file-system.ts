@@ -14,7 +14,7 @@ export type OpenMode = 'read' | 'write' | 'create' | 'create-blocks';
  * The disk. It is an interface so that tests can simulate a disk and its faults.
  *
  * A promise that is rejected has an Error whose `code` is the POSIX name of the failure (`ENOSPC`, `EIO`, `EACCES`,
- * `ENOENT`, `EEXIST`, ...), as Node's own errors do. Paths are separated by `/`.
+ * `ENOENT`, `EEXIST`, ...), as Node's own errors do. Names are appended to a path with `/`, which Windows accepts too.
  *
  * The bytes of a file are durable after `File.sync`. Names that were created, renamed or removed are durable after
  * `syncDirectory` of their directory. Before that a power loss may keep, drop or tear each change, in any order. The
@@ -26,7 +26,7 @@ export interface FileSystem {
   list(directory: string): Promise<readonly string[]>;
   /** Creates a directory in an existing parent. Returns false if it exists already. */
   makeDirectory(path: string): Promise<boolean>;
-  /** Renames a file. It replaces `to` atomically if that exists. */
+  /** Renames a file. It replaces `to` atomically if that exists. `to` must not be open: Windows refuses that with `EPERM`. */
   rename(from: string, to: string): Promise<void>;
   /** Removes a file's name. Files that are open stay readable. */
   remove(path: string): Promise<void>;

@@ -5,8 +5,11 @@ import { DatabaseSync } from 'node:sqlite';
 import { DirectFile } from './direct-file.ts';
 import type { File, FileLock, FileSystem, LockResult, OpenMode } from './file-system.ts';
 import { diskErrorCode } from './storage-error.ts';
+import { flushIfSupported, retryWhileInUse } from './windows-rules.ts';
 
-/** Only the member's user may read its data. */
+const isWindows = process.platform === 'win32';
+
+/** Only the member's user may read its data. Windows ignores modes: a file inherits the permissions of its directory. */
 const directoryMode = 0o700;
 const fileMode = 0o600;
 
@@ -45,23 +48,26 @@ export class NodeFileSystem implements FileSystem {
       await fs.mkdir(path, { mode: directoryMode });
       return true;
     } catch (error) {
-      if (diskErrorCode(error) === 'EEXIST' && (await fs.stat(path)).isDirectory()) return false;
+      // For the root of a drive Windows reports EPERM.
+      const mayExist = diskErrorCode(error) === 'EEXIST' || dirname(path) === path;
+      if (mayExist && (await fs.stat(path)).isDirectory()) return false;
       throw error;
     }
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await fs.rename(from, to);
+    await changeName(async () => fs.rename(from, to));
   }
 
   async remove(path: string): Promise<void> {
-    await fs.unlink(path);
+    await changeName(async () => fs.unlink(path));
   }
 
   async syncDirectory(path: string): Promise<void> {
-    const handle = await fs.open(path, 'r');
+    // Windows flushes only what is open for writing. POSIX opens a directory only for reading.
+    const handle = await fs.open(path, isWindows ? 'r+' : 'r');
     try {
-      await handle.sync();
+      await (isWindows ? flushIfSupported(handle) : handle.sync());
     } finally {
       await handle.close();
     }
@@ -112,7 +118,7 @@ class NodeFileLock implements FileLock {
 
   async release(): Promise<void> {
     try {
-      await fs.rm(ownerPath(this.#path), { force: true });
+      await changeName(async () => fs.rm(ownerPath(this.#path), { force: true }));
     } finally {
       this.#database.close();
     }
@@ -178,6 +184,10 @@ class NodeFile implements File {
       );
     });
   }
+}
+
+function changeName(change: () => Promise<void>): Promise<void> {
+  return isWindows ? retryWhileInUse(change) : change();
 }
 
 /** Returns the file itself if the system or the file system has no direct writes. Closes it after an error. */

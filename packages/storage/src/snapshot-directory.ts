@@ -1,4 +1,4 @@
-import { dirname } from 'node:path/posix';
+import { dirname } from 'node:path';
 import type { FileSystem } from './file-system.ts';
 import { IncomingSnapshot, type SnapshotOffer } from './incoming-snapshot.ts';
 import { removeIfPresent } from './segment.ts';

@@ -6,6 +6,7 @@ import {
   type FileSystem,
   type Identity,
   SnapshotDirectory,
+  type SnapshotWriter,
   StorageError,
   WriteAheadLog,
 } from '@quorate/storage';
@@ -132,17 +133,19 @@ async function appendConfiguration(log: WriteAheadLog, configuration: Configurat
 async function moveSnapshot(snapshots: SnapshotDirectory, clusterId: bigint): Promise<void> {
   const file = await snapshots.openLatest();
   if (file === null) return;
+  let writer: SnapshotWriter | null = null;
   try {
-    const writer = await snapshots.create({ ...file.header, clusterId });
     try {
+      writer = await snapshots.create({ ...file.header, clusterId });
       for await (const content of file.content()) await writer.write(content.slice());
-      await writer.finish();
-    } catch (error) {
-      await writer.discard();
-      throw error;
+    } finally {
+      // The new file has the same name, and Windows replaces no open file.
+      await file.close();
     }
-  } finally {
-    await file.close();
+    await writer.finish();
+  } catch (error) {
+    await writer?.discard();
+    throw error;
   }
 }
 

@@ -91,22 +91,21 @@ export function testFileSystem(name: string, setUp: () => Promise<FileSystemUnde
       await assert.rejects(fileSystem.makeDirectory(`${directory}/folder/a`), { code: 'EEXIST' });
     });
 
-    test('a rename replaces the target, and files that are open follow their bytes', async () => {
+    test('a rename replaces the target, and a file that is open follows its bytes', async () => {
       const from = await fileSystem.open(`${directory}/from`, 'create');
       await from.write(bytes(1), 0);
       const to = await fileSystem.open(`${directory}/to`, 'create');
       await to.write(bytes(2), 0);
+      await to.close();
       await fileSystem.rename(`${directory}/from`, `${directory}/to`);
       await from.write(bytes(3), 0);
       const target = new Uint8Array(1);
-      await to.read(target, 0);
-      assert.deepEqual(target, bytes(2));
       const found = await fileSystem.open(`${directory}/to`, 'read');
       await found.read(target, 0);
       assert.deepEqual(target, bytes(3));
       await assert.rejects(fileSystem.open(`${directory}/from`, 'read'), { code: 'ENOENT' });
       await assert.rejects(fileSystem.rename(`${directory}/from`, `${directory}/to`), { code: 'ENOENT' });
-      for (const file of [from, to, found]) await file.close();
+      for (const file of [from, found]) await file.close();
     });
 
     test('a removed file stays readable where it is open', async () => {

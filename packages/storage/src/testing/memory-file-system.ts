@@ -11,7 +11,8 @@ export class MemoryFileSystem implements FileSystem {
   readonly #disk: MemoryDisk;
   readonly #latency: Latency | null;
   #isAlive = true;
-  #openFiles = 0;
+  /** The inode of each open file. */
+  readonly #open: MemoryInode[] = [];
 
   /** Each operation waits for `latency` before it takes effect. Default: the latency of the disk. */
   constructor(disk: MemoryDisk, latency: Latency | null = null) {
@@ -22,7 +23,7 @@ export class MemoryFileSystem implements FileSystem {
 
   /** The number of open files. If a test ends with some, there is a leak. The end of a process closes all its files. */
   get openFiles(): number {
-    return this.#isAlive ? this.#openFiles : 0;
+    return this.#isAlive ? this.#open.length : 0;
   }
 
   /** Whether the process still runs. */
@@ -74,6 +75,9 @@ export class MemoryFileSystem implements FileSystem {
       const node = source.directory.get(source.name);
       if (node === null) throw diskError('ENOENT', from);
       if (source.directory !== target.directory) throw diskError('EXDEV', from);
+      // This is the rule of Windows. With it here, every simulation shows whether the code keeps it.
+      const replaced = target.directory.get(target.name);
+      if (this.#open.some((inode) => inode === replaced)) throw diskError('EPERM', to);
       source.directory.change({ kind: 'rename', from: source.name, to: target.name, node });
     });
   }
@@ -151,7 +155,7 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   #file(inode: MemoryInode, path: string, isWritable: boolean): File {
-    this.#openFiles += 1;
+    this.#open.push(inode);
     return new MemoryFile({
       disk: this.#disk,
       fileSystem: this,
@@ -159,7 +163,7 @@ export class MemoryFileSystem implements FileSystem {
       path,
       isWritable,
       closed: () => {
-        this.#openFiles -= 1;
+        this.#open.splice(this.#open.indexOf(inode), 1);
       },
     });
   }
