@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
+import { platform } from 'node:os';
 import { join } from 'node:path';
 import { once } from 'node:events';
 import { freePorts } from '../network/free-ports.ts';
@@ -172,7 +173,8 @@ function hasEnded(process: ChildProcess): boolean {
 async function stop(process: ChildProcess, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
   if (hasEnded(process)) return;
   const exited = once(process, 'exit');
-  process.kill('SIGCONT'); // A paused process could not handle the signal.
+  // A paused process could not handle the signal. Windows has no SIGCONT, and pauses nothing.
+  if (platform() !== 'win32') process.kill('SIGCONT');
   process.kill(signal);
   const timer = setTimeout(() => process.kill('SIGKILL'), stopTimeoutMs);
   await exited;

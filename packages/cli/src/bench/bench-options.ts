@@ -35,7 +35,6 @@ export type BenchOptions = AccessOptions & {
   readonly html?: string;
 };
 
-const faultKinds = ['kill', 'stop', 'pause', 'partition'] as const;
 const keysMax = 100_000_000;
 const valueSizeMax = 1024 * 1024;
 const clientsMax = 10_000;
@@ -44,7 +43,9 @@ const roundTripMaxMs = 10_000;
 
 /** Parses the options. Throws a CliError for one that is not valid, or that the others make useless. */
 export function toBenchPlan(workload: string, options: BenchOptions, context: Context): BenchPlan {
-  const faults = list(options.fault ?? '').map((kind) => choice('--fault', kind, faultKinds));
+  const faults = list(options.fault ?? '').map((kind) =>
+    choice('--fault', kind, faultKindsOn(process.platform)),
+  );
   if (options.endpoints !== undefined) refuseLocalOptions(options);
   return {
     site:
@@ -65,6 +66,11 @@ export function toBenchPlan(workload: string, options: BenchOptions, context: Co
     faultTarget: choice('--fault-target', options.faultTarget, ['leader', 'follower']),
     repeat: count('--repeat', options.repeat, 1, 1_000),
   };
+}
+
+/** Windows has no signals that stop a process cleanly or pause it. */
+function faultKindsOn(platform: NodeJS.Platform): BenchPlan['faults'] {
+  return platform === 'win32' ? ['kill', 'partition'] : ['kill', 'stop', 'pause', 'partition'];
 }
 
 function refuseLocalOptions({ fault, compare, roundTrip }: BenchOptions): void {

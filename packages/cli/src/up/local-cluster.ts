@@ -183,10 +183,10 @@ export class LocalCluster {
     if (living.length === 0) return;
     if (wasRunning) this.#print('stopping', 'cyan');
     const all = Promise.all(living.map((member) => member.gone));
-    for (const member of living) member.kill('SIGTERM');
+    for (const member of living) member.stop();
     const force = (why: string): void => {
       this.#print(`${why}: killing ${living.filter((member) => !member.isGone).length} members`, 'yellow');
-      for (const member of living) member.kill('SIGKILL');
+      for (const member of living) member.kill();
     };
     const timer = setTimeout(() => force('members take too long to stop'), stopTimeoutMs);
     let isStopped = false;

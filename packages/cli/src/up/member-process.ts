@@ -37,6 +37,9 @@ export class MemberProcess {
     const child = spawn(program.file, [...program.args, ...args], {
       stdio: ['ignore', log, log, 'ipc'],
       env: { ...environment },
+      // Windows kills an attached child when its parent ends or their console is closed, with no time for a clean stop.
+      detached: process.platform === 'win32',
+      windowsHide: true,
     });
     closeSync(log);
     child.on('message', (message) => {
@@ -67,8 +70,13 @@ export class MemberProcess {
     return this.#isGone;
   }
 
-  kill(signal: 'SIGTERM' | 'SIGKILL'): void {
-    if (!this.#isGone) this.#child.kill(signal);
+  /** Asks the member to stop cleanly, by closing the channel. A signal cannot do that: on Windows each one kills. */
+  stop(): void {
+    if (this.#child.connected) this.#child.disconnect();
+  }
+
+  kill(): void {
+    if (!this.#isGone) this.#child.kill('SIGKILL');
   }
 }
 

@@ -1,9 +1,11 @@
-const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** What a terminal sends to all its processes: at Ctrl-C, at Ctrl-Break on Windows, and when it is closed. */
+const terminalSignals = ['SIGINT', 'SIGBREAK', 'SIGHUP'] as const;
+const signals = [...terminalSignals, 'SIGTERM'] as const;
 
 /** One Ctrl-C may send two signals: one from the terminal, and one from a parent process such as npm. */
 const echoMs = 500;
 
-/** Keeps SIGINT, SIGTERM and SIGHUP from ending this process, and resolves promises instead. */
+/** Keeps SIGTERM and the signals of a terminal from ending this process, and resolves promises instead. */
 export class StopSignals implements Disposable {
   /** Resolves at the first such signal. */
   readonly first: Promise<void>;
@@ -30,9 +32,9 @@ export class StopSignals implements Disposable {
     this.#resolveFirst();
   }
 
-  /** Ignores SIGINT and SIGHUP: a terminal sends them to all its processes, and the supervisor handles them. */
+  /** Ignores the signals of a terminal, because the supervisor gets them too and handles them. */
   leaveTerminalToSupervisor(): void {
-    for (const signal of ['SIGINT', 'SIGHUP'] as const) {
+    for (const signal of terminalSignals) {
       process.off(signal, this.#listener);
       process.on(signal, ignore);
     }

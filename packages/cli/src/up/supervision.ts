@@ -12,21 +12,24 @@ export type MemberReport =
   | { readonly kind: 'failed'; readonly message: string };
 
 /**
- * Resolves when this member must stop: at SIGTERM, or when the supervisor has ended and so has closed their channel.
+ * Resolves when this member must stop: at SIGTERM, or when the supervisor closes their channel, as its end also does.
  * Only the supervisor handles Ctrl-C, and then stops its members.
  */
 export function superviseMember(signals: StopSignals): Promise<void> {
   signals.leaveTerminalToSupervisor();
   if (process.send === undefined) return signals.first;
-  const orphaned = new Promise<void>((resolve) => {
+  // The channel may have been closed while this process loaded its code.
+  if (!process.connected) return Promise.resolve();
+  const dismissed = new Promise<void>((resolve) => {
     process.once('disconnect', resolve);
   });
-  return Promise.race([orphaned, signals.first]);
+  return Promise.race([dismissed, signals.first]);
 }
 
-/** Sends a report to the supervisor, if it is still running. */
+/** Sends a report to the supervisor, if it still listens. */
 export function reportToSupervisor(report: MemberReport): void {
-  if (process.connected) process.send?.(report);
+  // Sending fails if the supervisor has just closed the channel. Without a callback, that would be an uncaught error.
+  if (process.connected) process.send?.(report, () => undefined);
 }
 
 /** Closes the channel to the supervisor, because an open channel would keep this process from ending. */

@@ -10,6 +10,10 @@ import { freePortRange } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
 import { QuorateProcess } from '../testing/quorate-process.ts';
 import { runCommand } from '../testing/run-command.ts';
+import { resolveShape, writeClusterFiles } from './cluster-plan.ts';
+import { MemberProcess } from './member-process.ts';
+
+const commandFile = join(import.meta.dirname, '../../bin/quorate.js');
 
 async function temporary(context: TestContext): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-up-'));
@@ -120,4 +124,22 @@ test('with --tls, the members and their clients use certificates that the cluste
   assert.match(stranger.stderr, /its certificate is from an authority that is not trusted/);
   up.signal('SIGTERM');
   assert.equal(await up.exitCode(), 0);
+});
+
+test('a member that is told to stop before it has loaded its code stops, and needs no signal for that', async (context) => {
+  const directory = await temporary(context);
+  const shape = await resolveShape(directory, { members: 1, basePort: await freePortRange(2) });
+  const [plan] = await writeClusterFiles(directory, shape, []);
+  assert.ok(plan !== undefined);
+  const ended = Promise.withResolvers<string>();
+  const member = MemberProcess.start({
+    plan,
+    program: { file: process.execPath, args: ['--conditions=quorate-source', commandFile], name: 'quorate' },
+    environment: {},
+    onReport: () => undefined,
+    onExit: ended.resolve,
+  });
+  context.after(() => member.kill());
+  member.stop();
+  assert.equal(await ended.promise, 'exit code 0');
 });
