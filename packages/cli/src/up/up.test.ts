@@ -128,7 +128,13 @@ test('with --tls, the members and their clients use certificates that the cluste
 
 test('a member that is told to stop before it has loaded its code stops, and needs no signal for that', async (context) => {
   const directory = await temporary(context);
-  const shape = await resolveShape(directory, { members: 1, basePort: await freePortRange(2) });
+  const shape = await resolveShape(directory, {
+    members: 1,
+    basePort: await freePortRange(2),
+    engine: undefined,
+    replication: undefined,
+    tls: undefined,
+  });
   const [plan] = await writeClusterFiles(directory, shape, []);
   assert.ok(plan !== undefined);
   const ended = Promise.withResolvers<string>();
