@@ -1,5 +1,6 @@
 export { AutoCompaction, type AutoCompactionPolicy } from './auto-compaction.ts';
 export type { Call, CancelSignal } from './call.ts';
+export { CleanupStack } from './cleanup-stack.ts';
 export { digestRecords } from './integrity/digest-records.ts';
 export {
   defaultMembershipLimits,

@@ -6,6 +6,7 @@ import {
   SnapshotDirectory,
   WriteAheadLog,
 } from '@quorate/storage';
+import { CleanupStack } from './cleanup-stack.ts';
 import type { Clock, Logger } from './ports.ts';
 import { pause } from './pause.ts';
 import { ReplicaError } from './replica-error.ts';
@@ -60,7 +61,7 @@ export class MemberData {
     const { fileSystem, openStore, logger, path, identity, random } = options;
     const { segmentMaxBytes, recoveredCacheMaxBytes } = options;
     const segments = segmentMaxBytes === undefined ? {} : { segmentMaxBytes };
-    await using opened = new AsyncDisposableStack();
+    await using opened = new CleanupStack();
     const directory = await DataDirectory.open({ fileSystem, path, identity, random, ...segments });
     opened.defer(async () => directory.close());
     const snapshots = await SnapshotDirectory.open(fileSystem, directory.snapshotDirectory);
@@ -100,7 +101,7 @@ export class MemberData {
    * state machine caused it, it is set aside, and the next start rebuilds it.
    */
   async close(failure: unknown): Promise<void> {
-    await using closing = new AsyncDisposableStack();
+    await using closing = new CleanupStack();
     closing.defer(async () => this.directory.close());
     closing.defer(async () => {
       if (isStateDamage(failure)) await setAsideState(failure, this.directory, this.#logger);
