@@ -15,6 +15,7 @@ const sections: readonly Section[] = [
     pages: [
       'README.md',
       'docs/tour.md',
+      'docs/concepts.md',
       'docs/from-etcd.md',
       'docs/nodejs.md',
       'docs/running.md',
@@ -34,6 +35,7 @@ const sections: readonly Section[] = [
       'examples/README.md',
       'docs/compatibility.md',
       'docs/memcached.md',
+      'docs/wire-api.md',
     ],
   },
   {
@@ -41,6 +43,7 @@ const sections: readonly Section[] = [
     pages: [
       'docs/install.md',
       'docs/containers.md',
+      'deploy/kubernetes/README.md',
       'docs/kubernetes.md',
       'docs/security.md',
       'docs/configuration.md',
@@ -48,6 +51,7 @@ const sections: readonly Section[] = [
       'docs/cli.md',
       'docs/operations.md',
       'docs/monitoring.md',
+      'docs/metrics.md',
       'docs/upgrades.md',
     ],
   },
@@ -55,6 +59,7 @@ const sections: readonly Section[] = [
     text: 'How it works',
     collapsed: true,
     pages: [
+      'docs/architecture.md',
       'CONTRIBUTING.md',
       'packages/raft/DESIGN.md',
       'packages/replica/DESIGN.md',

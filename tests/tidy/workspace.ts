@@ -56,8 +56,8 @@ export type Module = {
 
 const generatedFolders: readonly string[] = ['packages/protocol/src/generated/'];
 const skippedFolders: ReadonlySet<string> = new Set(['node_modules', 'dist', '.git']);
-/** What members write who are started here. */
-const skippedPaths: ReadonlySet<string> = new Set(['data', 'quorate-data']);
+/** What members write who are started here, and what TypeDoc writes. */
+const skippedPaths: ReadonlySet<string> = new Set(['data', 'quorate-data', 'docs/api']);
 const textFile = /(\.(ts|tsx|css|js|json|md|html|yaml|yml|proto|sh|txt|conf|toml)|\/run|^LICENSE)$/;
 
 /** Reads every text file of the repository, without what is installed or built. */
@@ -70,7 +70,7 @@ export function readFiles(root: string): Map<string, string> {
         visit(path);
       } else if (item.isFile() && textFile.test(path)) {
         files.set(path, readFileSync(join(root, path), 'utf8'));
-      } else if (item.isFile() && path.endsWith('.png')) {
+      } else if (item.isFile() && /\.(png|svg)$/.test(path)) {
         files.set(path, ''); // Documents show pictures, which have no text.
       }
     }

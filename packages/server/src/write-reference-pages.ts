@@ -1,8 +1,13 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { withWireApiTables } from './api/wire-api-page.ts';
 import { etcdFlagsPage } from './configuration/etcd-flags-page.ts';
 import { referencePage } from './configuration/reference-page.ts';
+import { metricsPage } from './metrics/metrics-page.ts';
 
 // Run by `npm run generate --workspace=@quorate/server`.
 const docs = new URL('../../../docs/', import.meta.url);
 writeFileSync(new URL('configuration.md', docs), referencePage());
 writeFileSync(new URL('etcd-flags.md', docs), etcdFlagsPage());
+writeFileSync(new URL('metrics.md', docs), metricsPage());
+const wireApi = new URL('wire-api.md', docs);
+writeFileSync(wireApi, withWireApiTables(readFileSync(wireApi, 'utf8')));

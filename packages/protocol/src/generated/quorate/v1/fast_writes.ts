@@ -319,7 +319,7 @@ export const RecordResponse: MessageCodec<RecordResponse> = {
 export const fastWritesService = {
   serviceName: 'quorate.v1.FastWrites',
   methods: {
-    /** Describes how to send such writes. */
+    /** Describes how to send nilext writes. */
     describe: {
       path: '/quorate.v1.FastWrites/Describe',
       requestStream: false as const,
@@ -327,7 +327,7 @@ export const fastWritesService = {
       request: DescribeFastWritesRequest,
       response: DescribeFastWritesResponse,
     },
-    /** Makes writes durable on this member. Each message is answered by one, in the same order. */
+    /** Makes nilext writes durable on this member. Each message is answered by one, in the same order. */
     record: {
       path: '/quorate.v1.FastWrites/Record',
       requestStream: true as const,

@@ -241,7 +241,7 @@ export type SessionSummary = {
    */
   unusedMs: number;
   idleMs: number;
-  /** How many answers are kept for repeated writes, and the memory for their data. */
+  /** How many answers are kept for retried writes, and the memory for their data. */
   answers: number;
   answerBytes: number;
 };
@@ -298,6 +298,7 @@ export const SessionSummary: MessageCodec<SessionSummary> = {
 export const sessionsService = {
   serviceName: 'quorate.v1.Sessions',
   methods: {
+    /** Opens a session. A retry opens another one, which does no harm. */
     open: {
       path: '/quorate.v1.Sessions/Open',
       requestStream: false as const,

@@ -273,7 +273,7 @@ export const Peer: MessageCodec<Peer> = {
 export const diagnosticsService = {
   serviceName: 'quorate.diagnostics.v1.Diagnostics',
   methods: {
-    /** Takes a second or two, because the member flushes its disk several times and asks every peer. */
+    /** Examines the member's disk and its peers. That takes a second or two, because it flushes several times. */
     diagnose: {
       path: '/quorate.diagnostics.v1.Diagnostics/Diagnose',
       requestStream: false as const,

@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { gatewayRoutes } from '@quorate/protocol/json';
+import { accessRules } from './access/access-rules.ts';
+import { methodDescriptions } from './api.ts';
+import { storeErrors } from './error-table.ts';
+
+const protoFolder = 'packages/protocol/proto/quorate/';
+const root = new URL('../../../../', import.meta.url);
+
+/** The errors of client sessions, with what a client does about them. */
+const sessionErrors = {
+  'session-expired':
+    'Open another session. Retry there only if no earlier attempt may have had an effect: else the outcome is unknown.',
+  'answer-lost': 'The write has taken effect. Do not retry it.',
+  'too-many-answers': 'Wait for earlier answers, raise `FIRST_INCOMPLETE`, and retry.',
+  'too-many-sessions': 'Retry `Open` later, and close sessions that you do not need.',
+  'request-finished': 'Fix the client: it sent a write below its own `FIRST_INCOMPLETE`.',
+  'session-shared': 'Fix the client: two writes had one sequence number.',
+} as const;
+
+const callers = { nothing: 'anybody', login: 'users', root: 'root' } as const;
+
+/** Returns `docs/wire-api.md` with its tables written anew. Each stands between two link definitions, which are not shown. */
+export function withWireApiTables(page: string): string {
+  const tables = { methods: methodTable(), errors: errorTable() };
+  return Object.entries(tables).reduce((text, [name, table]) => {
+    const between = new RegExp(`(?<=^\\[generated ${name}\\]: #\\n).*?(?=^\\[end of ${name}\\]: #$)`, 'ms');
+    assert.match(text, between, `docs/wire-api.md has no place for the table of ${name}`);
+    return text.replace(between, () => `\n${table}\n`);
+  }, page);
+}
+
+function methodTable(): string {
+  const declared = declaredMethods();
+  const rows = methodDescriptions
+    .filter(({ path }) => path.startsWith('/quorate.'))
+    .map(({ path, requestStream }) => {
+      const [method, rule] = [declared.get(path), accessRules.get(path)];
+      assert(method !== undefined && rule !== undefined, `${path} has no declaration or no access rule`);
+      const route = Object.keys(gatewayRoutes).find((each) => gatewayRoutes[each] === path);
+      const notes = [
+        method.comment,
+        requestStream ? 'A stream in both directions.' : '',
+        route === undefined ? '' : `JSON: \`${route}\``,
+      ];
+      const link = `[\`${path.slice(1)}\`](../${protoFolder}${method.file})`;
+      return `| ${link} | ${callers[rule.needs]} | ${notes.filter((note) => note !== '').join(' ')} |\n`;
+    });
+  return `| Method | For | What it does |\n|---|---|---|\n${rows.join('')}`;
+}
+
+/** The file and the comment of each method in Quorate's .proto files, by its path. No file has two services. */
+function declaredMethods(): Map<string, { readonly file: string; readonly comment: string }> {
+  const methods = new Map<string, { readonly file: string; readonly comment: string }>();
+  const folder = new URL(protoFolder, root);
+  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    if (!name.endsWith('.proto')) continue;
+    const file = name.replaceAll('\\', '/');
+    const text = readFileSync(new URL(file, folder), 'utf8');
+    const service = `${/^package (.+);/m.exec(text)?.[1]}.${/^service (\w+)/m.exec(text)?.[1]}`;
+    for (const [, lines = '', method] of text.matchAll(/((?:^ *\/\/.*\n)*)^ *rpc (\w+)/gm)) {
+      const comment = lines.replaceAll(/^ *\/\//gm, '').replaceAll('\n', '').trim();
+      assert(comment !== '', `${file} does not say what ${method} does`);
+      methods.set(`/${service}/${method}`, { file, comment });
+    }
+  }
+  return methods;
+}
+
+function errorTable(): string {
+  const rows = Object.entries(sessionErrors).map(([code, advice]) => {
+    const { status, message } = storeErrors[code as keyof typeof sessionErrors];
+    return `| \`${status.toUpperCase().replaceAll('-', '_')}\` | \`${message}\` | ${advice} |\n`;
+  });
+  return `| Status | Message | What to do |\n|---|---|---|\n${rows.join('')}`;
+}
