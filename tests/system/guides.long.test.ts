@@ -29,6 +29,11 @@ test('from etcd to Quorate', { skip: missingForEtcd }, async () => {
   await guide.succeeds(
     `lease=$(${atEtcd} lease grant 3600 | cut -d' ' -f2); ${atEtcd} put --lease=$lease worker/1 here`,
   );
+  // Keys with a lease that a shell would mangle: one ends in a space, and one is no text.
+  await guide.succeeds(`${atEtcd} put owner nobody`);
+  await guide.succeeds(
+    `lease=$(${atEtcd} lease grant 3600 | cut -d' ' -f2); for key in 'owner ' $'line\\n\\xff'; do ${atEtcd} put --lease=$lease "$key" here; done`,
+  );
 
   await using cluster = guide.start(up);
   await cluster.prints(/Ready: /);
@@ -43,7 +48,16 @@ test('from etcd to Quorate', { skip: missingForEtcd }, async () => {
 
   await guide.succeeds(deleteLeased);
   const copied = await guide.succeeds(`quorate get --all --endpoints 127.0.0.1:${base}`);
-  assert.equal(copied, 'color\tblue\nsize\tvery large\n');
+  assert.equal(copied, 'color\tblue\nowner\tnobody\nsize\tvery large\n');
+});
+
+test('two clusters that do not answer do not count as equal', async () => {
+  await using directory = await TemporaryDirectory.create();
+  const [etcd = 0, quorate = 0] = await freePorts(2);
+  const guide = await Guide.open('docs/from-etcd.md', directory.path, { 2379: etcd, 12379: quorate });
+  const { code, stdout } = await guide.run(guide.commands[2]);
+  assert.notEqual(code, 0);
+  assert.equal(stdout, '');
 });
 
 test('ten minutes with Quorate', async () => {
