@@ -27,7 +27,8 @@ export default defineConfig({
   buildEnd: ({ outDir }) => {
     copyStaticFiles(outDir);
   },
-  vite: { plugins: [serveStaticFiles()] },
+  // Vite would take every HTML file of the repository for an entry, also the templates of the console and the playground.
+  vite: { plugins: [serveStaticFiles()], optimizeDeps: { entries: [] } },
   themeConfig: {
     logo: '/images/logo.svg',
     nav: [
