@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { findEtcd, quorateSystem, type System } from '@quorate/bench';
 import type { Engine } from './options.ts';
 
-const commandLine = join(import.meta.dirname, '../../packages/cli/bin/quorate.js');
+const commandLine = join(import.meta.dirname, '../../bin/quorate.js');
 
 /** Quorate, and etcd if it is wanted and installed, in the order of the measurements. `flags` apply to all members. */
 export function chooseSystems(

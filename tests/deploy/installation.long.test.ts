@@ -6,6 +6,7 @@ import { before, describe, test } from 'node:test';
 import { type CommandResult, missingCommand, runCommand } from '../system/harness/command.ts';
 import { eventually } from '../system/harness/eventually.ts';
 import { freePortRange, freePorts } from '../system/harness/free-ports.ts';
+import { withDist } from '../system/harness/installed-package.ts';
 import { TemporaryDirectory } from '../system/harness/temporary-directory.ts';
 import { UpProcess } from '../system/harness/up-process.ts';
 import { missingPrivateHost, PrivateHost } from './private-host.ts';
@@ -23,7 +24,10 @@ async function build(script: string): Promise<string> {
 }
 
 before(async () => {
-  await build('deploy/executable/build.ts');
+  await withDist(async () => {
+    await build('release/build.ts');
+    await build('deploy/executable/build.ts');
+  });
 });
 
 describe('the executable', () => {

@@ -7,7 +7,7 @@ import test from 'node:test';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
-const command = join(import.meta.dirname, '../bin/quorate.js');
+const command = join(import.meta.dirname, '../../../bin/quorate.js');
 
 test('in a checkout, the command runs the sources with the pinned Node.js, and returns their exit code', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-node-'));

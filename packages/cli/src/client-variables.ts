@@ -6,4 +6,6 @@ export const clientVariables = {
   key: 'QUORATE_KEY',
   user: 'QUORATE_USER',
   password: 'QUORATE_PASSWORD',
+  /** For bin/pinned-node.js. */
+  noNodeDownload: 'QUORATE_NO_NODE_DOWNLOAD',
 } as const;

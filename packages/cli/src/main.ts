@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { isSea } from 'node:sea';
 import type { Program } from './context.ts';
 import { exitCodes } from './exit-code.ts';
 import { runQuorate } from './run.ts';
@@ -27,10 +26,11 @@ void runQuorate(process.argv.slice(2), {
 });
 
 function thisProgram(): Program {
-  if (isSea()) return { file: process.execPath, args: [], name: process.argv0 };
-  return {
-    file: process.execPath,
-    args: [...process.execArgv, join(import.meta.dirname, '../bin/quorate.js')],
-    name: import.meta.filename.endsWith('.ts') ? 'npx quorate' : 'quorate',
-  };
+  const file = process.execPath;
+  // Bun has no such module.
+  if (process.getBuiltinModule('node:sea')?.isSea()) return { file, args: [], name: process.argv0 };
+  const isCheckout = import.meta.filename.endsWith('.ts');
+  const command = join(import.meta.dirname, isCheckout ? '../../..' : '..', 'bin/quorate.js');
+  const isInPath = !isCheckout && env['npm_command'] !== 'exec';
+  return { file, args: [...process.execArgv, command], name: isInPath ? 'quorate' : 'npx quorate' };
 }

@@ -13,7 +13,7 @@ registerHooks({ load(url, context, next) { console.error(url); return next(url, 
 /** The files of the repository that a command line loads. */
 async function modulesOf(args: readonly string[]): Promise<string[]> {
   const hook = `data:text/javascript,${encodeURIComponent(printModules)}`;
-  const command = join(repository, 'packages/cli/bin/quorate.js');
+  const command = join(repository, 'bin/quorate.js');
   const nodeArgs = ['--conditions=quorate-source', `--import=${hook}`, command, ...args];
   const output = await new Promise<string>((resolve) => {
     execFile(process.execPath, nodeArgs, (_error, _stdout, stderr) => resolve(stderr));
@@ -24,8 +24,9 @@ async function modulesOf(args: readonly string[]): Promise<string[]> {
 
 test('a command loads neither the server nor other commands', async () => {
   const modules = await modulesOf(['--endpoints', '127.0.0.1:1', 'get', 'color']);
-  const packages = new Set(modules.map((path) => /^\w+\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? path));
+  const packages = new Set(modules.map((path) => /^bin|^\w+\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? path));
   assert.deepEqual([...packages].toSorted(), [
+    'bin',
     'node_modules/commander',
     'packages/cli',
     'packages/client',

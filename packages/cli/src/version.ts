@@ -1,12 +1,6 @@
-import { createRequire } from 'node:module';
-import { getAsset, isSea } from 'node:sea';
+import manifest from '../package.json' with { type: 'json' };
 
-/** The version of this package, from its package.json: the same folder above `src` and `dist`. */
+/** The version of Quorate. */
 export function readVersion(): string {
-  const manifest: unknown = isSea()
-    ? JSON.parse(getAsset('cli/package.json', 'utf8'))
-    : createRequire(import.meta.url)('../package.json');
-  if (typeof manifest === 'object' && manifest !== null && 'version' in manifest)
-    return String(manifest.version);
-  return 'unknown';
+  return manifest.version;
 }

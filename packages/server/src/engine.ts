@@ -1,4 +1,4 @@
-import { type Engine, EngineError, MemoryEngine } from '@quorate/kv';
+import { type Engine, MemoryEngine } from '@quorate/kv';
 import type { ServerConfiguration } from './configuration/server-configuration.ts';
 import { ServerError } from './server-error.ts';
 
@@ -25,7 +25,7 @@ async function importLmdb(): Promise<typeof import('@quorate/kv/lmdb')> {
   try {
     return await import('@quorate/kv/lmdb');
   } catch (error) {
-    if (error instanceof EngineError) throw error;
+    if (error instanceof ServerError) throw error;
     const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
     const message = `the engine lmdb cannot be loaded: install the package lmdb, or choose engine sqlite (${reason})`;
     throw new ServerError('engine-unavailable', message, error);

@@ -128,7 +128,7 @@ export class Pod {
       [
         ...['netns', 'exec', namespace, 'unshare', '--mount', 'sh', '-c', containerScript, 'sh'],
         ...['/mnt', String(runAsUser), String(runAsGroup)],
-        ...[node, '--conditions=quorate-source', '/quorate/packages/cli/bin/quorate.js'],
+        ...[node, '--conditions=quorate-source', '/quorate/bin/quorate.js'],
         ...(this.container.args ?? []),
       ],
       {

@@ -1,10 +1,11 @@
+import assert from 'node:assert/strict';
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
 const repository = join(import.meta.dirname, '../../..');
-const commandLine = join(repository, 'packages/cli/bin/quorate.js');
+const commandLine = join(repository, 'bin/quorate.js');
 
 /** The time limit of a command. Its test then fails. */
 const defaultTimeoutMs = 300_000;
@@ -52,6 +53,17 @@ export async function runCommand(
     text(child.stderr),
   ]);
   return { code: typeof code === 'number' ? code : null, stdout, stderr };
+}
+
+/** Runs a command that must end with status 0. */
+export async function succeed(
+  file: string,
+  args: readonly string[],
+  options: CommandOptions = {},
+): Promise<CommandResult> {
+  const result = await runCommand(file, args, options);
+  assert.equal(result.code, 0, `${file} ${args.join(' ')}\n${result.stdout}${result.stderr}`);
+  return result;
 }
 
 /** A value for `skip` of a test that needs the command `file`: false if it is installed, else a reason. */

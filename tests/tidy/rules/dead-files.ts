@@ -44,7 +44,8 @@ export function deadFiles(workspace: Workspace): Violation[] {
 
 function productionEntries(workspace: Workspace): Set<string> {
   const entries = new Set<string>();
-  for (const { directory, manifest } of workspace.packages) {
+  const root = { directory: '.', manifest: workspace.rootManifest };
+  for (const { directory, manifest } of [...workspace.packages, root]) {
     const exported = Object.values(manifest.exports).map((conditions) => conditions['quorate-source'] ?? '');
     for (const target of exported) {
       entries.add(posix.join(directory, sourceOfTarget(target)));
@@ -64,8 +65,7 @@ function productionEntries(workspace: Workspace): Set<string> {
     if (/^examples\/[^/]+\/main\.ts$/.test(path)) entries.add(path); // People start them.
     if (/^docs\/\.vitepress\/(config|theme\/index)\.ts$/.test(path)) entries.add(path); // VitePress loads them.
   }
-  const scripts = Object.values(workspace.rootManifest.scripts).join(' ');
-  for (const path of pathsIn(`${scripts} ${workspace.files.get('.ci/run') ?? ''}`)) {
+  for (const path of pathsIn(workspace.files.get('.ci/run') ?? '')) {
     entries.add(path);
   }
   return entries;

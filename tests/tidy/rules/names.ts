@@ -8,7 +8,7 @@ const kebabCase = /^[a-z0-9]+(-[a-z0-9]+)*((\.(property|long))?\.test)?\.tsx?$/;
 /** File and folder names say what is inside: kebab-case, no drawer names, `index.ts` only as an entry. */
 export function names(workspace: Workspace): Violation[] {
   const entries = new Set(['docs/.vitepress/theme/index.ts']); // VitePress wants this name.
-  for (const owner of workspace.packages) {
+  for (const owner of [...workspace.packages, { directory: '.', manifest: workspace.rootManifest }]) {
     for (const conditions of Object.values(owner.manifest.exports)) {
       entries.add(posix.join(owner.directory, conditions['quorate-source'] ?? ''));
     }

@@ -1,17 +1,8 @@
-import { readFileSync } from 'node:fs';
-import { getAsset, isSea } from 'node:sea';
 import type { BenchResults } from '../run/result.ts';
 import { type Chart, chartsOf } from './charts.ts';
+import { readPart } from './page-parts.ts';
 import type { Summary } from './summary.ts';
 import type { Table } from './tables.ts';
-
-/** The files that become parts of the page. The folder `page` is beside the sources as well as beside the built files. */
-const parts = {
-  'uplot.css': () => import.meta.resolve('uplot/dist/uPlot.min.css'),
-  'uplot.js': () => import.meta.resolve('uplot/dist/uPlot.iife.min.js'),
-  'report.css': () => new URL('../../page/report.css', import.meta.url).href,
-  'report.js': () => new URL('../../page/report.js', import.meta.url).href,
-};
 
 export function formatHtml(summary: Summary, results: BenchResults): string {
   return formatPage('Quorate benchmark', summary, chartsOf(results));
@@ -53,11 +44,6 @@ function formatTable({ headings, rows, numbersFrom }: Table): string {
     return `<tr>${formatted.join('')}</tr>`;
   };
   return `<table>${line('th', headings)}${rows.map((row) => line('td', row)).join('\n')}</table>`;
-}
-
-/** The executable has the parts as assets. */
-function readPart(name: keyof typeof parts): string {
-  return isSea() ? getAsset(`bench/${name}`, 'utf8') : readFileSync(new URL(parts[name]()), 'utf8');
 }
 
 /** JSON that cannot end the script that it is in. */

@@ -1,3 +1,5 @@
-/** The library in the package `quorate`: runs a member of a replicated store inside a program. */
+/** The library in the package `quorate`: the client, and a member of a replicated store that runs inside a program. */
+export * from '@quorate/client';
+export { ConfigurationError, ServerError, type ServerErrorCode } from '@quorate/server/internal';
 export type { OpenMemberOptions } from './member-options.ts';
 export { type EmbeddedMember, openMember } from './open-member.ts';

@@ -12,7 +12,7 @@ export class QuorateProcess implements AsyncDisposable {
   #isGone = false;
 
   constructor(args: readonly string[], directory: string) {
-    const entry = join(import.meta.dirname, '../../bin/quorate.js');
+    const entry = join(import.meta.dirname, '../../../../bin/quorate.js');
     this.#child = spawn(process.execPath, ['--conditions=quorate-source', entry, ...args], {
       cwd: directory,
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -44,7 +44,7 @@ export async function runCommand(
     directory: options.directory ?? import.meta.dirname,
     program: {
       file: process.execPath,
-      args: [...process.execArgv, join(import.meta.dirname, '../../bin/quorate.js')],
+      args: [...process.execArgv, join(import.meta.dirname, '../../../../bin/quorate.js')],
       name: 'quorate',
     },
     ...(options.signal === undefined ? {} : { signal: options.signal }),

@@ -1,20 +1,23 @@
-// Not by name: Node.js has `getAssetKeys` only since 24.8.
-import * as sea from 'node:sea';
-import { getCallSites } from 'node:util';
+// Not by name: an old Node.js must get as far as the check of its version.
+import * as util from 'node:util';
 
-/** A source file in the bundle that the executable runs. */
-type BundledFile = { readonly file: string; readonly firstLine: number };
+/** A source file in a bundle. */
+type BundledFile = { readonly chunk: string; readonly firstLine: number; readonly source: string };
 
 /** The number of stack frames to search. pino's own frames are on top. */
 const framesMax = 8;
 const filesOfLogger = /\/node_modules\/pino\/|\/logging\/(?:create-logger|find-caller)\.[jt]s$/;
-const bundle = readBundle();
+// release/source-table.ts adds ` chunk,line,source` for each file. The one chunk of the executable has no name.
+const bundledFiles = parseTable('sources of the bundle:');
 
-/** The place of the logging call: folder, file and line, such as `server/publication.ts:84`. An executable has no lines. */
+/** The place of the logging call: folder, file and line, such as `server/publication.ts:84`. A bundle has no lines. */
 export function findCaller(): string {
-  for (const { scriptName, lineNumber } of getCallSites(framesMax)) {
-    const bundled = bundle?.findLast(({ firstLine }) => firstLine <= lineNumber);
-    const file = bundled?.file ?? scriptName;
+  for (const { scriptName, lineNumber } of util.getCallSites(framesMax)) {
+    const script = scriptName.replaceAll('\\', '/');
+    const bundled = bundledFiles.findLast(
+      ({ chunk, firstLine }) => firstLine <= lineNumber && script.endsWith(chunk),
+    );
+    const file = bundled === undefined ? script : `/${bundled.source}`;
     if (filesOfLogger.test(file)) continue;
     const folders = file.split('/').filter((name) => name !== 'src' && name !== 'dist');
     return folders.slice(-2).join('/') + (bundled === undefined ? `:${lineNumber}` : '');
@@ -22,8 +25,10 @@ export function findCaller(): string {
   return 'unknown';
 }
 
-/** The files of the bundle in their order, or null if this process runs files. */
-function readBundle(): readonly BundledFile[] | null {
-  const asset = 'server/bundle.json';
-  return sea.isSea() && sea.getAssetKeys().includes(asset) ? JSON.parse(sea.getAsset(asset, 'utf8')) : null;
+function parseTable(table: string): readonly BundledFile[] {
+  return Array.from(table.matchAll(/ (\S*),(\d+),(\S+)/g), ([, chunk = '', line, source = '']) => ({
+    chunk,
+    firstLine: Number(line),
+    source,
+  }));
 }

@@ -1,0 +1,17 @@
+// Builds dist/: the package `quorate`, from which the image, the executable and the Debian package are made.
+import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { bundlePackage } from './bundle.ts';
+import { writeDeclarations } from './declarations.ts';
+import { dist, root } from './root-package.ts';
+import { licensesOf } from './licenses.ts';
+
+mkdirSync(dist, { recursive: true });
+for (const built of globSync(['*.js', '*.js.map', 'types'], { cwd: dist }))
+  rmSync(join(dist, built), { recursive: true });
+const [modules] = await Promise.all([bundlePackage(), writeDeclarations()]);
+// The reports of `quorate bench` contain uPlot. The console names what it contains in a file of its own.
+writeFileSync(
+  join(dist, 'contained-licenses.txt'),
+  licensesOf([...modules, join(root, 'node_modules/uplot')]),
+);

@@ -1,0 +1,48 @@
+import { basename } from 'node:path';
+import { build, type Plugin, type PreRenderedChunk } from 'rolldown';
+import { builtinsFromProcess, sourceOptions } from './bundle-options.ts';
+import { inlinedFiles } from './inlined-files.ts';
+import { sourceTable } from './source-table.ts';
+import { dist, entries, frameworks } from './root-package.ts';
+
+/** lmdb is native and optional. The bundlers of users must not see that it is loaded, or they would try to include it. */
+const hiddenLmdb: Plugin = {
+  name: 'hidden-lmdb',
+  resolveId: (id) => (id === 'lmdb' ? '\0lmdb' : null),
+  load: (id) =>
+    id === '\0lmdb'
+      ? `const load = process.getBuiltinModule('node:module').createRequire(import.meta.url ?? process.argv[1]);
+        module.exports = load('lmdb');`
+      : null,
+};
+
+/**
+ * Writes the command and the library to dist/, with all packages that they need. They share their chunks, and each loads
+ * only what it uses. Returns the files that are contained.
+ */
+export async function bundlePackage(): Promise<readonly string[]> {
+  const library = entries.map((entry) => [basename(entry.default, '.js'), entry['quorate-source']]);
+  const { output } = await build({
+    ...sourceOptions,
+    input: { main: 'packages/cli/src/main.ts', ...Object.fromEntries(library) },
+    external: [...frameworks],
+    plugins: [inlinedFiles(), hiddenLmdb, builtinsFromProcess('require-call'), sourceTable],
+    output: {
+      dir: dist,
+      chunkFileNames: chunkName,
+      polyfillRequire: false,
+      // For the table of sources, also that of the executable. They are not packed.
+      sourcemap: 'hidden',
+      sourcemapExcludeSources: true,
+      comments: { jsdoc: false },
+      banner: ({ isEntry, name }) => (isEntry && name !== 'main' ? "import '../bin/check-node.js';" : ''),
+    },
+  });
+  return output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
+}
+
+/** rolldown would call the chunk of every package `src`. */
+function chunkName({ name, moduleIds }: PreRenderedChunk): string {
+  const folder = /packages.(\w+).src.index\.ts$/.exec(moduleIds.at(-1) ?? '')?.[1];
+  return `chunk-${folder ?? name}.js`;
+}

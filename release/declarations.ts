@@ -1,0 +1,40 @@
+import { execFile } from 'node:child_process';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join, posix } from 'node:path';
+import { promisify } from 'node:util';
+import { dist, entries, root } from './root-package.ts';
+import { structural } from './structural-types.ts';
+
+/** Where release/tsconfig.types.json puts the declarations of all sources. */
+const emitted = join(dist, 'all-types');
+
+/** Writes to dist/types the declarations that the exports need. They import each other by path, not by package. */
+export async function writeDeclarations(): Promise<void> {
+  const tsc = join(root, 'node_modules/typescript/bin/tsc');
+  await promisify(execFile)(process.execPath, [tsc, '-p', 'release/tsconfig.types.json'], { cwd: root });
+  // Sources, by their paths below packages/. The loop also visits what it adds.
+  const needed = new Set(entries.map((entry) => posix.relative('packages', entry['quorate-source'])));
+  for (const source of needed) {
+    const name = source.replace(/\.ts$/, '.d.ts');
+    const folder = posix.dirname(source);
+    const text = readFileSync(join(emitted, name), 'utf8').replaceAll(
+      /(?<=from |import\()['"]((?:\.|@quorate\/)[^'"]*)['"]/g,
+      (_, specifier: string) => {
+        const target = specifier.startsWith('.') ? posix.join(folder, specifier) : sourceOf(specifier);
+        needed.add(target);
+        return `'./${posix.relative(folder, target).replace(/\.ts$/, '.js')}'`;
+      },
+    );
+    const file = join(dist, 'types', name);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, structural(text));
+  }
+  rmSync(emitted, { recursive: true });
+}
+
+/** The source of an export such as `@quorate/server/configuration`. */
+function sourceOf(specifier: string): string {
+  const [, folder = '', ...subpath] = specifier.split('/');
+  const { exports } = JSON.parse(readFileSync(join(root, 'packages', folder, 'package.json'), 'utf8'));
+  return posix.join(folder, exports[['.', ...subpath].join('/')]['quorate-source']);
+}

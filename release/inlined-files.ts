@@ -1,0 +1,94 @@
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { basename, join, normalize } from 'node:path';
+import { compileFunction } from 'node:vm';
+import { build, type Plugin } from 'rolldown';
+import { builtinsFromProcess, sourceOptions } from './bundle-options.ts';
+import { root } from './root-package.ts';
+
+/**
+ * The modules that find files beside themselves, each with a replacement that contains the files. So the code also works
+ * in the executable, and in the bundles of users.
+ */
+const replacements: Readonly<Record<string, (path: string) => Promise<string> | string>> = {
+  'packages/kv/src/engine/start-thread.ts': (path) =>
+    threads(path, {
+      'engine/sqlite-checkpoint-worker': 'packages/kv/src/engine/sqlite-checkpoint-worker.ts',
+      'record-worker': 'packages/kv/src/record-worker.ts',
+    }),
+  'packages/bench/src/thread.ts': (path) =>
+    threads(path, {
+      './clock/alarm-worker': 'packages/bench/src/clock/alarm-worker.ts',
+      './load/load-worker': 'packages/bench/src/load/load-worker.ts',
+    }),
+  'packages/bench/src/report/page-parts.ts': () =>
+    `const parts = ${textsOf({
+      'uplot.css': 'node_modules/uplot/dist/uPlot.min.css',
+      'uplot.js': 'node_modules/uplot/dist/uPlot.iife.min.js',
+      'report.css': 'packages/bench/page/report.css',
+      'report.js': 'packages/bench/page/report.js',
+    })};
+    export const readPart = (name) => parts[name];`,
+  'packages/console/src/serving/read-files.ts': () =>
+    `const contents = new Map(Object.entries(${textsOf(buildConsole())}).map(([name, text]) => [name, Buffer.from(text)]));
+    export const readFiles = async () => contents;`,
+};
+
+export function inlinedFiles(): Plugin {
+  const byPath = new Map(Object.entries(replacements).map(([file, make]) => [join(root, file), make]));
+  const unused = new Set(byPath.keys());
+  return {
+    name: 'inlined-files',
+    load(id) {
+      unused.delete(normalize(id));
+      return byPath.get(normalize(id))?.(id) ?? null;
+    },
+    buildEnd(error) {
+      if (error === undefined && unused.size > 0)
+        throw new Error(`nothing imports ${[...unused].join(', ')}`);
+    },
+  };
+}
+
+/**
+ * Replaces the module at `path` by a `startThread` that contains these scripts, each together with what it imports. A
+ * thread can start those that are listed before it.
+ */
+async function threads(path: string, sources: Readonly<Record<string, string>>): Promise<string> {
+  const scripts: Record<string, string> = {};
+  const starter = (): string => `import { Worker } from 'node:worker_threads';
+    const scripts = ${JSON.stringify(scripts)};
+    export const startThread = (script, workerData) => new Worker(scripts[script], { workerData, eval: true });`;
+  for (const [name, input] of Object.entries(sources)) {
+    const { output } = await build({
+      ...sourceOptions,
+      input,
+      // Without imports, a script runs as a module and as CommonJS. The flags of the host decide that.
+      plugins: [
+        builtinsFromProcess('all'),
+        { name: 'threads', load: (id) => (id === path ? starter() : null) },
+      ],
+      treeshake: { moduleSideEffects: false },
+      write: false,
+      output: { codeSplitting: false, comments: false, polyfillRequire: false },
+    });
+    const code = `(async () => { 'use strict';\n${output[0].code.replace(/^export \{ ?\};$/m, '')}\n})();`;
+    compileFunction(code, [], { filename: input }); // Throws if something is left that only a module may have.
+    scripts[name] = code;
+  }
+  return starter();
+}
+
+/** Returns the paths of the console's files, by their names. */
+function buildConsole(): Readonly<Record<string, string>> {
+  const directory = 'packages/console/dist/files';
+  execFileSync(process.execPath, ['packages/console/bundle.ts'], { cwd: root, stdio: 'inherit' });
+  const files = readdirSync(join(root, directory)).map((name) => join(directory, name));
+  return Object.fromEntries(files.map((file) => [basename(file), file]));
+}
+
+/** An object literal with the texts of files. */
+function textsOf(files: Readonly<Record<string, string>>): string {
+  const texts = Object.entries(files).map(([name, file]) => [name, readFileSync(join(root, file), 'utf8')]);
+  return JSON.stringify(Object.fromEntries(texts));
+}

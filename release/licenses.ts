@@ -1,0 +1,24 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+const rule = `\n${'-'.repeat(80)}\n\n`;
+
+/** The licenses of the packages to which these files belong. They must go wherever the code goes. */
+export function licensesOf(files: readonly string[]): string {
+  const directories = new Map<string, string>();
+  for (const file of files) {
+    const [directory, name] =
+      /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file.replaceAll('\\', '/')) ?? [];
+    if (directory !== undefined && name !== undefined) directories.set(name, directory);
+  }
+  return Array.from(directories, ([name, directory]) => licenseOf(name, directory))
+    .sort()
+    .join('');
+}
+
+export function licenseOf(name: string, directory: string): string {
+  // The npm package of Node.js has the license in a package for each platform.
+  const [license] = globSync(['LICEN[CS]E*', 'node_modules/node-*/LICENSE'], { cwd: directory });
+  if (license === undefined) throw new Error(`there is no license in ${directory}: run npm ci`);
+  return `${name}\n\n${readFileSync(join(directory, license), 'utf8')}${rule}`;
+}

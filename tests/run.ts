@@ -1,0 +1,60 @@
+// Runs a suite of tests, for the npm scripts: their shell may be that of Windows. Further arguments go to `node --test`.
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+
+type Suite = {
+  readonly files: readonly string[];
+  readonly flags: readonly string[];
+  readonly variables: Readonly<Record<string, string>>;
+};
+
+const root = join(import.meta.dirname, '..');
+const compileCache = { NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/quorate') };
+
+const suites: Readonly<Record<string, Suite>> = {
+  quick: {
+    files: [
+      'packages/*/src/**/!(*.long).test.ts',
+      'tests/**/!(*.long).test.ts',
+      'benchmarks/src/**/!(*.long).test.ts',
+      'release/*.test.ts',
+    ],
+    flags: ['--test-timeout=600000', '--test-concurrency=4'],
+    variables: compileCache,
+  },
+  long: {
+    files: [
+      'packages/*/src/**/*.long.test.ts',
+      'packages/*/src/**/*.property.test.ts',
+      'tests/**/*.long.test.ts',
+    ],
+    flags: [
+      '--test-timeout=1800000',
+      '--test-concurrency=2',
+      `--test-shard=${process.env['QUORATE_TEST_PART'] ?? '1/1'}`,
+    ],
+    variables: { ...compileCache, QUORATE_PROPERTY_RUNS: '600' },
+  },
+  secure: {
+    files: [
+      'tests/system/{bad-requests,bad-start,command-line,disaster.long,durability,elections.long}.test.ts',
+      'tests/system/{exactly-once.long,fast-writes,follower-failure,full-disk,leader-failure}.test.ts',
+      'tests/system/{lease-commands,leases.long,membership,membership.long,self-repair,snapshots,watch}.test.ts',
+    ],
+    flags: ['--test-timeout=600000', '--test-concurrency=3'],
+    variables: { ...compileCache, QUORATE_TEST_SECURE: '1' },
+  },
+  containers: { files: ['tests/containers/*.test.ts'], flags: [], variables: {} },
+};
+
+const [name = '', ...moreFlags] = process.argv.slice(2);
+const suite = suites[name];
+if (suite === undefined) throw new Error(`name one of the suites ${Object.keys(suites).join(', ')}`);
+const flags = ['--conditions=quorate-source', '--test', '--test-reporter=spec', ...suite.flags, ...moreFlags];
+const { status, error } = spawnSync(process.execPath, [...flags, ...suite.files], {
+  cwd: root,
+  env: { ...process.env, ...suite.variables },
+  stdio: 'inherit',
+});
+if (error !== undefined) throw error;
+process.exitCode = status ?? 1;
