@@ -137,7 +137,8 @@ async function listen(server: Server, url: string, option: string): Promise<void
   await new Promise<void>((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => reject(toServerError(error, url, option));
     server.once('error', fail);
-    server.listen(address, () => {
+    // In a worker of node:cluster, the primary would otherwise deal out one port's connections to several members.
+    server.listen({ ...address, exclusive: true }, () => {
       server.off('error', fail);
       resolve();
     });
