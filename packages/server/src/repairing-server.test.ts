@@ -13,6 +13,8 @@ class SimulatedServer implements RunningServer {
   readonly memcachedUrls = [];
   readonly peerUrls = [];
   readonly methods = new Map();
+  readonly readiness = Promise.withResolvers<void>();
+  readonly ready = this.readiness.promise;
   readonly #failing = Promise.withResolvers<Error>();
   readonly failed = this.#failing.promise;
   readonly #closeFailure: Error | null;
@@ -30,6 +32,10 @@ class SimulatedServer implements RunningServer {
     assert.fail('nobody asks');
   }
 
+  peers(): never {
+    assert.fail('nobody asks');
+  }
+
   async close(): Promise<void> {
     this.isClosed = true;
     if (this.#closeFailure !== null) throw this.#closeFailure;
@@ -37,6 +43,17 @@ class SimulatedServer implements RunningServer {
 }
 
 const damage = new EngineError('damaged', 'the state machine is damaged', { path: 'state' });
+
+test('is ready when a repaired member is', async () => {
+  const [damaged, repaired] = [new SimulatedServer(), new SimulatedServer()];
+  const starts = [damaged, repaired].values();
+  const start = async (): Promise<RunningServer> => starts.next().value ?? assert.fail('a third start');
+  const server = await RepairingServer.open(start, { logger: new RecordingLogger() });
+  damaged.fail(damage);
+  repaired.readiness.resolve();
+  await server.ready;
+  await server.close();
+});
 
 test('calling off the start has no effect on a repair long afterwards', async () => {
   const calledOff = new AbortController();

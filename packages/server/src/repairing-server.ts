@@ -21,10 +21,12 @@ export type RepairingServerOptions = {
  * other members. Clients lose their connections meanwhile.
  */
 export class RepairingServer implements RunningServer {
+  readonly ready: Promise<void>;
   /** Resolves when the member has stopped and a restart would not help. */
   readonly failed: Promise<Error>;
   readonly #start: Start;
   readonly #logger: Logger;
+  readonly #readiness = Promise.withResolvers<void>();
   readonly #failing = Promise.withResolvers<Error>();
   readonly #closing = new AbortController();
   readonly #supervision: Promise<void>;
@@ -40,6 +42,7 @@ export class RepairingServer implements RunningServer {
     this.#server = server;
     this.#start = start;
     this.#logger = logger;
+    this.ready = this.#readiness.promise;
     this.failed = this.#failing.promise;
     this.#supervision = this.#supervise();
   }
@@ -68,6 +71,10 @@ export class RepairingServer implements RunningServer {
     return this.#server.status();
   }
 
+  peers(): ReturnType<RunningServer['peers']> {
+    return this.#server.peers();
+  }
+
   async close(): Promise<void> {
     this.#closed ??= this.#close();
     return this.#closed;
@@ -83,6 +90,7 @@ export class RepairingServer implements RunningServer {
     const { signal } = this.#closing;
     const closing = once(signal, 'abort').then(() => null);
     for (let repairs = 0; ; repairs += 1) {
+      void this.#server.ready.then(this.#readiness.resolve);
       const startedMs = performance.now();
       const failure = await Promise.race([this.#server.failed, closing]);
       if (failure === null) return;

@@ -1,4 +1,4 @@
-import { AutoCompaction, type Logger, type Replica, ReplicaError } from '@quorate/replica';
+import { AutoCompaction, CleanupStack, type Logger, type Replica, ReplicaError } from '@quorate/replica';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { CallStatistics } from './api/call-statistics.ts';
 import { AuditLog } from './authentication/audit-log.ts';
@@ -15,6 +15,7 @@ import { Diagnosis } from './diagnosis/diagnosis.ts';
 import { discoverMembers } from './discovery/discover-members.ts';
 import { type Dns, SystemDns } from './discovery/dns.ts';
 import { compareWithLog } from './joining/compare-with-log.ts';
+import { discardFalseStart } from './joining/discard-false-start.ts';
 import { markPublished } from './joining/mark-published.ts';
 import { ConsolePages } from './http/console-pages.ts';
 import { Listener } from './listen/listener.ts';
@@ -88,7 +89,7 @@ async function start(
   const metrics = new MemberRegistry();
   const fileSystem = new NodeFileSystem();
   // Closed in reverse order.
-  await using parts = new AsyncDisposableStack();
+  await using parts = new CleanupStack();
   const security = await MemberSecurity.open(configuration, { fileSystem, clock, logger });
   parts.defer(async () => security.close());
   metrics.followCertificates(() => security.expiries());
@@ -101,6 +102,7 @@ async function start(
   );
   const { links } = security;
   const host = { fileSystem, clock, random, logger, version, metrics, peerListener, links, signal };
+  await discardFalseStart({ ...host, configuration });
   const replica = await openConfiguredMember(configuration, founders, host);
   parts.defer(async () => replica.close());
   throwIfCancelled(signal);
@@ -110,7 +112,7 @@ async function start(
   const running: RunningMember = { configuration, replica, host, security, parts };
   const identity = await openIdentity(running);
   const clients = serveClients(running, identity, ports);
-  publish(running, clients, clientListener.urls);
+  const ready = publish(running, clients, clientListener.urls);
   scheduleBackups(running);
   compactRegularly(running);
   // This runs first when the server closes, while it still serves.
@@ -124,9 +126,11 @@ async function start(
     metricsUrls: probeListener.urls,
     memcachedUrls: memcachedListener.urls,
     peerUrls: peerListener.urls,
+    ready,
     failed: replica.failed,
     methods: clients.methods,
     status: () => replica.status(),
+    peers: () => metrics.peers(),
     close: async () => {
       closing ??= owned.disposeAsync().then(() => logger.info({}, 'stopped'));
       return closing;
@@ -143,7 +147,7 @@ async function takePorts(
   configuration: ServerConfiguration,
   security: MemberSecurity,
   clock: SystemClock,
-  parts: AsyncDisposableStack,
+  parts: CleanupStack,
 ): Promise<Ports> {
   const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls, listenPeerUrls, memcachedUrl } =
     configuration;
@@ -173,16 +177,17 @@ type RunningMember = {
   readonly replica: Replica;
   readonly host: MemberHost;
   readonly security: MemberSecurity;
-  readonly parts: AsyncDisposableStack;
+  readonly parts: CleanupStack;
 };
 
-/** Publishes the client URLs of this member. */
+/** Publishes the client URLs of this member. Returns `RunningServer.ready`. */
 function publish(
   { configuration, replica, host, parts }: RunningMember,
   clients: ClientInterface,
   listening: readonly string[],
-): void {
+): Promise<void> {
   const { clock, logger } = host;
+  const ready = Promise.withResolvers<void>();
   const publication = new Publication({
     member: replica,
     name: configuration.name,
@@ -194,10 +199,12 @@ function publish(
     ready: () => {
       clients.caughtUp();
       announceReady(listening, logger);
+      ready.resolve();
     },
   });
   parts.defer(async () => publication.stop());
   publication.start();
+  return ready.promise;
 }
 
 /** Who calls, and what is written down about it. */
@@ -361,9 +368,10 @@ function announce(
     { id, cluster, members: members.length, dataDir, engine, replication },
     `member ${name} (${id})${members.length === 0 ? '' : ` of ${members.length}`} in cluster ${cluster}; data in ${dataDir}, engine ${engine}, replication ${replication}`,
   );
+  const places = ({ urls }: Listener): string => urls.join(', ') || 'no port';
   logger.info(
     { clientUrls: clientListener.urls, peerUrls: peerListener.urls },
-    `listening for clients on ${clientListener.urls.join(', ')} and for members on ${peerListener.urls.join(', ')}`,
+    `listening for clients on ${places(clientListener)} and for members on ${places(peerListener)}`,
   );
   const { clientSecurity, peerSecurity } = configuration;
   const demands = [

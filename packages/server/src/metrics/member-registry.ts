@@ -45,6 +45,11 @@ export class MemberRegistry implements WriteMeter, CommitMeter {
     this.#peers = peers;
   }
 
+  /** The connections with the peers now. */
+  peers(): ReturnType<MetricSources['peers']> {
+    return this.#peers();
+  }
+
   /** Sets the source of the metrics about certificates. */
   followCertificates(certificates: MetricSources['certificates']): void {
     this.#certificates = certificates;

@@ -81,6 +81,7 @@ export class PeerChannel {
   #pastTraffic = noTraffic;
   /** The last logged refusal, so that it is logged only once. */
   #reported: string | null = null;
+  #lastProblem = 'no answer yet';
 
   constructor(options: PeerChannelOptions) {
     this.#options = options;
@@ -99,6 +100,15 @@ export class PeerChannel {
 
   get isConnected(): boolean {
     return this.#state.kind === 'established';
+  }
+
+  get name(): string {
+    return this.#options.name;
+  }
+
+  /** Why the peer is not connected, for people. Null if it is. */
+  get problem(): string | null {
+    return this.isConnected ? null : this.#lastProblem;
   }
 
   /** Whether this member has sent this greeting to the peer. */
@@ -235,6 +245,7 @@ export class PeerChannel {
       this.#backoff.reset();
     }
     this.#queue.clear();
+    this.#lastProblem = explain(end);
     this.#report(end, url, state.kind === 'established');
     const timer = clock.setTimer(isRefusal(end) ? limits.refusedRetryMs : this.#backoff.next(), () =>
       this.#dial(),

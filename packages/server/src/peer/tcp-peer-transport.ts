@@ -54,7 +54,8 @@ export type TcpPeerTransportOptions = {
 
 /** The connection with a peer, and the traffic since this member started. */
 export type PeerConnection = Traffic &
-  Pick<PeerChannel, 'isConnected' | 'roundTrips' | 'sendFailures'> & { readonly id: MemberId };
+  Peer &
+  Pick<PeerChannel, 'name' | 'isConnected' | 'problem' | 'roundTrips' | 'sendFailures'>;
 
 /**
  * Carries messages between members over TCP. Each member opens a connection to every peer, and sends its messages and
@@ -158,15 +159,16 @@ export class TcpPeerTransport implements PeerTransport {
     return this.#calls.call(peer, request, call);
   }
 
-  /** The connections with all peers, for metrics. */
+  /** The connections with all peers, for metrics and error messages. */
   peers(): readonly PeerConnection[] {
     return [...this.#channels].map(([id, channel]) => {
       const inbound = sumOfTraffic(
         this.#pastInbound.get(id) ?? noTraffic,
         this.#inbound.get(id)?.traffic ?? noTraffic,
       );
-      const { isConnected, roundTrips, sendFailures } = channel;
-      return { id, isConnected, roundTrips, sendFailures, ...sumOfTraffic(channel.traffic, inbound) };
+      const { peer, name, isConnected, problem, roundTrips, sendFailures } = channel;
+      const traffic = sumOfTraffic(channel.traffic, inbound);
+      return { ...peer, name, isConnected, problem, roundTrips, sendFailures, ...traffic };
     });
   }
 
