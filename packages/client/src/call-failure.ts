@@ -20,6 +20,14 @@ export type CallKind = 'read' | 'write' | 'session-write';
  */
 export type Advice = 'give-up' | 'next-endpoint' | 'pause' | 'log-in';
 
+/** What a connection knows about a member beyond its answers. Only one to a member in the same process does. */
+export type MemberCondition = {
+  /** Stands for the endpoint in messages, such as `member a`. */
+  readonly member: string;
+  /** Why the member cannot serve: words that follow `member`, and advice. Null if nothing is known to be wrong. */
+  readonly trouble: { readonly cause: string; readonly hint: string } | null;
+};
+
 export type CallFailure = { readonly error: QuorateError; readonly advice: Advice };
 
 /**
@@ -34,6 +42,15 @@ export const saysNothingOfEarlierAttempts: ReadonlySet<QuorateErrorCode> = new S
   'permission-denied',
   'failed-precondition',
   'server-error',
+]);
+
+/** The errors whose cause is the condition of the member, and not the request. */
+const memberFailures: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
+  'unavailable',
+  'no-leader',
+  'leader-changed',
+  'deadline-exceeded',
+  'learner',
 ]);
 
 /** The messages of members that want another token, or one at all. They have not begun with the request then. */
@@ -131,7 +148,7 @@ const refusals: ReadonlySet<number> = new Set<number>([
  * revision, lease or member in `request`.
  */
 export function judgeFailure(
-  failure: TransportFailure,
+  failure: TransportFailure & { readonly condition?: MemberCondition },
   kind: CallKind,
   endpoint: string,
   responseMaxBytes: number,
@@ -141,13 +158,22 @@ export function judgeFailure(
   const code = codeOf(failure, text, responseMaxBytes);
   const outcome = kind === 'read' ? 'none' : outcomeOfWrite(failure, code);
   const details = { outcome, grpcCode: failure.grpcCode, endpoint };
+  const { member = endpoint, trouble = null } = failure.condition ?? {};
   if (outcome === 'unknown' && code !== 'answer-lost') {
-    const message = `${endpoint} did not answer a write, which may or may not have taken effect (${text})`;
+    const reason = trouble === null ? text : `it ${trouble.cause}`;
+    const message = `${member} did not answer a write, which may or may not have taken effect (${reason})`;
     const advice = kind === 'session-write' ? adviceFor(code, failure) : 'give-up';
     return { error: new QuorateError('unknown-outcome', message, details), advice };
   }
-  const message = refusalMessage(code, request) ?? messageOf(code, text, endpoint, failure);
-  return { error: new QuorateError(code, message, details), advice: adviceFor(code, failure) };
+  const error =
+    trouble !== null && memberFailures.has(code)
+      ? new QuorateError(code, `${member} ${trouble.cause}`, { ...details, hint: trouble.hint })
+      : new QuorateError(
+          code,
+          refusalMessage(code, request) ?? messageOf(code, text, member, failure),
+          details,
+        );
+  return { error, advice: adviceFor(code, failure) };
 }
 
 /** Whether a member refused something only because of the token. */

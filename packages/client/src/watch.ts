@@ -70,6 +70,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   /** The time of the last message from a member. */
   #servedMs: number;
   #wasServed = false;
+  #endsWithClient = false;
 
   /** `QuorateClient.watch` calls it. */
   constructor(caller: Caller, target: Bytes | KeyRange, options: WatchOptions) {
@@ -110,6 +111,15 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     this.#stream?.send(
       WatchRequest.encode({ requestUnion: { $case: 'progressRequest', progressRequest: {} } }).finish(),
     );
+  }
+
+  /**
+   * Lets the iteration end without the error `client-closed` when the client is closed. It has no effect if the client is
+   * closed already, so that a loop that opens one watch after another still ends.
+   */
+  endWithClient(): this {
+    this.#endsWithClient ||= !this.#caller.isClosed;
+    return this;
   }
 
   /** Ends the watch and its iteration. */
@@ -269,8 +279,10 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     if (this.#signal?.aborted === true) {
       throw new QuorateError('cancelled', 'the watch was cancelled', { cause: this.#signal.reason });
     }
-    if (this.#caller.isClosed)
+    if (!this.#caller.isClosed) return;
+    if (!this.#endsWithClient)
       throw new QuorateError('client-closed', 'the client was closed during the watch');
+    this.#ended.abort();
   }
 }
 
