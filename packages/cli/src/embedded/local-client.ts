@@ -4,31 +4,17 @@ import {
   type MessageStream,
   type OperationConnection,
   Operations,
-  QuorateClient,
   sessionKey,
   tokenKey,
   toSessionMetadata,
   type UnaryAttempt,
   type UnaryResult,
-  type UserOptions,
 } from '@quorate/client';
 import { kvService, operationsService } from '@quorate/protocol';
 import type { IncomingCall, RunningServer } from '@quorate/server';
 import { CallSignal } from './call-signal.ts';
 import { failureOf, noAnswer } from './local-failure.ts';
 import { LocalStream } from './local-stream.ts';
-
-/**
- * A client of a member in the same process. It calls the member's API directly, without a socket, and has to log in like
- * others.
- */
-export function localClient(server: RunningServer, user: UserOptions | undefined): QuorateClient {
-  return new QuorateClient({
-    endpoints: 'this-process:1',
-    connect: (_endpoint, credentials) => new LocalConnection(server, credentials),
-    ...(user === undefined ? {} : { user }),
-  });
-}
 
 /** The methods of the API of a member in this process. */
 export type LocalApi = Pick<RunningServer, 'methods'>;

@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { test } from 'node:test';
+import { checkOptions } from './check-options.ts';
+import { configure } from './member-configuration.ts';
+import type { OpenMemberOptions } from './member-options.ts';
+
+const dataDir = 'data';
+const members = { a: '127.0.0.1:7001', b: '127.0.0.1:7002' };
+
+function configured(options: unknown, surplus?: unknown): ReturnType<typeof configure> {
+  return configure(checkOptions('openMember', options as OpenMemberOptions, surplus));
+}
+
+function assertRefused(cases: readonly (readonly [unknown, RegExp])[]): void {
+  for (const [options, message] of cases) {
+    assert.throws(() => configured(options), { name: 'ConfigurationError', message }, String(message));
+  }
+}
+
+/** Calls `work` twice, and returns the warnings. */
+async function warningsOf(work: () => unknown): Promise<readonly string[]> {
+  const messages: string[] = [];
+  const record = ({ message }: Error): void => void messages.push(message);
+  process.on('warning', record);
+  work();
+  work();
+  await once(process, 'warning');
+  process.off('warning', record);
+  return messages;
+}
+
+test('near misses, spellings of others and flags are refused', () => {
+  assertRefused([
+    [{ dataDir, peers: members }, /has no option peers: did you mean members\?/],
+    [{ dataDir, initialCluster: 'a=http://a:1' }, /did you mean members\?/],
+    [{ dataDir, 'initial-cluster': 'a=http://a:1' }, /did you mean members\?/],
+    [{ dataDir, member: members }, /did you mean members\?/],
+    [{ 'data-dir': dataDir }, /did you mean dataDir\?/],
+    [{ path: dataDir }, /did you mean dataDir\?/],
+    [{ dataDir, join: true }, /did you mean joins\?/],
+    [{ dataDir, initialClusterState: 'existing' }, /did you mean joins\?/],
+    [{ dataDir, electionTimeout: 500 }, /did you mean electionTimeoutMs\?/],
+    [{ dataDir, listenClientUrl: 'http://a:1' }, /did you mean listenClientUrls\?/],
+    [{ dataDir, snapshotCount: 5 }, /Did you mean settings: \{ 'snapshot-count'/],
+    [{ dataDir, 'peer-cert-file': 'a.crt' }, /Did you mean settings: \{ 'peer-cert-file'/],
+    [{ dataDir, endpoints: ['a:1'] }, /new QuorateClient/],
+    [
+      { dataDir, settings: { snapshotCount: 5 } },
+      /^settings has no 'snapshotCount'; did you mean settings\['snapshot-count'\]/,
+    ],
+  ]);
+  assert.throws(() => configured({ dataDir }, () => undefined), /would never call the function/);
+});
+
+test('values of the wrong type are refused', () => {
+  assertRefused([
+    [undefined, /needs options such as \{ dataDir: '.\/data' \}, got nothing/],
+    ['./data', /needs options such as .* got a string/],
+    [{}, /^dataDir: name the directory/],
+    [{ dataDir: 5 }, /^dataDir: must be the path of a directory; got a number/],
+    [{ dataDir, members: Object.values(members) }, /^members: must have the address of each .* got an Array/],
+    [{ dataDir, members: new Map(Object.entries(members)) }, /got a Map/],
+    [{ dataDir, members: { a: 7001 } }, /^members: the address of a must be host:port/],
+    [{ dataDir, members: { a: 'http://127.0.0.1:7001' } }, /without a scheme/],
+    [{ dataDir, listenClientUrls: 'http://127.0.0.1:0' }, /^listenClientUrls: must be an array/],
+    [{ dataDir, joins: 'true' }, /^joins: must be true or false/],
+    [{ dataDir, logger: true }, /^logger: must be console/],
+    [{ dataDir, user: 'root:secret' }, /^user: must be \{ name, password \}; got a string$/],
+    [{ dataDir, signal: new AbortController() }, /^signal: must be an AbortSignal/],
+    [{ dataDir, settings: ['--engine=memory'] }, /^settings: must be an object/],
+    [{ dataDir, settings: { 'backup-dir': {} } }, /^settings\['backup-dir'\]: must be a string/],
+  ]);
+});
+
+test("the server's problems are in the words of the options", () => {
+  assertRefused([
+    [{ dataDir, members }, /^name: say which of the members this one is: a, b$/],
+    [{ dataDir, members, name: 'c' }, /^name: c is not in members/],
+    [{ dataDir, engine: 'rocks' }, /^engine: "rocks" is none of/],
+    [
+      { dataDir, heartbeatIntervalMs: 500 },
+      /^electionTimeoutMs \(1000 ms\) must be at least 5 times heartbeatIntervalMs/,
+    ],
+    [{ dataDir, settings: { 'heartbeat-interval': 1 } }, /^settings\['heartbeat-interval'\]: /],
+    [{ dataDir, members: { a: 'host-a:7001' } }, /^members has .*; state settings\['peer-cert-file'\] and /],
+  ]);
+});
+
+test('what is null or undefined is not given, and numbers may be text', () => {
+  const settings = { 'peer-cert-file': undefined, 'backup-dir': null };
+  const options = { dataDir, name: 'a', members, logger: null, electionTimeoutMs: '2000', settings };
+  const { listenPeerUrls, backupDir, electionTimeout } = configured(options);
+  assert.deepEqual([listenPeerUrls, backupDir, electionTimeout], [['http://127.0.0.1:7001'], null, 2_000]);
+});
+
+test('a member without a name listens at the address of default', () => {
+  const { listenPeerUrls } = configured({ dataDir, members: { default: members.a, b: members.b } });
+  assert.deepEqual(listenPeerUrls, ['http://127.0.0.1:7001']);
+});
+
+test('an unknown option, and a setting without effect, give one warning', async () => {
+  const [unknown, ...more] = await warningsOf(() => configured({ dataDir, colour: 'blue' }));
+  assert.match(unknown ?? '', /openMember ignores the option colour/);
+  assert.deepEqual(more, []);
+  const idle = { dataDir, engine: 'memory', settings: { engine: 'sqlite' } };
+  assert.deepEqual(await warningsOf(() => configured(idle)), [
+    "openMember: engine changes nothing, because settings['engine'] overrides it",
+  ]);
+  const [ofEtcd] = await warningsOf(() => configured({ dataDir, settings: { 'enable-pprof': true } }));
+  assert.match(ofEtcd ?? '', /settings\['enable-pprof'\] changes nothing/);
+});

@@ -1,0 +1,34 @@
+import type { QuorateClient } from '@quorate/client';
+
+/** A member of a cluster that runs inside this process. */
+export type EmbeddedMember = AsyncDisposable & {
+  /**
+   * A client that reaches the cluster through this member, without a socket. Closed with the member. If a call fails because
+   * the member has stopped or cannot reach the others, its error says so.
+   */
+  readonly client: QuorateClient;
+  /** The URLs at which the member listens for other clients. */
+  readonly clientUrls: readonly string[];
+  /** Whether this member leads its cluster, as far as it knows. */
+  readonly isLeader: boolean;
+  /**
+   * Resolves when the member can serve for the first time: it has reached a majority and has caught up, and one that joins
+   * has got its vote. It waits for that without a time limit.
+   *
+   * Rejects with the error of `failed` if the member stops first, and with a `ServerError` with the code `start-cancelled`
+   * if it is closed first. A program that never looks at it gets no unhandled rejection.
+   */
+  readonly ready: Promise<void>;
+  /** Resolves if the member had to stop, for example because its disk failed. Call `close` then. Never rejects. */
+  readonly failed: Promise<Error>;
+  /**
+   * Saves this member's data to a file for `restoreMember`, while the member serves. The file appears, or replaces an older
+   * one, only when it is complete and on disk. Its directory must exist. With logins, `user` needs the role root.
+   */
+  saveBackup(file: string): Promise<void>;
+  /**
+   * Transfers leadership, closes `client` and closes the files. Loops over `client.watch` and `client.observe` end without
+   * an error. Calls in flight reject with `client-closed`. Idempotent.
+   */
+  close(): Promise<void>;
+};

@@ -1,0 +1,94 @@
+import {
+  ConfigurationError,
+  parseConfiguration,
+  type ServerConfiguration,
+} from '@quorate/server/configuration';
+import type { OpenMemberOptions } from './member-options.ts';
+import { OptionWords, optionOfFlag } from './option-words.ts';
+
+type Flags = Readonly<Record<string, string | number | boolean | undefined>>;
+
+/** The warnings that this process has given. A program may open its member again and again. */
+const warned = new Set<string>();
+const warningsMax = 64;
+
+/**
+ * Translates checked options to the configuration of a server. Throws a `ConfigurationError`. A setting without effect, or
+ * one that is probably a mistake, gives a process warning.
+ */
+export function configure(options: OpenMemberOptions): ServerConfiguration {
+  const { members, listenClientUrls = [], settings = {} } = options;
+  const words = new OptionWords(settings);
+  const own = toFlags(options);
+  try {
+    const { configuration, warnings } = parseConfiguration({
+      flags: Object.entries({ ...own, ...settings }).flatMap(([flag, value]) =>
+        value === undefined ? [] : [`--${flag}=${value}`],
+      ),
+      environment: {},
+      readFile: () => {
+        throw new RangeError('an embedded member does not read a configuration file');
+      },
+    });
+    for (const warning of [...warnings.map((each) => words.text(each)), ...ignoredParts(options, own)]) {
+      warnOnce(warning);
+    }
+    return {
+      ...configuration,
+      ...(listenClientUrls.length === 0 ? { listenClientUrls: [] } : {}),
+      ...(members === undefined ? { listenPeerUrls: [] } : {}),
+    };
+  } catch (error) {
+    throw words.error(error);
+  }
+}
+
+/** The flags of `quorate serve` that the options beside `settings` stand for. */
+function toFlags(options: OpenMemberOptions): Flags {
+  const { members = {}, settings = {} } = options;
+  const names = Object.keys(members);
+  const name = options.name ?? (names.length === 1 ? names[0] : undefined) ?? 'default';
+  if (names.length > 0 && !Object.hasOwn(members, name)) refuseOutsider(options, names);
+  const isSecure = 'peer-cert-file' in settings || String(settings['peer-auto-tls']) === 'true';
+  const urlOf = (member: string): string => `${isSecure ? 'https' : 'http'}://${members[member]}`;
+  return {
+    'data-dir': options.dataDir,
+    name,
+    'initial-cluster': listed(names.map((member) => `${member}=${urlOf(member)}`)),
+    'listen-peer-urls': names.length === 0 ? undefined : urlOf(name),
+    'initial-cluster-state': options.joins === true ? 'existing' : undefined,
+    'listen-client-urls': listed(options.listenClientUrls ?? []),
+    engine: options.engine,
+    replication: options.replication,
+    'heartbeat-interval': options.heartbeatIntervalMs,
+    'election-timeout': options.electionTimeoutMs,
+  };
+}
+
+function refuseOutsider({ name }: OpenMemberOptions, names: readonly string[]): never {
+  const which = `say which of the members this one is: ${names.join(', ')}`;
+  const message = name === undefined ? which : `${name} is not in members; ${which}`;
+  throw new ConfigurationError([{ source: 'name', message }]);
+}
+
+function ignoredParts({ members, settings = {} }: OpenMemberOptions, own: Flags): readonly string[] {
+  const ignored = Object.entries(optionOfFlag)
+    .filter(([flag]) => flag in settings && own[flag] !== undefined && own[flag] !== settings[flag])
+    .map(([flag, option]) => `${option} changes nothing, because settings['${flag}'] overrides it`);
+  if ('log-format' in settings)
+    ignored.push("settings['log-format'] changes nothing: logger decides the format");
+  if ('listen-peer-urls' in settings && members === undefined) {
+    ignored.push("settings['listen-peer-urls'] changes nothing: without members, the member does not listen");
+  }
+  return ignored;
+}
+
+function warnOnce(warning: string): void {
+  if (warned.has(warning) || warned.size === warningsMax) return;
+  warned.add(warning);
+  process.emitWarning(`openMember: ${warning}`, { type: 'QuorateWarning', code: 'QUORATE_SETTING' });
+}
+
+function listed(values: readonly string[]): string | undefined {
+  return values.length === 0 ? undefined : values.join(',');
+}

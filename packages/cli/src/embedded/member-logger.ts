@@ -1,0 +1,68 @@
+import type { Logger } from '@quorate/server';
+import type { ServerConfiguration } from '@quorate/server/configuration';
+import type { OpenMemberOptions, TextLogger } from './member-options.ts';
+import type { OptionWords } from './option-words.ts';
+
+const levels = ['trace', 'debug', 'info', 'warn', 'error'] as const;
+type Level = (typeof levels)[number];
+
+/** Makes the server's logger from the program's. Warnings and errors are in the words of `openMember`. */
+export function memberLogger(
+  { logger, settings = {} }: OpenMemberOptions,
+  { name, logLevel }: ServerConfiguration,
+  words: OptionWords,
+): Logger {
+  if (logger === undefined) return silentLogger;
+  if (!takesFields(logger)) return filtered(asText(logger, name), logLevel, words);
+  return filtered(logger, 'log-level' in settings ? logLevel : 'trace', words);
+}
+
+/** `console` has no `child`. Winston has no `trace`, and takes the message first. */
+function takesFields(logger: Logger | TextLogger): logger is Logger {
+  return 'child' in logger && 'trace' in logger;
+}
+
+function filtered(logger: Logger, lowest: Level, words: OptionWords): Logger {
+  return loggerOf(
+    (level) => {
+      if (levels.indexOf(level) < levels.indexOf(lowest)) return ignore;
+      if (level !== 'warn' && level !== 'error') return (fields, message) => logger[level](fields, message);
+      return (fields, message) => logger[level](fields, words.text(message));
+    },
+    (fields) => filtered(logger.child(fields), lowest, words),
+  );
+}
+
+/** A message says what its fields say, except for the error. */
+function asText(logger: TextLogger, name: string): Logger {
+  const lines: Logger = loggerOf(
+    (level) => (fields, message) => {
+      const cause = 'err' in fields && fields.err instanceof Error ? fields.err.message : '';
+      const line = `quorate ${name}: ${message}${message.includes(cause) ? '' : `: ${cause}`}`;
+      // `console.trace` would print a stack with each line.
+      logger[level === 'trace' ? 'debug' : level]?.(line);
+    },
+    () => lines,
+  );
+  return lines;
+}
+
+function loggerOf(method: (level: Level) => Logger[Level], child: Logger['child']): Logger {
+  return {
+    trace: method('trace'),
+    debug: method('debug'),
+    info: method('info'),
+    warn: method('warn'),
+    error: method('error'),
+    child,
+  };
+}
+
+function ignore(): void {
+  // Nobody wants this message.
+}
+
+const silentLogger: Logger = loggerOf(
+  () => ignore,
+  () => silentLogger,
+);

@@ -1,0 +1,147 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { freePorts } from '@quorate/bench';
+import { type QuorateClient, QuorateError } from '@quorate/client';
+import type { OpenMemberOptions } from './member-options.ts';
+import { type EmbeddedMember, openMember, restoreMember } from './open-member.ts';
+
+/** So long that requests succeed on a busy machine. */
+const patient = { timeoutMs: 120_000 };
+
+/** Opens members in one directory, and closes them after the test. */
+async function setUp(context: TestContext) {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-embedded-'));
+  const [a, b, c, elsewhere] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
+  assert.ok(a !== undefined && b !== undefined && c !== undefined && elsewhere !== undefined);
+  const opened: EmbeddedMember[] = [];
+  context.after(async () => {
+    await Promise.all(opened.map(async (member) => member.close()));
+    await rm(directory, { recursive: true });
+  });
+  const open = async (name: string, options: Partial<OpenMemberOptions> = {}): Promise<EmbeddedMember> => {
+    const member = await openMember({ dataDir: join(directory, name), name, engine: 'memory', ...options });
+    opened.push(member);
+    return member;
+  };
+  return { directory, members: { a, b, c }, elsewhere, open };
+}
+
+/** Retries a read until its error has these words: a member needs a moment to notice what is wrong. */
+async function failureOf(client: QuorateClient, words: RegExp): Promise<QuorateError> {
+  for (const deadlineMs = Date.now() + patient.timeoutMs; ; await sleep(10)) {
+    const error = await client.get('key', { timeoutMs: 200 }).catch((thrown: unknown) => thrown);
+    if (error instanceof QuorateError && words.test(error.message)) return error;
+    assert.ok(Date.now() < deadlineMs, error instanceof Error ? error.message : 'the read succeeds');
+  }
+}
+
+test('names the members that it cannot reach, and is ready when a majority runs', async (context) => {
+  const { members, open } = await setUp(context);
+  const a = await open('a', { members });
+  let isReady = false;
+  void a.ready.then(() => (isReady = true));
+  const error = await failureOf(a.client, /ECONNREFUSED.*ECONNREFUSED/);
+  assert.equal(error.isOutage, true);
+  assert.match(error.message, /^member a cannot reach a majority of its cluster: /);
+  for (const name of ['b', 'c'] as const) assert.ok(error.message.includes(`${name} at ${members[name]} (`));
+  assert.match(error.hint ?? '', /member\.ready/);
+  const watch = a.client.watch('key', { patienceMs: 0 });
+  await assert.rejects(watch.batches().next(), { code: 'no-leader', message: /cannot reach a majority/ });
+  assert.equal(isReady, false);
+
+  await open('b', { members });
+  await a.ready;
+  await a.client.put('key', 'value', patient);
+});
+
+test('is not ready if it is closed first, whether or not the program asks', async (context) => {
+  const { members, open } = await setUp(context);
+  await (await open('a', { members })).close();
+  const member = await open('a', { members });
+  const message = /^member a was closed before it was ready: it cannot reach a majority/;
+  const refusal = assert.rejects(member.ready, { name: 'ServerError', code: 'start-cancelled', message });
+  await member.close();
+  await refusal;
+});
+
+test('says that it is not where the others call it', async (context) => {
+  const { members, elsewhere, open } = await setUp(context);
+  await (await open('a', { members })).close();
+  const moved = await open('a', { members: { ...members, a: elsewhere } });
+  const { hint } = await failureOf(moved.client, /a change of members alone moves nobody/);
+  assert.match(hint ?? '', /client\.updateMember\(0x\w+n, /);
+  await moved.close();
+  await failureOf((await open('a')).client, /without the option members it does not listen/);
+});
+
+test('says why it has stopped, and keeps the data of a member that has served', async (context) => {
+  const { directory, members: three, open } = await setUp(context);
+  const members = { a: three.a, b: three.b };
+  const [a, b] = await Promise.all([open('a', { members }), open('b', { members })]);
+  await Promise.all([a.ready, b.ready]);
+  const { memberId } = await b.client.status('this-process:1', patient);
+  await a.client.removeMember(memberId, patient);
+  const advice =
+    /was removed from the cluster; .* call client\.addMember\(\['http:.*joins: true and an empty dataDir/;
+  assert.match((await b.failed).message, advice);
+  assert.match((await failureOf(b.client, /^member b has stopped: /)).message, advice);
+  await b.ready;
+  await b.close();
+
+  await a.client.addMember([`http://${members.b}`], patient);
+  const again = open('b', { members, joins: true }).then(async ({ ready }) => ready);
+  await assert.rejects(again, { code: 'removed' });
+  assert.ok((await readdir(join(directory, 'b'))).includes('identity.json'));
+});
+
+test('ends loops over watches and leaders without an error when it is closed', async (context) => {
+  const { open } = await setUp(context);
+  const member = await open('a');
+  const { client } = member;
+  await client.campaign('election', 'a', { ttlSeconds: 3_600 });
+  await client.put('key', 'value', patient);
+  const events = client.watch('key', { startRevision: 1 })[Symbol.asyncIterator]();
+  const leaders = client.observe('election');
+  await Promise.all([events.next(), leaders.next()]);
+  const waiting = Promise.all([events.next(), leaders.next()]);
+  const lock = assert.rejects(client.lock('election'), { code: 'client-closed' });
+  await member.close();
+  assert.deepEqual(
+    (await waiting).map(({ done }) => done),
+    [true, true],
+  );
+  await lock;
+  // Otherwise a loop that watches again would spin.
+  await assert.rejects(client.watch('key').batches().next(), { code: 'client-closed' });
+  await assert.rejects(client.observe('election').next(), { code: 'client-closed' });
+});
+
+test('says what its directory needs', async (context) => {
+  const { directory, open } = await setUp(context);
+  const dataDir = join(directory, 'default');
+  const member = await open('default');
+  await assert.rejects(openMember({ dataDir }), { code: 'locked', message: /in use by this process/ });
+  await member.close();
+  await assert.rejects(openMember({ dataDir, name: 'a' }), {
+    code: 'wrong-cluster',
+    message: /name: 'default'/,
+  });
+});
+
+test('restores only a backup, and only into an empty directory', async (context) => {
+  const { directory, open } = await setUp(context);
+  const file = join(directory, 'backup.snapshot');
+  const member = await open('a');
+  await member.ready;
+  await member.saveBackup(file);
+  await member.close();
+  await assert.rejects(restoreMember({ dataDir: join(directory, 'a') }, { file }), { code: 'not-empty' });
+  const options = { dataDir: join(directory, 'new') };
+  await assert.rejects(restoreMember(options, { file, bumpRevision: -1 }), { name: 'ConfigurationError' });
+  await writeFile(file, 'no backup');
+  await assert.rejects(restoreMember(options, { file }), { name: 'ServerError', code: 'damaged' });
+});
