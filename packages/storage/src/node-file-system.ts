@@ -1,7 +1,7 @@
 import { close, constants, fdatasync, fstat, open, read, write } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
+import type { DatabaseSync } from 'node:sqlite';
 import { DirectFile } from './direct-file.ts';
 import type { File, FileLock, FileSystem, LockResult, OpenMode } from './file-system.ts';
 import { diskErrorCode } from './storage-error.ts';
@@ -83,7 +83,9 @@ export class NodeFileSystem implements FileSystem {
    * may open it. The owner's process id, which only people read, is in a separate file.
    */
   async lock(path: string): Promise<LockResult> {
-    const database = new DatabaseSync(path, { timeout: 0, open: false });
+    // Node.js 22 prints a warning when this module is loaded, so only a program that takes a lock loads it.
+    const sqlite = await import('node:sqlite');
+    const database = new sqlite.DatabaseSync(path, { timeout: 0, open: false });
     try {
       database.open();
       database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');

@@ -19,6 +19,7 @@ import type { CommandParts } from '../connection.ts';
 import type { Context } from '../context.ts';
 import { type ExitCode, exitCodes } from '../exit-code.ts';
 import { letHeapGrow, tuneHeapForRequests } from '../heap-tuning.ts';
+import { LoggedWarnings } from '../logged-warnings.ts';
 import { SelfAdmission, type SelfAdmissionOptions } from '../self-admission/self-admission.ts';
 import { StatefulSet } from '../self-admission/stateful-set.ts';
 import { reportToServiceManager } from '../service-manager.ts';
@@ -94,6 +95,7 @@ async function serve(flags: readonly string[], given: ServeOptions, parts: Comma
   const statefulSet = statefulSetOf(given['statefulSet'], configuration, context);
   const logger = createLogger(configuration, context.stderr);
   for (const warning of warnings) logger.warn({}, warning);
+  using _warnings = new LoggedWarnings(logger);
   using signals = new StopSignals();
   // A second signal ends the process at once. No write is lost, because the log is durable.
   void signals.second.then(() => process.exit(1));
