@@ -66,7 +66,6 @@ test('ten minutes with Quorate', async () => {
   const guide = await Guide.open('docs/tour.md', directory.path, { 2379: base });
   await using cluster = guide.start(`quorate up --base-port ${base}`);
   await cluster.prints(/Ready: /);
-  guide.useEndpoint(`127.0.0.1:${base}`);
   const [keys, watch, together, care, curl] = guide.commands;
   assert.match(await guide.succeeds(keys), /greenblue/);
   await using changes = guide.start(watch);

@@ -3,6 +3,7 @@ import type { QuorateClient, TlsOptions } from '@quorate/client';
 import type { Command } from 'commander';
 import { usageError } from './cli-error.ts';
 import { clientVariables } from './client-variables.ts';
+import { defaultClientPort, endpointsIn, findLocalCluster } from './cluster-note.ts';
 import type { Context } from './context.ts';
 import { parseDuration } from './format/units.ts';
 import type { KnownUser, LoginOptions, Passwords } from './password.ts';
@@ -37,7 +38,7 @@ export const connectionOptionNames: readonly (keyof ConnectionOptions)[] = [
   'passwordFile',
 ];
 
-export const defaultEndpoints = '127.0.0.1:2379';
+const defaultEndpoints = `127.0.0.1:${defaultClientPort}`;
 
 /** The number of retries after a pause. It is small, so that a command soon reports that no member answers. */
 const retriesMax = 3;
@@ -91,11 +92,14 @@ export function takeConnectionFromProgram(program: Command): void {
 const userHelp =
   'log in as this user (default: $QUORATE_USER). The password is asked for, or comes from a file or $QUORATE_PASSWORD. NAME:PASSWORD works, too, but others on this machine may see it, and the shell keeps it';
 
-const endpointsHelp = `members to talk to: host:port or URLs, separated by commas (default: $QUORATE_ENDPOINTS, or ${defaultEndpoints})`;
+const endpointsHelp = `members to talk to: host:port or URLs, separated by commas (default: $QUORATE_ENDPOINTS, the members of a running "quorate up", or ${defaultEndpoints})`;
 
-/** The endpoints from the option, the environment variable or the default. */
+/** The endpoints from the option, the environment variable, a local cluster or the default. */
 export function endpointsOf(options: ConnectionOptions, context: Context): string {
-  return options.endpoints ?? (context.environment[clientVariables.endpoints] || defaultEndpoints);
+  const given = options.endpoints ?? (context.environment[clientVariables.endpoints] || undefined);
+  if (given !== undefined) return given;
+  const local = findLocalCluster(context);
+  return local === null ? defaultEndpoints : endpointsIn(local);
 }
 
 /** The options for TLS from the command line and the environment, if there are any. */

@@ -64,5 +64,7 @@ Environment:
   QUORATE_ENDPOINTS  the members that client commands talk to, unless --endpoints is given
   QUORATE_CACERT, QUORATE_CERT, QUORATE_KEY, QUORATE_USER, QUORATE_PASSWORD
                      the certificates and the user of client commands, unless options give them
+  QUORATE_NO_NODE_DOWNLOAD
+                     if set, the command fails on an old Node.js instead of taking another from npm
   QUORATE_*          the options of a member, for "quorate serve"
   NO_COLOR           if set, nothing is coloured`;

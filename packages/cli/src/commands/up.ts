@@ -3,6 +3,7 @@ import { options as serverOptions } from '@quorate/server/configuration';
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
 import type { CommandParts } from '../connection.ts';
+import { defaultClusterDirectory } from '../cluster-note.ts';
 import type { Context } from '../context.ts';
 import { counted, parseCount } from '../format/units.ts';
 import { membersOf, memcachedPortsOf, portsOf, resolveShape, writeClusterFiles } from '../up/cluster-plan.ts';
@@ -36,7 +37,7 @@ export function addUp(program: Command, { context }: CommandParts): void {
       '-m, --members <n>',
       'the number of members: 1, 3 or 5 (default: as before, or 3 for a new cluster)',
     )
-    .option('-d, --data-dir <dir>', 'the directory for data and logs', './quorate-data')
+    .option('-d, --data-dir <dir>', 'the directory for data and logs', defaultClusterDirectory)
     .option(
       '--engine <engine>',
       `${choices(serverOptions.engine)} (default: as before, or sqlite for a new cluster)`,

@@ -24,7 +24,11 @@ const introduction = `# The quorate command
 \`quorate help COMMAND\` explains a command and its options. In a clone of the repository, write \`npx quorate\`.
 
 Commands that send requests to a cluster find its members in \`--endpoints HOST:PORT,...\` or \`QUORATE_ENDPOINTS\`. Name
-every member: if one is down, the command asks the next.
+every member: if one is down, the command asks the next. Without either, it uses the first of these:
+
+1. all members of a running \`quorate up\` whose data is in \`./quorate-data\`
+2. all members of your running \`quorate up\` that has port 2379, from any directory
+3. \`127.0.0.1:2379\`
 
 | To | Option | Variable |
 |---|---|---|

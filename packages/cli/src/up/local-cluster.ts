@@ -1,6 +1,8 @@
 import { relative } from 'node:path';
 import { environmentVariableOf, options as serverOptions } from '@quorate/server/configuration';
 import { CliError } from '../cli-error.ts';
+import { type ClusterNote, defaultClientPort, endpointsIn, noteCluster } from '../cluster-note.ts';
+import { endpointsOf } from '../connection.ts';
 import type { Context } from '../context.ts';
 import { formatTable } from '../format/table.ts';
 import { styled } from '../output.ts';
@@ -46,7 +48,8 @@ export class LocalCluster {
 
   /** Runs the cluster until a signal stops it. Rejects if a member cannot start, or when all members have ended. */
   async run(): Promise<void> {
-    const { signals } = this.#options;
+    const { signals, directory, context } = this.#options;
+    using _note = noteCluster(this.#note(), directory, context);
     try {
       this.#start();
       const stopped = signals.first.then(() => null);
@@ -61,6 +64,15 @@ export class LocalCluster {
     } finally {
       await this.#stop();
     }
+  }
+
+  #note(): ClusterNote {
+    const { plans, certificates } = this.#options;
+    return {
+      pid: process.pid,
+      clientPorts: plans.map(({ clientPort }) => clientPort),
+      tls: certificates !== null,
+    };
   }
 
   #start(): void {
@@ -146,18 +158,19 @@ export class LocalCluster {
     const { plans, certificates, directory, context } = this.#options;
     const scheme = certificates === null ? '' : 'https://';
     const caches = plans.flatMap(({ memcachedPort }) => memcachedPort ?? []);
-    const endpoints = plans.map(({ clientPort }) => `${scheme}127.0.0.1:${clientPort}`).join(',');
+    const endpoints = endpointsIn(this.#note());
     const data = relative(context.directory, directory) || directory;
     this.#line('');
     this.#line(styled(context.stdout, 'green', `Ready: ${this.#nameOf(leader)} leads in term ${term}.`));
     if (caches.length > 0) {
       this.#line(`Clients of memcached can use ${caches.map((port) => `127.0.0.1:${port}`).join(', ')}.`);
     }
-    this.#line('Try it in another terminal:\n');
-    this.#line(`  export QUORATE_ENDPOINTS=${endpoints}`);
+    const where = plans[0]?.clientPort === defaultClientPort ? '' : ', in this directory';
+    this.#line(`Try it in another terminal${where}:\n`);
+    if (endpointsOf({}, context) !== endpoints) this.#line(exportLine({ QUORATE_ENDPOINTS: endpoints }));
     if (certificates !== null) {
       const { ca, cert, key } = certificates;
-      this.#line(`  export QUORATE_CACERT=${ca} QUORATE_CERT=${cert} QUORATE_KEY=${key}`);
+      this.#line(exportLine({ QUORATE_CACERT: ca, QUORATE_CERT: cert, QUORATE_KEY: key }));
     }
     this.#line(`  ${this.#options.context.program.name} put greeting hello`);
     this.#line(`  ${this.#options.context.program.name} get greeting\n`);
@@ -216,4 +229,15 @@ export class LocalCluster {
     const { directory, context } = this.#options;
     return `${relative(context.directory, directory) || '.'}/${file}`;
   }
+}
+
+/** A command that sets these variables: for PowerShell on Windows, and for a POSIX shell elsewhere. */
+function exportLine(variables: Readonly<Record<string, string>>): string {
+  const entries = Object.entries(variables);
+  if (process.platform === 'win32') {
+    return `  ${entries.map(([name, value]) => `$env:${name} = '${value.replaceAll("'", "''")}'`).join('; ')}`;
+  }
+  const quoted = (value: string): string =>
+    /^[\w.,:/-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`;
+  return `  export ${entries.map(([name, value]) => `${name}=${quoted(value)}`).join(' ')}`;
 }

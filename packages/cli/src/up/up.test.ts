@@ -13,7 +13,7 @@ import { runCommand } from '../testing/run-command.ts';
 import { resolveShape, writeClusterFiles } from './cluster-plan.ts';
 import { MemberProcess } from './member-process.ts';
 
-const commandFile = join(import.meta.dirname, '../../bin/quorate.js');
+const commandFile = join(import.meta.dirname, '../../../../bin/quorate.js');
 
 async function temporary(context: TestContext): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-up-'));
@@ -49,6 +49,8 @@ test('a cluster keeps its data when it is stopped and started again', async (con
   await again.sees(/m1 has ended: killed by SIGKILL/);
   await again.sees(/serve --config-file quorate-data\/m1\.json/);
   assert.equal((await client.get('color'))?.text(), 'blue');
+  const found = await runCommand(['get', 'color', '--timeout', '2m'], { directory });
+  assert.equal(found.stdout, 'blue', 'the command finds the other members by itself');
   const { code, stdout } = await runCommand([
     ...['status', '--timeout', '2m', '--endpoints', endpoints.slice(1).join()],
   ]);
