@@ -76,35 +76,6 @@ test('ten minutes with Quorate', async () => {
   assert.match(await guide.succeeds(curl), /"kvs"/);
 });
 
-test('a job that survives the death of its process', async () => {
-  await using directory = await TemporaryDirectory.create();
-  await symlink(join(root, 'node_modules'), join(directory.path, 'node_modules'));
-  const [a = 0, b = 0, c = 0] = await freePorts(3);
-  const guide = await Guide.open('docs/nodejs.md', directory.path, { 7001: a, 7002: b, 7003: c });
-  await writeFile(join(directory.path, 'package.json'), '{ "type": "module" }');
-  await writeFile(join(directory.path, 'job.ts'), guide.programs[0] ?? '');
-
-  const processes = ['a', 'b', 'c'].map((name) =>
-    guide.start(`node --conditions=quorate-source job.ts ${name}`),
-  );
-  try {
-    const report = /process (\d+), makes the report/;
-    const worker = await eventually('one makes the report', () => {
-      const found = processes.find(({ output }) => report.test(output));
-      assert.ok(found !== undefined, processes.map(({ output }) => output).join('\n'));
-      return found;
-    });
-    await worker[Symbol.asyncDispose]();
-    const others = processes.filter((each) => each !== worker);
-    const before = others.map(({ output }) => output.length);
-    await eventually('another one goes on', () => {
-      assert.ok(others.some(({ output }, index) => output.length > (before[index] ?? 0)));
-    });
-  } finally {
-    await Promise.all(processes.map((each) => each[Symbol.asyncDispose]()));
-  }
-});
-
 test('rehearse the worst hour', async () => {
   await using directory = await TemporaryDirectory.create();
   const [base, [client = 0, peer = 0]] = [await freePortRange(6), await freePorts(2)];

@@ -12,6 +12,7 @@ export class Guide {
   readonly commands: readonly string[];
   /** The programs of the page, which begin with an import. */
   readonly programs: readonly string[];
+  readonly #text: string;
   readonly #directory: string;
   readonly #environment = {
     PATH: [join(root, 'node_modules/.bin'), process.env['PATH']].join(delimiter),
@@ -21,6 +22,7 @@ export class Guide {
   private constructor(text: string, directory: string) {
     this.commands = blocksOf(text, 'sh');
     this.programs = blocksOf(text, 'ts').filter((block) => block.startsWith('import '));
+    this.#text = text;
     this.#directory = directory;
   }
 
@@ -33,6 +35,13 @@ export class Guide {
     const text = await readFile(join(root, page), 'utf8');
     const withFreePorts = text.replace(/\b\d{4,5}\b/g, (number) => String(ports[number] ?? number));
     return new Guide(withFreePorts, directory);
+  }
+
+  /** The blocks marked `js` between a heading and the next one. */
+  scriptsUnder(heading: string): readonly string[] {
+    const section = this.#text.split(/^#{2,} /m).find((each) => each.startsWith(`${heading}\n`));
+    assert.ok(section !== undefined, `the page has no heading "${heading}"`);
+    return blocksOf(section, 'js');
   }
 
   /** Where `quorate` looks for members if a command does not say it. */

@@ -6,8 +6,9 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@quorate/bench';
 import { type QuorateClient, QuorateError } from '@quorate/client';
+import type { EmbeddedMember } from './embedded-member.ts';
 import type { OpenMemberOptions } from './member-options.ts';
-import { type EmbeddedMember, openMember, restoreMember } from './open-member.ts';
+import { openMember, restoreMember } from './open-member.ts';
 
 /** So long that requests succeed on a busy machine. */
 const patient = { timeoutMs: 120_000 };

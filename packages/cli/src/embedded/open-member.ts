@@ -1,8 +1,6 @@
 import type { EmbeddedMember } from './embedded-member.ts';
 import type { OpenMemberOptions, RestoreOptions } from './member-options.ts';
 
-export type { EmbeddedMember };
-
 // These functions load the server, because that takes time and a program may import them without calling them.
 
 /**

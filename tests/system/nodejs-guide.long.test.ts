@@ -1,0 +1,188 @@
+/** Runs the programs and the recipes of docs/nodejs.md from its text. */
+import assert from 'node:assert/strict';
+import { rm, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { compileFunction } from 'node:vm';
+import * as quorate from 'quorate';
+import { eventually } from './harness/eventually.ts';
+import { freePorts } from './harness/free-ports.ts';
+import { Guide } from './harness/guide.ts';
+import { TemporaryDirectory } from './harness/temporary-directory.ts';
+
+type Member = quorate.EmbeddedMember;
+
+const root = join(import.meta.dirname, '../..');
+const patient = { timeoutMs: 120_000 };
+const names = ['a', 'b', 'c'] as const;
+
+/** Enters an empty project. After the test, closes the members that were opened in this process. */
+async function setUp(context: TestContext) {
+  const directory = await TemporaryDirectory.create();
+  process.chdir(directory.path);
+  await symlink(join(root, 'node_modules'), 'node_modules');
+  const written = [7000, 7001, 7002, 7003, 7011, 7012, 7013];
+  const free = await freePorts(written.length);
+  const ports = Object.fromEntries(written.map((port, index) => [port, free[index] ?? 0]));
+  const at = (port: number): string => `127.0.0.1:${ports[port]}`;
+  const opened: Member[] = [];
+  const openMember = async (options: quorate.OpenMemberOptions): Promise<Member> => {
+    const member = await quorate.openMember(options);
+    opened.push(member);
+    return member;
+  };
+  const closeAll = async (): Promise<void> =>
+    void (await Promise.all(opened.map(async (each) => each.close())));
+  context.after(async () => {
+    await closeAll();
+    process.chdir(root);
+    await directory[Symbol.asyncDispose]();
+  });
+  return {
+    guide: await Guide.open('docs/nodejs.md', directory.path, ports),
+    members: { a: at(7001), b: at(7002), c: at(7003) },
+    moved: { a: at(7011), b: at(7012), c: at(7013) },
+    openMember,
+    closeAll,
+    open: async (name: string, members: Record<string, string>, joins = false) =>
+      openMember({ dataDir: `data/${name}`, name, members, joins }),
+    /** Runs a snippet in this process, where the `given` variables exist. Resolves to its `member`. */
+    run: async (
+      snippet: string | undefined,
+      given: Readonly<Record<string, unknown>> = {},
+    ): Promise<Member> => {
+      assert.ok(snippet !== undefined, 'the section has fewer snippets');
+      const code = snippet.replace(/^import (\{.*\}) from 'quorate';$/m, 'const $1 = quorate;');
+      const variables = { member: null, ...given, quorate: { ...quorate, openMember } };
+      const body = `return (async () => {\n${code}\nreturn member;\n})();`;
+      return compileFunction(body, Object.keys(variables))(...Object.values(variables)) as Promise<Member>;
+    },
+  };
+}
+
+/** Opens three members, and writes a greeting. */
+async function found({
+  open,
+  members,
+}: Awaited<ReturnType<typeof setUp>>): Promise<readonly [Member, Member, Member]> {
+  const three = await Promise.all([open('a', members), open('b', members), open('c', members)]);
+  await Promise.all(three.map(async ({ ready }) => ready));
+  await three[0].client.put('greeting', 'hello', patient);
+  return three;
+}
+
+/** Expects that these members have the greeting, and are part of one cluster of three voters. */
+async function expectWhole(members: readonly Member[]): Promise<void> {
+  await Promise.all(members.map(async ({ ready }) => ready));
+  for (const { client } of members) {
+    assert.equal((await client.get('greeting', patient))?.text(), 'hello');
+    const learners = (await client.members(patient)).map(({ isLearner }) => isLearner);
+    assert.deepEqual(learners, [false, false, false]);
+  }
+}
+
+test('grow from one member to three', async (context) => {
+  const { guide, run, openMember, closeAll } = await setUp(context);
+  const alone = await openMember({ dataDir: './data' });
+  await alone.client.put('greeting', 'hello', patient);
+  await alone.close();
+  const [once, always] = guide.scriptsUnder('Grow from one member to three');
+  await run(once);
+  for (const _start of ['the first', 'a later one']) {
+    await expectWhole(await Promise.all(['default', 'b', 'c'].map(async (name) => run(always, { name }))));
+    await closeAll();
+  }
+});
+
+test('replace a lost directory, after a refused start, and once more', async (context) => {
+  const project = await setUp(context);
+  const { guide, run, open, members } = project;
+  const [replace, rejoin] = guide.scriptsUnder('Replace a lost directory');
+  const [a, b, c] = await found(project);
+  // Both know that c has run.
+  await expectWhole([a, b]);
+  await c.close();
+  await rm('data/c', { recursive: true });
+  const refused = await open('c', members);
+  const message = /client\.removeMember\(0x\w+n\) and client\.addMember\(\['http:.*joins: true/;
+  await assert.rejects(refused.ready, { code: 'data-lost', message });
+  await assert.rejects(refused.client.get('greeting', { timeoutMs: 200 }), { message });
+  await refused.close();
+  await run(replace, { member: a });
+  const joined = await run(rejoin, { members });
+  await expectWhole([a, b, joined]);
+
+  await joined.close();
+  await rm('data/c', { recursive: true });
+  await assert.rejects(run(rejoin, { members }), { code: 'already-started', message });
+  await run(replace, { member: b });
+  await expectWhole([await run(rejoin, { members })]);
+});
+
+test('change the address of one member, and then of all', async (context) => {
+  const project = await setUp(context);
+  const { guide, run, open, closeAll, members, moved } = project;
+  const [moveOne, moveAll] = guide.scriptsUnder('Change addresses');
+  const [a, b, c] = await found(project);
+  await c.close();
+  await run(moveOne, { member: a });
+  await expectWhole([a, b, await open('c', { ...members, c: moved.c })]);
+
+  await closeAll();
+  await run(moveAll);
+  for (const name of ['b', 'c']) await rm(`data/${name}`, { recursive: true });
+  await expectWhole(await Promise.all(names.map(async (name) => open(name, moved, true))));
+});
+
+test('back up and restore', async (context) => {
+  const project = await setUp(context);
+  const { guide, run, open, closeAll, moved } = project;
+  const [save, restore] = guide.scriptsUnder('Back up and restore');
+  const [a] = await found(project);
+  await run(save, { member: a });
+  const later = await a.client.put('greeting', 'too late', patient);
+  await closeAll();
+  await rm('data', { recursive: true });
+  for (const name of names) await run(restore, { name, members: moved });
+  const restored = await Promise.all(names.map(async (name) => open(name, moved)));
+  await expectWhole(restored);
+  assert.ok(((await restored[0]?.client.put('a', '1', patient))?.revision ?? 0) > later.revision);
+});
+
+test('workers of node:cluster share one store, which the app for PM2 opens, too', async (context) => {
+  const { guide } = await setUp(context);
+  const [cluster = '', store = ''] = guide.scriptsUnder('node:cluster and PM2');
+  await writeFile('cluster.mjs', cluster);
+  await writeFile('store.mjs', store);
+  {
+    await using primary = guide.start('node --conditions=quorate-source cluster.mjs');
+    await primary.prints(/(wrote revision \d+\n[^]*){2}/);
+    assert.deepEqual(primary.output.match(/revision \d+/g)?.toSorted(), ['revision 2', 'revision 3']);
+    const second = await guide.run('node --conditions=quorate-source store.mjs');
+    assert.match(second.stderr, /listenClientUrls, and use new QuorateClient/);
+  }
+  await using app = guide.start('node --conditions=quorate-source store.mjs');
+  await app.prints(/quorate default: ready to serve/);
+});
+
+test('a job survives the death of its process', async (context) => {
+  const { guide } = await setUp(context);
+  const [job = ''] = guide.scriptsUnder('Five minutes: a job that survives the death of its process');
+  await writeFile('job.mjs', job);
+  const processes = names.map((name) => guide.start(`node --conditions=quorate-source job.mjs ${name}`));
+  try {
+    const worker = await eventually('one makes the report', () => {
+      const reporter = processes.find(({ output }) => /process \d+, makes the report/.test(output));
+      assert.ok(reporter !== undefined, processes.map(({ output }) => output).join('\n'));
+      return reporter;
+    });
+    await worker[Symbol.asyncDispose]();
+    const others = processes.filter((each) => each !== worker);
+    const before = others.map(({ output }) => output.length);
+    await eventually('another one goes on', () => {
+      assert.ok(others.some(({ output }, index) => output.length > (before[index] ?? 0)));
+    });
+  } finally {
+    await Promise.all(processes.map((each) => each[Symbol.asyncDispose]()));
+  }
+});
