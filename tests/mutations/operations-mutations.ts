@@ -70,8 +70,8 @@ export const operationsMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/record-digest.ts`,
-        find: 'this.#checksum = crc32(value, crc32(header,',
-        replace: 'this.#checksum = crc32(value.subarray(0, 0), crc32(header,',
+        find: 'checksum), header), value);',
+        replace: 'checksum), header), value.subarray(0, 0));',
       },
     ],
     detectors: [tests(`${kv}/record-digest.test.ts`), tests(corruptionTests)],

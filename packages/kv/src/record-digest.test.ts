@@ -121,3 +121,16 @@ test('is outdated when the store is compacted, or replaced by a snapshot', async
   await store.install(chunks(), async () => undefined);
   assert.equal(second.step(10), 'outdated');
 });
+
+test('includes the records before an empty value, and has the same number on every Node.js', () =>
+  withDirectory(async (directory) => {
+    const driver = new StoreDriver(Store.open(SqliteEngine.open({ directory })));
+    driver.put('a', '1');
+    driver.delete('a');
+    driver.put('b', '');
+    driver.put('c', '2');
+    const digest = driver.store.openDigest(all);
+    assert.deepEqual(finish(digest), { crc: 3_886_299_165, records: 4 });
+    assert.equal(digest.tailCrc, finish(driver.store.openDigest({ ...all, firstPosition: 4 })).crc);
+    await driver.store.close();
+  }));

@@ -44,6 +44,7 @@ export class RecordDigest {
   readonly #source: DigestSource;
   readonly #range: DigestRange;
   #checksum = 0;
+  #tailChecksum = 0;
   #recordCount = 0;
   #position: number;
   #isFinished = false;
@@ -57,6 +58,14 @@ export class RecordDigest {
 
   get crc(): number {
     return this.#checksum;
+  }
+
+  /**
+   * The checksum of only the records after the last one with an empty value, such as a deletion. Members of earlier
+   * releases may compute this instead of `crc`, depending on their Node.js and engine.
+   */
+  get tailCrc(): number {
+    return this.#tailChecksum;
   }
 
   /** The number of included records. */
@@ -106,8 +115,20 @@ export class RecordDigest {
     }
   }
 
-  #add({ position, header, value }: PositionedRecord): void {
-    this.#checksum = crc32(value, crc32(header, crc32(`${position},${header.length};`, this.#checksum)));
+  #add(record: PositionedRecord): void {
+    const isTailWhole = this.#tailChecksum === this.#checksum;
+    this.#checksum = addRecord(this.#checksum, record);
+    if (record.value.length === 0) this.#tailChecksum = 0;
+    else this.#tailChecksum = isTailWhole ? this.#checksum : addRecord(this.#tailChecksum, record);
     this.#recordCount += 1;
   }
+}
+
+function addRecord(checksum: number, { position, header, value }: PositionedRecord): number {
+  return addBytes(addBytes(crc32(`${position},${header.length};`, checksum), header), value);
+}
+
+/** On Node.js 22 and 24.0 to 24.14, `crc32` of an empty array without memory returns 0, whatever it continues. */
+function addBytes(checksum: number, bytes: Uint8Array): number {
+  return bytes.length === 0 ? checksum : crc32(bytes, checksum);
 }

@@ -4,6 +4,8 @@ import { type Configuration, isQuorum, type MemberId, type MonotonicMs, votersOf
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature, PeerAnswers } from '../driver/feature.ts';
+import type { SliceChecksum } from '../peers/peer-call.ts';
+import { type Finding, groupByChecksum } from './checksum-groups.ts';
 import { digestRecords } from './digest-records.ts';
 import type { StateRepair } from './state-repair.ts';
 
@@ -13,9 +15,6 @@ type Slice = {
   readonly lastPosition: number;
   readonly compactedRevision: number;
 };
-
-/** The checksum of a member's slice. Null if the member cannot be compared now. */
-type Finding = { readonly id: MemberId; readonly checksum: string | null };
 
 /** The number of records in a slice. It takes each member a few milliseconds, in steps of one. */
 export const sliceMaxRecords = 1024;
@@ -50,7 +49,12 @@ type Comparison = {
  */
 export class CorruptionCheck implements Feature {
   readonly answers: PeerAnswers = {
-    digest: async (slice, _from, call) => ({ type: 'digest', digest: await this.#digestFor(slice, call) }),
+    digest: async (request, _from, call) => {
+      const digest = await this.#digestFor(request, call);
+      // A member of an earlier release expects one of the two checksums, and does not say which.
+      const isComparable = request.knowsTail || digest?.crc === digest?.tailCrc;
+      return { type: 'digest', digest: isComparable ? digest : null };
+    },
   };
   readonly #driver: Driver;
   readonly #repair: StateRepair;
@@ -141,28 +145,32 @@ export class CorruptionCheck implements Feature {
     this.#driver.soundness.isUnopposed = false;
   }
 
-  async #digestNext(call: Call): Promise<{ slice: Slice; checksum: string; isLast: boolean }> {
+  async #digestNext(call: Call): Promise<{ slice: Slice; checksum: SliceChecksum; isLast: boolean }> {
     const { store } = this.#driver;
     const end = store.nextPosition;
     if (this.#nextPosition >= end) this.#nextPosition = 1;
     const firstPosition = this.#nextPosition;
     const range = { firstPosition, lastPosition: end - 1, throughRevision: Infinity };
     const digest = await digestRecords(this.#driver, range, sliceMaxRecords, call);
-    const { crc, records, compactedRevision } = digest;
+    const { crc, tailCrc, records, compactedRevision } = digest;
     const isLast = records < sliceMaxRecords;
     // The last slice reaches to the end, so that it includes records that only other members have.
     const lastPosition = isLast ? end - 1 : digest.nextPosition - 1;
     return {
       slice: { firstPosition, lastPosition, compactedRevision },
-      checksum: checksumOf({ crc, records }),
+      checksum: { crc, tailCrc, records },
       isLast,
     };
   }
 
   async #ask(peer: MemberId, slice: Slice, call: Call): Promise<Finding> {
     try {
-      const { digest } = await this.#driver.callPeer(peer, { type: 'digest', ...slice }, call);
-      return { id: peer, checksum: digest === null ? null : checksumOf(digest) };
+      const { digest } = await this.#driver.callPeer(
+        peer,
+        { type: 'digest', ...slice, knowsTail: true },
+        call,
+      );
+      return { id: peer, checksum: digest };
     } catch {
       return { id: peer, checksum: null };
     }
@@ -174,8 +182,8 @@ export class CorruptionCheck implements Feature {
     if (lastPosition >= store.nextPosition || store.compactedRevision !== compactedRevision) return null;
     const range = { firstPosition, lastPosition, throughRevision: Infinity };
     const digest = await digestRecords(this.#driver, range, Infinity, { ...call, signal: stopping });
-    const { crc, records } = digest;
-    return digest.compactedRevision === compactedRevision ? { crc, records } : null;
+    const { crc, tailCrc, records } = digest;
+    return digest.compactedRevision === compactedRevision ? { crc, tailCrc, records } : null;
   }
 
   /** Raises the alarm for members with wrong records. */
@@ -240,18 +248,11 @@ export class CorruptionCheck implements Feature {
 }
 
 function compare(configuration: Configuration, slice: Slice, findings: readonly Finding[]): Comparison {
-  const known = findings.filter(({ checksum }) => checksum !== null);
-  const groups = [...Map.groupBy(known, ({ checksum }) => checksum).values()].map((group) =>
-    group.map(({ id }) => id),
-  );
+  const groups = groupByChecksum(findings);
   return {
     slice,
     groups,
     majority: groups.find((group) => isQuorum(configuration, (id) => group.includes(id))),
-    hasAllVoters: votersOf(configuration).every((voter) => known.some(({ id }) => id === voter)),
+    hasAllVoters: votersOf(configuration).every((voter) => groups.some((group) => group.includes(voter))),
   };
-}
-
-function checksumOf({ crc, records }: { readonly crc: number; readonly records: number }): string {
-  return `${records} ${crc}`;
 }

@@ -36,6 +36,8 @@ export type PeerRequest =
       readonly firstPosition: number;
       readonly lastPosition: number;
       readonly compactedRevision: number;
+      /** Members of earlier releases do not: see `SliceChecksum`. */
+      readonly knowsTail: boolean;
     }
   | { readonly type: 'change-membership'; readonly changes: readonly MembershipChange[] }
   | { readonly type: 'transfer-leadership'; readonly to: MemberId }
@@ -44,6 +46,14 @@ export type PeerRequest =
   | ({ readonly type: 'lease-times' } & LeaseQuestion)
   | ({ readonly type: 'durability-log'; readonly term: number } & LogPosition)
   | { readonly type: 'report'; readonly samples: number };
+
+/** What members compare of a range of records: see `RecordDigest`. */
+export type SliceChecksum = {
+  readonly crc: number;
+  readonly records: number;
+  /** Members of earlier releases do not send it. Their `crc` may be either of the two checksums. */
+  readonly tailCrc?: number | undefined;
+};
 
 /** Asks for the remaining times of these leases, and of so many of those that end soonest. */
 export type LeaseQuestion = { readonly ids: readonly bigint[]; readonly soonest: number };
@@ -70,8 +80,8 @@ export type PeerResponse =
   | { readonly type: 'snapshot-read'; readonly bytes: Uint8Array }
   | {
       readonly type: 'digest';
-      /** Null if the peer does not have all of the records yet, or is compacted at another revision. */
-      readonly digest: { readonly crc: number; readonly records: number } | null;
+      /** Null if the peer cannot be compared, for example because it does not have all of the records yet. */
+      readonly digest: SliceChecksum | null;
     }
   | { readonly type: 'change-membership'; readonly outcome: MembershipOutcome }
   | { readonly type: 'transfer-leadership' }

@@ -12,7 +12,7 @@ const n2 = toMemberId(2n);
 /** One of each kind. */
 const requests: readonly PeerRequest[] = [
   { type: 'ping' },
-  { type: 'digest', firstPosition: 1, lastPosition: 2 ** 40, compactedRevision: 7 },
+  { type: 'digest', firstPosition: 1, lastPosition: 2 ** 40, compactedRevision: 7, knowsTail: true },
   {
     type: 'change-membership',
     changes: [
@@ -34,7 +34,8 @@ const requests: readonly PeerRequest[] = [
 const answers: readonly PeerAnswer[] = [
   { ok: false, refusal: { code: 'not-leader', message: 'ask another member' } },
   { ok: true, response: { type: 'ping', wallMs: 1_767_225_600_123, version: '1.2.3' } },
-  { ok: true, response: { type: 'digest', digest: { crc: 0xffff_ffff, records: 1024 } } },
+  { ok: true, response: { type: 'digest', digest: { crc: 0xffff_ffff, records: 1024, tailCrc: 0 } } },
+  { ok: true, response: { type: 'digest', digest: { crc: 1, records: 1, tailCrc: undefined } } },
   { ok: true, response: { type: 'digest', digest: null } },
   {
     ok: true,

@@ -73,3 +73,9 @@ test('any changed bit in type or payload is detected', () => {
 test('the header has the format in DESIGN.md', () => {
   assert.equal(encodeHeader('batch', Buffer.from('abc')).toString('hex'), '00000003f994e82203');
 });
+
+test('the checksum of an empty payload is that of its type, whatever array it is in', () => {
+  for (const payload of [new Uint8Array(new ArrayBuffer(0)), Buffer.from('a').subarray(1)]) {
+    assert.equal(encodeHeader('batch', payload).toString('hex'), '000000004b0bbe3703');
+  }
+});

@@ -59,6 +59,12 @@ const typesByNumber: readonly (FrameType | undefined)[] = [
 /** The checksum includes the type: it continues the checksum of the type's byte. */
 const checksumSeeds: readonly number[] = typesByNumber.map((_, number) => crc32(Buffer.from([number])));
 
+/** On Node.js 22 and 24.0 to 24.14, `crc32` of an empty array without memory returns 0, whatever it continues. */
+function checksumOf(typeNumber: number, payload: Uint8Array): number {
+  const seed = checksumSeeds[typeNumber] ?? 0;
+  return payload.length === 0 ? seed : crc32(payload, seed);
+}
+
 /**
  * The received bytes are not a valid frame, or its payload does not match its type. The connection must be closed,
  * because the following bytes cannot be interpreted.
@@ -88,7 +94,7 @@ export function encodeHeader(type: FrameType, payload: Uint8Array): Buffer {
   const number = typeNumbers[type];
   const header = Buffer.allocUnsafe(frameHeaderBytes);
   header.writeUInt32BE(payload.length, 0);
-  header.writeUInt32BE(crc32(payload, checksumSeeds[number]), 4);
+  header.writeUInt32BE(checksumOf(number, payload), 4);
   header[8] = number;
   return header;
 }
@@ -143,7 +149,7 @@ function decodeFrame(bytes: Buffer): Frame {
   const type = typesByNumber[number];
   const payload = bytes.subarray(frameHeaderBytes);
   if (type === undefined) throw new MalformedFrame(`a frame has the unknown type ${number}`);
-  if (crc32(payload, checksumSeeds[number]) !== bytes.readUInt32BE(4)) {
+  if (checksumOf(number, payload) !== bytes.readUInt32BE(4)) {
     throw new MalformedFrame(`a ${type} frame of ${payload.length} bytes has a wrong checksum`);
   }
   return { type, payload };

@@ -955,6 +955,8 @@ export type DigestRequest = {
   firstPosition: number;
   lastPosition: number;
   compactedRevision: number;
+  /** The caller knows `tail_crc`. One that does not gets no answer if the two checksums differ. */
+  knowsTail: boolean;
 };
 
 export const DigestRequest: MessageCodec<DigestRequest> = {
@@ -962,12 +964,13 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
     if (message.firstPosition !== 0) writer.uint32(8).uint64(message.firstPosition);
     if (message.lastPosition !== 0) writer.uint32(16).uint64(message.lastPosition);
     if (message.compactedRevision !== 0) writer.uint32(24).uint64(message.compactedRevision);
+    if (message.knowsTail) writer.uint32(32).bool(message.knowsTail);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DigestRequest = { firstPosition: 0, lastPosition: 0, compactedRevision: 0 };
+    const message: DigestRequest = { firstPosition: 0, lastPosition: 0, compactedRevision: 0, knowsTail: false };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -979,6 +982,9 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
           break;
         case 24:
           message.compactedRevision = reader.uint64Number();
+          break;
+        case 32:
+          message.knowsTail = reader.bool();
           break;
         default:
           reader.skip(tag);
@@ -992,6 +998,7 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
       firstPosition: base.firstPosition ?? 0,
       lastPosition: base.lastPosition ?? 0,
       compactedRevision: base.compactedRevision ?? 0,
+      knowsTail: base.knowsTail ?? false,
     };
   },
 };
@@ -999,18 +1006,21 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
 export type DigestResponse_Digest = {
   crc: number;
   records: number;
+  /** The checksum of the records after the last empty value. If it is absent, `crc` may be either of the two. */
+  tailCrc?: number | undefined;
 };
 
 export const DigestResponse_Digest: MessageCodec<DigestResponse_Digest> = {
   encode(message, writer = new BinaryWriter()) {
     if (message.crc !== 0) writer.uint32(8).uint32(message.crc);
     if (message.records !== 0) writer.uint32(16).uint64(message.records);
+    if (message.tailCrc !== undefined) writer.uint32(24).uint32(message.tailCrc);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DigestResponse_Digest = { crc: 0, records: 0 };
+    const message: DigestResponse_Digest = { crc: 0, records: 0, tailCrc: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -1019,6 +1029,9 @@ export const DigestResponse_Digest: MessageCodec<DigestResponse_Digest> = {
           break;
         case 16:
           message.records = reader.uint64Number();
+          break;
+        case 24:
+          message.tailCrc = reader.uint32();
           break;
         default:
           reader.skip(tag);
@@ -1031,6 +1044,7 @@ export const DigestResponse_Digest: MessageCodec<DigestResponse_Digest> = {
     return {
       crc: base.crc ?? 0,
       records: base.records ?? 0,
+      tailCrc: base.tailCrc,
     };
   },
 };
