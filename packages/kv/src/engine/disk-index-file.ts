@@ -1,6 +1,6 @@
-import { close, closeSync, openSync, readSync, renameSync, rmSync, statfsSync, writeSync } from 'node:fs';
+import { close, closeSync, openSync, readSync, renameSync, rmSync, writeSync } from 'node:fs';
 import path from 'node:path';
-import { fileSystemError } from './engine-directory.ts';
+import { fileSystemError, freeBytes } from './engine-directory.ts';
 import { diskFull, EngineError } from './engine-error.ts';
 import type { IndexFile } from './index-file.ts';
 
@@ -87,8 +87,7 @@ export class DiskIndexFile implements IndexFile {
   }
 
   #expectSpace(): void {
-    const { bavail, bsize } = statfsSync(this.#directory);
-    if (bavail * bsize < this.#freeBytesMin) throw diskFull(this.#newFile);
+    if (freeBytes(this.#directory) < this.#freeBytesMin) throw diskFull(this.#newFile);
   }
 
   #write(bytes: Uint8Array): void {

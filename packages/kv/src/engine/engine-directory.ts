@@ -1,4 +1,4 @@
-import { closeSync, fsyncSync, mkdirSync, openSync } from 'node:fs';
+import { closeSync, fsyncSync, mkdirSync, openSync, statfsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
 import { diskFull, EngineError } from './engine-error.ts';
@@ -56,6 +56,13 @@ function createDirectory(directory: string): string | null {
   } catch (error) {
     throw fileSystemError(error, directory);
   }
+}
+
+/** The space that is left on the file system of a directory. Throws an error of node:fs. */
+export function freeBytes(directory: string): number {
+  // Blocks are counted in `frsize`, which older versions of Node.js do not report.
+  const { bavail, bsize, frsize }: { bavail: number; bsize: number; frsize?: number } = statfsSync(directory);
+  return bavail * (frsize ?? bsize);
 }
 
 /** Converts an error of node:fs. */

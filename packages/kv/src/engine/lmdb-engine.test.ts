@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomFillSync } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { open } from 'lmdb';
@@ -36,5 +36,17 @@ test('a failed commit changes nothing', () =>
     assertEngineError(() => engine.commit(batchOf(3, 2, { removedPositions: [1] })), 'failed');
     assert.notEqual(engine.read(1), null);
     assert.equal(engine.read(4), null);
+    await engine.close();
+  }));
+
+test('a commit that changes nothing writes nothing, so that it need not wait for the disk', () =>
+  withDirectory(async (directory) => {
+    const engine = LmdbEngine.open({ directory });
+    const file = path.join(directory, 'data.mdb');
+    const facts = [{ name: 'state', content: Uint8Array.of(1) }];
+    engine.commit(batchOf(1, 3, { facts }));
+    const before = readFileSync(file);
+    engine.commit(batchOf(4, 0, { facts }));
+    assert.ok(readFileSync(file).equals(before));
     await engine.close();
   }));

@@ -1,9 +1,9 @@
-import { closeSync, existsSync, openSync, readSync, statfsSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import path from 'node:path';
-import { type Database, open, type RootDatabase, TransactionFlags } from 'lmdb';
+import { type Database, open, type RootDatabase } from 'lmdb';
 import type { Engine, EngineBatch, EngineView, Fact, PositionedRecord, StoredRecord } from './engine.ts';
 import { DiskIndexFile } from './disk-index-file.ts';
-import { ensureDirectory, syncDirectory } from './engine-directory.ts';
+import { ensureDirectory, freeBytes, syncDirectory, syncFile } from './engine-directory.ts';
 import { diskFull, EngineError } from './engine-error.ts';
 import type { IndexFile } from './index-file.ts';
 
@@ -19,17 +19,15 @@ const dataFileName = 'data.mdb';
 /** The name under which the format version is stored. It is not a fact. */
 const formatFact = 'lmdb-format';
 const formatVersion = 1;
-const { ABORTABLE, SYNCHRONOUS_COMMIT, NO_SYNC_FLUSH } = TransactionFlags;
-/** Transactions are atomic, committed on return, and flushed to the disk in the background. */
-const transactionFlags = (ABORTABLE | SYNCHRONOUS_COMMIT | NO_SYNC_FLUSH) as TransactionFlags;
 /** If a write fails and the file system has less free space than this, the disk counts as full. */
 const freeBytesMin = 16 * 1024 * 1024;
 
 /**
  * Stores records in an LMDB database with the optional package `lmdb`.
  *
- * Commits are flushed in the background. After a power failure LMDB opens the latest state that was completely flushed,
- * so the latest commits may be lost, but the database is consistent.
+ * A commit that changes something waits for the disk, on the calling thread. LMDB has no log of its own: it stays
+ * consistent only if the pages are on the disk before the meta page that names them. The flag `NO_SYNC_FLUSH` does not
+ * help: `lmdb` still flushes before a synchronous commit returns, and on Windows the flag gives up that order.
  */
 export class LmdbEngine implements Engine {
   readonly isPersistent = true;
@@ -80,12 +78,13 @@ export class LmdbEngine implements Engine {
           this.#records.removeSync(removed);
         }
         for (const { name, content } of batch.facts) {
-          this.#facts.putSync(name, content);
+          // An idle store commits the same facts again and again. A transaction without changes is not flushed.
+          if (this.#facts.getBinary(name)?.equals(content) !== true) this.#facts.putSync(name, content);
         }
         for (const name of batch.removedFacts) {
           this.#facts.removeSync(name);
         }
-      }, transactionFlags);
+      });
     } catch (error) {
       throw lmdbError(error, this.#directory);
     }
@@ -118,11 +117,8 @@ export class LmdbEngine implements Engine {
   }
 
   async sync(): Promise<void> {
-    try {
-      await this.#root.flushed;
-    } catch (error) {
-      throw lmdbError(error, this.#directory);
-    }
+    // On Windows, commits only write through, which a drive may ignore. This also flushes the cache of the drive.
+    await syncFile(path.join(this.#directory, dataFileName));
   }
 
   size(): { totalBytes: number; inUseBytes: number } {
@@ -274,6 +270,5 @@ function lmdbError(error: unknown, directory: string): EngineError {
 
 /** Whether the disk is full. LMDB reports any incomplete write as an input/output error. */
 function isFull(directory: string): boolean {
-  const { bavail, bsize } = statfsSync(directory);
-  return bavail * bsize < freeBytesMin;
+  return freeBytes(directory) < freeBytesMin;
 }
