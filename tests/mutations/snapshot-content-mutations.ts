@@ -66,8 +66,8 @@ export const snapshotContentMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/engine/sqlite-checkpointer.ts`,
-        find: "worker.once('exit', () => this.#ended());",
-        replace: '',
+        find: "worker.once('exit', (code) => this.#ended(",
+        replace: "worker.once('exit', (code) => void (",
       },
     ],
     detectors: [tests(`${kv}/engine/sqlite-checkpointer.test.ts`)],

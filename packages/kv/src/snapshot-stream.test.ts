@@ -87,6 +87,18 @@ describe('the stream of a large snapshot', () => {
     }
   });
 
+  test('is complete when the other thread cannot start, and tells of that', async () => {
+    const engine = new MemoryEngine();
+    new StoreDriver(Store.open(engine, { commitMaxEntries: 1 })).put('a', '1');
+    const view = engine.openView();
+    view.encodeInThread = () => {
+      throw new Error('no more threads');
+    };
+    const snapshot = new StoreSnapshot(view, new KeyIndex(), () => undefined);
+    assert.equal(await summaryOf(snapshot.stream()), await summaryOf(snapshot.chunks()));
+    assert.equal(snapshot.threadFailure?.message, 'no more threads');
+  });
+
   test(
     'is complete when a real thread is killed, and tells of that',
     { skip: availableParallelism() === 1 },

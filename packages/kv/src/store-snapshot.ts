@@ -27,6 +27,7 @@ export class StoreSnapshot {
   readonly #released: () => void;
   /** Reads the records of a stream, unless the choice among them needs the index. */
   #thread: ReturnType<NonNullable<EngineView['encodeInThread']>> = null;
+  #startFailure: Error | null = null;
   #isClosed = false;
 
   /**
@@ -84,7 +85,7 @@ export class StoreSnapshot {
   }
 
   async *#stream(facts: readonly Fact[]): AsyncGenerator<Uint8Array, void> {
-    this.#thread = this.isComplete ? (this.#view.encodeInThread?.(this.#state) ?? null) : null;
+    if (this.isComplete) this.#startThread();
     const counts: EncodedCounts = { facts: 0, records: 0 };
     yield startChunk();
     yield* factChunks(facts, counts);
@@ -102,9 +103,17 @@ export class StoreSnapshot {
     yield endChunk(counts);
   }
 
+  #startThread(): void {
+    try {
+      this.#thread = this.#view.encodeInThread?.(this.#state) ?? null;
+    } catch (error) {
+      this.#startFailure = error instanceof Error ? error : new Error(String(error));
+    }
+  }
+
   /** The error of another thread that should have read the records for `stream`, or null. It does no harm. */
   get threadFailure(): Error | null {
-    return this.#thread?.failure ?? null;
+    return this.#thread?.failure ?? this.#startFailure;
   }
 
   /** Ends the snapshot, whose chunks cannot be read any more. May be called again. */

@@ -18,7 +18,7 @@ import type { ReplicaMeasures, ReplicaOptions, ReplicaStatus } from './options/r
 import type { MembershipChange, MembershipOutcome } from './peers/membership-change.ts';
 import type { PeerRequest, ResponseTo } from './peers/peer-call.ts';
 import { SharedTransport } from './peers/shared-transport.ts';
-import type { Clock } from './ports.ts';
+import type { Clock, Logger } from './ports.ts';
 import type { ReadTurns } from './reads/read-turns.ts';
 import { Reports, type ReportSource } from './reports/reports.ts';
 import { SessionService } from './sessions/session-service.ts';
@@ -28,6 +28,7 @@ import { Snapshots } from './snapshot/snapshots.ts';
 export class Replica {
   readonly store: Store;
   readonly clock: Clock;
+  readonly logger: Logger;
   /** For reads that may be long. */
   readonly readTurns: ReadTurns;
   /** Leases, which delete their keys when they end. */
@@ -76,6 +77,7 @@ export class Replica {
     this.#driver = driver;
     this.store = driver.store;
     this.clock = driver.clock;
+    this.logger = driver.logger;
     this.readTurns = driver.readTurns;
     this.failed = driver.failed;
     this.directory = options.data.directory;

@@ -113,9 +113,11 @@ async function foundingOf(
 async function openStore(
   { engine: name, maxTxnOps }: ServerConfiguration,
   directory: string,
-  { clock, metrics }: MemberHost,
+  { clock, logger, metrics }: MemberHost,
 ): Promise<Store> {
-  const engine = new MeasuredEngine(await openEngine(name, directory), clock, metrics);
+  const opened = await openEngine(name, directory);
+  opened.onWarning?.((warning) => logger.warn({ err: warning.cause }, warning.message));
+  const engine = new MeasuredEngine(opened, clock, metrics);
   try {
     return Store.open(engine, { transactionMaxOperations: maxTxnOps });
   } catch (error) {

@@ -55,6 +55,9 @@ export interface Engine {
   /** The state of its work on the files, which may run in the background. */
   readonly upkeep: EngineUpkeep;
 
+  /** Sets who is told of failures in the background that lose no data. By default they are warnings of the process. */
+  onWarning?(listener: (warning: Error) => void): void;
+
   /** Returns a record, which the caller may keep, or null if there is none. */
   read(position: number): StoredRecord | null;
 
@@ -90,7 +93,7 @@ export interface EngineView {
   records(firstPosition?: number): Iterable<PositionedRecord>;
   /**
    * Lets another thread encode all records. It may end before it has sent all of them. Null if that is not worth it. Some
-   * engines never do it.
+   * engines never do it. Throws if the thread cannot start.
    */
   encodeInThread?(state: RecordsOfState): Pick<RecordThread, 'chunks' | 'close' | 'failure'> | null;
   close(): void;

@@ -16,7 +16,7 @@ export type Checkpointed = {
 assert(parentPort !== null && typeof workerData === 'string', 'this file is the script of a worker');
 const port = parentPort;
 const database = new DatabaseSync(workerData, { timeout: 5000 });
-database.exec('PRAGMA synchronous = NORMAL');
+database.exec('PRAGMA synchronous = NORMAL; PRAGMA checkpoint_fullfsync = ON');
 // From now on checkpoints do not wait for locks. They copy as much as they can.
 database.exec('PRAGMA busy_timeout = 0');
 const checkpoint = database.prepare('PRAGMA wal_checkpoint(PASSIVE)');

@@ -22,22 +22,40 @@ const deathsMax = 3;
  */
 type Phase = 'idle' | 'copying' | 'finishing' | 'truncating' | 'over';
 
+/** The connection that commits. */
+export interface CheckpointedConnection {
+  /** Ends an open read transaction, which prevents the log from starting again. */
+  endReading(): void;
+  /** Lets commits copy the log from now on, because no thread does. */
+  checkpointInCommits(): void;
+  /** Reports a failure that loses no data. */
+  warn(warning: Error): void;
+}
+
+/**
+ * Whether a version of SQLite, such as `3.51.3`, may checkpoint in one connection while another one commits. Earlier
+ * ones can lose pages then: https://sqlite.org/wal.html#the_wal_reset_bug
+ */
+export function mayCheckpointInThread(sqliteVersion: string): boolean {
+  const [major = 0, minor = 0, patch = 0] = sqliteVersion.split('.').map(Number);
+  return major * 1_000_000 + minor * 1000 + patch >= 3_051_003;
+}
+
 /**
  * Copies SQLite's write-ahead log into the database file in another thread, which starts when it is first needed. A
- * thread that dies is replaced. If that does not help, SQLite copies a long log itself during a commit.
+ * thread that dies is replaced. If that does not help, commits copy the log.
  */
 export class SqliteCheckpointer {
   readonly #file: string;
-  readonly #release: () => void;
+  readonly #connection: CheckpointedConnection;
   #worker: Worker | null = null;
   #phase: Phase = 'idle';
   #bytes = 0;
   #deaths = 0;
 
-  /** `release` must end an open read transaction, which prevents the log from starting again. */
-  constructor(file: string, release: () => void) {
+  constructor(file: string, connection: CheckpointedConnection) {
     this.#file = file;
-    this.#release = release;
+    this.#connection = connection;
   }
 
   /** Notes the size of a commit. */
@@ -83,8 +101,8 @@ export class SqliteCheckpointer {
     this.#bytes = 0;
     try {
       this.#worker ??= this.#start();
-    } catch {
-      this.#phase = 'over'; // The system allows no more threads.
+    } catch (error) {
+      this.#failed(error, { isFinal: true });
       return;
     }
     this.#phase = phase;
@@ -94,27 +112,44 @@ export class SqliteCheckpointer {
   #start(): Worker {
     const worker = startThread('engine/sqlite-checkpoint-worker', this.#file);
     worker.on('message', (answer: Checkpointed) => this.#checkpointed(answer));
-    // The thread ends after an error, and no data is lost. If the disk is the cause, the next commit reports that.
-    worker.on('error', () => undefined);
-    worker.once('exit', () => this.#ended());
+    let failure: unknown = null;
+    worker.on('error', (error: unknown) => {
+      failure = error;
+      if (this.#phase === 'over') this.#warn(error, '');
+    });
+    worker.once('exit', (code) => this.#ended(failure ?? new Error(`it has ended with code ${code}`)));
     worker.unref(); // A listener for messages would undo this.
     return worker;
   }
 
   /** Nobody may wait any longer for the work of the thread. */
-  #ended(): void {
+  #ended(cause: unknown): void {
     if (this.#phase === 'over') return;
-    this.#release(); // It may have truncated the log, and then an older transaction cannot write.
+    this.#connection.endReading(); // It may have truncated the log, and then an older transaction cannot write.
     this.#worker = null;
     this.#deaths += 1;
-    this.#phase = this.#deaths < deathsMax ? 'idle' : 'over';
+    this.#failed(cause, { isFinal: this.#deaths >= deathsMax });
+  }
+
+  /** No data is lost. If the disk is the cause, the next commit reports that. */
+  #failed(cause: unknown, { isFinal }: { readonly isFinal: boolean }): void {
+    this.#phase = isFinal ? 'over' : 'idle';
+    if (isFinal) this.#connection.checkpointInCommits();
+    const next = isFinal ? 'commits make them from now on, which delays requests' : 'another one will start';
+    this.#warn(cause, `; ${next}`);
+  }
+
+  #warn(cause: unknown, consequence: string): void {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    const message = `the thread that makes the WAL checkpoints of ${this.#file} has failed: ${reason}${consequence}`;
+    this.#connection.warn(new Error(message, { cause }));
   }
 
   #checkpointed({ logPages }: Checkpointed): void {
     if (this.#phase === 'over') return;
     this.#deaths = 0;
     // A short log should go on, because the commit with which it starts again waits for a flush.
-    if (this.#phase !== 'copying' || logPages > longLogPages) this.#release();
+    if (this.#phase !== 'copying' || logPages > longLogPages) this.#connection.endReading();
     if (this.#phase === 'copying' && logPages > longLogPages) {
       this.#ask('finishing', 'checkpoint');
     } else if (this.#phase === 'finishing' && logPages > veryLongLogPages) {

@@ -8,11 +8,13 @@ import { batchOf, recordAt } from '../testing/engine-batches.ts';
 import { assertEngineError, engineContract, withDirectory } from '../testing/engine-contract.ts';
 import type { EngineBatch } from './engine.ts';
 import { EngineError } from './engine-error.ts';
+import { mayCheckpointInThread } from './sqlite-checkpointer.ts';
 import { SqliteEngine } from './sqlite-engine.ts';
 
 engineContract({ name: 'sqlite', isPersistent: true, open: (directory) => SqliteEngine.open({ directory }) });
 
 const fileName = 'store.sqlite';
+const withThread = { skip: !mayCheckpointInThread(process.versions['sqlite'] ?? '') };
 
 test('a full disk causes a clear error, and keeps earlier commits', () =>
   withDirectory(async (directory) => {
@@ -203,7 +205,7 @@ test("a commit succeeds while SQLite's log is truncated", () =>
     await engine.close();
   }));
 
-test("a thread copies SQLite's log, which starts again, during commits and reads", () =>
+test("a thread copies SQLite's log, which starts again, during commits and reads", withThread, () =>
   withDirectory(async (directory) => {
     const engine = SqliteEngine.open({ directory });
     const sizeOf = (name: string): number => statSync(path.join(directory, name)).size;
@@ -222,9 +224,10 @@ test("a thread copies SQLite's log, which starts again, during commits and reads
     const reopened = SqliteEngine.open({ directory });
     for (const position of [1, 9000, 18_000]) assert.notEqual(reopened.read(position), null);
     await reopened.close();
-  }));
+  }),
+);
 
-test("SQLite's log does not start again while it is short", () =>
+test("SQLite's log does not start again while it is short", withThread, () =>
   withDirectory(async (directory) => {
     const engine = SqliteEngine.open({ directory });
     const sizeOf = (name: string): number => statSync(path.join(directory, name)).size;
@@ -236,5 +239,30 @@ test("SQLite's log does not start again while it is short", () =>
     }
     // It may still start again, if the thread has copied it before the read transaction began.
     assert.ok(sizeOf(`${fileName}-wal`) > 2 * 200 * 8000);
+    await engine.close();
+  }),
+);
+
+test("without the thread, commits keep SQLite's log short, and truncate it after a view", () =>
+  withDirectory(async (directory) => {
+    const engine = SqliteEngine.open({ directory, checkpointThread: false });
+    const logMebibytes = (): number => statSync(path.join(directory, `${fileName}-wal`)).size / 2 ** 20;
+    let committed = 0;
+    const commit = (times: number): void => {
+      for (const end = committed + 100 * times; committed < end; committed += 100) {
+        engine.commit(largeBatch(committed + 1, 100));
+        engine.shrink(); // As the store does. It leaves a transaction open.
+        assert.equal(engine.upkeep, 'done');
+      }
+    };
+    commit(12);
+    assert.ok(logMebibytes() < 6, `${logMebibytes()} MiB`);
+    const view = engine.openView();
+    commit(22);
+    assert.ok(logMebibytes() > 16);
+    view.close();
+    commit(2);
+    assert.ok(logMebibytes() <= 16, `${logMebibytes()} MiB`);
+    assert.equal(engine.readFrom(committed - 99, 200).length, 100);
     await engine.close();
   }));

@@ -13,7 +13,7 @@ import { ensureDirectory, syncDirectory, syncFile } from './engine-directory.ts'
 import { EngineError } from './engine-error.ts';
 import type { IndexFile } from './index-file.ts';
 import type { RecordThread } from './record-thread.ts';
-import { SqliteCheckpointer } from './sqlite-checkpointer.ts';
+import { mayCheckpointInThread, SqliteCheckpointer } from './sqlite-checkpointer.ts';
 import { sqliteError } from './sqlite-error.ts';
 import { asArrays, SqliteView } from './sqlite-view.ts';
 
@@ -26,6 +26,8 @@ export type SqliteEngineOptions = {
   readonly maxBytes?: number;
   /** How long to wait for a lock of another connection. Default: 5 s to open, a minute to commit. */
   readonly busyTimeoutMs?: number;
+  /** With false, commits make the WAL checkpoints. They always do with SQLite before 3.51.3. Default true. */
+  readonly checkpointThread?: boolean;
 };
 
 const fileName = 'store.sqlite';
@@ -36,6 +38,12 @@ const pageBytes = 8192;
  * and happens only if the checkpoint thread does not copy the log earlier.
  */
 const checkpointPages = 32_768;
+/** The same without that thread: 4 MiB, so that each copy is short. */
+const threadlessCheckpointPages = 512;
+/** Without that thread, a log that a view has made longer than this is truncated when it starts again. */
+const threadlessLogMaxBytes = 16 * 1024 * 1024;
+/** Node.js 22 and 24.0 to 24.14 bind an empty array as NULL, unless it is a part of some memory. */
+const emptyBlob = new Uint8Array(1).subarray(1);
 /** Two removed records with more positions than this between them are assumed to be on different pages. */
 const neighboursMax = 16;
 /** The number of closer removed records that change one page. SQLite also refills neighbouring pages. */
@@ -68,7 +76,9 @@ export class SqliteEngine implements Engine {
   readonly #file: string;
   readonly #database: DatabaseSync;
   readonly #statements: Statements;
-  readonly #checkpointer: SqliteCheckpointer;
+  /** Null if commits make the checkpoints from the start. */
+  readonly #checkpointer: SqliteCheckpointer | null = null;
+  #warn = (warning: Error): void => process.emitWarning(warning);
   /** Those that read the file for a snapshot. */
   readonly #threads = new Set<RecordThread>();
   /**
@@ -89,20 +99,33 @@ export class SqliteEngine implements Engine {
       prepareDatabase(database, file, options);
       if (options.busyTimeoutMs === undefined) database.exec(`PRAGMA busy_timeout = ${commitTimeoutMs}`);
       syncDirectory(options.directory);
-      return new SqliteEngine(file, database);
+      return new SqliteEngine(file, database, options);
     } catch (error) {
       database?.close();
       throw sqliteError(error, file);
     }
   }
 
-  private constructor(file: string, database: DatabaseSync) {
+  private constructor(file: string, database: DatabaseSync, options: SqliteEngineOptions) {
     this.#file = file;
     this.indexFile = new DiskIndexFile(path.dirname(file));
     this.#database = database;
     this.#statements = prepareStatements(database);
-    this.#checkpointer = new SqliteCheckpointer(file, () => this.#endReading());
     this.#canShrink = readPragma(database, 'auto_vacuum') === incrementalVacuum;
+    const version = String(database.prepare('SELECT sqlite_version() AS version').get()?.['version']);
+    if (options.checkpointThread === false || !mayCheckpointInThread(version)) {
+      checkpointInCommits(database);
+      return;
+    }
+    this.#checkpointer = new SqliteCheckpointer(file, {
+      endReading: () => this.#endReading(),
+      checkpointInCommits: () => checkpointInCommits(database),
+      warn: (warning) => this.#warn(warning),
+    });
+  }
+
+  onWarning(listener: (warning: Error) => void): void {
+    this.#warn = listener;
   }
 
   commit(batch: EngineBatch): void {
@@ -117,14 +140,14 @@ export class SqliteEngine implements Engine {
         lastRemoved = removed;
       }
       for (const { name, content } of batch.facts) {
-        setFact.run(name, content);
+        setFact.run(name, asBlob(content));
       }
       for (const name of batch.removedFacts) {
         removeFact.run(name);
       }
       commit.run();
       this.#isReading = false;
-      this.#checkpointer.committed(bytes);
+      this.#checkpointer?.committed(bytes);
     } catch (error) {
       this.#rollBack();
       throw sqliteError(error, this.#file);
@@ -137,7 +160,7 @@ export class SqliteEngine implements Engine {
     const [first] = records;
     if (first === undefined) return 0;
     // This comes before the read, because a transaction that has read does not wait for the write lock.
-    insert.run(first.position, first.header, first.value);
+    insert.run(first.position, asBlob(first.header), asBlob(first.value));
     let [last] = lastPosition.get() as unknown as [number];
     if (last !== first.position) throw this.#misplaced(first.position);
     let bytes = first.header.length + first.value.length;
@@ -150,9 +173,9 @@ export class SqliteEngine implements Engine {
         if (position <= last) throw this.#misplaced(position);
         last = position;
         bytes += header.length + value.length;
-        if (!isFull) insert.run(position, header, value);
-        else if (isGapless) parameters.push(header, value);
-        else parameters.push(position, header, value);
+        if (!isFull) insert.run(position, asBlob(header), asBlob(value));
+        else if (isGapless) parameters.push(asBlob(header), asBlob(value));
+        else parameters.push(position, asBlob(header), asBlob(value));
       }
       if (isFull) (isGapless ? appendMany : insertMany).run(...parameters);
     }
@@ -165,7 +188,7 @@ export class SqliteEngine implements Engine {
   }
 
   get upkeep(): EngineUpkeep {
-    return this.#checkpointer.upkeep;
+    return this.#checkpointer?.upkeep ?? 'done';
   }
 
   read(position: number): StoredRecord | null {
@@ -212,7 +235,7 @@ export class SqliteEngine implements Engine {
       this.#statements.commit.run();
       this.#isReading = false;
       // The moved pages change, and the pages that point to them.
-      this.#checkpointer.committed(2 * shrinkPages * pageBytes);
+      this.#checkpointer?.committed(2 * shrinkPages * pageBytes);
       return true;
     } catch (error) {
       this.#rollBack();
@@ -233,7 +256,7 @@ export class SqliteEngine implements Engine {
   async close(): Promise<void> {
     if (this.#threads.size > 0) await Promise.all([...this.#threads].map(async (thread) => thread.close()));
     // Await only if the thread runs. Otherwise the file can be opened again as soon as this returns.
-    if (this.#checkpointer.isRunning) await this.#checkpointer.close();
+    if (this.#checkpointer?.isRunning === true) await this.#checkpointer.close();
     this.#database.close();
     this.indexFile.close();
   }
@@ -322,6 +345,7 @@ function prepareDatabase(database: DatabaseSync, file: string, options: SqliteEn
     PRAGMA auto_vacuum = INCREMENTAL;
     PRAGMA journal_mode = WAL;
     PRAGMA synchronous = NORMAL;
+    PRAGMA checkpoint_fullfsync = ON; -- On macOS, fsync leaves data in the cache of the drive.
     PRAGMA wal_autocheckpoint = ${checkpointPages};
     PRAGMA cache_size = -${cacheKibibytes};
   `);
@@ -346,6 +370,17 @@ function prepareDatabase(database: DatabaseSync, file: string, options: SqliteEn
       },
     );
   }
+}
+
+function checkpointInCommits(database: DatabaseSync): void {
+  database.exec(`
+    PRAGMA wal_autocheckpoint = ${threadlessCheckpointPages};
+    PRAGMA journal_size_limit = ${threadlessLogMaxBytes};
+  `);
+}
+
+function asBlob(bytes: Uint8Array): Uint8Array {
+  return bytes.length === 0 ? emptyBlob : bytes;
 }
 
 function createTables(database: DatabaseSync): void {

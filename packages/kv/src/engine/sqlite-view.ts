@@ -110,14 +110,10 @@ export class SqliteView implements EngineView {
 
   encodeInThread(state: RecordsOfState): RecordThread | null {
     if (availableParallelism() === 1 || state.nextPosition < threadMinRecords) return null;
-    try {
-      const thread = RecordThread.start(this.#file, state);
-      this.#threads.add(thread);
-      void thread.ended.then(() => this.#threads.delete(thread));
-      return thread;
-    } catch {
-      return null; // The system allows no more threads.
-    }
+    const thread = RecordThread.start(this.#file, state);
+    this.#threads.add(thread);
+    void thread.ended.then(() => this.#threads.delete(thread));
+    return thread;
   }
 
   #prepare(query: string): StatementSync {

@@ -138,6 +138,14 @@ function commitTests(withEngine: WithEngine): void {
       assert.equal(Buffer.compare(engine.read(2)?.value ?? header, large), 0);
     }));
 
+  test('keeps empty arrays that have no memory', () =>
+    withEngine((engine) => {
+      const value = new Uint8Array(new ArrayBuffer(0));
+      const records = batchOf(1, 40).records.map((record) => ({ ...record, value }));
+      engine.commit(batchOf(1, 0, { records, facts: [{ name: 'empty', content: value }] }));
+      assert.deepEqual(engine.readFrom(1, 50), records);
+    }));
+
   test("does not keep the caller's buffers", () =>
     withEngine((engine) => {
       const shared = Uint8Array.of(1, 2, 3);

@@ -15,6 +15,7 @@ export type Member = Pick<
   | 'transferLeadership'
   | 'requestLeadershipTransfer'
   | 'clock'
+  | 'logger'
   | 'isIsolated'
   | 'spaceQuotaBytes'
 > & {

@@ -8,7 +8,7 @@ import { Pace } from '../platform/pace.ts';
 const burstMs = 2;
 
 /** The part of the replica that a backup uses. */
-export type BackedUpMember = Pick<Replica, 'status' | 'clock'> & {
+export type BackedUpMember = Pick<Replica, 'status' | 'clock' | 'logger'> & {
   readonly store: Pick<Store, 'openSnapshot'>;
 };
 
@@ -29,7 +29,7 @@ export type Backup = {
  * wait, so read the backup without delay. Throws a StoreError or an EngineError.
  */
 export function openBackup(member: BackedUpMember): Backup {
-  const { clock } = member;
+  const { clock, logger } = member;
   const { clusterId, configuration } = member.status();
   const snapshot = member.store.openSnapshot();
   const description = {
@@ -57,6 +57,11 @@ export function openBackup(member: BackedUpMember): Backup {
       }
       if (!isClosed) yield encoder.footer();
     } finally {
+      const { threadFailure } = snapshot;
+      if (threadFailure !== null) {
+        const message = `the thread that reads the store for backups has failed: ${threadFailure.message}`;
+        logger.warn({ err: threadFailure }, message);
+      }
       close();
     }
   }

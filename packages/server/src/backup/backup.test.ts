@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, test } from 'node:test';
-import { MemoryEngine, Store, summarizeSnapshot } from '@quorate/kv';
+import { encodeCommand, MemoryEngine, Store, summarizeSnapshot } from '@quorate/kv';
+import { DyingThread } from '@quorate/kv/testing';
 import { AuthUserAddRequest, PutRequest } from '@quorate/protocol';
 import { seededRandom } from '@quorate/raft/testing';
 import { ManualClock } from '@quorate/replica/testing';
@@ -282,4 +283,26 @@ describe('restoring', () => {
     await write(fileSystem, file, bytes);
     assert.equal((await restoreBackup(options(fileSystem))).keys, 500);
   });
+});
+
+test('a backup is complete when the thread that reads the store dies, and the member logs that', async () => {
+  const engine = new MemoryEngine();
+  const store = Store.open(engine);
+  const put = PutRequest.create({ key: Buffer.from('a') });
+  store.apply([
+    { index: 1, term: 1, data: encodeCommand({ requestId: undefined, body: { $case: 'put', put } }) },
+  ]);
+  const openView = engine.openView.bind(engine);
+  engine.openView = () => {
+    const view = openView();
+    view.encodeInThread = () => new DyingThread(view, 0);
+    return view;
+  };
+  const member = await memberWith(0);
+  const { clock, logger } = member;
+  const { fileSystem } = await newDisk();
+  const { bytes } = openBackup({ clock, logger, store, status: () => member.status() });
+  await saveBackup(fileSystem, file, bytes);
+  assert.equal(await keysOf(fileSystem), 1);
+  assert.equal(logger.count('warn: the thread that reads the store for backups has failed: it has died'), 1);
 });

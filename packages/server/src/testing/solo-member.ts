@@ -32,6 +32,7 @@ import { RecordingLogger } from './recording-logger.ts';
  */
 export class SoloMember implements Member {
   readonly clock: Clock;
+  readonly logger = new RecordingLogger();
   readonly store = Store.open(new MemoryEngine());
   readonly id = toMemberId(0xabcn);
   readonly leases: LeaseService;
@@ -79,7 +80,7 @@ export class SoloMember implements Member {
       store: this.store,
       clock,
       random: new SystemRandom(),
-      logger: new RecordingLogger(),
+      logger: this.logger,
       electionTimeoutMs: 1_000,
       options: { tickMs: 100 },
       core: {
