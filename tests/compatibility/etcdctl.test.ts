@@ -198,7 +198,7 @@ describe('etcdctl and a member that is full', { skip: missingCommand('etcdctl', 
   test('the alarm stands until keys are deleted and compacted, as the manual of etcd goes', async () => {
     await using cluster = await TestCluster.start({
       members: 1,
-      flags: ['--quota-backend-bytes=1MiB'],
+      flags: ['--quota-backend-bytes=1MiB', '--quota-compaction=false'],
     });
     const endpoints = `--endpoints=${cluster.endpoints.join(',')}`;
     const etcdctl = (args: readonly string[], stdin = ''): Promise<CommandResult> =>

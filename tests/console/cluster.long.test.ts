@@ -124,7 +124,7 @@ describe('the page Cluster', { skip: noBrowser }, () => {
   });
 
   test('says what to do about an alarm, and does it', async () => {
-    const flags = ['--quota-backend-bytes=1MiB'];
+    const flags = ['--quota-backend-bytes=1MiB', '--quota-compaction=false'];
     await using cluster = await TestCluster.start({ secure: false, members: 1, flags });
     await using browser = await ConsoleBrowser.open();
     const { client } = cluster;

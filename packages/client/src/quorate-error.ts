@@ -115,7 +115,10 @@ export const errorCodes = {
     hint: 'Wait for the results of calls before you start more.',
   },
   'client-closed': { meaning: 'The client was closed before the call or during it.' },
-  'database-full': { meaning: 'The database has reached its size limit. Reads and deletions still work.' },
+  'database-full': {
+    meaning: 'The database has reached its size limit. Reads and deletions still work.',
+    hint: 'Delete keys, or raise quota-backend-bytes on all members. If quota-compaction is off, compact too.',
+  },
   corrupt: {
     meaning: 'The data of this member differs from the data of other members, so it serves no requests.',
     hint: 'Use another member. This one repairs itself: `quorate doctor` shows the state.',

@@ -1,6 +1,18 @@
 import type { Key } from './key-range.ts';
 import type { VersionedMap } from './versioned-map.ts';
 
+const removalsPerEntry = 4;
+const removalsPerRecord = 2;
+const removalMaxRecords = 256;
+
+/**
+ * How many records may be removed after a batch was applied: some for each entry, and twice as many as were written, so
+ * that compaction is faster than writes. The limit keeps a single put fast.
+ */
+export function removalsAfter(entries: number, writtenRecords: number): number {
+  return Math.min(entries * removalsPerEntry + writtenRecords * removalsPerRecord, removalMaxRecords);
+}
+
 /**
  * Removes the records that no readable revision needs after a compaction, a few at a time. Readers do not notice its
  * progress, because old revisions are refused at once.

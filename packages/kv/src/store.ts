@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
 import type { AlarmMember, Author, RangeRequest, RangeResponse } from '@quorate/protocol';
 import { AlarmTable } from './alarm-table.ts';
-import { AuthTable } from './auth/auth-table.ts';
+import { AuthTable, type StoreAuth } from './auth/auth-table.ts';
 import { checkAuthor } from './auth/command-rights.ts';
 import { type CommandBody, decodeCommand } from './command.ts';
 import type { AnswerReceiver } from './command-answer.ts';
 import type { Checkpoint } from './checkpoint/checkpoint-fact.ts';
 import { IndexCheckpointer } from './checkpoint/index-checkpointer.ts';
-import { Compactor } from './compactor.ts';
+import { Compactor, removalsAfter } from './compactor.ts';
 import { stateDigest } from './digest.ts';
 import type { Engine } from './engine/engine.ts';
 import { EngineError } from './engine/engine-error.ts';
 import { Executor } from './executor.ts';
+import { HistoryMeter, type MeasuredHistory, type MeasureLimits } from './history-meter.ts';
 import { type MemberAttributes, MemberAttributesTable } from './member-attributes.ts';
 import { KeyIndex } from './key-index.ts';
 import { type Lease, LeaseTable } from './lease-table.ts';
@@ -34,12 +35,6 @@ import { VersionedMap } from './versioned-map.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 import type { WatchStream } from './watch/watch-stream.ts';
 
-/** Users, roles and permissions, without the means to change them. */
-export type StoreAuth = Pick<
-  AuthTable,
-  'isEnabled' | 'revision' | 'tokenKey' | 'users' | 'roles' | 'rightsOf' | 'requireRoot' | 'onChange'
->;
-
 /** The default: all answers are wanted. */
 const everyone: AnswerReceiver = { awaits: () => true };
 
@@ -47,13 +42,6 @@ const everyone: AnswerReceiver = { awaits: () => true };
 const answersMaxBytes = 128 * 1024 * 1024;
 /** The factor by which batches may be larger while the engine finishes its upkeep. */
 const upkeepFactor = 2;
-/**
- * How many records compaction may remove in each call of `apply`: some for each entry, and twice as many as were
- * written, so that it is faster than writes. The limit keeps a single put fast.
- */
-const removalsPerEntry = 4;
-const removalsPerRecord = 2;
-const removalMaxRecords = 256;
 /** The most keys that compaction may visit in one call. */
 const removalMaxKeys = 2048;
 /** The most records that one call of `tidy` removes. */
@@ -75,6 +63,7 @@ export class Store {
   readonly #alarmTable = new AlarmTable();
   readonly #authTable = new AuthTable();
   #compactor: Compactor;
+  #historyMeter: HistoryMeter | null = null;
   #checkpointer: IndexCheckpointer;
   readonly #watchHub: WatchHub;
   #sessionTable = new SessionTable();
@@ -135,6 +124,7 @@ export class Store {
     // An index from a checkpoint may have versions whose records were removed since then. Remove these, too.
     const removedRevision = Math.min(state.removedRevision, checkpoint?.removedRevision ?? Infinity);
     this.#compactor = new Compactor(this.#map, removedRevision);
+    this.#historyMeter = null;
     this.#checkpointer.abandon();
     this.#checkpointer = this.#createCheckpointer(checkpoint);
     this.#applied = { index: state.appliedIndex, term: state.appliedTerm };
@@ -226,9 +216,7 @@ export class Store {
         this.#applied = { index: entry.index, term: entry.term };
         this.#uncommittedEntries += 1;
       }
-      const written = this.#map.nextPosition - nextPosition;
-      const removals = entries.length * removalsPerEntry + written * removalsPerRecord;
-      this.#stepCompaction(Math.min(removals, removalMaxRecords));
+      this.#stepCompaction(removalsAfter(entries.length, this.#map.nextPosition - nextPosition));
       if (this.#isCommitDue) this.#commit();
       return results;
     });
@@ -321,6 +309,18 @@ export class Store {
       }
       return this.#compactor.isDone;
     });
+  }
+
+  /** Whether the engine still has records that are compacted. */
+  get isRemoving(): boolean {
+    return !this.#compactor.isDone || this.#removedPositions.length > 0;
+  }
+
+  /** Continues to measure what compactions would free (see `HistoryMeter`). */
+  measureHistory(limits: MeasureLimits): MeasuredHistory {
+    const meter = (this.#historyMeter ??= new HistoryMeter(this.#map));
+    this.#guard(() => meter.measure(limits));
+    return meter;
   }
 
   /**
@@ -450,6 +450,11 @@ export class Store {
   /** The part of `sizeBytes` that is in use. */
   get sizeInUseBytes(): number {
     return this.#engine.size().inUseBytes + this.#map.pendingBytes;
+  }
+
+  /** The bytes of the records written since the start or the last snapshot. Unlike the sizes, it costs nothing. */
+  get writtenBytes(): number {
+    return this.#map.writtenBytes;
   }
 
   /**

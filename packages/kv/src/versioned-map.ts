@@ -56,6 +56,7 @@ export class VersionedMap {
   #pendingPosition: number;
   #pendingRecords: PositionedRecord[] = [];
   #pendingRecordBytes = 0;
+  #takenRecordBytes = 0;
   #stepHasChanges = false;
   #deletionCount = 0;
 
@@ -105,6 +106,11 @@ export class VersionedMap {
   /** The number of bytes that `takeRecords` would return. */
   get pendingBytes(): number {
     return this.#pendingRecordBytes;
+  }
+
+  /** The bytes of all records that were written since this object was created. */
+  get writtenBytes(): number {
+    return this.#takenRecordBytes + this.#pendingRecordBytes;
   }
 
   /** The revision to read for a requested one; 0 means the current one. Throws `future-revision` or `compacted`. */
@@ -206,6 +212,7 @@ export class VersionedMap {
     const taken = this.#pendingRecords;
     this.#pendingPosition += this.#pendingRecords.length;
     this.#pendingRecords = [];
+    this.#takenRecordBytes += this.#pendingRecordBytes;
     this.#pendingRecordBytes = 0;
     return taken;
   }

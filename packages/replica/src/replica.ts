@@ -6,6 +6,7 @@ import { Driver } from './driver/driver.ts';
 import type { ReadKeys } from './driver/feature.ts';
 import { Alarms } from './integrity/alarms.ts';
 import { CorruptionCheck } from './integrity/corruption-check.ts';
+import { QuotaCompaction } from './integrity/quota-compaction.ts';
 import { StateRepair } from './integrity/state-repair.ts';
 import { LeaseService } from './leases/lease-service.ts';
 import { Leadership } from './membership/leadership.ts';
@@ -90,7 +91,9 @@ export class Replica {
     this.fastWrites = new FastWrites(driver, durabilityLog);
     driver.add(snapshots);
     driver.add(this.#leadership);
-    driver.add(new Alarms(driver));
+    const compaction = options.limits.compactsAtQuota === false ? null : new QuotaCompaction(driver);
+    if (compaction !== null) driver.add(compaction);
+    driver.add(new Alarms(driver, compaction));
     driver.add(new CorruptionCheck(driver, new StateRepair(driver, snapshots, this.#leadership)));
     driver.add(this.#membership);
     driver.add(this.leases);

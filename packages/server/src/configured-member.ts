@@ -161,7 +161,8 @@ function raftOptions({ heartbeatInterval, electionTimeout, reads, replication }:
   return productionRaftOptions({ electionTimeoutTicks, reads, replication });
 }
 
-function replicaLimits({ maxRequestBytes, quotaBackendBytes }: ServerConfiguration): ReplicaLimits {
+function replicaLimits(configuration: ServerConfiguration): ReplicaLimits {
+  const { maxRequestBytes, quotaBackendBytes, quotaCompaction } = configuration;
   return {
     requestMaxBytes: maxRequestBytes,
     pendingProposalsMax: 65_536,
@@ -170,5 +171,6 @@ function replicaLimits({ maxRequestBytes, quotaBackendBytes }: ServerConfigurati
     inputQueueMax: 65_536,
     applyLagMaxEntries: 5_000,
     spaceQuotaBytes: quotaBackendBytes,
+    compactsAtQuota: quotaCompaction,
   };
 }

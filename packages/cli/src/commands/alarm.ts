@@ -9,7 +9,7 @@ type AlarmOptions = ConnectionOptions & { readonly json?: boolean };
 
 const listDescription = `Prints the active alarms.
 
-NOSPACE: a member uses more space than its --quota-backend-bytes, and all members refuse writes that need space. The alarm clears itself when enough keys have been deleted and compacted.
+NOSPACE: the data fills the --quota-backend-bytes of a member, and all members refuse writes that need space. The alarm clears itself when enough keys have been deleted. With --quota-compaction=false you must compact, too.
 
 CORRUPT: the data of a member may differ from the data of the other members. That member serves no requests until it has compared its data with theirs and has replaced what differs.`;
 

@@ -206,3 +206,9 @@ function limit(entries: ReadonlyMap<string, unknown>, name: string): void {
   const isFull = entries.size >= entriesMax && !entries.has(name);
   if (isFull || Buffer.byteLength(name) > nameMaxBytes) throw new StoreError('auth-limit');
 }
+
+/** Users, roles and permissions, without the means to change them. */
+export type StoreAuth = Pick<
+  AuthTable,
+  'isEnabled' | 'revision' | 'tokenKey' | 'users' | 'roles' | 'rightsOf' | 'requireRoot' | 'onChange'
+>;

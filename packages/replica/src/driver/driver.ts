@@ -22,7 +22,7 @@ import type { Feature, ReadKeys } from './feature.ts';
 import { LogReader } from './log-reader.ts';
 import { memberName } from './member-name.ts';
 import { MessageCheck } from './message-check.ts';
-import type { WriteRepeats } from './pending-writes.ts';
+import type { HeldWriteQueue, WriteRepeats } from './pending-writes.ts';
 import { Persister } from './persister.ts';
 import { Soundness } from './soundness.ts';
 
@@ -49,6 +49,8 @@ export class Driver {
   readonly logger: Logger;
   readonly persister: Persister;
   readonly applier: Applier;
+  /** The writes that a feature holds. */
+  readonly writes: HeldWriteQueue;
   /** For reads that may be long. */
   readonly readTurns: ReadTurns;
   readonly soundness: Soundness;
@@ -58,6 +60,8 @@ export class Driver {
   readonly #features: Feature[] = [];
   /** Those that may have to settle something before a read. */
   readonly #settling: Feature[] = [];
+  /** Those that may hold a write. */
+  readonly #holding: Feature[] = [];
   readonly #requests: ClientRequests;
   readonly #logReader: LogReader;
   readonly #messageCheck: MessageCheck;
@@ -88,6 +92,7 @@ export class Driver {
     this.readTurns = new ReadTurns(clock);
     this.soundness = new Soundness(memberId, store);
     this.#requests = new ClientRequests(options);
+    this.writes = this.#requests.writes;
     this.applier = new Applier(options, this.#requests.writes, this.#requests.reads);
     this.persister = new Persister(log, {
       durable: (batch, messages) => this.#persisted(batch, messages),
@@ -131,6 +136,7 @@ export class Driver {
   add(feature: Feature): void {
     this.#features.push(feature);
     if (feature.settles !== undefined) this.#settling.push(feature);
+    if (feature.holds !== undefined) this.#holding.push(feature);
   }
 
   /** Connects the member with its peers, and starts the ticks. `witness` learns what peers know about this member. */
@@ -238,6 +244,12 @@ export class Driver {
     return this.#features.some((feature) => feature.delays?.(input) === true);
   }
 
+  /** Whether a feature would hold a write of this size. */
+  isHeld(body: CommandBody, bytes: number): boolean {
+    for (const feature of this.#holding) if (feature.holds?.(body, bytes) === true) return true;
+    return false;
+  }
+
   /** Steps the core. Call it only within a turn. */
   step(input: Input): Output {
     const output = this.core.step(input, this.clock.monotonicMs());
@@ -313,7 +325,7 @@ export class Driver {
     isUpToDate = false,
   ): Promise<CommandResponse> {
     try {
-      this.store.validate(body, call.author);
+      this.#validate(body, call);
       const weighing = this.store.reads.weigh(body);
       if (weighing === null) return this.#write(body, call, repeats, 0);
       return this.readTurns
@@ -324,6 +336,16 @@ export class Driver {
       const mayBeWrong = !isUpToDate && error instanceof StoreError && isAccessRefusal(error.code);
       if (!mayBeWrong) return rejected(error);
       return this.linearize(call, () => []).then(() => this.#submit(body, call, repeats, true));
+    }
+  }
+
+  #validate(body: CommandBody, call: Call): void {
+    try {
+      this.store.validate(body, call.author);
+    } catch (error) {
+      // A compaction may end the alarm, and the write waits for that.
+      const mayWait = error instanceof StoreError && error.code === 'no-space' && this.isHeld(body, 0);
+      if (!mayWait) throw error;
     }
   }
 
@@ -340,7 +362,9 @@ export class Driver {
     }
     const request = this.#requests.encode(body, call);
     for (const feature of this.#features) feature.admit?.(body, request.data.length);
+    const isHeld = this.isHeld(body, request.data.length);
     const answer = this.#requests.write(request, call, repeats, answerBytes);
+    if (isHeld) this.#requests.writes.hold(request.sequence, body);
     this.wake();
     return answer;
   }

@@ -8,14 +8,16 @@ export type ReadKeys = (() => readonly KeyRange[]) | 'everything';
 
 /**
  * A part of a member that the driver does not know. It is created with the driver, added to it, and implements the
- * hooks that it needs. All hooks except `close` are synchronous. All except `admit`, `stop` and `close` are called
- * within a turn.
+ * hooks that it needs. All hooks except `close` are synchronous. All except `admit`, `holds`, `stop` and `close` are
+ * called within a turn.
  */
 export interface Feature {
   /** The handlers of peers' requests, by type. A rejection becomes a refusal with the error's code. */
   readonly answers?: PeerAnswers;
   /** Throws if a client's command of this size must not be proposed now. */
   admit?(body: CommandBody, bytes: number): void;
+  /** Whether a write of this size must wait. The feature then releases or refuses it in `Driver.writes`. */
+  holds?(body: CommandBody, bytes: number): boolean;
   /**
    * Whether the core must get this input later. It is offered again in every turn. The feature may first step the core
    * with an input of its own.

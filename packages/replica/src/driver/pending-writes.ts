@@ -1,4 +1,4 @@
-import type { ApplyResult, CommandResponse } from '@quorate/kv';
+import type { ApplyResult, CommandBody, CommandResponse } from '@quorate/kv';
 import type { MonotonicMs, Proposal, RefusalReason, Term } from '@quorate/raft';
 import { ReplicaError } from '../replica-error.ts';
 import type { Call, CancelSignal } from '../call.ts';
@@ -27,6 +27,12 @@ type PendingWrite = {
  */
 export type WriteRepeats = 'until-deadline' | 'never';
 
+/** A write that waits for space. `bytes` is its encoded size. */
+type HeldWrite = { readonly sequence: number; readonly body: CommandBody; readonly bytes: number };
+
+/** The part of `PendingWrites` for the feature that holds writes. */
+export type HeldWriteQueue = Pick<PendingWrites, 'hasHeld' | 'held' | 'releasedBytes' | 'release' | 'settle'>;
+
 const once = { once: true } as const;
 
 /** The limits of one batch of proposals, so that a forwarded batch fits into one message. */
@@ -40,6 +46,8 @@ const batchMaxBytes = 1024 * 1024;
  * term T, and it refuses forwarded proposals of other terms. So when an entry of a later term is applied here, a write
  * that was proposed in T and is not applied yet never will be. It becomes waiting again, and can be proposed again
  * without being applied twice. The outcome is unknown only if the deadline passes first.
+ *
+ * Before all that, a write may be *held* until there is space for it.
  */
 export class PendingWrites {
   readonly #maxCount: number;
@@ -47,6 +55,9 @@ export class PendingWrites {
   readonly #pending = new Map<number, PendingWrite>();
   /** The writes that are in no log, in the order in which they will be proposed. */
   readonly #waiting = new Set<PendingWrite>();
+  /** The held writes in their order. They are not in `#waiting`. */
+  readonly #held = new Map<PendingWrite, HeldWrite>();
+  #releasedBytes = 0;
   #bytes = 0;
   #failures = 0;
   #earliestDeadlineMs: MonotonicMs = Number.POSITIVE_INFINITY;
@@ -72,6 +83,37 @@ export class PendingWrites {
 
   get hasWaiting(): boolean {
     return this.#waiting.size > 0;
+  }
+
+  get hasHeld(): boolean {
+    return this.#held.size > 0;
+  }
+
+  /** The held writes in their order. They may be released or refused during the iteration. */
+  held(): Iterable<HeldWrite> {
+    return this.#held.values();
+  }
+
+  /** The encoded size of the writes that are not held. They are about to take space. */
+  get releasedBytes(): number {
+    return this.#releasedBytes;
+  }
+
+  /** Holds a write that was just added. */
+  hold(sequence: number, body: CommandBody): void {
+    const write = this.#pending.get(sequence);
+    if (write === undefined) return;
+    this.#waiting.delete(write);
+    this.#held.set(write, { sequence, body, bytes: write.data.length });
+    this.#releasedBytes -= write.data.length;
+  }
+
+  /** Lets a held write be proposed. */
+  release({ sequence }: HeldWrite): void {
+    const write = this.#pending.get(sequence);
+    if (write === undefined || !this.#held.delete(write)) return;
+    this.#waiting.add(write);
+    this.#releasedBytes += write.data.length;
   }
 
   /** Adds a write. Throws `overloaded` beyond the limits. The promise settles exactly once. */
@@ -107,6 +149,7 @@ export class PendingWrites {
     this.#pending.set(sequence, write);
     this.#waiting.add(write);
     this.#bytes += heldBytes;
+    this.#releasedBytes += data.length;
     this.#earliestDeadlineMs = Math.min(this.#earliestDeadlineMs, call.deadlineMs);
     return promise;
   }
@@ -146,7 +189,7 @@ export class PendingWrites {
     this.#backToWaiting(write);
   }
 
-  /** Called when the state machine has applied a command of this member. */
+  /** Called when the state machine has applied a command of this member, or to refuse a held write. */
   settle(sequence: number, outcome: ApplyResult['outcome']): void {
     const write = this.#pending.get(sequence);
     if (write === undefined) {
@@ -194,10 +237,12 @@ export class PendingWrites {
     }
     this.#earliestDeadlineMs = Number.POSITIVE_INFINITY;
     for (const write of this.#pending.values()) {
-      if (write.deadlineMs <= nowMs) {
-        this.#fail(write, lost(write, 'no-leader', 'no leader took the write before its deadline'));
-      } else {
+      if (write.deadlineMs > nowMs) {
         this.#earliestDeadlineMs = Math.min(this.#earliestDeadlineMs, write.deadlineMs);
+      } else if (this.#held.has(write)) {
+        this.#fail(write, new ReplicaError('overloaded', 'no compaction made room for the write in time'));
+      } else {
+        this.#fail(write, lost(write, 'no-leader', 'no leader took the write before its deadline'));
       }
     }
   }
@@ -236,6 +281,7 @@ export class PendingWrites {
     this.#pending.delete(write.sequence);
     this.#waiting.delete(write);
     this.#bytes -= write.heldBytes;
+    if (this.#held.size === 0 || !this.#held.delete(write)) this.#releasedBytes -= write.data.length;
     write.signal?.removeEventListener('abort', write.cancel);
   }
 }

@@ -3,9 +3,8 @@ import { type AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType }
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
+import { type QuotaCompaction, roomAgainRatio } from './quota-compaction.ts';
 
-/** The alarm is cleared when less than this part of the quota is used. */
-const roomAgainRatio = 0.9;
 /** The time limit of one attempt to raise or clear an alarm, in milliseconds. */
 const attemptMs = 5_000;
 /** The pause after a failed attempt, in milliseconds. */
@@ -14,27 +13,31 @@ const pauseMs = 1_000;
 /**
  * Raises and clears alarms. A member raises its own NOSPACE alarm when its state machine exceeds the quota, and clears
  * it when there is room again. Each member measures its own engine, but the alarm goes through the log, so that all
- * members refuse the same commands. The leader clears the alarms of removed members.
+ * members refuse the same commands. The leader clears the alarms of removed members. While `QuotaCompaction` can
+ * make room, no alarm is raised.
  *
  * A CORRUPT alarm isolates the member that it names, or all members (0): it serves no data while the alarm stands. Any
  * client may raise one, so it proves nothing. `CorruptionCheck` examines it.
  */
 export class Alarms implements Feature {
   readonly #driver: Driver;
+  /** Null if it is turned off. */
+  readonly #compaction: QuotaCompaction | null;
   #attempt: Promise<void> | null = null;
   #pausedUntilMs: MonotonicMs = 0;
   #usedBytes: number;
   /** Whether a write was refused since the last tick. */
   #hasRefused = false;
 
-  constructor(driver: Driver) {
+  constructor(driver: Driver, compaction: QuotaCompaction | null) {
     this.#driver = driver;
+    this.#compaction = compaction;
     this.#usedBytes = driver.store.sizeInUseBytes;
   }
 
-  /** Throws a StoreError `no-space` if a command of this size would exceed the quota. */
+  /** Throws a StoreError `no-space` if a command of this size would exceed the quota, and nothing makes room. */
   admit(body: CommandBody, bytes: number): void {
-    if (takesSpace(body) && this.#usedBytes + bytes > this.#quotaBytes) {
+    if (this.#compaction === null && takesSpace(body) && this.#usedBytes + bytes > this.#quotaBytes) {
       this.#hasRefused = true;
       throw new StoreError('no-space');
     }
@@ -65,10 +68,13 @@ export class Alarms implements Feature {
       ({ alarm, memberID }) => alarm === AlarmType.NOSPACE && memberID === memberId,
     );
     const hasRoom = this.#usedBytes <= this.#quotaBytes * roomAgainRatio;
+    const isFull =
+      this.#compaction?.takeIsFull() ??
+      (this.#usedBytes > this.#quotaBytes || (this.#hasRefused && !hasRoom));
     if (isRaised && hasRoom) {
       return { action: AlarmAction.DEACTIVATE, alarm: AlarmType.NOSPACE, memberID: memberId };
     }
-    if (!isRaised && (this.#usedBytes > this.#quotaBytes || (this.#hasRefused && !hasRoom))) {
+    if (!isRaised && isFull) {
       return { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: memberId };
     }
     const orphan = alarms.find(
@@ -88,9 +94,10 @@ export class Alarms implements Feature {
       );
       const figures = { usedBytes: this.#usedBytes, quotaBytes: this.#quotaBytes };
       if (isRaising) {
+        const remedy = this.#compaction === null ? 'delete keys and compact' : 'delete keys';
         logger.warn(
           figures,
-          `alarm NOSPACE: ${this.#usedBytes} bytes are in use and the quota is ${this.#quotaBytes}; until keys are deleted and compacted, or the quota is raised, writes are refused`,
+          `alarm NOSPACE: ${this.#usedBytes} bytes are in use and the quota is ${this.#quotaBytes}; writes are refused until you ${remedy}, or raise quota-backend-bytes`,
         );
       } else {
         logger.info(figures, 'an alarm is cleared');

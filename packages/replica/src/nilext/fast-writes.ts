@@ -265,6 +265,9 @@ export class FastWrites implements Feature {
     if (!store.sessions.hasRoomFor(session, stepMaxMs)) return false;
     const bytes = sizeOf(write);
     if (bytes > this.#proposalMaxBytes) return false;
+    // An acknowledged write cannot wait for space any more. As an ordinary write, it can.
+    const operation = write.write?.operation;
+    if (operation !== undefined && this.#driver.isHeld(operation, this.#held.bytes + bytes)) return false;
     return this.#held.accepts(key, write.timestamp, bytes, clock.wallMs() * 1000);
   }
 

@@ -33,6 +33,10 @@ export class HeldWrites {
   readonly #settlements = new Set<Settlement>();
   #bytes = 0;
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   get size(): number {
     return this.#writes.size;
   }

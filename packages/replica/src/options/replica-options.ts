@@ -69,6 +69,8 @@ export type ReplicaLimits = {
   readonly applyLagMaxEntries: number;
   /** The space that the state machine may use, in bytes. Beyond it, the alarm NOSPACE is raised. Default 2 GiB. */
   readonly spaceQuotaBytes: number;
+  /** Whether the member compacts the oldest history before that fills the quota. Default true. */
+  readonly compactsAtQuota?: boolean;
   /** The most waiting inputs of the core. Messages beyond it are dropped, like in a network. Default 65,536. */
   readonly inputQueueMax: number;
 };

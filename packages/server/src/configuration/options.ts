@@ -258,7 +258,16 @@ export const options = {
     default: quotaDefaultBytes,
     summary: 'Limits the space that the state machine may use.',
     reason:
-      'Beyond it the alarm NOSPACE is raised, and every member refuses writes that take space. The alarm clears itself when enough keys have been deleted and compacted. Above 8 GiB the member warns, because all keys are in memory and a new member copies everything.',
+      'When live data fills it, the alarm NOSPACE is raised, and every member refuses writes that take space. The alarm clears itself when enough keys have been deleted. Above 8 GiB the member warns, because all keys are in memory and a new member copies everything.',
+  }),
+  quotaCompaction: option({
+    name: 'quota-compaction',
+    type: trueOrFalse,
+    default: true,
+    summary:
+      'Compacts the oldest revisions when 80 % of the quota are in use, so that history never fills it.',
+    reason:
+      'With `false`, history that nobody compacts ends in the alarm NOSPACE, as in etcd. Set it on all members, because a compaction by one applies to all.',
   }),
   corruptionCheckInterval: option({
     name: 'corruption-check-interval',
@@ -279,9 +288,9 @@ export const options = {
     name: 'auto-compaction-retention',
     type: retention,
     default: { kind: 'number', number: 0 },
-    summary: 'Keeps this much of the past readable; 0 keeps everything until you compact it.',
+    summary: 'Keeps this much of the past readable; 0 keeps as much as the quota allows.',
     reason:
-      'With `periodic`, give a time such as `30m` or a number of hours; with `revision`, a number of revisions. A history that is never compacted fills memory and disk.',
+      'With `periodic`, give a time such as `30m` or a number of hours; with `revision`, a number of revisions. A shorter history takes less memory and disk. If it does not fit into the quota, quota-compaction keeps less.',
   }),
   maxTxnOps: option({
     name: 'max-txn-ops',

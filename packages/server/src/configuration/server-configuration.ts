@@ -99,6 +99,7 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     ...completeCompaction(stated),
     maxRequestBytes: stated.maxRequestBytes ?? options.maxRequestBytes.default,
     quotaBackendBytes: stated.quotaBackendBytes ?? options.quotaBackendBytes.default,
+    quotaCompaction: stated.quotaCompaction ?? options.quotaCompaction.default,
     corruptionCheckInterval: stated.corruptionCheckInterval ?? options.corruptionCheckInterval.default,
     autoCompaction: autoCompactionOf(stated, problems),
     maxTxnOps: stated.maxTxnOps ?? options.maxTxnOps.default,

@@ -143,14 +143,16 @@ export class OperationExecutor {
 
   /**
    * Throws if a write is not valid. Returns false if its user may not make it. A member that is behind may be wrong about
-   * that, so such a write is proposed alone, and the member catches up before it refuses.
+   * that, so such a write is proposed alone, and the member catches up before it refuses. So is a write during the
+   * alarm NOSPACE, which waits if a compaction may end the alarm.
    */
   #isPermitted(request: WriteRequest, { author }: Call): boolean {
     try {
       this.#member.store.validate(request, author);
       return true;
     } catch (error) {
-      if (error instanceof StoreError && isAccessRefusal(error.code)) return false;
+      if (error instanceof StoreError && (isAccessRefusal(error.code) || error.code === 'no-space'))
+        return false;
       throw error;
     }
   }

@@ -1,0 +1,251 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as immediate } from 'node:timers/promises';
+import type { CommandBody } from '@quorate/kv';
+import { DeleteRangeRequest, PutRequest, RangeRequest } from '@quorate/protocol';
+import type { ReplicaLimits } from '../options/replica-options.ts';
+import type { Replica } from '../replica.ts';
+import { ada, requireLogins, root } from '../testing/logins.ts';
+import { ReplicaCluster, type ReplicaClusterOptions } from '../testing/replica-cluster.ts';
+
+const quotaBytes = 50_000;
+const limits = {
+  spaceQuotaBytes: quotaBytes,
+  requestMaxBytes: 100_000,
+  pendingProposalsMax: 1000,
+  pendingProposalsMaxBytes: 1_000_000,
+};
+
+/** Three members with a small quota. A value of 1,000 bytes takes 2 % of it. */
+class World implements AsyncDisposable {
+  readonly cluster: ReplicaCluster;
+  /** The limits of the members that start next. */
+  readonly limits: Partial<ReplicaLimits>;
+
+  private constructor(cluster: ReplicaCluster, ownLimits: Partial<ReplicaLimits>) {
+    this.cluster = cluster;
+    this.limits = ownLimits;
+  }
+
+  static async start(options: Partial<ReplicaClusterOptions> = {}): Promise<World> {
+    const ownLimits = { ...limits, ...options.limits };
+    const cluster = await ReplicaCluster.start({ members: 3, ...options, limits: ownLimits });
+    await cluster.awaitLeader();
+    return new World(cluster, ownLimits);
+  }
+
+  get members(): readonly Replica[] {
+    return this.cluster.ids.map((id) => this.cluster.member(Number(id)));
+  }
+
+  get leader(): Replica {
+    return this.members.find((member) => member.status().role === 'leader') ?? assert.fail();
+  }
+
+  get follower(): Replica {
+    return this.members.find((member) => member.status().role !== 'leader') ?? assert.fail();
+  }
+
+  propose(member: Replica, body: CommandBody): Promise<unknown> {
+    return member.propose(body, { deadlineMs: this.cluster.clock.monotonicMs() + 3000, author: ada });
+  }
+
+  /** Sends the commands at once. Returns `done`, or the code of the first error. */
+  async execute(member: Replica, ...bodies: CommandBody[]): Promise<string> {
+    return this.cluster.clock.outcome(Promise.all(bodies.map((body) => this.propose(member, body))));
+  }
+
+  /** Sends one command after the other. All must succeed. */
+  async repeat(member: Replica, count: number, bodyOf: (number: number) => CommandBody): Promise<void> {
+    for (let number = 0; number < count; number++) {
+      assert.equal(await this.execute(member, bodyOf(number)), 'done', `write ${number}`);
+    }
+  }
+
+  /** Sends commands until the alarm is raised. */
+  async fill(bodyOf: (number: number) => CommandBody): Promise<void> {
+    for (let number = 0; (await this.execute(this.leader, bodyOf(number))) === 'done'; number++) {
+      assert.ok(number < 100, 'the quota is used up');
+      await this.cluster.clock.advance(10);
+    }
+    await this.cluster.clock.until(() => this.leader.store.alarms().length > 0);
+  }
+
+  async restart(member: Replica, changes: Partial<ReplicaLimits>): Promise<Replica> {
+    const { memberId } = member.status();
+    await this.cluster.stop(memberId);
+    Object.assign(this.limits, changes);
+    return this.cluster.open(memberId);
+  }
+
+  async assertRoom(): Promise<void> {
+    await this.cluster.clock.advance(200);
+    for (const { store, spaceQuotaBytes } of this.members) {
+      assert.deepEqual(store.alarms(), []);
+      assert.ok(store.sizeInUseBytes <= spaceQuotaBytes, `${store.sizeInUseBytes} bytes are in use`);
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.cluster[Symbol.asyncDispose]();
+  }
+}
+
+function put(key: string, bytes = 1000): CommandBody & { readonly $case: 'put' } {
+  return { $case: 'put', put: PutRequest.create({ key: Buffer.from(key), value: new Uint8Array(bytes) }) };
+}
+
+function deletion(key: string, rangeEnd = ''): CommandBody {
+  const range = { key: Buffer.from(key), rangeEnd: Buffer.from(rangeEnd) };
+  return { $case: 'deleteRange', deleteRange: DeleteRangeRequest.create(range) };
+}
+
+const overwrite = (number: number) => put(`key ${number % 3}`);
+const insert = (number: number) => put(`live ${number}`);
+
+test('history stays while there is room, and then only its oldest part goes, also with logins', async () => {
+  await using world = await World.start();
+  const { leader } = world;
+  await requireLogins(world.cluster, leader);
+  await world.repeat(leader, 38, overwrite);
+  await world.cluster.clock.advance(200);
+  assert.equal(leader.store.compactedRevision, 0);
+  for (let round = 0; round < 30; round++) {
+    await world.repeat(leader, 3, overwrite);
+    await world.cluster.clock.advance(20);
+    const used = leader.store.sizeInUseBytes / quotaBytes;
+    assert.ok(used > 0.65 && used < 0.8, `${used} of the quota is in use`);
+  }
+  await world.assertRoom();
+});
+
+test('it does not compact again for space that was freed since the last tick', async () => {
+  await using world = await World.start({ members: 1 });
+  const { leader, cluster } = world;
+  const writing = Promise.all(
+    Array.from({ length: 41 }, (_, number) => world.propose(leader, overwrite(number))),
+  );
+  while (leader.store.compactedRevision === 0) await immediate();
+  const { compactedRevision } = leader.store;
+  leader.store.removeCompacted(1000);
+  await cluster.clock.finish(Promise.all([writing, world.propose(leader, put('small', 1))]));
+  await cluster.clock.advance(100);
+  assert.equal(leader.store.compactedRevision, compactedRevision);
+});
+
+for (const replication of ['vanilla', 'pipelined', 'nilext'] as const) {
+  test(`bursts of many times the quota wait and succeed at every member, in ${replication}`, async () => {
+    await using world = await World.start({ replication });
+    const bursts = world.members.flatMap((member) =>
+      Array.from({ length: 60 }, (_, number) =>
+        world.propose(member, put('key', number % 20 ? 1000 : 15_000)),
+      ),
+    );
+    assert.equal(await world.cluster.clock.outcome(Promise.all(bursts)), 'done');
+    await world.assertRoom();
+  });
+}
+
+test('held writes keep their order, also with a deletion after them', async () => {
+  await using world = await World.start();
+  const { leader } = world;
+  const puts = Array.from({ length: 100 }, (_, number) => put('key', 1000 + number));
+  assert.equal(await world.execute(leader, ...puts, put('gone'), deletion('gone')), 'done');
+  const all = RangeRequest.create({ key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) });
+  assert.deepEqual(
+    leader.store.range(all, root).kvs.map(({ value }) => value.length),
+    [1099],
+  );
+});
+
+test('a held write has no effect if its deadline passes', async () => {
+  await using world = await World.start();
+  const { leader, cluster } = world;
+  await world.repeat(leader, 35, overwrite);
+  cluster.disconnect(leader.status().memberId);
+  assert.equal(await world.execute(leader, put('large', 20_000)), 'overloaded');
+});
+
+test('a one-round-trip write that does not fit is left to the ordinary way', async () => {
+  await using world = await World.start({ replication: 'nilext' });
+  const { leader, cluster } = world;
+  await world.repeat(leader, 35, overwrite);
+  const { id } = await cluster.clock.finish(leader.sessions.open(0, { deadlineMs: Infinity }));
+  const writes = [1, 2, 3].map((sequence) => {
+    const session = { session: id, sequence, firstIncomplete: 1, nonce: 1 };
+    const write = { author: undefined, session, operation: put(`fast ${sequence}`, 6000) };
+    return { write, timestamp: cluster.clock.wallMs() * 1000 };
+  });
+  const { acknowledged } = await cluster.clock.finish(leader.fastWrites.record(cluster.ids, writes));
+  assert.deepEqual(acknowledged, [1, 2]);
+});
+
+test('a follower with a smaller quota compacts for itself, and a new leader goes on', async () => {
+  await using world = await World.start({ limits: { spaceQuotaBytes: 100 * quotaBytes } });
+  const small = await world.restart(world.follower, { spaceQuotaBytes: quotaBytes });
+  const burst = Array.from({ length: 150 }, (_, number) => overwrite(number));
+  assert.equal(await world.execute(world.leader, ...burst), 'done');
+  await world.assertRoom();
+  const writing = Promise.all(burst.map((body) => world.propose(small, body)));
+  await world.restart(world.leader, {});
+  assert.equal(await world.cluster.clock.outcome(writing), 'done');
+  await world.assertRoom();
+});
+
+test('deleted keys are history, too', async () => {
+  await using world = await World.start({ members: 1 });
+  const longKey = (number: number): string => `${Math.floor(number / 2)}`.padEnd(1000, '.');
+  await world.repeat(world.leader, 200, (number) =>
+    number % 2 === 0 ? put(longKey(number), 0) : deletion(longKey(number)),
+  );
+  await world.assertRoom();
+});
+
+test('beside much live data, each compaction frees a part of the room that is left', async () => {
+  await using world = await World.start({ members: 1 });
+  const { leader } = world;
+  await world.repeat(leader, 45, insert);
+  const compactions = new Set<number>();
+  await world.repeat(leader, 200, () => {
+    compactions.add(leader.store.compactedRevision);
+    return put('key', 40);
+  });
+  assert.ok(compactions.size > 2 && compactions.size < 25, `${compactions.size} compactions`);
+  await world.assertRoom();
+});
+
+test('a write that can never fit is refused, and costs no history', async () => {
+  await using world = await World.start({ members: 1 });
+  const { leader } = world;
+  await world.repeat(leader, 30, insert);
+  await world.repeat(leader, 5, overwrite);
+  assert.equal(await world.execute(leader, put('large', 40_000)), 'no-space');
+  await world.assertRoom();
+  assert.equal(leader.store.compactedRevision, 0);
+});
+
+test('live data raises the alarm without a compaction, and a deletion ends it', async () => {
+  await using world = await World.start();
+  const { leader, cluster } = world;
+  await world.fill(insert);
+  assert.equal(await world.execute(leader, put('small', 1)), 'no-space');
+  assert.equal(await world.execute(leader, deletion('live 1', 'live 3')), 'done');
+  await cluster.clock.advance(1000);
+  assert.equal(
+    leader.store.compactedRevision,
+    0,
+    'a script may still compact at the revision of its deletion',
+  );
+  await cluster.clock.until(() => leader.store.alarms().length === 0, 10_000);
+  assert.equal(await world.execute(leader, put('again')), 'done');
+});
+
+test('without it history raises the alarm, and with it the first write after a restart succeeds', async () => {
+  await using world = await World.start({ members: 1, limits: { compactsAtQuota: false } });
+  await world.fill(overwrite);
+  assert.equal(world.leader.store.compactedRevision, 0);
+  const member = await world.restart(world.leader, { compactsAtQuota: true });
+  assert.equal(await world.execute(member, put('again')), 'done');
+  await world.assertRoom();
+  assert.ok(member.store.revision - member.store.compactedRevision > 25, 'most of the history is left');
+});

@@ -1,0 +1,236 @@
+import { type CommandBody, type MeasuredHistory, StoreError, takesSpace, thisMember } from '@quorate/kv';
+import { AlarmType, CompactionRequest } from '@quorate/protocol';
+import type { MonotonicMs } from '@quorate/raft';
+import type { Driver } from '../driver/driver.ts';
+import type { Feature } from '../driver/feature.ts';
+import type { Timer } from '../ports.ts';
+
+/** The leader compacts when it uses this part of its quota. Followers wait longer, so that usually only one measures. */
+const leaderStartRatio = 0.8;
+const followerStartRatio = 0.85;
+/** The part of the quota that is in use after a compaction, if the live data allows it. */
+const targetRatio = 0.7;
+/** The alarm NOSPACE is cleared when no more than this part of the quota is used. Above it, making room is urgent. */
+export const roomAgainRatio = 0.9;
+/** Less history than this part of the quota is not worth a compaction, which visits every key. */
+const historyMinRatio = 0.01;
+/** A record may take this many times its size in an engine, whose pages can be a quarter full. */
+const engineOverheadMax = 4;
+/** The most records to measure or to remove in one slice of a few milliseconds, and the pause between urgent slices. */
+const sliceMaxRecords = 512;
+const slicePauseMs = 1;
+/** So many changes are measured for each new one, so that measuring is faster than writing. */
+const measuredPerWritten = 8;
+/** For so long the newest revision is left to a script that deletes keys and then compacts, which would fail otherwise. */
+const newestRevisionGraceMs = 5_000;
+/** The time limit of a proposal, and the pause after a failed one, in milliseconds. */
+const attemptMs = 2_000;
+const pauseMs = 100;
+
+/**
+ * Keeps the history from filling the quota. When space gets short, it measures the history and proposes an ordinary
+ * compaction of the oldest part. Each member does this for its own engine and quota, so a new leader needs no handover.
+ *
+ * A write that does not fit is held until there is room. It is refused only if no compaction can make room for it.
+ */
+export class QuotaCompaction implements Feature {
+  readonly #driver: Driver;
+  readonly #quotaBytes: number;
+  /** The engine's size costs a query, so it is measured only now and then. This was the state at that time. */
+  #measured = { usedBytes: 0, writtenBytes: 0, removedRevision: 0 };
+  /** The store's revision at the last tick, and since when it has had it. */
+  #newest = { revision: 0, sinceMs: 0 };
+  #lastPosition: number;
+  #isTick = false;
+  #isFull = false;
+  #hasRefused = false;
+  #isProposing = false;
+  #pausedUntilMs: MonotonicMs = 0;
+  #sliceTimer: Timer | null = null;
+
+  constructor(driver: Driver) {
+    this.#driver = driver;
+    this.#quotaBytes = driver.options.limits.spaceQuotaBytes;
+    this.#lastPosition = driver.store.nextPosition;
+    this.#measureEngine();
+  }
+
+  /** Whether live data fills the quota, so that the alarm NOSPACE is due. Call it once in each tick. */
+  takeIsFull(): boolean {
+    const hasRefused = this.#hasRefused;
+    this.#hasRefused = false;
+    return this.#isFull && (hasRefused || this.#usedBytes > this.#quotaBytes);
+  }
+
+  holds(body: CommandBody, bytes: number): boolean {
+    const { writes } = this.#driver;
+    if (mayTakeSpace(body)) return writes.hasHeld || !this.#fits(bytes);
+    // A deletion needs no room, but it must not overtake a put.
+    return writes.hasHeld && (body.$case === 'deleteRange' || body.$case === 'txn');
+  }
+
+  ticked(nowMs: MonotonicMs): void {
+    const { revision } = this.#driver.store;
+    if (revision !== this.#newest.revision) this.#newest = { revision, sinceMs: nowMs };
+    this.#isTick = true;
+  }
+
+  turn(): void {
+    const { store, core, writes } = this.#driver;
+    const isTick = this.#isTick;
+    const written = Math.max(0, store.nextPosition - this.#lastPosition);
+    this.#isTick = false;
+    this.#isFull = false;
+    this.#lastPosition = store.nextPosition;
+    if (store.isInstalling) return;
+    const hasGrown = this.#usedBytes - this.#measured.usedBytes > this.#quotaBytes / 64;
+    const hasShrunk = !store.isRemoving && store.compactedRevision !== this.#measured.removedRevision;
+    if (isTick || hasGrown || hasShrunk) this.#measureEngine();
+    const heldBytes = writes.hasHeld ? this.#releaseWrites(null) : 0;
+    const startRatio = core.role === 'leader' ? leaderStartRatio : followerStartRatio;
+    const neededBytes = this.#usedBytes + heldBytes;
+    if (neededBytes >= this.#quotaBytes * startRatio) this.#makeRoom(neededBytes, isTick, written);
+  }
+
+  stop(): void {
+    this.#sliceTimer?.cancel();
+  }
+
+  get #usedBytes(): number {
+    const { usedBytes, writtenBytes } = this.#measured;
+    return usedBytes + Math.max(0, this.#driver.store.writtenBytes - writtenBytes);
+  }
+
+  get #hasAlarm(): boolean {
+    const { store, memberId } = this.#driver;
+    const alarms = store.alarms();
+    if (alarms.length === 0) return false;
+    return alarms.some(({ alarm, memberID }) => alarm === AlarmType.NOSPACE && memberID === memberId);
+  }
+
+  #measureEngine(): void {
+    const { sizeInUseBytes, writtenBytes, isRemoving, compactedRevision } = this.#driver.store;
+    const removedRevision = isRemoving ? this.#measured.removedRevision : compactedRevision;
+    this.#measured = { usedBytes: sizeInUseBytes, writtenBytes, removedRevision };
+  }
+
+  #fits(bytes: number): boolean {
+    return this.#usedBytes + this.#driver.writes.releasedBytes + bytes <= this.#quotaBytes && !this.#hasAlarm;
+  }
+
+  /** Does one slice of the work: it measures, removes what is compacted, or proposes the next compaction. */
+  #makeRoom(neededBytes: number, isTick: boolean, written: number): void {
+    const { store, writes } = this.#driver;
+    const isBlocked = writes.hasHeld || this.#hasAlarm;
+    const isUrgent = isBlocked || neededBytes > this.#quotaBytes * roomAgainRatio;
+    const sliceRecords = isUrgent || isTick ? sliceMaxRecords : 0;
+    const wantedBytes = neededBytes - this.#quotaBytes * targetRatio;
+    const history = store.measureHistory({
+      maxChanges: sliceRecords + Math.min(written * measuredPerWritten, 4 * sliceMaxRecords),
+      enoughBytes: 2 * wantedBytes,
+      precisionBytes: this.#quotaBytes / 1024,
+    });
+    const isKnown = history.isComplete || history.bytes >= 2 * wantedBytes;
+    if (isUrgent && (!isKnown || store.isRemoving)) this.#scheduleSlice();
+    if (store.isRemoving) {
+      // The size says nothing about the next compaction until the last one has freed its space.
+      if (sliceRecords === 0) return;
+      store.removeCompacted(sliceRecords);
+      this.#measureEngine();
+    } else if (this.#isWorthCompacting(history, neededBytes)) {
+      // The newer half stays for watchers that are a little behind. Only an alarm is worth all of it.
+      const freedBytes = Math.min(wantedBytes, this.#hasAlarm ? history.bytes : history.bytes / 2);
+      if (isKnown || isBlocked) this.#compact(history.revisionThatFrees(freedBytes));
+    } else if (history.isComplete) {
+      this.#isFull = !this.#mayEndAlarm(history, this.#usedBytes);
+      this.#releaseWrites(history);
+    }
+  }
+
+  /**
+   * Beside much live data, the history may take a third of the room that is left. A compaction that cannot make enough
+   * room is not tried, because it would only destroy the history.
+   */
+  #isWorthCompacting(history: MeasuredHistory, neededBytes: number): boolean {
+    const { bytes } = history;
+    if (this.#hasAlarm) return bytes > 0 && this.#mayEndAlarm(history, this.#usedBytes);
+    const freeBytes = this.#quotaBytes - neededBytes;
+    return (
+      bytes >= Math.max(this.#quotaBytes * historyMinRatio, freeBytes / 2, -freeBytes / engineOverheadMax)
+    );
+  }
+
+  #mayEndAlarm({ bytes }: MeasuredHistory, usedBytes: number): boolean {
+    return usedBytes - bytes * engineOverheadMax <= this.#quotaBytes * roomAgainRatio;
+  }
+
+  /**
+   * Releases held writes in their order while they fit. With the whole `history`, it refuses those that never will.
+   * Returns the size of the first write that is still held, or 0.
+   */
+  #releaseWrites(history: MeasuredHistory | null): number {
+    const { writes } = this.#driver;
+    for (const held of writes.held()) {
+      if (!mayTakeSpace(held.body) || this.#fits(held.bytes)) {
+        writes.release(held);
+      } else if (history === null || !this.#isHopeless(history, held.bytes)) {
+        return held.bytes;
+      } else if (held.body.$case === 'writeBatch') {
+        writes.release(held); // It may have deletions, so the state machine decides about each of its writes.
+      } else {
+        this.#hasRefused = true;
+        writes.settle(held.sequence, { ok: false, error: new StoreError('no-space') });
+      }
+      this.#driver.wake();
+    }
+    return 0;
+  }
+
+  #isHopeless(history: MeasuredHistory, bytes: number): boolean {
+    const neededBytes = this.#usedBytes + bytes;
+    const isTooMuch = this.#hasAlarm
+      ? this.#usedBytes > this.#quotaBytes * roomAgainRatio
+      : neededBytes > this.#quotaBytes;
+    return isTooMuch && !this.#isWorthCompacting(history, neededBytes);
+  }
+
+  #scheduleSlice(): void {
+    this.#sliceTimer ??= this.#driver.clock.setTimer(slicePauseMs, () => {
+      this.#sliceTimer = null;
+      this.#driver.wake();
+    });
+  }
+
+  #compact(revision: number): void {
+    const { clock, store, writes, logger } = this.#driver;
+    const nowMs = clock.monotonicMs();
+    if (this.#isProposing || nowMs < this.#pausedUntilMs) return;
+    const isOld = revision === this.#newest.revision && nowMs >= this.#newest.sinceMs + newestRevisionGraceMs;
+    if (revision === store.revision && !isOld && !writes.hasHeld) return;
+    const figures = { revision, usedBytes: this.#usedBytes, quotaBytes: this.#quotaBytes };
+    const compaction = CompactionRequest.create({ revision });
+    this.#isProposing = true;
+    this.#driver
+      .propose({ $case: 'compaction', compaction }, { deadlineMs: nowMs + attemptMs, author: thisMember })
+      .then(
+        () => {
+          this.#isProposing = false;
+          logger.info(
+            figures,
+            `compacted revisions before ${revision} to stay within the quota: ${figures.usedBytes} of ${figures.quotaBytes} bytes were in use`,
+          );
+        },
+        (error: unknown) => {
+          this.#isProposing = false;
+          // Another member or a client was faster.
+          if (error instanceof StoreError && error.code === 'compacted') return;
+          this.#pausedUntilMs = clock.monotonicMs() + pauseMs;
+          logger.debug({ err: error, revision }, 'could not compact the oldest revisions yet');
+        },
+      );
+  }
+}
+
+function mayTakeSpace(body: CommandBody): boolean {
+  return takesSpace(body) || body.$case === 'writeBatch';
+}
