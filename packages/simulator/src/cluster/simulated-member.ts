@@ -297,7 +297,7 @@ export class SimulatedMember {
         pendingReadsMax: plan.limits.pendingReadsMax,
         inputQueueMax: inputQueueMax,
         applyLagMaxEntries: 5000,
-        spaceQuotaBytes: Number.MAX_SAFE_INTEGER,
+        spaceQuotaBytes: plan.quotaBytes ?? Number.MAX_SAFE_INTEGER,
       },
       connect: (events: PeerEvents) => {
         process.endpoint = { host, id, life: process.life, clock: process.clock, events };

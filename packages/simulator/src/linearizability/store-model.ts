@@ -39,6 +39,7 @@ export function storeModel(
   const facts = gatherFacts(history);
   const readsPast = history.some((record) => looksBack(record.operation));
   const keys = [...new Set(history.flatMap(({ operation }) => keysPut(operation)))].sort();
+  const compactedAt = compactionsByRevision(history);
   return {
     initial: emptyStore,
     step(state, operation, result) {
@@ -53,6 +54,9 @@ export function storeModel(
       if (!fitsRevision(state, result)) return null;
       const execution = execute(state, operation);
       if (!answers(execution.result, result)) return null;
+      // A compaction that answered with this revision comes before the next one.
+      const skipsCompaction = state.compactedRevision < (compactedAt.get(state.revision) ?? 0);
+      if (skipsCompaction && execution.state.revision > state.revision) return null;
       return execution.state === state || facts.allow(execution.state, state) ? execution.state : null;
     },
     onlyReads: (operation, result) =>
@@ -63,6 +67,17 @@ export function storeModel(
     describeState: describeStoreState,
     describeOperation: describeStoreOperation,
   };
+}
+
+/** The highest revision that was compacted while the store had a revision, by that revision. */
+function compactionsByRevision(history: History<StoreOperation, StoreResult>): ReadonlyMap<number, number> {
+  const compacted = new Map<number, number>();
+  for (const { operation, result } of history) {
+    if (operation.type !== 'compaction' || result?.type !== 'compaction' || result.revision === null)
+      continue;
+    compacted.set(result.revision, Math.max(operation.revision, compacted.get(result.revision) ?? 0));
+  }
+  return compacted;
 }
 
 /** Two deletions have the same effect if their ranges contain the same of all keys in the history. */

@@ -91,6 +91,7 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
     limits: drawLimits(seededRandom(seed, 'plan.limits')),
     compaction: drawCompaction(seededRandom(seed, 'plan.compaction')),
     transfer: drawTransfer(seededRandom(seed, 'plan.transfer'), workload.valueBytes),
+    quotaBytes: drawQuota(seededRandom(seed, 'plan.quota'), workload, shape.engine),
     tickMs: drawn.tickMs,
     electionTimeoutTicks: electionTimeoutTicks,
     heartbeatTicks: drawn.heartbeatTicks,
@@ -269,6 +270,17 @@ function drawCompaction(random: RandomStream): CompactionPolicy {
     tailEntries: random.pick([0, 1, 5, 20]),
     tailBytes: random.pick([500, 5000, 1_000_000]),
   };
+}
+
+/** A quota that the live data fits into. The real engines get none, because their empty pages would fill it. */
+function drawQuota(
+  random: RandomStream,
+  { keys, valueBytes }: WorkloadPlan,
+  engine: EngineKind,
+): number | undefined {
+  if (engine === 'sqlite' || engine === 'lmdb' || random.chance(0.5)) return undefined;
+  // A transaction puts up to three values. The rest is for the keys of leases, locks and users.
+  return (keys + 3) * (valueBytes + 50) * random.pick([2, 4]) + 3000;
 }
 
 /** The size of a snapshot's parts: a few values, so that a transfer has many parts but still ends. */

@@ -129,6 +129,8 @@ export type ClusterPlan = {
   /** Small thresholds, so that logs are often compacted and members often need snapshots. */
   readonly compaction: CompactionPolicy;
   readonly transfer: TransferLimits;
+  /** Each member's space quota. The history may exceed it, but not the live data. Default: none. */
+  readonly quotaBytes?: number | undefined;
   readonly tickMs: number;
   readonly electionTimeoutTicks: number;
   readonly heartbeatTicks: number;

@@ -29,8 +29,8 @@ const searchLimits: SearchLimits = { stepsMax: 1_000_000, configurationsMax: 200
  * log had no effect. A valid order of the completed history is also valid for the clients' history. If there is none,
  * the store is wrong: either the clients' history has no valid order, or the log contradicts it.
  *
- * The log also adds operations that no client recorded: the ends of leases, and the writes of clients with leases.
- * Their revisions are known, and they may have happened at any time.
+ * The log also adds operations that no client recorded: the ends of leases, the writes of clients with leases, and the
+ * compactions by members. Their revisions are known, and they may have happened at any time.
  */
 export function judgeHistory(records: readonly CallRecord[], replay: LogAnswers): HistoryVerdict {
   const end = records.length * 2 + 1_000_000;

@@ -8,6 +8,7 @@ import {
   isAccessRefusal,
   MemoryEngine,
   Store,
+  thisMember,
 } from '@quorate/kv';
 import type { Entry } from '@quorate/raft';
 import { GuardedWrites } from '../checkers/guarded-writes.ts';
@@ -16,6 +17,7 @@ import { PermissionHistory } from '../checkers/permission-history.ts';
 import { WatchTruth } from '../checkers/watch-truth.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Answer } from '../workload/call.ts';
+import { toOperation, toResult } from '../workload/call-translation.ts';
 import { keysAtStake, type UnrecordedOperation, unrecordedOperation } from './unrecorded-operations.ts';
 
 /** Replays the committed log of a run with another state machine. */
@@ -111,12 +113,23 @@ export class LogReplay {
     const byNobody = unrecordedOperation(body, answer, endedKeys);
     // A repetition in a session gets the first answer, and must change nothing.
     if (byNobody !== null && this.#single.revision > revision) this.unrecorded.push(byNobody);
+    if (body.$case === 'compaction' && command.author === thisMember) {
+      this.#noteCompaction(body, answer);
+      return;
+    }
     if (session !== null) {
       this.#noteSessionAnswer(`${session.session} ${session.sequence}`, answer);
       return;
     }
     const key = commandKey(body);
     this.#answers.set(key, this.#answers.has(key) ? 'ambiguous' : answer);
+  }
+
+  /** A member has compacted to stay within its quota. */
+  #noteCompaction(body: CommandBody, answer: Answer): void {
+    const result = toResult(answer);
+    if (result?.type !== 'compaction') return;
+    this.unrecorded.push({ operation: toOperation({ kind: 'command', body }), result });
   }
 
   /** Only the first answer counts, unless the user had no permission then and has tried again. */

@@ -292,6 +292,14 @@ class Run {
     if (this.#plan.leases.clients > 0) {
       this.#judgeLeases(replay);
     }
+    if (
+      this.#recorder.records.some(({ answer }) => answer?.kind === 'refused' && answer.code === 'no-space')
+    ) {
+      this.#report({
+        property: 'space',
+        explanation: 'a write was refused, although the live data fits into the quota',
+      });
+    }
     const verdict = judgeHistory(this.#recorder.records, replay);
     if (verdict.kind === 'violation') {
       this.#report({ property: 'linearizability', explanation: verdict.explanation });

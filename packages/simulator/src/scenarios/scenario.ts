@@ -11,7 +11,7 @@ export type Scenario = {
   readonly signs: readonly RegExp[];
 };
 
-/** Draws a plan with fast hosts and with the given faults. */
+/** Draws a plan with fast hosts, without a quota, and with the given faults. */
 export function planWith(
   seed: number,
   choices: PlanChoices,
@@ -23,6 +23,7 @@ export function planWith(
   return {
     ...drawn,
     durationMs: lastFaultMs + 2000,
+    quotaBytes: undefined,
     tickMs: 20,
     network: { ...drawn.network, delayMeanUs: 1000 },
     workload: { ...drawn.workload, thinkMeanMs: 20, deadlineMs: 1000 },

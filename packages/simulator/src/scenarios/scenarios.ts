@@ -2,6 +2,7 @@ import { crashDuringApply } from './crash-during-apply.ts';
 import { damagedSnapshot } from './damaged-snapshot.ts';
 import { damagedState } from './damaged-state.ts';
 import { followerAfterCompaction } from './follower-after-compaction.ts';
+import { fullQuota } from './full-quota.ts';
 import { halfWrittenSnapshot } from './half-written-snapshot.ts';
 import { interruptedInstall } from './interrupted-install.ts';
 import { laggingFollower } from './lagging-follower.ts';
@@ -38,6 +39,7 @@ export const scenarios: readonly Scenario[] = [
   laggingFollower,
   halfWrittenSnapshot,
   largeState,
+  fullQuota,
 ];
 
 /** Throws a RangeError for an unknown name. */
