@@ -8,11 +8,6 @@ export async function buildLoad(): Promise<string> {
   return await buildGoProgram('load', './load', module);
 }
 
-/** Builds the program that lists all objects, as kube-apiserver does. Resolves to its path. Rejects if there is no Go. */
-export async function buildLists(): Promise<string> {
-  return await buildGoProgram('lists', './lists', module);
-}
-
 /**
  * Builds the version of etcd that benchmarks/go/go.mod names, and puts it first on the PATH of this process, where
  * `chooseSystems` finds it. Rejects if there is no Go.
