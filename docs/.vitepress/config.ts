@@ -33,6 +33,7 @@ export default defineConfig({
     logo: '/images/logo.svg',
     nav: [
       { text: 'Playground', link: '/playground/index.html', target: '_self' },
+      { text: 'API', link: '/api/quorate/' },
       { text: 'Commands', link: '/cli' },
       { text: 'Configuration', link: '/configuration' },
     ],

@@ -39,6 +39,17 @@ const sections: readonly Section[] = [
     ],
   },
   {
+    // TypeDoc writes these pages before the site is built.
+    text: 'API reference',
+    pages: [
+      'docs/api/quorate/README.md',
+      'docs/api/quorate/classes/QuorateClient.md',
+      ...['testing', 'keyv', 'unstorage', 'express-session', 'node-cron'].map(
+        (name) => `docs/api/quorate/${name}/README.md`,
+      ),
+    ],
+  },
+  {
     text: 'Run a cluster',
     pages: [
       'docs/install.md',

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { test } from 'node:test';
+import { launchChromium, noBrowser, openTab } from './harness/chromium.ts';
 import { runCommand } from './harness/command.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 /** A page that other files of the site can link to. */
 type Page = { readonly html: string; readonly ids: ReadonlySet<string> };
 
-test('the documentation is a site whose links lead somewhere, and which needs no other host', async () => {
+test('the documentation is a site whose links lead somewhere, and which needs no other host', async (context) => {
   await using directory = await TemporaryDirectory.create();
   const build = ['run', 'docs:build', '--', `--outDir=${directory.path}`, '--base=/below/'];
   const { code, stdout, stderr } = await runCommand('npm', build);
@@ -42,7 +43,41 @@ test('the documentation is a site whose links lead somewhere, and which needs no
     broken.push(...loaded.map((tag) => `${file} asks another host: ${tag}`));
   }
   assert.deepEqual(broken, []);
+
+  await context.test('the search finds the right page first', { skip: noBrowser }, async () => {
+    const expected = {
+      delete: '/below/api/quorate/classes/QuorateClient.html#delete',
+      retry: '/below/concepts.html#retry',
+      compaction: '/below/concepts.html#history-and-compaction',
+      metrics: '/below/metrics.html#metrics',
+    };
+    assert.deepEqual(await firstResults(directory.path, Object.keys(expected)), expected);
+  });
 });
+
+/** The link that the search of a built site shows first, for each word. */
+async function firstResults(site: string, words: readonly string[]): Promise<Record<string, string | null>> {
+  await using browser = await launchChromium();
+  const faults: string[] = [];
+  const page = await openTab(browser, 'http://localhost', faults);
+  await page.route('**/*', (route) => {
+    const path = new URL(route.request().url()).pathname.slice('/below/'.length);
+    return route.fulfill({ path: join(site, path) });
+  });
+  await page.goto('http://localhost/below/concepts.html');
+  await page.locator('.VPSwitchAppearance[title*="theme"]').first().waitFor(); // The page's script runs.
+  await page.getByRole('button', { name: 'Search' }).click();
+  const [input, first] = [page.locator('#localsearch-input'), page.locator('a.result').first()];
+  const results: Record<string, string | null> = {};
+  for (const word of words) {
+    await input.fill('');
+    await first.waitFor({ state: 'detached' });
+    await input.fill(word);
+    results[word] = await first.getAttribute('href');
+  }
+  assert.deepEqual(faults, []);
+  return results;
+}
 
 function attributes(html: string, name: string): string[] {
   return [...html.matchAll(new RegExp(` ${name}="([^"]*)"`, 'g'))].map(([, value = '']) =>

@@ -60,7 +60,10 @@ function declaredMethods(): Map<string, { readonly file: string; readonly commen
     const text = readFileSync(new URL(file, folder), 'utf8');
     const service = `${/^package (.+);/m.exec(text)?.[1]}.${/^service (\w+)/m.exec(text)?.[1]}`;
     for (const [, lines = '', method] of text.matchAll(/((?:^ *\/\/.*\n)*)^ *rpc (\w+)/gm)) {
-      const comment = lines.replaceAll(/^ *\/\//gm, '').replaceAll('\n', '').trim();
+      const comment = lines
+        .replaceAll(/^ *\/\//gm, '')
+        .replaceAll('\n', '')
+        .trim();
       assert(comment !== '', `${file} does not say what ${method} does`);
       methods.set(`/${service}/${method}`, { file, comment });
     }
