@@ -1,12 +1,18 @@
 import { callbackify } from 'node:util';
 import type { KeyValue } from '@quorate/client';
+import { OptionNames } from '@quorate/client/internal';
 import session, { type SessionData } from 'express-session';
-import { type AdapterOptions, type Item, KeySpace } from './key-space.ts';
+import { adapterNames, type AdapterOptions, adapterSpellings, type Item, KeySpace } from './key-space.ts';
 
 export type QuorateSessionStoreOptions = AdapterOptions & {
   /** How long a session without `cookie.maxAge` lasts after its last use, in seconds. Default: a day. */
   readonly ttl?: number;
 };
+
+const storeOptions = new OptionNames<QuorateSessionStoreOptions>(
+  { ...adapterNames, ttl: true },
+  { spellings: adapterSpellings, notes: { ttl: 'It is in seconds.' } },
+);
 
 /** A session lasts so much longer than it must, as a part of its TTL, that most requests need not prolong it. */
 const reserve = 1 / 8;
@@ -35,8 +41,10 @@ export class QuorateSessionStore extends session.Store {
   /** By the objects that express-session has of them. */
   readonly #stored = new WeakMap<object, StoredSession>();
 
-  constructor({ client, prefix = 'sessions/', ttl = 24 * 60 * 60 }: QuorateSessionStoreOptions) {
+  constructor(options: QuorateSessionStoreOptions) {
     super();
+    storeOptions.check('QuorateSessionStore', options, arguments[1]);
+    const { client, prefix = 'sessions/', ttl = 24 * 60 * 60 } = options;
     this.#space = new KeySpace(client, prefix);
     this.#ttlMs = ttl * 1_000;
   }

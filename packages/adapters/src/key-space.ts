@@ -7,6 +7,7 @@ import {
   type QuorateClient,
   transactionOperationsMax,
 } from '@quorate/client';
+import type { NameList } from '@quorate/client/internal';
 import { type LeaseClock, SharedLeases } from './shared-leases.ts';
 
 /** The most keys that `clear` deletes in one step, so that other requests need not wait for long. */
@@ -20,6 +21,15 @@ export type AdapterOptions = {
   readonly client: QuorateClient;
   /** The beginning of all keys that the adapter uses. */
   readonly prefix?: string;
+};
+
+export const adapterNames: NameList<AdapterOptions> = { client: true, prefix: true };
+
+/** What the adapters for other databases call these options, and a time to live. */
+export const adapterSpellings = {
+  client: ['url', 'uri', 'host', 'hosts', 'endpoints', 'connection', 'db'],
+  prefix: ['keyPrefix', 'base', 'namespace'],
+  ttl: ['expire', 'expires', 'expiration', 'expirationTtl', 'expiry', 'maxAge', 'defaultTtl', 'EX'],
 };
 
 export type Item = {

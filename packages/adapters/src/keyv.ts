@@ -1,9 +1,15 @@
-import { type AdapterOptions, KeySpace } from './key-space.ts';
+import { OptionNames } from '@quorate/client/internal';
+import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
 
 export type QuorateKeyvOptions = AdapterOptions & {
   /** Separates the entries of this store from those of others. Keyv sets it to its own namespace, if it has one. */
   readonly namespace?: string;
 };
+
+const keyvOptions = new OptionNames<QuorateKeyvOptions>(
+  { ...adapterNames, namespace: true },
+  { spellings: adapterSpellings, notes: { ttl: 'Give it to Keyv.' } },
+);
 
 type Entry = {
   readonly key: string;
@@ -28,6 +34,7 @@ export class QuorateKeyv {
   #space: KeySpace;
 
   constructor(options: QuorateKeyvOptions) {
+    keyvOptions.check('QuorateKeyv', options, arguments[1]);
     this.#options = options;
     this.#namespace = options.namespace;
     this.#space = this.#open();

@@ -1,14 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { QuorateError } from '@quorate/client';
+import { OptionNames } from '@quorate/client/internal';
 import type { RunCoordinator } from 'node-cron';
-import { type AdapterOptions, KeySpace } from './key-space.ts';
+import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
 
 /**
  * How long a claim remains at least. Processes whose clocks are late, or that wait for a random delay, must still find
  * it. node-cron's own lease of 30 seconds is a hint for coordinators that lock the job itself.
  */
 const claimMs = 60 * 60 * 1000;
+
+const coordinatorOptions = new OptionNames<AdapterOptions>(adapterNames, { spellings: adapterSpellings });
 
 /**
  * Lets one process of many run a job: `cron.setRunCoordinator(new QuorateRunCoordinator({ client }))`, and give jobs
@@ -20,7 +23,9 @@ const claimMs = 60 * 60 * 1000;
 export class QuorateRunCoordinator implements RunCoordinator {
   readonly #space: KeySpace;
 
-  constructor({ client, prefix = 'node-cron/' }: AdapterOptions) {
+  constructor(options: AdapterOptions) {
+    coordinatorOptions.check('QuorateRunCoordinator', options, arguments[1]);
+    const { client, prefix = 'node-cron/' } = options;
     this.#space = new KeySpace(client, prefix);
   }
 

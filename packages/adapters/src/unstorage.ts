@@ -1,12 +1,18 @@
 import { nextTick } from 'node:process';
 import { type QuorateClient, QuorateError } from '@quorate/client';
+import { OptionNames } from '@quorate/client/internal';
 import type { Driver, TransactionOptions, WatchCallback } from 'unstorage';
-import { type AdapterOptions, type Item, KeySpace } from './key-space.ts';
+import { adapterNames, type AdapterOptions, adapterSpellings, type Item, KeySpace } from './key-space.ts';
 
 export type QuorateDriverOptions = AdapterOptions & {
   /** The time to live of items in seconds. `setItem(key, value, { ttl })` overrides it. Default: without a limit. */
   readonly ttl?: number;
 };
+
+const advice = { spellings: adapterSpellings, notes: { ttl: 'It is in seconds.' } };
+const driverOptions = new OptionNames<QuorateDriverOptions>({ ...adapterNames, ttl: true }, advice);
+/** unstorage passes on whatever it gets, also what is meant for the drivers of other mounts. */
+const itemOptions = new OptionNames<{ ttl?: number }>({ ttl: true }, advice);
 
 /**
  * A driver for unstorage: `createStorage({ driver: quorateDriver({ client }) })`.
@@ -15,15 +21,16 @@ export type QuorateDriverOptions = AdapterOptions & {
  * unstorage can read them. They can have 1.5 MiB, unless the cluster is configured otherwise.
  */
 export function quorateDriver(options: QuorateDriverOptions): Driver<QuorateDriverOptions, QuorateClient> {
+  driverOptions.check('quorateDriver', options, arguments[1]);
   const { client, prefix = 'unstorage/' } = options;
   const space = new KeySpace(client, prefix);
   const watches = new Set<AsyncDisposable>();
-  const toItem = (name: string, value: unknown, { ttl = options.ttl }: TransactionOptions = {}): Item => ({
-    name,
-    value: toBytes(name, value),
+  const toItem = (name: string, value: unknown, call: TransactionOptions = {}): Item => {
+    itemOptions.checkLeniently('setItem', call);
+    const { ttl = options.ttl } = call;
     // As in other drivers, 0 means no limit.
-    ttlMs: ttl ? ttl * 1_000 : undefined,
-  });
+    return { name, value: toBytes(name, value), ttlMs: ttl ? ttl * 1_000 : undefined };
+  };
   return {
     name: 'quorate',
     options,

@@ -3,6 +3,7 @@ import type { Connection, Credentials } from './connection.ts';
 import { type Clock, type Random, systemClock } from './clock.ts';
 import { type Endpoint, parseEndpoints } from './endpoint.ts';
 import { Login, type UserOptions } from './login.ts';
+import { OptionNames } from './option-names.ts';
 import { QuorateError } from './quorate-error.ts';
 import { TlsConnector, type TlsOptions } from './tls-connector.ts';
 
@@ -57,6 +58,89 @@ export type QuorateClientOptions = {
   readonly random?: Random;
 };
 
+const tlsOptions = new OptionNames<TlsOptions>(
+  { ca: true, cert: true, key: true, serverName: true, skipVerification: true },
+  {
+    spellings: {
+      ca: ['rootCertificate', 'rootCAs', 'caCert', 'caFile', 'trustedCaFile'],
+      cert: ['certChain', 'certificate', 'certFile', 'clientCert'],
+      key: ['privateKey', 'keyFile', 'clientKey'],
+      skipVerification: ['rejectUnauthorized', 'insecure', 'insecureSkipVerify', 'skipVerify'],
+    },
+    notes: { skipVerification: 'True accepts every certificate. The default verifies them.' },
+  },
+);
+
+/** The spellings are those of etcd3, ioredis, node-redis, Consul and etcd's Go client. */
+export const clientOptions = new OptionNames<QuorateClientOptions>(
+  {
+    endpoints: true,
+    // `tls: true` works like `tls: {}`.
+    tls: {
+      findNestedProblem: (where, path, value) =>
+        value === true ? null : tlsOptions.findNestedProblem(where, path, value),
+    },
+    user: new OptionNames<UserOptions>(
+      { name: true, password: true },
+      { spellings: { name: ['username', 'user'], password: ['pass', 'passwd', 'pwd'] } },
+    ),
+    timeoutMs: true,
+    connectTimeoutMs: true,
+    retry: new OptionNames<NonNullable<QuorateClientOptions['retry']>>(
+      { retriesMax: true, baseMs: true, maxMs: true },
+      {
+        spellings: {
+          retriesMax: ['retries', 'attempts', 'maxAttempts', 'count', 'limit', 'times'],
+          baseMs: ['delay', 'baseDelay', 'initialDelay', 'minDelay', 'minTimeout'],
+          maxMs: ['maxDelay', 'maxTimeout'],
+        },
+      },
+    ),
+    keepalive: new OptionNames<NonNullable<QuorateClientOptions['keepalive']>>(
+      { timeMs: true, timeoutMs: true },
+      { spellings: { timeMs: ['interval'] } },
+    ),
+    callsMax: true,
+    queuedCallsMax: true,
+    requestMaxBytes: true,
+    responseMaxBytes: true,
+    preferLeader: true,
+    connect: true,
+    clock: true,
+    random: true,
+  },
+  {
+    spellings: {
+      endpoints: [
+        'hosts',
+        'host',
+        'url',
+        'urls',
+        'uri',
+        'address',
+        'addresses',
+        'nodes',
+        'servers',
+        'members',
+      ],
+      tls: ['credentials', 'ssl', 'tsl', 'secure', 'ca', 'caCert', 'cert'],
+      timeoutMs: ['defaultCallOptions'],
+      connectTimeoutMs: ['dialTimeout', 'connectionTimeout'],
+      retry: ['retries', 'maxRetries', 'maxRetriesPerRequest', 'retryStrategy', 'faultHandling'],
+      keepalive: ['dialKeepAliveTime', 'dialKeepAliveTimeout', 'keepaliveTime', 'keepaliveTimeout'],
+      requestMaxBytes: ['maxCallSendMsgSize'],
+      responseMaxBytes: ['maxCallRecvMsgSize'],
+    },
+    instead: { keyPrefix: 'Put the prefix before each key.' },
+    notes: {
+      tls: 'It is an object: { ca, cert, key }.',
+      user: 'It is an object: { name, password }.',
+      retry: 'It is an object: { retriesMax, baseMs, maxMs }.',
+    },
+    callback: 'The client connects at its first call.',
+  },
+);
+
 /** The options with every default filled in. */
 export type Settings = {
   readonly endpoints: readonly Endpoint[];
@@ -82,10 +166,12 @@ export type Settings = {
 /** Checks the options and fills in the defaults. Throws `invalid-argument` with the name of a wrong option. */
 export function toSettings(options: QuorateClientOptions): Settings {
   const { retry = {}, keepalive = {}, clock = systemClock } = options;
+  // `isSecure && { ca }` may be false.
+  const tls = options.tls || undefined;
   const timeoutMs = integer('timeoutMs', options.timeoutMs ?? 5_000, 1);
   return {
-    endpoints: parseEndpoints(options.endpoints, options.tls !== undefined),
-    tls: new TlsConnector(options.tls),
+    endpoints: parseEndpoints(options.endpoints ?? [], tls !== undefined),
+    tls: new TlsConnector(tls),
     login: new Login(options.user ?? null, clock, timeoutMs),
     timeoutMs,
     connectTimeoutMs: integer('connectTimeoutMs', options.connectTimeoutMs ?? 1_000, 1),

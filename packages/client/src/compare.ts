@@ -4,7 +4,8 @@ import {
   type Compare as WireCompare,
 } from '@quorate/protocol';
 import { type Bytes, toBytes } from './bytes.ts';
-import { type KeyRange, toWireRange } from './key-range.ts';
+import { checkRange, type KeyRange, toKeyRange, toWireRange } from './key-range.ts';
+import { noOptions } from './option-names.ts';
 import { QuorateError } from './quorate-error.ts';
 
 export type CompareOperator = '=' | '!=' | '<' | '>';
@@ -35,21 +36,31 @@ export function compare<Property extends CompareProperty>(
   operator: CompareOperator,
   operand: CompareOperands[Property],
 ): Comparison {
+  noOptions.check('compare', arguments[4], arguments[5]);
   const result = results[operator];
   if (result === undefined) {
     throw new QuorateError('invalid-argument', `not a comparison: ${JSON.stringify(operator)}; use = != < >`);
   }
-  const range = toWireRange(typeof key === 'string' || key instanceof Uint8Array ? { key } : key);
-  return { wire: { ...range, result, target: targets[property], targetUnion: toOperand(property, operand) } };
+  const target = targets[property];
+  if (target === undefined) {
+    const known = Object.keys(targets).join(', ');
+    throw new QuorateError('invalid-argument', `cannot compare ${JSON.stringify(property)}; use ${known}`);
+  }
+  const range = toKeyRange(key);
+  if (range === key) checkRange('compare', range);
+  return { wire: { ...toWireRange(range), result, target, targetUnion: toOperand(property, operand) } };
 }
 
 /** True if the key exists. */
 export function exists(key: Bytes): Comparison {
+  // `Array.from(keys, exists)` also passes an index.
+  noOptions.checkLeniently('exists', arguments[1]);
   return compare(key, 'version', '>', 0);
 }
 
 /** True if the key does not exist. */
 export function missing(key: Bytes): Comparison {
+  noOptions.checkLeniently('missing', arguments[1]);
   return compare(key, 'version', '=', 0);
 }
 

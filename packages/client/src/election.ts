@@ -1,4 +1,5 @@
 import type { Bytes } from './bytes.ts';
+import { callOptions } from './call-options.ts';
 import type { Caller, CallOptions } from './caller.ts';
 import type { Comparison } from './compare.ts';
 import type { KeyValue } from './key-value.ts';
@@ -49,11 +50,13 @@ export class Leadership implements AsyncDisposable {
 
   /** Replaces the leader's value. Rejects with `not-owner` if the leadership is lost. */
   async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
+    callOptions.check('leadership.proclaim', options, arguments[2]);
     await this.#ownership.setValue(value, options);
   }
 
   /** Gives up the leadership, so that the next candidate leads. It is no error if the leadership was already lost. */
   async resign(options: CallOptions = {}): Promise<void> {
+    callOptions.check('leadership.resign', options, arguments[1]);
     await (this.#ownsLease ? this.#ownership.lease.revoke(options) : this.#ownership.leave(options));
   }
 

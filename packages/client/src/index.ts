@@ -40,6 +40,8 @@ export type { Lock } from './lock.ts';
 export { type ManyOptions, type PutManyOptions, transactionOperationsMax } from './many.ts';
 export {
   type DeleteOptions,
+  type DeleteResult,
+  type ExpiringPutOptions,
   type Operation,
   operation,
   type OperationResult,
@@ -50,11 +52,7 @@ export {
 export type { OperationConnection } from './operation-stream.ts';
 export { Operations } from './operations.ts';
 export type { LockOptions, WaitOptions } from './ownership.ts';
-export {
-  type DeleteResult,
-  type ExpiringPutOptions,
-  QuorateClient,
-} from './quorate-client.ts';
+export { QuorateClient } from './quorate-client.ts';
 export { errorCodes, type Outcome, QuorateError, type QuorateErrorCode } from './quorate-error.ts';
 export type { RangeOptions } from './range-pages.ts';
 export type { PageOptions, RangePage, ReadOptions, SortProperty } from './read-options.ts';

@@ -3,9 +3,16 @@ import { decodeText } from './bytes.ts';
 import { integer } from './client-options.ts';
 import { defineJob, type JobDefinition, nextDueMs } from './job-definition.ts';
 import { JobRecords, jobsPrefix, type RunRecord } from './job-records.ts';
+import { noOptions, OptionNames } from './option-names.ts';
 import type { QueueClient } from './ownership.ts';
 import { QuorateError } from './quorate-error.ts';
-import { type JobFunction, type JobOptions, ScheduledJob, toLocalOptions } from './scheduled-job.ts';
+import {
+  type JobFunction,
+  type JobOptions,
+  jobOptions,
+  ScheduledJob,
+  toLocalOptions,
+} from './scheduled-job.ts';
 
 /** A job as the store knows it. */
 export type JobStatus = Pick<JobDefinition, 'expression' | 'timeZone'> & {
@@ -16,6 +23,8 @@ export type JobStatus = Pick<JobDefinition, 'expression' | 'timeZone'> & {
   /** The next due time, or one that has passed and has not had its turn. Null if there is none. */
   readonly nextDueAt: Date | null;
 };
+
+const runsOptions = new OptionNames<{ limit?: number }>({ limit: true }, { spellings: { limit: ['count'] } });
 
 /** The jobs that any process has scheduled: `client.jobs`. `client.schedule` adds one. */
 export class Jobs {
@@ -32,8 +41,15 @@ export class Jobs {
     name: string,
     expression: string,
     work: JobFunction,
-    options: JobOptions,
+    options: JobOptions = {},
   ): Promise<ScheduledJob> {
+    jobOptions.check('schedule', options, arguments[4]);
+    if (typeof work !== 'function') {
+      throw new QuorateError(
+        'invalid-argument',
+        'schedule takes a name, an expression, a function and options',
+      );
+    }
     if (this.#caller.isClosed) {
       throw new QuorateError(
         'client-closed',
@@ -55,6 +71,7 @@ export class Jobs {
 
   /** Lists all jobs. To forget a job that no process schedules any more, delete its keys. */
   async list(): Promise<readonly JobStatus[]> {
+    noOptions.check('jobs.list', arguments[0], arguments[1]);
     const jobs: JobStatus[] = [];
     for (let from = jobsPrefix; ; ) {
       // Read one key of each job, and skip its history.
@@ -70,6 +87,7 @@ export class Jobs {
 
   /** The latest runs of a job, the latest first. */
   async runs(name: string, options: { readonly limit?: number } = {}): Promise<readonly RunRecord[]> {
+    runsOptions.check('jobs.runs', options, arguments[2]);
     return new JobRecords(this.#client, name).runs(integer('limit', options.limit ?? 100, 1));
   }
 
@@ -78,6 +96,7 @@ export class Jobs {
    * asked. Rejects with `failed-precondition` if there is no such job.
    */
   async runNow(name: string): Promise<void> {
+    noOptions.check('jobs.runNow', arguments[1], arguments[2]);
     if (await new JobRecords(this.#client, name).request()) return;
     throw new QuorateError('failed-precondition', `no process has scheduled a job called ${name}`);
   }

@@ -1,4 +1,5 @@
 import { type Bytes, toBytes } from './bytes.ts';
+import { type OptionAdvice, OptionNames } from './option-names.ts';
 import { QuorateError } from './quorate-error.ts';
 
 /**
@@ -18,6 +19,65 @@ export type WireRange = { readonly key: Uint8Array; readonly rangeEnd: Uint8Arra
 
 const none = new Uint8Array(0);
 const zero = Uint8Array.of(0);
+
+const inOptions = 'Give it in the options, which are the next argument.';
+const rangeNames = new OptionNames<{ key?: Bytes; prefix?: Bytes; from?: Bytes; to?: Bytes }>(
+  { key: true, prefix: true, from: true, to: true },
+  {
+    spellings: {
+      prefix: ['startsWith', 'keyPrefix'],
+      from: ['start', 'startKey', 'fromKey', 'begin', 'gte', 'gt'],
+      to: ['end', 'endKey', 'toKey', 'rangeEnd', 'until', 'lt', 'lte'],
+    },
+    instead: {
+      limit: inOptions,
+      keysOnly: inOptions,
+      order: inOptions,
+      sort: inOptions,
+      revision: inOptions,
+      startRevision: inOptions,
+      only: inOptions,
+      previous: inOptions,
+    },
+    notes: { from: 'The range includes it.', to: 'The range ends before it.' },
+  },
+);
+
+/** For a function of one key, whose caller wants all keys with a prefix. */
+export const insteadOfPrefix = {
+  spellings: { prefix: ['recursive', 'recurse', 'isPrefix', 'rangeEnd', 'fromKey'] },
+  instead: { prefix: 'Give range, deleteRange or watch a range of keys in place of the key: { prefix }.' },
+} satisfies OptionAdvice;
+
+/** For a function that takes a key or a range. */
+export function toKeyRange(target: Bytes | KeyRange): KeyRange {
+  return typeof target === 'string' || target instanceof Uint8Array ? { key: target } : target;
+}
+
+/** Checks a range that a program gave to the function `where`. Throws `invalid-argument`. */
+export function checkRange(where: string, range: KeyRange): void {
+  if (typeof range === 'object' && range !== null && !ArrayBuffer.isView(range)) {
+    rangeNames.check(`the range of ${where}`, range);
+    const { key, prefix, from, to } = range as Readonly<Record<string, unknown>>;
+    const forms = [key, prefix, from ?? to].filter((part) => part !== undefined && part !== null);
+    if (forms.length === 1) return;
+  }
+  const message = `the range of ${where} must be one of { key }, { prefix }, { from } and { from, to }`;
+  throw new QuorateError('invalid-argument', message);
+}
+
+/** Checks the arguments of a function of a range and options. One object may serve as both. */
+export function checkRangeCall<Options extends object>(
+  names: OptionNames<Options>,
+  where: string,
+  range: KeyRange,
+  options: Options,
+  surplus: unknown,
+): void {
+  if (Object.is(range, options)) return;
+  checkRange(where, range);
+  names.check(where, options, surplus);
+}
 
 /** Translates a range. Throws `invalid-argument` if `from` is not below `to`. */
 export function toWireRange(range: KeyRange): WireRange {

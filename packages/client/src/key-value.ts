@@ -1,8 +1,13 @@
 import type { KeyValue as WireKeyValue } from '@quorate/protocol';
+import { recognizeAcrossCopies } from '@quorate/protocol/internal';
 import { decodeText } from './bytes.ts';
 
 /** The state of a key at one revision. */
 export class KeyValue {
+  static {
+    recognizeAcrossCopies(KeyValue, 'KeyValue');
+  }
+
   /** Never empty. It shares the memory of the whole answer: copy it if you keep it for long. */
   readonly key: Uint8Array;
   /** Empty if the read had `keysOnly`. Shares memory like `key`. */

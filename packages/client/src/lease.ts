@@ -1,4 +1,5 @@
 import { leaseService } from '@quorate/protocol';
+import { callOptions } from './call-options.ts';
 import type { Caller, CallOptions } from './caller.ts';
 import type { Clock } from './clock.ts';
 import { integer } from './client-options.ts';
@@ -74,6 +75,7 @@ export class Lease implements AsyncDisposable {
 
   /** Ends the lease, and deletes its keys. It is no error if the lease has already ended. */
   async revoke(options: CallOptions = {}): Promise<void> {
+    callOptions.check('lease.revoke', options, arguments[1]);
     this.#end(new QuorateError('lease-lost', 'the lease was revoked by its owner'));
     await this.#renewing;
     const method = leaseService.methods.leaseRevoke;

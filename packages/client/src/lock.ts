@@ -1,3 +1,4 @@
+import { callOptions } from './call-options.ts';
 import type { CallOptions } from './caller.ts';
 import type { Comparison } from './compare.ts';
 import type { Owned, Ownership } from './ownership.ts';
@@ -39,6 +40,7 @@ export class Lock implements AsyncDisposable {
 
   /** Releases the lock. It is no error if the lock was already lost. */
   async release(options: CallOptions = {}): Promise<void> {
+    callOptions.check('lock.release', options, arguments[1]);
     await (this.#ownsLease ? this.#ownership.lease.revoke(options) : this.#ownership.leave(options));
   }
 

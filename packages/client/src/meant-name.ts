@@ -8,10 +8,14 @@ const units: ReadonlySet<string> = new Set(
 );
 
 /** The one of `names` that somebody who wrote `written` has most likely meant, or null if none is close. */
-export function meantName(written: string, names: readonly string[], spellings: Spellings): string | null {
+export function meantName(
+  written: string,
+  names: readonly string[],
+  spellings: readonly Spellings[],
+): string | null {
   return (
     names.find((name) => isSameName(written, name)) ??
-    names.find((name) => spellings[name]?.some((other) => isSameName(written, other))) ??
+    names.find((name) => spellings.some((each) => each[name]?.some((other) => isSameName(written, other)))) ??
     names.find((name) => isTypo(letters(written), letters(name))) ??
     names.find((name) => isTypo(withoutUnit(written).join(''), withoutUnit(name).join(''))) ??
     null
@@ -37,7 +41,8 @@ function isTypo(written: string, name: string): boolean {
 
 function withoutUnit(name: string): string[] {
   const words = name.split(/[_\- ]|(?<=[a-z])(?=[A-Z])/).map(letters);
-  return words.filter((word, index) => index === 0 || !units.has(word));
+  // The options of etcd's Go client are called like `WithLease`.
+  return words.filter((word, index) => (index === 0 ? word !== 'with' : !units.has(word)));
 }
 
 function letters(name: string): string {

@@ -1,5 +1,6 @@
 import {
   DeleteRangeRequest,
+  type DeleteRangeResponse,
   type PutRequest,
   type PutResponse,
   type RequestOp,
@@ -7,9 +8,12 @@ import {
 } from '@quorate/protocol';
 import { type Bytes, toBytes } from './bytes.ts';
 import type { Comparison } from './compare.ts';
-import { type KeyRange, toWireRange } from './key-range.ts';
+import { checkRangeCall, insteadOfPrefix, type KeyRange, toWireRange } from './key-range.ts';
 import { KeyValue } from './key-value.ts';
+import { type NameList, OptionNames } from './option-names.ts';
 import {
+  pageAdvice,
+  pageNames,
   type PageOptions,
   type RangePage,
   type ReadOptions,
@@ -28,6 +32,14 @@ export type PutOptions = {
   readonly keepLease?: boolean;
 };
 
+export type ExpiringPutOptions = {
+  /**
+   * Delete the key after this many seconds, unless it is put again. The cluster grants a new lease for it, atomically
+   * with the put. Cannot be combined with `lease` or `keepLease`. Only Quorate servers support it.
+   */
+  readonly ttlSeconds?: number;
+};
+
 export type PutResult = {
   /** The revision of the put. */
   readonly revision: number;
@@ -41,6 +53,14 @@ export type PutResult = {
 export type DeleteOptions = {
   /** Return the deleted entries. Default false. */
   readonly previous?: boolean;
+};
+
+export type DeleteResult = {
+  /** The revision of the store afterwards. It is a new one only if a key was deleted. */
+  readonly revision: number;
+  readonly deleted: number;
+  /** The deleted entries, if `previous` was set. */
+  readonly previous: readonly KeyValue[];
 };
 
 /** One operation of a transaction. The functions of `operation` make it. */
@@ -64,9 +84,36 @@ export type TransactionParts = {
   readonly failure?: readonly Operation[];
 };
 
+export const putNames: NameList<PutOptions> = { lease: true, previous: true, keepLease: true };
+
+export const insteadOfTtl = {
+  ttlSeconds: 'Make a lease with client.createLease({ ttlSeconds }), and give { lease: lease.id }.',
+};
+
+/** Redis, Consul and etcd's v2 API have conditions as options of a write. */
+export const insteadOfCondition = Object.fromEntries(
+  ['NX', 'XX', 'condition', 'cas', 'prevExist', 'prevIndex', 'ifNotExists', 'ifExists'].map((name) => [
+    name,
+    'Write on a condition with client.transaction().if(...): see missing, exists and compare.',
+  ]),
+);
+
+const optionsOf = {
+  put: new OptionNames<PutOptions>(putNames, { instead: { ...insteadOfTtl, ...insteadOfCondition } }),
+  get: new OptionNames<PageOptions>(pageNames, insteadOfPrefix),
+  range: new OptionNames<PageOptions>(pageNames, pageAdvice),
+  delete: new OptionNames<DeleteOptions>({ previous: true }, insteadOfPrefix),
+  deleteRange: new OptionNames<DeleteOptions>({ previous: true }),
+  transaction: new OptionNames<TransactionParts>(
+    { conditions: true, success: true, failure: true },
+    { spellings: { conditions: ['if', 'compare', 'when'], success: ['then'], failure: ['else'] } },
+  ),
+} as const;
+
 /** Makes the operations of a transaction. */
 export const operation = {
   put(key: Bytes, value: Bytes, options: PutOptions = {}): Operation {
+    optionsOf.put.check('operation.put', options, arguments[3]);
     return {
       wire: { request: { $case: 'requestPut', requestPut: toPutRequest(key, value, options) } },
       isRead: false,
@@ -74,25 +121,28 @@ export const operation = {
   },
 
   get(key: Bytes, options: ReadOptions = {}): Operation {
-    return operation.range({ key }, options);
+    optionsOf.get.check('operation.get', options, arguments[2]);
+    return toRangeOperation({ key }, options);
   },
 
   range(range: KeyRange, options: PageOptions = {}): Operation {
-    const requestRange = toRangeRequest(range, options);
-    return { wire: { request: { $case: 'requestRange', requestRange } }, isRead: true };
+    checkRangeCall(optionsOf.range, 'operation.range', range, options, arguments[2]);
+    return toRangeOperation(range, options);
   },
 
   delete(key: Bytes, options: DeleteOptions = {}): Operation {
-    return operation.deleteRange({ key }, options);
+    optionsOf.delete.check('operation.delete', options, arguments[2]);
+    return toDeleteOperation({ key }, options);
   },
 
   deleteRange(range: KeyRange, options: DeleteOptions = {}): Operation {
-    const requestDeleteRange = toDeleteRequest(range, options);
-    return { wire: { request: { $case: 'requestDeleteRange', requestDeleteRange } }, isRead: false };
+    checkRangeCall(optionsOf.deleteRange, 'operation.deleteRange', range, options, arguments[2]);
+    return toDeleteOperation(range, options);
   },
 
   /** A transaction inside a transaction. Its conditions see the state before the outer transaction. */
   transaction(parts: TransactionParts): Operation {
+    optionsOf.transaction.check('operation.transaction', parts, arguments[1]);
     const { conditions = [], success = [], failure = [] } = parts;
     const requestTxn = {
       compare: conditions.map((condition) => condition.wire),
@@ -105,6 +155,16 @@ export const operation = {
     };
   },
 } as const;
+
+function toRangeOperation(range: KeyRange, options: PageOptions): Operation {
+  const requestRange = toRangeRequest(range, options);
+  return { wire: { request: { $case: 'requestRange', requestRange } }, isRead: true };
+}
+
+function toDeleteOperation(range: KeyRange, options: DeleteOptions): Operation {
+  const requestDeleteRange = toDeleteRequest(range, options);
+  return { wire: { request: { $case: 'requestDeleteRange', requestDeleteRange } }, isRead: false };
+}
 
 export function toPutRequest(key: Bytes, value: Bytes, options: PutOptions): PutRequest {
   return {
@@ -124,6 +184,10 @@ export function toPutResult({ header, prevKv }: PutResponse): PutResult {
 
 export function toDeleteRequest(range: KeyRange, options: DeleteOptions): DeleteRangeRequest {
   return DeleteRangeRequest.create({ ...toWireRange(range), prevKv: options.previous ?? false });
+}
+
+export function toDeleteResult({ header, deleted, prevKvs }: DeleteRangeResponse): DeleteResult {
+  return { revision: header?.revision ?? 0, deleted, previous: prevKvs.map((wire) => new KeyValue(wire)) };
 }
 
 export function toOperationResult(wire: ResponseOp): OperationResult {

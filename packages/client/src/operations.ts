@@ -1,17 +1,24 @@
 import { OperationMethod } from '@quorate/protocol';
+import { recognizeAcrossCopies } from '@quorate/protocol/internal';
 import type { OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { requestsMaxBytes } from './operation-message.ts';
 import { type OperationConnection, OperationStream } from './operation-stream.ts';
+import { noOptions } from './option-names.ts';
 
 /**
  * The requests of a connection that travel together. The member knows their user by the token with which their stream is
  * opened, so there is another stream after a login.
  */
 export class Operations {
+  static {
+    recognizeAcrossCopies(Operations, 'Operations');
+  }
+
   readonly #connection: OperationConnection;
   #stream: OperationStream;
 
   constructor(connection: OperationConnection) {
+    noOptions.check('Operations', arguments[1], arguments[2]);
     this.#connection = connection;
     this.#stream = new OperationStream(connection, null);
   }

@@ -1,4 +1,5 @@
 /** `@quorate/client/internal`: for the other packages of Quorate. It can change in any release. */
+import { foreignSpellings } from './foreign-spellings.ts';
 import { meantName, type Spellings } from './meant-name.ts';
 import { QuorateError } from './quorate-error.ts';
 
@@ -34,8 +35,9 @@ const unknownNamesMax = 64;
 export class OptionNames<Options extends object> {
   readonly #rules: ReadonlyMap<string, ValueRule>;
   readonly #advice: OptionAdvice;
-  /** Unknown names that were reported, each with the name that it resembles, so that a second call does not search. */
-  readonly #reported = new Map<string, string | null>();
+  /** Unknown names, each with the name that it resembles, so that a second call does not search. */
+  readonly #meant = new Map<string, string | null>();
+  readonly #warned = new Set<string>();
 
   constructor(names: NameList<Options>, advice: OptionAdvice = {}) {
     this.#rules = new Map(Object.entries<ValueRule>(names));
@@ -59,12 +61,22 @@ export class OptionNames<Options extends object> {
     return isOptions(options) ? this.#namesProblem(where, '', options) : this.#kindProblem(where, options);
   }
 
+  /**
+   * Like `check`, but warns instead of refusing: for `close`, which must close whatever it gets, and for options that
+   * come through a framework. Accepts what a listener of an event gets, such as the name of a signal.
+   */
+  checkLeniently(where: string, options: unknown): void {
+    if (typeof options !== 'function' && options?.constructor !== Object) return;
+    const problem = this.findProblem(where, options as Options);
+    if (problem !== null) this.#warn(problem, () => problem);
+  }
+
   /** For the list that has this one as the rule of the option `path`. */
   findNestedProblem(where: string, path: string, value: unknown): string | null {
     if (isOptions(value)) return this.#namesProblem(where, `${path}.`, value);
     const problem = `${where}: ${path} must be an object with ${this.#listed()}, got ${kindOf(value)}`;
     if (typeof value !== 'boolean') return problem;
-    if (this.#remember(String(value), null)) warn(`${problem}. It is ignored.`);
+    this.#warn(problem, () => `${problem}. It is ignored.`);
     return null;
   }
 
@@ -90,8 +102,7 @@ export class OptionNames<Options extends object> {
     options: Readonly<Record<string, unknown>>,
   ): string | null {
     const { instead = {}, notes = {} } = this.#advice;
-    const reported = this.#reported.get(name);
-    const meant = reported === undefined ? this.#meantBy(name) : reported;
+    const meant = this.#meantBy(name);
     if (meant !== null && !this.#rules.has(meant)) {
       return `${where} has no option ${path}${name}. ${instead[meant]}`;
     }
@@ -99,26 +110,29 @@ export class OptionNames<Options extends object> {
       const note = notes[meant] === undefined ? '' : ` ${notes[meant]}`;
       return `${where} has no option ${path}${name}: did you mean ${path}${meant}?${note}`;
     }
-    if (this.#remember(name, meant)) {
+    this.#warn(name, () => {
       const note = Object.hasOwn(notes, name) ? notes[name] : `It takes ${this.#listed()}.`;
-      const last =
-        this.#reported.size === unknownNamesMax ? ' Further unknown options are not reported.' : '';
-      warn(`${where} ignores the option ${path}${name}. ${note}${last}`);
-    }
+      return `${where} ignores the option ${path}${name}. ${note}`;
+    });
     return null;
   }
 
   #meantBy(name: string): string | null {
+    const remembered = this.#meant.get(name);
+    if (remembered !== undefined) return remembered;
     const { spellings = {}, instead = {}, notes = {} } = this.#advice;
-    if (Object.hasOwn(notes, name)) return null;
-    return meantName(name, [...this.#rules.keys(), ...Object.keys(instead)], spellings);
+    const names = [...this.#rules.keys(), ...Object.keys(instead)];
+    const meant = Object.hasOwn(notes, name) ? null : meantName(name, names, [spellings, foreignSpellings]);
+    if (this.#meant.size < unknownNamesMax) this.#meant.set(name, meant);
+    return meant;
   }
 
-  /** True if the name is new, and there was room for it. */
-  #remember(name: string, meant: string | null): boolean {
-    if (this.#reported.has(name) || this.#reported.size === unknownNamesMax) return false;
-    this.#reported.set(name, meant);
-    return true;
+  /** Warns once of each subject. */
+  #warn(subject: string, makeMessage: () => string): void {
+    if (this.#warned.has(subject) || this.#warned.size === unknownNamesMax) return;
+    this.#warned.add(subject);
+    const last = this.#warned.size === unknownNamesMax ? ' Further unknown options are not reported.' : '';
+    process.emitWarning(makeMessage() + last, { type: 'QuorateWarning', code: 'QUORATE_UNKNOWN_OPTION' });
   }
 
   #surplusProblem(where: string, options: Options | undefined, surplus: unknown): string | null {
@@ -140,6 +154,9 @@ export class OptionNames<Options extends object> {
     return this.#rules.size === 0 ? 'no options' : [...this.#rules.keys()].join(', ');
   }
 }
+
+/** For a function without options: `noOptions.check('exists', arguments[1], arguments[2])`. */
+export const noOptions = new OptionNames<object>({}, { callback: 'Use what it returns.' });
 
 function valueProblem(
   where: string,
@@ -168,8 +185,4 @@ function kindOf(value: unknown): string {
 
 function tagOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);
-}
-
-function warn(message: string): void {
-  process.emitWarning(message, { type: 'QuorateWarning', code: 'QUORATE_UNKNOWN_OPTION' });
 }

@@ -235,7 +235,7 @@ export class Ownership {
 
 /** Reads the owner's entry, which is the one that was created first, or null. */
 export async function ownerOf(
-  client: QueueClient,
+  client: Pick<QueueClient, 'rangePage'>,
   name: Bytes,
   options: CallOptions,
 ): Promise<{ readonly revision: number; readonly owner: KeyValue | null }> {

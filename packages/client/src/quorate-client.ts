@@ -10,11 +10,13 @@ import {
   leaseService,
   maintenanceService,
 } from '@quorate/protocol';
+import { recognizeAcrossCopies } from '@quorate/protocol/internal';
 import { type Alarm, fromAlarm, toAlarm } from './alarm.ts';
 import { Authentication } from './authentication.ts';
 import type { Bytes } from './bytes.ts';
+import { callOptions, toCallOptions } from './call-options.ts';
 import { Caller, type CallOptions } from './caller.ts';
-import { type QuorateClientOptions, toSettings } from './client-options.ts';
+import { clientOptions, type QuorateClientOptions, toSettings } from './client-options.ts';
 import {
   type AddedMember,
   type ClusterMember,
@@ -27,21 +29,26 @@ import {
 import { type MemberDiagnosis, toMemberDiagnosis } from './diagnosis.ts';
 import { parseEndpoint } from './endpoint.ts';
 import type { Route } from './endpoint-set.ts';
-import type { KeyRange } from './key-range.ts';
+import { checkRangeCall, type KeyRange, toKeyRange } from './key-range.ts';
 import { type Leader, Leadership, observeLeaders, toLeader } from './election.ts';
 import { Jobs } from './jobs.ts';
 import { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions, type LeaseStatus, renewLease, toLeaseRequest } from './lease.ts';
 import { Lock } from './lock.ts';
 import { getMany, type ManyOptions, putMany, type PutManyOptions } from './many.ts';
+import { optionsOf } from './method-options.ts';
 import {
   type DeleteOptions,
+  type DeleteResult,
+  type ExpiringPutOptions,
   type Operation,
   type PutOptions,
   type PutResult,
   toDeleteRequest,
+  toDeleteResult,
   toPutRequest,
 } from './operation.ts';
+import { noOptions } from './option-names.ts';
 import { type LockOptions, own, ownerOf } from './ownership.ts';
 import type { UnaryMethod } from './prepared-call.ts';
 import { QuorateError, rejected } from './quorate-error.ts';
@@ -55,27 +62,11 @@ import {
   toRangeRequest,
 } from './read-options.ts';
 import { Roles } from './roles.ts';
-import type { JobFunction, JobOptions, ScheduledJob } from './scheduled-job.ts';
+import { type JobFunction, type JobOptions, jobOptions, type ScheduledJob } from './scheduled-job.ts';
 import { readSnapshot, type SnapshotPart } from './snapshot.ts';
 import { Transaction, type TransactionResult } from './transaction.ts';
 import { Users } from './users.ts';
 import { Watch, type WatchOptions } from './watch.ts';
-
-export type ExpiringPutOptions = {
-  /**
-   * Delete the key after this many seconds, unless it is put again. The cluster grants a new lease for it, atomically
-   * with the put. Cannot be combined with `lease` or `keepLease`. Only Quorate servers support it.
-   */
-  readonly ttlSeconds?: number;
-};
-
-export type DeleteResult = {
-  /** The revision of the store afterwards. It is a new one only if a key was deleted. */
-  readonly revision: number;
-  readonly deleted: number;
-  /** The deleted entries, if `previous` was set. */
-  readonly previous: readonly KeyValue[];
-};
 
 /**
  * A client of a Quorate cluster, or of another server with the etcd v3 API.
@@ -87,6 +78,10 @@ export type DeleteResult = {
  * The client connects at its first call. Close it with `close` or `await using`.
  */
 export class QuorateClient implements AsyncDisposable {
+  static {
+    recognizeAcrossCopies(QuorateClient, 'QuorateClient');
+  }
+
   readonly users: Users;
   readonly roles: Roles;
   readonly authentication: Authentication;
@@ -98,6 +93,7 @@ export class QuorateClient implements AsyncDisposable {
 
   /** Throws `invalid-argument` if an option is not valid. Does not connect. */
   constructor(options: QuorateClientOptions) {
+    clientOptions.check('QuorateClient', options, arguments[1]);
     this.#caller = new Caller(toSettings(options));
     this.users = new Users(this.#caller);
     this.roles = new Roles(this.#caller);
@@ -114,7 +110,8 @@ export class QuorateClient implements AsyncDisposable {
 
   /** Reads an entry. Resolves to null if the key does not exist. */
   async get(key: Bytes, options: ReadOptions & CallOptions = {}): Promise<KeyValue | null> {
-    const page = await this.rangePage({ key }, options);
+    optionsOf.get.check('get', options, arguments[2]);
+    const page = await this.#readPage({ key }, options);
     return page.items[0] ?? null;
   }
 
@@ -126,6 +123,7 @@ export class QuorateClient implements AsyncDisposable {
   ): Promise<PutResult> {
     // Not async: see `Caller.callFor`.
     try {
+      optionsOf.put.check('put', options, arguments[3]);
       if (options.ttlSeconds !== undefined) return this.#putExpiring(key, value, options.ttlSeconds, options);
       return this.#caller.put(toPutRequest(key, value, options), options);
     } catch (error) {
@@ -138,6 +136,7 @@ export class QuorateClient implements AsyncDisposable {
    * round trip to the members instead of two; elsewhere it is like `put`.
    */
   async set(key: Bytes, value: Bytes, options: CallOptions = {}): Promise<void> {
+    optionsOf.set.check('set', options, arguments[3]);
     const request = toPutRequest(key, value, {});
     const call = { method: kvService.methods.put, request, kind: 'session-write', to: 'leader' } as const;
     await this.#caller.write(call, { $case: 'put', put: request }, options);
@@ -145,6 +144,7 @@ export class QuorateClient implements AsyncDisposable {
 
   /** Deletes a key if it exists, and tells nothing about it: see `set`. */
   async remove(key: Bytes, options: CallOptions = {}): Promise<void> {
+    optionsOf.remove.check('remove', options, arguments[2]);
     const request = toDeleteRequest({ key }, {});
     const call = {
       method: kvService.methods.deleteRange,
@@ -156,23 +156,15 @@ export class QuorateClient implements AsyncDisposable {
   }
 
   /** Deletes a key. `deleted` is 0 if it does not exist. */
-  delete(key: Bytes, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
-    return this.deleteRange({ key }, options);
+  async delete(key: Bytes, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
+    optionsOf.delete.check('delete', options, arguments[2]);
+    return this.#delete({ key }, options);
   }
 
   /** Deletes every key of a range, at one revision. */
   async deleteRange(range: KeyRange, options: DeleteOptions & CallOptions = {}): Promise<DeleteResult> {
-    const request = toDeleteRequest(range, options);
-    const method = kvService.methods.deleteRange;
-    const response = await this.#caller.call(
-      { method, request, kind: 'session-write', to: 'leader' },
-      options,
-    );
-    return {
-      revision: response.header?.revision ?? 0,
-      deleted: response.deleted,
-      previous: response.prevKvs.map((wire) => new KeyValue(wire)),
-    };
+    checkRangeCall(optionsOf.deleteRange, 'deleteRange', range, options, arguments[2]);
+    return this.#delete(range, options);
   }
 
   /**
@@ -182,7 +174,8 @@ export class QuorateClient implements AsyncDisposable {
    * Fails with `compacted` if that revision is compacted meanwhile.
    */
   range(range: KeyRange, options: RangeOptions = {}): AsyncIterableIterator<KeyValue> {
-    return readPages((part, page) => this.rangePage(part, page), range, options);
+    checkRangeCall(optionsOf.range, 'range', range, options, arguments[2]);
+    return readPages(async (part, page) => this.#readPage(part, page), range, options);
   }
 
   /**
@@ -192,20 +185,20 @@ export class QuorateClient implements AsyncDisposable {
    * `invalid-argument`. Other errors end the iteration.
    */
   watch(target: Bytes | KeyRange, options: WatchOptions = {}): Watch {
+    checkRangeCall(optionsOf.watch, 'watch', toKeyRange(target), options, arguments[2]);
     return new Watch(this.#caller, target, options);
   }
 
   /** Reads a range with one request and all options of the API, such as sorting and bounds. The answer may be large. */
   async rangePage(range: KeyRange, options: PageOptions & CallOptions = {}): Promise<RangePage> {
-    const request = toRangeRequest(range, options);
-    const to = options.serializable === true ? 'any' : 'leader';
-    const method = kvService.methods.range;
-    return toRangePage(await this.#caller.call({ method, request, kind: 'read', to }, options));
+    checkRangeCall(optionsOf.rangePage, 'rangePage', range, options, arguments[2]);
+    return this.#readPage(range, options);
   }
 
   /** Counts the keys in a range. */
   async count(range: KeyRange, options: ReadOptions & CallOptions = {}): Promise<number> {
-    const page = await this.rangePage(range, { ...options, countOnly: true });
+    checkRangeCall(optionsOf.read, 'count', range, options, arguments[2]);
+    const page = await this.#readPage(range, { ...options, countOnly: true });
     return page.count;
   }
 
@@ -217,6 +210,7 @@ export class QuorateClient implements AsyncDisposable {
     entries: Iterable<readonly [Bytes, Bytes]>,
     options: PutManyOptions = {},
   ): Promise<{ revision: number }> {
+    optionsOf.putMany.check('putMany', options, arguments[2]);
     return putMany((operations, call) => this.#commit(operations, call), entries, options);
   }
 
@@ -228,11 +222,13 @@ export class QuorateClient implements AsyncDisposable {
     keys: Iterable<Bytes>,
     options: ManyOptions & ReadOptions = {},
   ): Promise<(KeyValue | null)[]> {
+    optionsOf.getMany.check('getMany', options, arguments[2]);
     return getMany((operations, call) => this.#commit(operations, call), keys, options);
   }
 
   /** Creates a transaction. Its `commit` sends it. */
   transaction(): Transaction {
+    noOptions.check('transaction', arguments[0], arguments[1]);
     return new Transaction(this.#caller);
   }
 
@@ -244,6 +240,7 @@ export class QuorateClient implements AsyncDisposable {
     revision: number,
     options: CallOptions & { readonly physical?: boolean } = {},
   ): Promise<void> {
+    optionsOf.compact.check('compact', options, arguments[2]);
     const request = { revision: natural('revision', revision), physical: options.physical ?? false };
     const method = kvService.methods.compact;
     await this.#caller.call({ method, request, kind: 'session-write', to: 'leader' }, options);
@@ -255,6 +252,7 @@ export class QuorateClient implements AsyncDisposable {
   async members(
     options: CallOptions & { readonly serializable?: boolean } = {},
   ): Promise<readonly ClusterMember[]> {
+    optionsOf.members.check('members', options, arguments[1]);
     const linearizable = options.serializable !== true;
     const method = clusterService.methods.memberList;
     const to = linearizable ? 'leader' : 'any';
@@ -271,12 +269,14 @@ export class QuorateClient implements AsyncDisposable {
     peerUrls: readonly string[],
     options: CallOptions & { readonly learner?: boolean } = {},
   ): Promise<AddedMember> {
+    optionsOf.addMember.check('addMember', options, arguments[2]);
     const request = { peerURLs: [...peerUrls], isLearner: options.learner === true };
     return toAddedMember(await this.#change(clusterService.methods.memberAdd, request, options));
   }
 
   /** Removes a member, voter or learner. Resolves to the members that remain. */
   async removeMember(id: bigint, options: CallOptions = {}): Promise<readonly ClusterMember[]> {
+    callOptions.check('removeMember', options, arguments[2]);
     return toMembers(await this.#change(clusterService.methods.memberRemove, { ID: id }, options));
   }
 
@@ -286,17 +286,20 @@ export class QuorateClient implements AsyncDisposable {
     peerUrls: readonly string[],
     options: CallOptions = {},
   ): Promise<readonly ClusterMember[]> {
+    callOptions.check('updateMember', options, arguments[3]);
     const request = { ID: id, peerURLs: [...peerUrls] };
     return toMembers(await this.#change(clusterService.methods.memberUpdate, request, options));
   }
 
   /** Makes a learner a voter. It must have caught up with the leader. */
   async promoteMember(id: bigint, options: CallOptions = {}): Promise<readonly ClusterMember[]> {
+    callOptions.check('promoteMember', options, arguments[2]);
     return toMembers(await this.#change(clusterService.methods.memberPromote, { ID: id }, options));
   }
 
   /** Transfers leadership to a voter. `endpoint` must be the leader's, else it rejects with `not-leader`. */
   async moveLeader(endpoint: string, id: bigint, options: CallOptions = {}): Promise<void> {
+    callOptions.check('moveLeader', options, arguments[3]);
     const method = maintenanceService.methods.moveLeader;
     const to = this.#route(endpoint);
     await this.#caller.call({ method, request: { targetID: id }, kind: 'write', to }, options);
@@ -304,6 +307,7 @@ export class QuorateClient implements AsyncDisposable {
 
   /** Requests the status of one member, without retries. `endpoint` must be one of the client's endpoints. */
   async status(endpoint: string, options: CallOptions = {}): Promise<MemberStatus> {
+    callOptions.check('status', options, arguments[2]);
     const route = this.#route(endpoint);
     const method = maintenanceService.methods.status;
     const response = await this.#caller.call({ method, request: {}, kind: 'read', to: route }, options);
@@ -315,6 +319,7 @@ export class QuorateClient implements AsyncDisposable {
    * Quorate reject it with `unimplemented`.
    */
   async diagnose(endpoint: string, options: CallOptions = {}): Promise<MemberDiagnosis> {
+    callOptions.check('diagnose', options, arguments[2]);
     const method = diagnosticsService.methods.diagnose;
     const to = this.#route(endpoint);
     return toMemberDiagnosis(await this.#caller.call({ method, request: {}, kind: 'read', to }, options));
@@ -322,6 +327,7 @@ export class QuorateClient implements AsyncDisposable {
 
   /** The release of Quorate that the member at `endpoint` runs. Null for another server, such as etcd. */
   async release(endpoint: string, options: CallOptions = {}): Promise<string | null> {
+    callOptions.check('release', options, arguments[2]);
     const method = diagnosticsService.methods.release;
     const to = this.#route(endpoint);
     try {
@@ -335,6 +341,7 @@ export class QuorateClient implements AsyncDisposable {
 
   /** Lists the active alarms. */
   async alarms(options: CallOptions = {}): Promise<readonly Alarm[]> {
+    callOptions.check('alarms', options, arguments[1]);
     const request = { action: AlarmRequest_AlarmAction.GET, memberID: 0n, alarm: AlarmType.NONE };
     const method = maintenanceService.methods.alarm;
     const { alarms } = await this.#caller.call({ method, request, kind: 'read', to: 'leader' }, options);
@@ -343,6 +350,7 @@ export class QuorateClient implements AsyncDisposable {
 
   /** Clears an alarm. The member raises it again if the cause persists. */
   async clearAlarm(alarm: Alarm, options: CallOptions = {}): Promise<void> {
+    callOptions.check('clearAlarm', options, arguments[2]);
     const request = { action: AlarmRequest_AlarmAction.DEACTIVATE, ...fromAlarm(alarm) };
     const method = maintenanceService.methods.alarm;
     await this.#caller.call({ method, request, kind: 'session-write', to: 'leader' }, options);
@@ -356,6 +364,7 @@ export class QuorateClient implements AsyncDisposable {
   async *snapshot(
     options: { readonly endpoint?: string; readonly signal?: AbortSignal | undefined } = {},
   ): AsyncIterableIterator<SnapshotPart> {
+    optionsOf.snapshot.check('snapshot', options, arguments[1]);
     const { endpoint, signal = new AbortController().signal } = options;
     const { endpoints } = this.#caller;
     const route =
@@ -368,6 +377,7 @@ export class QuorateClient implements AsyncDisposable {
    * with `{ lease: lease.id }`, are deleted when it ends. Rejects with `lease-exists`.
    */
   async grantLease(options: LeaseOptions & CallOptions): Promise<Lease> {
+    optionsOf.lease.check('grantLease', options, arguments[1]);
     const askedMs = this.#caller.settings.clock.nowMs();
     const { id, ttlSeconds } = await this.createLease(options);
     const lease = new Lease(this.#caller, { id, ttlSeconds, askedMs }, (ended) => this.#leases.delete(ended));
@@ -379,6 +389,7 @@ export class QuorateClient implements AsyncDisposable {
   async createLease(
     options: LeaseOptions & CallOptions,
   ): Promise<{ readonly id: bigint; readonly ttlSeconds: number }> {
+    optionsOf.lease.check('createLease', options, arguments[1]);
     const request = toLeaseRequest(options);
     const method = leaseService.methods.leaseGrant;
     // Without a given id it is safe to repeat the request: a lease that was granted without an answer expires.
@@ -389,11 +400,13 @@ export class QuorateClient implements AsyncDisposable {
 
   /** Renews a lease once. Resolves to its TTL in seconds, which starts again, or to 0 if there is no such lease. */
   async renewLease(id: bigint, options: CallOptions = {}): Promise<number> {
+    callOptions.check('renewLease', options, arguments[2]);
     return renewLease(this.#caller, id, options);
   }
 
   /** Ends a lease and deletes its keys. Rejects with `lease-not-found`. */
   async revokeLease(id: bigint, options: CallOptions = {}): Promise<void> {
+    callOptions.check('revokeLease', options, arguments[2]);
     const method = leaseService.methods.leaseRevoke;
     await this.#caller.call({ method, request: { ID: id }, kind: 'session-write', to: 'leader' }, options);
   }
@@ -403,6 +416,7 @@ export class QuorateClient implements AsyncDisposable {
     id: bigint,
     options: CallOptions & { readonly keys?: boolean } = {},
   ): Promise<LeaseStatus | null> {
+    optionsOf.leaseStatus.check('leaseStatus', options, arguments[2]);
     const request = { ID: id, keys: options.keys ?? false };
     const method = leaseService.methods.leaseTimeToLive;
     const answer = await this.#caller.call({ method, request, kind: 'read', to: 'leader' }, options);
@@ -413,6 +427,7 @@ export class QuorateClient implements AsyncDisposable {
 
   /** Lists the ids of all leases. */
   async leases(options: CallOptions = {}): Promise<readonly bigint[]> {
+    callOptions.check('leases', options, arguments[1]);
     const method = leaseService.methods.leaseLeases;
     const { leases } = await this.#caller.call({ method, request: {}, kind: 'read', to: 'leader' }, options);
     return leases.map(({ ID }) => ID);
@@ -430,6 +445,7 @@ export class QuorateClient implements AsyncDisposable {
    * A lock alone cannot prevent that two processes act at the same time: see `fencingToken` and docs/locks.md.
    */
   async lock(name: Bytes, options: LockOptions & { readonly holder?: Bytes } = {}): Promise<Lock> {
+    optionsOf.lock.check('lock', options, arguments[2]);
     return new Lock(await own(this, this.#caller, name, options.holder ?? '', options));
   }
 
@@ -437,12 +453,18 @@ export class QuorateClient implements AsyncDisposable {
    * Waits for the leadership of an election, and leads until `resign` or until its lease is lost. Rejects like `lock`.
    */
   async campaign(name: Bytes, value: Bytes, options: LockOptions = {}): Promise<Leadership> {
+    optionsOf.campaign.check('campaign', options, arguments[3]);
     return new Leadership(await own(this, this.#caller, name, value, options));
   }
 
   /** The current leader of an election, or the holder of a lock. Null if there is none. */
   async leader(name: Bytes, options: CallOptions = {}): Promise<Leader | null> {
-    const { owner } = await ownerOf(this, name, options);
+    optionsOf.read.check('leader', options, arguments[2]);
+    const { owner } = await ownerOf(
+      { rangePage: (range, page) => this.#readPage(range, page) },
+      name,
+      options,
+    );
     return owner === null ? null : toLeader(owner);
   }
 
@@ -454,6 +476,7 @@ export class QuorateClient implements AsyncDisposable {
     name: Bytes,
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): AsyncIterableIterator<Leader> {
+    optionsOf.observe.check('observe', options, arguments[2]);
     return observeLeaders(this, this.#caller, name, options.signal);
   }
 
@@ -475,11 +498,13 @@ export class QuorateClient implements AsyncDisposable {
     work: JobFunction,
     options: JobOptions = {},
   ): Promise<ScheduledJob> {
+    jobOptions.check('schedule', options, arguments[4]);
     return this.jobs.schedule(name, expression, work, options);
   }
 
   /** Checks whether a member serves requests: the member at `endpoint`, without retries, or any member. */
   async health(endpoint?: string, options: CallOptions = {}): Promise<Health> {
+    callOptions.check('health', options, arguments[2]);
     const to = endpoint === undefined ? 'any' : this.#route(endpoint);
     const method = healthService.methods.check;
     const { status } = await this.#caller.call(
@@ -497,6 +522,7 @@ export class QuorateClient implements AsyncDisposable {
    * was sent. Resolves when all calls have settled. Idempotent.
    */
   close(): Promise<void> {
+    noOptions.checkLeniently('close', arguments[0]);
     for (const lease of this.#leases) lease.abandon();
     this.#closing ??= this.#caller.close();
     return this.#closing;
@@ -504,6 +530,23 @@ export class QuorateClient implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #readPage(range: KeyRange, options: PageOptions & CallOptions): Promise<RangePage> {
+    const request = toRangeRequest(range, options);
+    const to = options.serializable === true ? 'any' : 'leader';
+    const method = kvService.methods.range;
+    return this.#caller.callFor({ method, request, kind: 'read', to }, options, toRangePage);
+  }
+
+  #delete(range: KeyRange, options: DeleteOptions & CallOptions): Promise<DeleteResult> {
+    const request = toDeleteRequest(range, options);
+    const method = kvService.methods.deleteRange;
+    return this.#caller.callFor(
+      { method, request, kind: 'session-write', to: 'leader' },
+      options,
+      toDeleteResult,
+    );
   }
 
   async #putExpiring(
@@ -526,7 +569,7 @@ export class QuorateClient implements AsyncDisposable {
 
   #commit(operations: readonly Operation[], options: CallOptions): Promise<TransactionResult> {
     const transaction = this.transaction();
-    return transaction.then(...operations).commit(options);
+    return transaction.then(...operations).commit(toCallOptions(options));
   }
 
   /** Sends a change of the membership. Any member forwards it to the leader. */

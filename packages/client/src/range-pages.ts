@@ -1,3 +1,4 @@
+import { toCallOptions } from './call-options.ts';
 import type { CallOptions } from './caller.ts';
 import { type KeyRange, type WireRange, nextKey, toWireRange } from './key-range.ts';
 import type { KeyValue } from './key-value.ts';
@@ -30,8 +31,8 @@ export async function* readPages(
   range: KeyRange,
   options: RangeOptions,
 ): AsyncGenerator<KeyValue, void, undefined> {
-  const { order = 'ascending', keysOnly = false, timeoutMs, signal } = options;
-  const call: CallOptions = { ...(timeoutMs === undefined ? {} : { timeoutMs }), signal };
+  const { order = 'ascending', keysOnly = false } = options;
+  const call = toCallOptions(options);
   let rest: WireRange = toWireRange(range);
   let left = options.limit === undefined ? Number.POSITIVE_INFINITY : natural('limit', options.limit);
   let pageSize = Math.max(1, natural('pageSize', options.pageSize ?? 500));

@@ -6,6 +6,7 @@ import {
 } from '@quorate/protocol';
 import { KeyValue } from './key-value.ts';
 import { type KeyRange, toWireRange } from './key-range.ts';
+import { type NameList, type OptionAdvice, OptionNames } from './option-names.ts';
 import { QuorateError } from './quorate-error.ts';
 
 /** The options of a read. */
@@ -36,6 +37,34 @@ export type PageOptions = ReadOptions & {
   readonly maxModRevision?: number;
   readonly minCreateRevision?: number;
   readonly maxCreateRevision?: number;
+};
+
+export const readNames: NameList<ReadOptions> = { revision: true, serializable: true };
+
+export const pageNames: NameList<PageOptions> = {
+  ...readNames,
+  limit: true,
+  keysOnly: true,
+  countOnly: true,
+  sort: new OptionNames<NonNullable<PageOptions['sort']>>(
+    { by: ['key', 'version', 'createRevision', 'modRevision', 'value'], order: ['ascending', 'descending'] },
+    { spellings: { by: ['target', 'sortTarget', 'field'], order: ['direction', 'sortOrder'] } },
+  ),
+  minModRevision: true,
+  maxModRevision: true,
+  minCreateRevision: true,
+  maxCreateRevision: true,
+};
+
+export const pageAdvice: OptionAdvice = {
+  spellings: {
+    sort: ['order', 'orderBy', 'sortBy', 'sortOrder', 'sortTarget', 'reverse'],
+    minModRevision: ['minModRev'],
+    maxModRevision: ['maxModRev'],
+    minCreateRevision: ['minCreateRev'],
+    maxCreateRevision: ['maxCreateRev'],
+  },
+  notes: { sort: 'It is an object: { by, order }.' },
 };
 
 /** The result of one request for a range. */

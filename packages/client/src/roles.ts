@@ -1,7 +1,9 @@
 import { auth, authService } from '@quorate/protocol';
+import { callOptions } from './call-options.ts';
 import type { Caller, CallOptions } from './caller.ts';
 import type { UnaryMethod } from './prepared-call.ts';
-import { fromWireRange, type KeyRange, toWireRange } from './key-range.ts';
+import { checkRangeCall, fromWireRange, type KeyRange, toWireRange } from './key-range.ts';
+import { QuorateError } from './quorate-error.ts';
 import { named } from './users.ts';
 
 const { methods } = authService;
@@ -27,11 +29,13 @@ export class Roles {
 
   /** Adds a role without permissions. */
   async add(name: string, options: CallOptions = {}): Promise<void> {
+    callOptions.check('roles.add', options, arguments[2]);
     await this.#change(methods.roleAdd, { name: named('role', name) }, options);
   }
 
   /** Deletes a role, and takes it from all users. */
   async remove(name: string, options: CallOptions = {}): Promise<void> {
+    callOptions.check('roles.remove', options, arguments[2]);
     await this.#change(methods.roleDelete, { role: named('role', name) }, options);
   }
 
@@ -42,24 +46,32 @@ export class Roles {
     range: KeyRange,
     options: CallOptions = {},
   ): Promise<void> {
+    checkRangeCall(callOptions, 'roles.grantPermission', range, options, arguments[4]);
+    if (!Object.hasOwn(accessTypes, access)) {
+      const message = `the access must be read, write or readwrite, got ${JSON.stringify(access)}`;
+      throw new QuorateError('invalid-argument', message);
+    }
     const perm = { permType: accessTypes[access], ...toWireRange(range) };
     await this.#change(methods.roleGrantPermission, { name: named('role', name), perm }, options);
   }
 
   /** Takes back the permission for a range, which must be the same as when it was granted. */
   async revokePermission(name: string, range: KeyRange, options: CallOptions = {}): Promise<void> {
+    checkRangeCall(callOptions, 'roles.revokePermission', range, options, arguments[3]);
     const request = { role: named('role', name), ...toWireRange(range) };
     await this.#change(methods.roleRevokePermission, request, options);
   }
 
   /** The names of all roles. */
   async list(options: CallOptions = {}): Promise<readonly string[]> {
+    callOptions.check('roles.list', options, arguments[1]);
     const call = { method: methods.roleList, request: {}, kind: 'read', to: 'leader' } as const;
     return (await this.#caller.call(call, options)).roles;
   }
 
   /** The permissions of a role. Users may ask for those of their own roles. */
   async permissions(name: string, options: CallOptions = {}): Promise<readonly Permission[]> {
+    callOptions.check('roles.permissions', options, arguments[2]);
     const request = { role: named('role', name) };
     const call = { method: methods.roleGet, request, kind: 'read', to: 'leader' } as const;
     const { perm } = await this.#caller.call(call, options);

@@ -11,6 +11,7 @@ import {
 } from './job-definition.ts';
 import { type Claim, type JobRecords, type JobState, textOf } from './job-records.ts';
 import type { Lease } from './lease.ts';
+import { noOptions, OptionNames } from './option-names.ts';
 import type { QueueClient } from './ownership.ts';
 import { QuorateError } from './quorate-error.ts';
 
@@ -43,6 +44,43 @@ export type JobOptions = JobRules & {
    */
   readonly onError?: (error: unknown) => void;
 };
+
+export const jobOptions = new OptionNames<JobOptions>(
+  {
+    timeZone: true,
+    missed: true,
+    lateMaxMs: true,
+    attemptsMax: true,
+    ttlSeconds: true,
+    historyMax: true,
+    onError: true,
+  },
+  {
+    // Those of node-cron, cron, croner, BullMQ and Kubernetes.
+    spellings: {
+      timeZone: ['tz', 'zone', 'utcOffset'],
+      missed: ['catchUp', 'recoverMissedExecutions'],
+      lateMaxMs: ['startingDeadline'],
+      attemptsMax: ['attempts', 'retries', 'maxRetries'],
+      historyMax: ['history', 'removeOnComplete'],
+      onError: ['errorHandler', 'catch'],
+      runOnInit: ['immediately', 'immediate', 'runOnStart'],
+      maxRuns: ['maxExecutions', 'endDate', 'stopAt'],
+      startAt: ['startDate', 'paused'],
+    },
+    instead: {
+      runOnInit: 'Call client.jobs.runNow(name) afterwards.',
+      maxRuns: 'Close the job when it shall end.',
+      startAt: 'Schedule the job when it shall begin.',
+    },
+    notes: {
+      signal: 'Close the job to end it.',
+      start: 'A job begins when it is scheduled.',
+      attemptsMax: 'It counts runs whose process has died. A run that throws is not retried.',
+    },
+    callback: 'It takes a name, an expression, one function and options.',
+  },
+);
 
 /** May return a promise. The run lasts until it settles. */
 export type JobFunction = (run: JobRun) => unknown;
@@ -121,6 +159,7 @@ export class ScheduledJob implements AsyncDisposable {
    * the run has ended. Close the job before the client, because a closed client cannot record the end. Idempotent.
    */
   async close(): Promise<void> {
+    noOptions.checkLeniently('job.close', arguments[0]);
     this.#closing.abort(new QuorateError('cancelled', `the job ${this.name} was closed`));
     await this.#ended;
   }

@@ -1,4 +1,5 @@
 import { kvService } from '@quorate/protocol';
+import { callOptions } from './call-options.ts';
 import type { CallOptions, Caller } from './caller.ts';
 import type { Comparison } from './compare.ts';
 import { type Operation, type OperationResult, toOperationResult } from './operation.ts';
@@ -38,7 +39,7 @@ export class Transaction {
 
   /** Adds conditions. Without conditions, the operations of `then` always run. */
   if(...conditions: readonly Comparison[]): this {
-    this.#conditions.push(...conditions);
+    this.#conditions.push(...checked('if', conditions));
     return this;
   }
 
@@ -49,13 +50,13 @@ export class Transaction {
     if (operations.some((each) => typeof each === 'function')) {
       throw new QuorateError('invalid-argument', 'a transaction is not a promise: await its commit()');
     }
-    this.#success.push(...operations);
+    this.#success.push(...checked('then', operations));
     return this;
   }
 
   /** Adds operations that run if a condition is false. */
   else(...operations: readonly Operation[]): this {
-    this.#failure.push(...operations);
+    this.#failure.push(...checked('else', operations));
     return this;
   }
 
@@ -64,6 +65,7 @@ export class Transaction {
    * `unknown-outcome` if no answer comes. Also rejects with `too-many-operations` and `duplicate-key`.
    */
   async commit(options: CallOptions = {}): Promise<TransactionResult> {
+    callOptions.check('commit', options, arguments[1]);
     const reads = [...this.#success, ...this.#failure].every((each) => each.isRead);
     const response = await this.#caller.call(
       {
@@ -84,4 +86,14 @@ export class Transaction {
       results: response.responses.map(toOperationResult),
     };
   }
+}
+
+/** Refuses what is no condition or operation, such as an array of them, options, or the promise of `client.put`. */
+function checked<Part extends Comparison | Operation>(
+  where: string,
+  parts: readonly Part[],
+): readonly Part[] {
+  if (parts.every((part) => part?.wire !== undefined)) return parts;
+  const makers = where === 'if' ? 'compare, exists and missing' : 'the functions of `operation`';
+  throw new QuorateError('invalid-argument', `each argument of ${where} must be a result of ${makers}`);
 }

@@ -1,9 +1,19 @@
 import { authService } from '@quorate/protocol';
+import { callNames, callOptions } from './call-options.ts';
 import type { Caller, CallOptions } from './caller.ts';
+import { OptionNames } from './option-names.ts';
 import type { UnaryMethod } from './prepared-call.ts';
 import { QuorateError } from './quorate-error.ts';
 
 const { methods } = authService;
+
+const addOptions = new OptionNames<CallOptions & { password?: string }>(
+  { password: true, ...callNames },
+  {
+    spellings: { password: ['pass', 'passwd', 'pwd'] },
+    instead: { roles: 'Call users.grantRole afterwards.' },
+  },
+);
 
 /** Manages the users of the cluster, for somebody with the role `root`: `client.users`. */
 export class Users {
@@ -18,6 +28,7 @@ export class Users {
    * common name is that of the user.
    */
   async add(name: string, options: CallOptions & { readonly password?: string } = {}): Promise<void> {
+    addOptions.check('users.add', options, arguments[2]);
     const { password } = options;
     const noPassword = password === undefined;
     if (password === '') throw new QuorateError('invalid-argument', 'the password is empty');
@@ -32,33 +43,39 @@ export class Users {
 
   /** Deletes a user. Whoever has logged in as this user can do nothing more. */
   async remove(name: string, options: CallOptions = {}): Promise<void> {
+    callOptions.check('users.remove', options, arguments[2]);
     await this.#change(methods.userDelete, { name: named('user', name) }, options);
   }
 
   async changePassword(name: string, password: string, options: CallOptions = {}): Promise<void> {
+    callOptions.check('users.changePassword', options, arguments[3]);
     if (password === '') throw new QuorateError('invalid-argument', 'the password is empty');
     const request = { name: named('user', name), password, hashedPassword: '' };
     await this.#change(methods.userChangePassword, request, options);
   }
 
   async grantRole(name: string, role: string, options: CallOptions = {}): Promise<void> {
+    callOptions.check('users.grantRole', options, arguments[3]);
     const request = { user: named('user', name), role: named('role', role) };
     await this.#change(methods.userGrantRole, request, options);
   }
 
   async revokeRole(name: string, role: string, options: CallOptions = {}): Promise<void> {
+    callOptions.check('users.revokeRole', options, arguments[3]);
     const request = { name: named('user', name), role: named('role', role) };
     await this.#change(methods.userRevokeRole, request, options);
   }
 
   /** The names of all users. */
   async list(options: CallOptions = {}): Promise<readonly string[]> {
+    callOptions.check('users.list', options, arguments[1]);
     const call = { method: methods.userList, request: {}, kind: 'read', to: 'leader' } as const;
     return (await this.#caller.call(call, options)).users;
   }
 
   /** The names of the roles of a user. Everybody may ask for their own. */
   async roles(name: string, options: CallOptions = {}): Promise<readonly string[]> {
+    callOptions.check('users.roles', options, arguments[2]);
     const request = { name: named('user', name) };
     const call = { method: methods.userGet, request, kind: 'read', to: 'leader' } as const;
     return (await this.#caller.call(call, options)).roles;

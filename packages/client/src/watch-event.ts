@@ -1,8 +1,13 @@
 import { type Event, Event_EventType as EventType } from '@quorate/protocol';
+import { recognizeAcrossCopies } from '@quorate/protocol/internal';
 import { KeyValue } from './key-value.ts';
 
 /** One change of one key. */
 export class WatchEvent {
+  static {
+    recognizeAcrossCopies(WatchEvent, 'WatchEvent');
+  }
+
   readonly type: 'put' | 'delete';
   /** The new state after a put. After a deletion it has only the key, and the deletion's revision as `modRevision`. */
   readonly entry: KeyValue;

@@ -7,6 +7,7 @@ import {
   WatchResponse,
   watchService,
 } from '@quorate/protocol';
+import { recognizeAcrossCopies } from '@quorate/protocol/internal';
 import { type Bytes, toBytes } from './bytes.ts';
 import { type Advice, isForUser } from './call-failure.ts';
 import type { Caller, OpenedStream } from './caller.ts';
@@ -14,6 +15,7 @@ import type { MessageStream } from './connection.ts';
 import type { Route } from './endpoint-set.ts';
 import { type KeyRange, toWireRange } from './key-range.ts';
 import { loginsMax } from './login.ts';
+import { noOptions } from './option-names.ts';
 import { QuorateError } from './quorate-error.ts';
 import { natural } from './read-options.ts';
 import type { TransportFailure } from './transport-failure.ts';
@@ -55,6 +57,10 @@ type StreamEnd = { readonly advice: Advice; readonly error: QuorateError };
  * the changes before it.
  */
 export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
+  static {
+    recognizeAcrossCopies(Watch, 'Watch');
+  }
+
   readonly #caller: Caller;
   readonly #request: WatchCreateRequest;
   readonly #patienceMs: number;
@@ -99,6 +105,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
 
   /** Yields the events of each revision together. Batches without events report progress. */
   batches(): AsyncIterableIterator<WatchBatch> {
+    noOptions.check('watch.batches', arguments[0], arguments[1]);
     return this.#batches;
   }
 

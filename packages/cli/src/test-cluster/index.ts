@@ -7,5 +7,6 @@ export type {
   TestClusterOptions,
   TestMember,
   TestProcess,
+  TestRunOptions,
 } from './test-cluster.ts';
-export { type TestRunOptions, withTestCluster } from './with-test-cluster.ts';
+export { withTestCluster } from './with-test-cluster.ts';

@@ -1,5 +1,6 @@
 import { SimulatedCluster } from './simulated-cluster.ts';
 import type { TestCluster, TestClusterOptions } from './test-cluster.ts';
+import { optionsOf } from './test-options.ts';
 
 const membersMax = 9;
 /** With a longer interval, calls would give up before the members notice anything. */
@@ -7,9 +8,16 @@ const intervalMaxMs = 60 * 60 * 1000;
 
 /**
  * Opens a cluster for a test, on a simulated network, disk and clock. Resolves when it has a leader. Close it with
- * `close` or `await using`. Rejects with a `RangeError` if an option is not valid.
+ * `close` or `await using`. Rejects with a `RangeError` if a number is not valid, and with `invalid-argument` if an
+ * option is misspelt.
  */
 export async function openTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  optionsOf.openTestCluster.check('openTestCluster', options, arguments[1]);
+  return openCheckedCluster(options);
+}
+
+/** Like `openTestCluster`, for options whose names have been checked. */
+export async function openCheckedCluster(options: TestClusterOptions): Promise<TestCluster> {
   const { members = 3, seed = 1, time = 'automatic', heartbeatIntervalMs = 100 } = options;
   const { electionTimeoutMs = 10 * heartbeatIntervalMs } = options;
   check('members', members, 1, membersMax);

@@ -2,6 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { nextTick } from 'node:process';
 import type { SimulatedClock } from '@quorate/simulator/cluster';
 import type { TestClock } from './test-cluster.ts';
+import { optionsOf } from './test-options.ts';
 
 /** The clock of a simulated process, for its client and for the code of the test. */
 export class ProcessClock implements TestClock {
@@ -42,7 +43,10 @@ export class ProcessClock implements TestClock {
     return controller.signal;
   }
 
-  readonly sleep: TestClock['sleep'] = async (ms, { signal } = {}) => {
+  readonly sleep: TestClock['sleep'] = async (ms, options = {}) => {
+    // It stands in for `setTimeout` of `node:timers/promises`, whose second argument is any value.
+    optionsOf.sleep.checkLeniently('clock.sleep', options);
+    const { signal } = options;
     signal?.throwIfAborted();
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancel = this.setTimer(ms, resolve);

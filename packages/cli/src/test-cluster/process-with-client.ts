@@ -1,4 +1,5 @@
 import { QuorateClient } from '@quorate/client';
+import { noOptions } from '@quorate/client/internal';
 import { type Life, seededRandom, SimulatedClock } from '@quorate/simulator/cluster';
 import { addressOf } from './member-apis.ts';
 import { ProcessClock } from './process-clock.ts';
@@ -54,6 +55,7 @@ export class ProcessWithClient implements TestMember {
   }
 
   run<Result>(code: () => Result): Result {
+    noOptions.check('run', arguments[1], arguments[2]);
     return runWithGlobals(this.#latest, code);
   }
 

@@ -1,4 +1,5 @@
 import { type QuorateClient, QuorateError } from '@quorate/client';
+import { noOptions } from '@quorate/client/internal';
 import {
   Audience,
   Cluster,
@@ -13,6 +14,7 @@ import { MemberHost, PlainHost } from './process-host.ts';
 import { ProcessWithClient } from './process-with-client.ts';
 import { SimulatedTime } from './simulated-time.ts';
 import type { TestClientOptions, TestClock, TestCluster, TestProcess, Truthy } from './test-cluster.ts';
+import { checkClientOptions, optionsOf } from './test-options.ts';
 import type { World } from './world.ts';
 
 /** How often `until` looks, in simulated milliseconds. A condition with a promise probably asks the cluster. */
@@ -83,6 +85,7 @@ export class SimulatedCluster implements TestCluster {
   }
 
   member(name: string): ProcessWithClient {
+    noOptions.check('member', arguments[1], arguments[2]);
     const found = this.members.find((member) => member.name === name);
     if (found !== undefined) return found;
     const names = this.members.map((member) => member.name).join(', ');
@@ -90,6 +93,7 @@ export class SimulatedCluster implements TestCluster {
   }
 
   startProcess(name: string, client: TestClientOptions = {}): ProcessWithClient {
+    checkClientOptions(client, arguments[2]);
     this.#checkOpen();
     if (this.#processes.has(name)) {
       throw new RangeError(`there is a process ${name} already; \`restart\` starts it again`);
@@ -105,6 +109,7 @@ export class SimulatedCluster implements TestCluster {
   }
 
   kill(process: TestProcess | string): void {
+    noOptions.check('kill', arguments[1], arguments[2]);
     const found = this.#find(process);
     if (found === this.#test) {
       throw new RangeError(
@@ -116,6 +121,7 @@ export class SimulatedCluster implements TestCluster {
   }
 
   async restart(process: TestProcess | string): Promise<void> {
+    noOptions.check('restart', arguments[1], arguments[2]);
     this.#checkOpen();
     const found = this.#find(process);
     found.restart();
@@ -134,6 +140,7 @@ export class SimulatedCluster implements TestCluster {
   }
 
   heal(): void {
+    noOptions.checkLeniently('heal', arguments[0]);
     this.#partitions.length = 0;
     this.#cluster.network.heal();
     this.#world.trace.story('test', 'heals the network');
@@ -141,14 +148,17 @@ export class SimulatedCluster implements TestCluster {
   }
 
   async advance(ms: number): Promise<void> {
+    noOptions.check('advance', arguments[1], arguments[2]);
     this.#checkOpen();
     await this.#world.time.advance(ms);
   }
 
   async until<Result>(
     condition: () => Result | Promise<Result>,
-    { withinMs = untilMaxMs }: { readonly withinMs?: number } = {},
+    options: { readonly withinMs?: number } = {},
   ): Promise<Truthy<Result>> {
+    optionsOf.until.check('until', options, arguments[2]);
+    const { withinMs = untilMaxMs } = options;
     this.#checkOpen();
     const { time } = this.#world;
     time.attend(withinMs);
@@ -174,6 +184,7 @@ export class SimulatedCluster implements TestCluster {
   }
 
   async close(): Promise<void> {
+    noOptions.checkLeniently('close', arguments[0]);
     this.#isClosed = true;
     for (const process of this.#processes.values()) process.kill();
     this.#world.time.stop();

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { scheduler, setInterval as ticks, setTimeout as pause } from 'node:timers/promises';
+import { warningsOf } from '@quorate/client/testing';
 import { openTestCluster, type TestCluster, type TestMember, withTestCluster } from 'quorate/testing';
 
 /** The leader and another member. */
@@ -320,4 +321,25 @@ describe('a test with a cluster', () => {
     });
     assert.deepEqual(seeds, [5, 6]);
   });
+});
+
+test('no option is ignored silently', async () => {
+  const wrong = (value: unknown): never => value as never;
+  const work = async (): Promise<void> => undefined;
+  await assert.rejects(openTestCluster(wrong({ nodes: 5 })), /did you mean members/);
+  await assert.rejects(openTestCluster(wrong({ time: 'manual' })), /one of automatic, on-demand/);
+  await assert.rejects(withTestCluster(wrong({ numRuns: 5 }), work), /did you mean runs/);
+  await assert.rejects(withTestCluster(wrong(work), wrong(undefined)), /withTestCluster\(\{\}, test\)/);
+  const warnings = await warningsOf(async () =>
+    withTestCluster({ members: 1, runs: 1 }, async (cluster) => {
+      await assert.rejects(cluster.until(work, wrong({ timeout: 1 })), /did you mean withinMs/);
+      await assert.rejects(cluster.until(work, wrong(1_000)), /got a number/);
+      assert.throws(() => cluster.startProcess('a', wrong(work)), /process.run/);
+      assert.throws(() => cluster.startProcess('a', wrong({ timeout: 1 })), /did you mean timeoutMs/);
+      await cluster.startProcess('a', wrong({ timeoutMs: 1_000, endpoints: 'n1:1' })).client.get('key');
+    }),
+  );
+  assert.deepEqual(warnings, [
+    'startProcess ignores the option endpoints. The test cluster simulates the network, the time and chance.',
+  ]);
 });

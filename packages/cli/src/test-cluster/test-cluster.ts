@@ -25,6 +25,11 @@ export type TestClusterOptions = {
   readonly electionTimeoutMs?: number;
 };
 
+export type TestRunOptions = TestClusterOptions & {
+  /** How many seeds the test runs with, one after the other from `seed` on. Default 1. */
+  readonly runs?: number;
+};
+
 /** The options of a client that make sense in a simulated process. */
 export type TestClientOptions = Omit<
   QuorateClientOptions,

@@ -1,10 +1,6 @@
-import { openTestCluster } from './open-test-cluster.ts';
-import type { TestCluster, TestClusterOptions } from './test-cluster.ts';
-
-export type TestRunOptions = TestClusterOptions & {
-  /** How many seeds the test runs with, one after the other from `seed` on. Default 1. */
-  readonly runs?: number;
-};
+import { openCheckedCluster } from './open-test-cluster.ts';
+import type { TestCluster, TestRunOptions } from './test-cluster.ts';
+import { optionsOf } from './test-options.ts';
 
 /** The most lines of the story in an error. */
 const toldLinesMax = 60;
@@ -17,9 +13,10 @@ export async function withTestCluster(
   options: TestRunOptions,
   run: (cluster: TestCluster) => Promise<void>,
 ): Promise<void> {
+  optionsOf.withTestCluster.check('withTestCluster', options, arguments[2]);
   const { runs = 1, seed = 1 } = options;
   for (let current = seed; current < seed + runs; current += 1) {
-    await using cluster = await openTestCluster({ ...options, seed: current });
+    await using cluster = await openCheckedCluster({ ...options, seed: current });
     try {
       await run(cluster);
     } catch (error) {

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { registerHooks } from 'node:module';
+import { test } from 'node:test';
+import { KeyValue, QuorateClient, QuorateError } from '@quorate/client';
+import { warningsOf } from '@quorate/client/testing';
+import { createStorage } from 'unstorage';
+import { QuorateSessionStore } from './express-session.ts';
+import { QuorateKeyv } from './keyv.ts';
+import { QuorateRunCoordinator } from './node-cron.ts';
+import { startMember } from './testing/test-member.ts';
+import { quorateDriver } from './unstorage.ts';
+
+const client = await startMember();
+
+test('each adapter refuses a misspelt option', () => {
+  const withClient = (options: object): { client: QuorateClient } => ({ client, ...options });
+  assert.throws(() => new QuorateKeyv(withClient({ keyPrefix: 'a' })), /did you mean prefix/);
+  assert.throws(() => new QuorateRunCoordinator(withClient({ prefx: 'a' })), /did you mean prefix/);
+  assert.throws(() => new QuorateSessionStore(withClient({ ttlMs: 1 })), /mean ttl\? It is in seconds/);
+  assert.throws(() => quorateDriver(withClient({ base: 'a' })), /did you mean prefix/);
+});
+
+test('what comes through a framework is never refused', async () => {
+  const warnings = await warningsOf(async () => {
+    const mount = { client, driver: 'quorate' };
+    const storage = createStorage({ driver: quorateDriver(mount) });
+    for (const value of ['1', '2']) await storage.setItem('key', value, { expirationTtl: 60 });
+    await storage.setItem('key', 'three', { ttl: 60 });
+    assert.equal(await storage.getItem('key'), 'three');
+  });
+  assert.deepEqual(warnings, [
+    'quorateDriver ignores the option driver. It takes client, prefix, ttl.',
+    'setItem has no option expirationTtl: did you mean ttl? It is in seconds.',
+  ]);
+});
+
+/** Loads a module again with all that it imports from the sources, as if the packages were installed twice. */
+async function importCopy(specifier: string): Promise<unknown> {
+  const hooks = registerHooks({
+    resolve(name, context, resolve) {
+      const found = resolve(name, context);
+      return found.url.endsWith('.ts') ? { ...found, url: `${found.url}?copy` } : found;
+    },
+  });
+  try {
+    return await import(specifier);
+  } finally {
+    hooks.deregister();
+  }
+}
+
+test('the values of one copy of the client work in another', async () => {
+  const copy = (await importCopy('@quorate/client')) as typeof import('@quorate/client');
+  const adapter = (await importCopy('./keyv.ts')) as typeof import('./keyv.ts');
+  assert.notEqual(copy.QuorateClient, QuorateClient);
+  assert.notEqual(copy.KeyValue, KeyValue);
+  await using watch = client.watch('copied', { startRevision: 1 });
+  const { succeeded } = await client
+    .transaction()
+    .if(copy.missing('copied'))
+    .then(copy.operation.put('copied', 'yes'))
+    .commit();
+  assert(succeeded && client instanceof copy.QuorateClient && watch instanceof copy.Watch);
+  const { value: event } = await watch[Symbol.asyncIterator]().next();
+  assert(event instanceof copy.WatchEvent && event.entry instanceof copy.KeyValue);
+  assert(!(event.entry instanceof copy.WatchEvent));
+  await assert.rejects(client.get(''), copy.QuorateError);
+  assert.throws(() => copy.operation.get('a', { revision: -1 }), QuorateError);
+  const store = new adapter.QuorateKeyv({ client });
+  await store.set('key', 'value', 60_000);
+  assert.equal(await store.get('key'), 'value');
+});

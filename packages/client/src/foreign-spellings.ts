@@ -1,0 +1,39 @@
+import type { Spellings } from './meant-name.ts';
+
+/**
+ * What clients of etcd, Redis and Consul call the options that several of our functions take. Names that differ only in
+ * case, separators, unit, the order of words or a leading "with" need no entry.
+ */
+export const foreignSpellings: Spellings = {
+  timeoutMs: ['deadline', 'requestTimeout', 'commandTimeout'],
+  signal: ['abortSignal', 'abortController'],
+  ttlSeconds: [
+    'EX',
+    'PX',
+    'EXAT',
+    'PXAT',
+    'expire',
+    'expires',
+    'expiresAt',
+    'expireAt',
+    'expireAfter',
+    'expiry',
+    'expiration',
+    'expirationTtl',
+    'maxAge',
+    'timeToLive',
+    'lifetime',
+    'leaseTtl',
+    'lockTtl',
+    'sessionTtl',
+    'duration',
+    'lockDuration',
+    'lockTimeout',
+  ],
+  lease: ['leaseId'],
+  keepLease: ['ignoreLease', 'keepTtl'],
+  previous: ['prevKv', 'prev', 'prevValue', 'previousKv', 'getPrevious', 'returnPrevious'],
+  revision: ['rev', 'atRevision'],
+  serializable: ['stale', 'linearizable'],
+  user: ['auth', 'username', 'password'],
+};

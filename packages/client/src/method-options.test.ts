@@ -1,0 +1,236 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Connection } from './connection.ts';
+import { Leadership } from './election.ts';
+import { compare, exists, missing, operation, QuorateClient, QuorateError } from './index.ts';
+import { Lease } from './lease.ts';
+import { Lock } from './lock.ts';
+import type { Owned } from './ownership.ts';
+import { ManualClock } from './testing/manual-clock.ts';
+import { warningsOf } from './testing/warnings.ts';
+
+const endpoints = 'member.invalid:1';
+const range = { prefix: 'a' };
+const work = (): void => undefined;
+/** A connection that can only be closed. */
+const connect = (): Connection => ({ close: work }) as Connection;
+
+/** A client without a network. A call that passes its checks rejects with `client-closed`. */
+async function closedClient(): Promise<QuorateClient> {
+  const client = new QuorateClient({ endpoints, clock: new ManualClock(), connect });
+  await client.close();
+  return client;
+}
+
+/** Calls as a program without types does. Resolves to the message of a refusal, or to null. */
+async function refusalOf(owner: object, name: string, ...values: unknown[]): Promise<string | null> {
+  try {
+    const result: unknown = Reflect.apply(Reflect.get(owner, name) as () => unknown, owner, values);
+    if (name === 'snapshot') await (result as AsyncIterator<unknown>).next();
+    else if (result instanceof Promise) await result;
+    return null;
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    return error.code === 'invalid-argument' ? error.message : null;
+  }
+}
+
+/** For each method, the arguments before its options. Null for one that has no options and nothing to wait for, or its own test. */
+type Methods = Readonly<Record<string, readonly unknown[] | null>>;
+
+// biome-ignore format: a table
+const clientMethods: Methods = {
+  get: ['k'], put: ['k', 'v'], set: ['k', 'v'], remove: ['k'], delete: ['k'], deleteRange: [range], range: [range],
+  watch: ['k'], rangePage: [range], count: [range], putMany: [[['k', 'v']]], getMany: [['k']], transaction: [],
+  compact: [1], members: [], addMember: [[]], removeMember: [1n], updateMember: [1n, []], promoteMember: [1n],
+  moveLeader: [endpoints, 1n], status: [endpoints], diagnose: [endpoints], release: [endpoints], alarms: [],
+  clearAlarm: [{}], snapshot: [], grantLease: [], createLease: [], renewLease: [1n], revokeLease: [1n],
+  leaseStatus: [1n], leases: [], lock: ['k'], campaign: ['k', 'v'], leader: ['k'], observe: ['k'],
+  schedule: ['job', '* * * * *', work], health: [endpoints], close: null,
+};
+
+function ownersOf(client: QuorateClient): readonly (readonly [object, Methods])[] {
+  const owned = {} as Owned;
+  const user = { add: ['u'], remove: ['u'], list: [] };
+  return [
+    [client, clientMethods],
+    [
+      client.users,
+      { ...user, changePassword: ['u', 'p'], grantRole: ['u', 'r'], revokeRole: ['u', 'r'], roles: ['u'] },
+    ],
+    [
+      client.roles,
+      { ...user, grantPermission: ['r', 'read', range], revokePermission: ['r', range], permissions: ['r'] },
+    ],
+    [client.authentication, { enable: [], disable: [], status: [] }],
+    [client.jobs, { schedule: ['job', '* * * * *', work], list: [], runs: ['job'], runNow: ['job'] }],
+    [client.transaction(), Object.fromEntries(['if', 'then', 'else', 'commit'].map((name) => [name, []]))],
+    [client.watch('k'), { batches: [], requestProgress: null, endWithClient: null, close: null }],
+    [Object.create(Lease.prototype) as Lease, { revoke: [], abandon: null }],
+    [new Lock(owned), { release: [] }],
+    [new Leadership(owned), { proclaim: ['v'], resign: [] }],
+    [
+      operation,
+      { put: ['k', 'v'], get: ['k'], range: [range], delete: ['k'], deleteRange: [range], transaction: [] },
+    ],
+    [{ compare }, { compare: ['k', 'version', '=', 1] }],
+  ];
+}
+
+function methodsOf(owner: object): string[] {
+  const holder = (owner.constructor === Object ? owner : Object.getPrototypeOf(owner)) as object;
+  return Object.entries(Object.getOwnPropertyDescriptors(holder))
+    .filter(([name, { value }]) => name !== 'constructor' && typeof value === 'function')
+    .map(([name]) => name);
+}
+
+test('every method refuses a function or a number in place of its options, and a callback behind them', async () => {
+  for (const [owner, methods] of ownersOf(await closedClient())) {
+    assert.deepEqual(
+      methodsOf(owner).sort(),
+      Object.keys(methods).sort(),
+      'a new method needs a check and a row',
+    );
+    for (const [name, before] of Object.entries(methods)) {
+      if (before === null) continue;
+      for (const rest of [[work], [60], [{}, work]]) {
+        assert.match(
+          (await refusalOf(owner, name, ...before, ...rest)) ?? 'not refused',
+          /would never call|got a number|too many|each argument|not a promise/,
+          `${owner.constructor.name}.${name}`,
+        );
+      }
+    }
+  }
+});
+
+// biome-ignore format: a table
+const mistakes: Readonly<Record<string, readonly (readonly [object, string])[]>> = {
+  put: [
+    [{ ttl: 60 }, 'mean ttlSeconds'], [{ EX: 60 }, 'mean ttlSeconds'], [{ ttlMs: 1 }, 'mean ttlSeconds'],
+    [{ prevKv: true }, 'mean previous'], [{ WithPrevKV: true }, 'mean previous'], [{ lease_id: 1n }, 'mean lease'],
+    [{ KEEPTTL: true }, 'mean keepLease'], [{ timeout: 1 }, 'mean timeoutMs'], [{ NX: true }, 'transaction'],
+  ],
+  set: [[{ ttlSeconds: 60 }, 'Use put'], [{ EX: 60 }, 'Use put with ttlSeconds'], [{ lease: 1n }, 'Use put']],
+  putMany: [[{ ttlSeconds: 60 }, 'createLease']],
+  get: [[{ rev: 1 }, 'mean revision'], [{ serialisable: true }, 'mean serializable'], [{ recurse: true }, '{ prefix }']],
+  delete: [[{ prefix: true }, 'deleteRange']],
+  range: [[{ sort: {} }, 'mean order'], [{ order: 'desc' }, 'one of ascending'], [{ minModRevision: 1 }, 'rangePage']],
+  rangePage: [[{ order: 'descending' }, 'mean sort'], [{ sort: { target: 'key' } }, 'mean sort.by']],
+  watch: [[{ revision: 1 }, 'mean startRevision'], [{ only: 'put' }, 'one of puts'], [{ prefix: true }, '{ prefix }']],
+  grantLease: [[{ TTL: 5 }, 'mean ttlSeconds'], [{ ttlSeconds: 5, ID: 1n }, 'mean id']],
+  lock: [[{ ttl: 5 }, 'mean ttlSeconds'], [{ timeout: 5 }, 'mean waitMs'], [{ retryCount: 0 }, 'by waitMs']],
+  schedule: [[{ timezone: 'CET' }, 'mean timeZone'], [{ tz: 'CET' }, 'mean timeZone'], [{ runOnInit: true }, 'runNow']],
+  addMember: [[{ isLearner: true }, 'mean learner']],
+};
+
+test("near misses and other libraries' spellings are refused with what was meant", async () => {
+  const client = await closedClient();
+  for (const [name, cases] of Object.entries(mistakes)) {
+    for (const [options, expected] of cases) {
+      const refusal = await refusalOf(client, name, ...(clientMethods[name] ?? []), options);
+      assert(refusal?.includes(expected), `${name} ${Object.keys(options).join()}: ${refusal}`);
+    }
+  }
+  assert.match((await refusalOf(operation, 'put', 'k', 'v', { ttlSeconds: 1 })) ?? '', /createLease/);
+  assert.match((await refusalOf(operation, 'transaction', { else: [] })) ?? '', /mean failure/);
+  assert.match((await refusalOf(client, 'lock', 'k', work)) ?? '', /await using lock/);
+  assert.match((await refusalOf(client, 'schedule', 'job', '* * * * *', {})) ?? '', /a function and options/);
+  assert.match((await refusalOf(client.roles, 'grantPermission', 'r', 'rw', range)) ?? '', /readwrite/);
+  assert.match((await refusalOf({ compare }, 'compare', 'k', 'mod', '=', 1)) ?? '', /modRevision/);
+});
+
+test('the options of a client are checked, also those inside others', () => {
+  for (const [options, message] of [
+    [{ hosts: endpoints }, /mean endpoints/],
+    [{}, /no endpoint given/],
+    [endpoints, /must be an object with endpoints/],
+    [{ endpoints, timeout: 1 }, /mean timeoutMs/],
+    [{ endpoints, dialTimeout: 1 }, /mean connectTimeoutMs/],
+    [{ endpoints, auth: {} }, /mean user/],
+    [{ endpoints, credentials: {} }, /mean tls/],
+    [{ endpoints, tls: { servername: 'a' } }, /mean tls.serverName/],
+    [{ endpoints, user: { username: 'a', password: 'b' } }, /mean user.name/],
+    [{ endpoints, retry: { maxRetries: 1 } }, /mean retry.retriesMax/],
+    [{ endpoints, retry: 3 }, /retry must be an object/],
+    [{ endpoints, keepAlive: {} }, /mean keepalive/],
+  ] as const) {
+    assert.throws(() => Reflect.construct(QuorateClient, [options]), { code: 'invalid-argument', message });
+  }
+});
+
+test('a range is refused if a part of it would be lost', async () => {
+  const client = await closedClient();
+  for (const [wrong, message] of [
+    [{ from: 'a', end: 'b' }, /mean to/],
+    [{ key: 'a', prefix: true }, /must be one of/],
+    [{ prefix: 'a', to: 'b' }, /must be one of/],
+    [{ prefix: 'a', limit: 1 }, /in the options/],
+  ] as const) {
+    for (const name of ['deleteRange', 'range', 'rangePage', 'count', 'watch']) {
+      assert.match((await refusalOf(client, name, wrong)) ?? '', message);
+    }
+    assert.match((await refusalOf(operation, 'deleteRange', wrong)) ?? '', message);
+    assert.match((await refusalOf({ compare }, 'compare', wrong, 'version', '=', 1)) ?? '', message);
+  }
+  assert.match((await refusalOf(client, 'deleteRange', 'a')) ?? '', /must be one of/);
+});
+
+test('what correct programs pass is accepted in silence', async () => {
+  const client = await closedClient();
+  const query = { prefix: 'a', limit: 1 };
+  const call = { timeoutMs: 1, signal: undefined, ttl: undefined };
+  const warnings = await warningsOf(async () => {
+    assert.equal(await refusalOf(client, 'range', query, query), null);
+    assert.equal(await refusalOf(client, 'get', 'k', { ...call, keysOnly: true }), null);
+    assert.equal(await refusalOf(client, 'count', range, { ...call, serializable: true }), null);
+    assert.equal(await refusalOf(client, 'leader', 'k', { ...call, serializable: true }), null);
+    assert.equal(
+      await refusalOf(client, 'putMany', [['k', 'v']], { ...call, chunked: true, lease: 1n }),
+      null,
+    );
+    assert.equal(await refusalOf(client, 'getMany', ['k'], { ...call, chunked: true, revision: 1 }), null);
+    assert.equal(await refusalOf(client, 'close', 'SIGTERM', 15), null);
+    assert.equal(await refusalOf(['a', 'b'], 'map', Reflect.get(operation, 'get')), null);
+    assert.deepEqual([Array.from(['a', 'b'], exists).length, ['a', 'b'].map(missing).length], [2, 2]);
+    const secure = Reflect.construct(QuorateClient, [{ endpoints, tls: true }]) as QuorateClient;
+    assert.deepEqual(secure.endpoints, [`https://${endpoints}`]);
+  });
+  assert.deepEqual(warnings, []);
+});
+
+test('one object of options may serve several calls, which warn once of what they ignore', async () => {
+  const client = await closedClient();
+  const shared = { signal: new AbortController().signal, timeoutMs: 1, ttlSeconds: 5 };
+  const names = [
+    'put',
+    'get',
+    'delete',
+    'count',
+    'leader',
+    'getMany',
+    'watch',
+    'grantLease',
+    'lock',
+    'schedule',
+  ];
+  const warnings = await warningsOf(async () => {
+    for (const name of [...names, ...names]) {
+      assert.equal(await refusalOf(client, name, ...(clientMethods[name] ?? []), shared), null);
+    }
+  });
+  assert.deepEqual(
+    warnings.map((warning) => warning.replace(/ ignores the option (\w+).*/, ' $1')),
+    [
+      ...['get', 'delete', 'count', 'getMany'].map((name) => `${name} ttlSeconds`),
+      ...['watch timeoutMs', 'watch ttlSeconds', 'lock timeoutMs', 'schedule signal', 'schedule timeoutMs'],
+    ],
+  );
+});
+
+test('close warns of a callback, and closes', async () => {
+  const client = new QuorateClient({ endpoints, connect });
+  const warnings = await warningsOf(async () => refusalOf(client, 'close', work));
+  assert.match(warnings.join(), /^close would never call/);
+  await assert.rejects(client.get('k'), { code: 'client-closed' });
+});

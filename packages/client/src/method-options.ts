@@ -1,0 +1,142 @@
+import { callNames } from './call-options.ts';
+import type { CallOptions } from './caller.ts';
+import { insteadOfPrefix } from './key-range.ts';
+import type { LeaseOptions } from './lease.ts';
+import type { ManyOptions, PutManyOptions } from './many.ts';
+import {
+  type DeleteOptions,
+  type ExpiringPutOptions,
+  insteadOfCondition,
+  insteadOfTtl,
+  type PutOptions,
+  putNames,
+} from './operation.ts';
+import { type NameList, type OptionAdvice, OptionNames } from './option-names.ts';
+import type { LockOptions } from './ownership.ts';
+import type { RangeOptions } from './range-pages.ts';
+import { type PageOptions, pageAdvice, pageNames, type ReadOptions, readNames } from './read-options.ts';
+import type { WatchOptions } from './watch.ts';
+
+type Signal = Pick<CallOptions, 'signal'>;
+
+const loop = 'Loop over what it returns with `for await`.';
+const withoutTimeout = { timeoutMs: 'It has no time limit: end it by a signal.' };
+const onlyPut = 'Use put, which has it.';
+const onlyRangePage = 'Use rangePage, which has it.';
+
+const lockNames: NameList<LockOptions> = { waitMs: true, signal: true, ttlSeconds: true, lease: true };
+const lockAdvice = {
+  spellings: {
+    waitMs: ['timeout', 'acquireTimeout', 'lockWaitTime', 'waitTimeout', 'waitTime', 'maxWait'],
+    holder: ['owner', 'identifier', 'value'],
+    retryCount: ['retries', 'maxRetries', 'retryTimes', 'acquireAttemptsLimit'],
+  },
+  instead: { retryCount: 'It waits in a queue: limit that by waitMs.' },
+  notes: { timeoutMs: 'Limit the wait by waitMs.' },
+} satisfies OptionAdvice;
+
+/** The options of the methods of `QuorateClient` that take more than those of every call. */
+export const optionsOf = {
+  get: new OptionNames<PageOptions & CallOptions>({ ...pageNames, ...callNames }, insteadOfPrefix),
+  read: new OptionNames<ReadOptions & CallOptions>({ ...readNames, ...callNames }),
+  rangePage: new OptionNames<PageOptions & CallOptions>({ ...pageNames, ...callNames }, pageAdvice),
+  range: new OptionNames<RangeOptions>(
+    {
+      ...readNames,
+      ...callNames,
+      limit: true,
+      keysOnly: true,
+      order: ['ascending', 'descending'],
+      pageSize: true,
+    },
+    {
+      spellings: { order: ['sort', 'sortOrder', 'reverse'], pageSize: ['count', 'batchSize'] },
+      instead: {
+        countOnly: 'Use count.',
+        sortTarget: 'Use rangePage, which has sort.by.',
+        minModRevision: onlyRangePage,
+        maxModRevision: onlyRangePage,
+        minCreateRevision: onlyRangePage,
+        maxCreateRevision: onlyRangePage,
+      },
+      callback: loop,
+    },
+  ),
+  getMany: new OptionNames<ManyOptions & ReadOptions>({ ...readNames, ...callNames, chunked: true }),
+  put: new OptionNames<PutOptions & ExpiringPutOptions & CallOptions>(
+    { ttlSeconds: true, ...putNames, ...callNames },
+    { spellings: { previous: ['GET'] }, instead: insteadOfCondition },
+  ),
+  set: new OptionNames<CallOptions>(callNames, {
+    instead: {
+      ttlSeconds: 'Use put with ttlSeconds.',
+      lease: onlyPut,
+      keepLease: onlyPut,
+      ...insteadOfCondition,
+    },
+  }),
+  putMany: new OptionNames<PutManyOptions>(
+    { lease: true, chunked: true, ...callNames },
+    {
+      instead: {
+        ...insteadOfTtl,
+        keepLease: 'Use a transaction with operation.put, which has it.',
+        ...insteadOfCondition,
+      },
+    },
+  ),
+  remove: new OptionNames<CallOptions>(callNames, insteadOfPrefix),
+  delete: new OptionNames<DeleteOptions & CallOptions>({ previous: true, ...callNames }, insteadOfPrefix),
+  deleteRange: new OptionNames<DeleteOptions & CallOptions>({ previous: true, ...callNames }),
+  watch: new OptionNames<WatchOptions>(
+    {
+      startRevision: true,
+      previous: true,
+      only: ['puts', 'deletions'],
+      progress: true,
+      patienceMs: true,
+      signal: true,
+    },
+    {
+      spellings: {
+        ...insteadOfPrefix.spellings,
+        startRevision: ['revision', 'rev', 'fromRevision', 'since', 'index', 'waitIndex'],
+        only: ['filter', 'filters', 'filterPut', 'filterDelete', 'noPut', 'noDelete'],
+        progress: ['progressNotify'],
+      },
+      instead: insteadOfPrefix.instead,
+      notes: withoutTimeout,
+      callback: loop,
+    },
+  ),
+  compact: new OptionNames<CallOptions & { physical?: boolean }>({ physical: true, ...callNames }),
+  members: new OptionNames<CallOptions & { serializable?: boolean }>({ serializable: true, ...callNames }),
+  addMember: new OptionNames<CallOptions & { learner?: boolean }>(
+    { learner: true, ...callNames },
+    { spellings: { learner: ['isLearner', 'asLearner', 'nonVoter'] } },
+  ),
+  snapshot: new OptionNames<Signal & { endpoint?: string }>(
+    { endpoint: true, signal: true },
+    { notes: withoutTimeout, callback: loop },
+  ),
+  lease: new OptionNames<LeaseOptions & CallOptions>(
+    { ttlSeconds: true, id: true, ...callNames },
+    {
+      spellings: { id: ['leaseId'] },
+      instead: { autoKeepAlive: 'grantLease renews its lease, and createLease does not.' },
+    },
+  ),
+  leaseStatus: new OptionNames<CallOptions & { keys?: boolean }>(
+    { keys: true, ...callNames },
+    { spellings: { keys: ['attachedKeys'] } },
+  ),
+  lock: new OptionNames<LockOptions & { holder?: unknown }>(
+    { ...lockNames, holder: true },
+    { ...lockAdvice, callback: 'Write `await using lock = await client.lock(name)`, and the work after it.' },
+  ),
+  campaign: new OptionNames<LockOptions>(lockNames, {
+    ...lockAdvice,
+    callback: 'Write `await using leadership = await client.campaign(name, value)`, and the work after it.',
+  }),
+  observe: new OptionNames<Signal>({ signal: true }, { notes: withoutTimeout, callback: loop }),
+} as const;
