@@ -44,6 +44,7 @@ async function setUp(context: TestContext) {
     moved: { a: at(7011), b: at(7012), c: at(7013) },
     openMember,
     closeAll,
+    closeLast: async () => opened.at(-1)?.close(),
     open: async (name: string, members: Record<string, string>, joins = false) =>
       openMember({ dataDir: `data/${name}`, name, members, joins }),
     /** Runs a snippet in this process, where the `given` variables exist. Resolves to its `member`. */
@@ -96,7 +97,7 @@ test('grow from one member to three', async (context) => {
 
 test('replace a lost directory, after a refused start, and once more', async (context) => {
   const project = await setUp(context);
-  const { guide, run, open, members } = project;
+  const { guide, run, open, closeLast, members } = project;
   const [replace, rejoin] = guide.scriptsUnder('Replace a lost directory');
   const [a, b, c] = await found(project);
   // Both know that c has run.
@@ -108,6 +109,9 @@ test('replace a lost directory, after a refused start, and once more', async (co
   await assert.rejects(refused.ready, { code: 'data-lost', message });
   await assert.rejects(refused.client.get('greeting', { timeoutMs: 200 }), { message });
   await refused.close();
+  // The cluster has not added it again yet, so `joins` does not help.
+  await assert.rejects(run(rejoin, { members }), { code: 'data-lost' });
+  await closeLast();
   await run(replace, { member: a });
   const joined = await run(rejoin, { members });
   await expectWhole([a, b, joined]);

@@ -24,6 +24,7 @@ export type EmbeddedMember = AsyncDisposable & {
   /**
    * Saves this member's data to a file for `restoreMember`, while the member serves. The file appears, or replaces an older
    * one, only when it is complete and on disk. Its directory must exist. With logins, `user` needs the role root.
+   * Rejects with a `ConfigurationError`, a `QuorateError`, or a `ServerError` if the file cannot be written.
    */
   saveBackup(file: string): Promise<void>;
   /**

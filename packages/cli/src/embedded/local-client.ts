@@ -114,14 +114,15 @@ export class LocalConnection implements Connection, OperationConnection {
     signal: CallSignal,
   ): Promise<UnaryResult> {
     // A stream has no deadline of its own.
-    const stream = this.#open(path, {}, new CallSignal(signal, AbortSignal.timeout(Math.ceil(timeoutMs))));
+    const timeout = AbortSignal.timeout(Math.ceil(timeoutMs));
+    const stream = this.#open(path, {}, new CallSignal(signal, timeout));
     stream.send(body);
     stream.end();
     const answer = await stream.messages().next();
     stream.cancel();
-    return answer.done === true
-      ? { ok: false, failure: answer.value ?? noAnswer() }
-      : { ok: true, body: answer.value };
+    if (answer.done !== true) return { ok: true, body: answer.value };
+    // The member takes the end of the time for a cancellation, after which the client would not retry.
+    return { ok: false, failure: timeout.aborted ? noAnswer() : (answer.value ?? noAnswer()) };
   }
 
   #open(path: string, fields: Readonly<Record<string, string>>, signal: CallSignal): LocalStream {

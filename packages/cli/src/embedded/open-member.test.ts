@@ -52,6 +52,8 @@ test('names the members that it cannot reach, and is ready when a majority runs'
   assert.match(error.hint ?? '', /member\.ready/);
   const watch = a.client.watch('key', { patienceMs: 0 });
   await assert.rejects(watch.batches().next(), { code: 'no-leader', message: /cannot reach a majority/ });
+  const renewal = a.client.renewLease(1n, { timeoutMs: 200 });
+  await assert.rejects(renewal, { isOutage: true, message: /cannot reach a majority/ });
   assert.equal(isReady, false);
 
   await open('b', { members });
@@ -139,10 +141,12 @@ test('restores only a backup, and only into an empty directory', async (context)
   const member = await open('a');
   await member.ready;
   await member.saveBackup(file);
+  await assert.rejects(member.saveBackup(join(directory, 'missing', 'backup')), /a directory that exists/);
   await member.close();
   await assert.rejects(restoreMember({ dataDir: join(directory, 'a') }, { file }), { code: 'not-empty' });
   const options = { dataDir: join(directory, 'new') };
   await assert.rejects(restoreMember(options, { file, bumpRevision: -1 }), { name: 'ConfigurationError' });
+  await assert.rejects(restoreMember(options, { file: `${file}.missing` }), /there is no backup/);
   await writeFile(file, 'no backup');
   await assert.rejects(restoreMember(options, { file }), { name: 'ServerError', code: 'damaged' });
 });

@@ -23,6 +23,6 @@ export async function openMember(options: OpenMemberOptions): Promise<EmbeddedMe
  * Rejects with a `ConfigurationError` or a `ServerError`, and then leaves the directory as it was.
  */
 export async function restoreMember(member: OpenMemberOptions, backup: RestoreOptions): Promise<void> {
-  const { restoreDirectory } = await import('./restore-directory.ts');
+  const { restoreDirectory } = await import('./member-backup.ts');
   await restoreDirectory(member, backup);
 }

@@ -1,10 +1,10 @@
 import type { QuorateClient } from '@quorate/client';
-import { type RunningServer, saveBackup, ServerError, startServer } from '@quorate/server';
+import { type RunningServer, ServerError, startServer } from '@quorate/server';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
-import { NodeFileSystem } from '@quorate/storage/node';
 import { readVersion } from '../version.ts';
 import { checkOptions } from './check-options.ts';
 import type { EmbeddedMember } from './embedded-member.ts';
+import { saveMemberBackup } from './member-backup.ts';
 import { MemberClient } from './member-client.ts';
 import { configure } from './member-configuration.ts';
 import { memberLogger } from './member-logger.ts';
@@ -72,14 +72,10 @@ function embed(
     get isLeader() {
       return server.status().role === 'leader';
     },
-    saveBackup: async (file) => void (await saveBackup(new NodeFileSystem(), file, snapshotOf(client))),
+    saveBackup: async (file) => saveMemberBackup(client, file),
     close,
     [Symbol.asyncDispose]: close,
   };
-}
-
-async function* snapshotOf(client: QuorateClient): AsyncGenerator<Uint8Array, void, undefined> {
-  for await (const { bytes } of client.snapshot()) yield bytes;
 }
 
 /** Lets a member that is alone in its cluster take the address in its options, so that a second one can reach it. */

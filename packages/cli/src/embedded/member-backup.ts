@@ -1,7 +1,10 @@
 import { randomInt } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { QuorateClient } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
 import { SnapshotError } from '@quorate/kv';
-import { restoreBackup, ServerError } from '@quorate/server';
+import { restoreBackup, saveBackup, ServerError } from '@quorate/server';
 import { ConfigurationError } from '@quorate/server/configuration';
 import { StorageError } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
@@ -14,6 +17,23 @@ const names = new OptionNames<RestoreOptions>(
   { file: true, bumpRevision: true },
   { spellings: { file: ['path', 'from', 'backup', 'snapshot'], bumpRevision: ['bump', 'revision'] } },
 );
+
+/** Does the work of `EmbeddedMember.saveBackup`. */
+export async function saveMemberBackup(client: QuorateClient, file: string): Promise<void> {
+  if (typeof file !== 'string' || !existsSync(dirname(file))) {
+    const message = `saveBackup needs the path of a file in a directory that exists, got ${file}`;
+    throw new ConfigurationError([{ source: null, message }]);
+  }
+  try {
+    await saveBackup(new NodeFileSystem(), file, snapshotOf(client));
+  } catch (error) {
+    throw toServerError(error);
+  }
+}
+
+async function* snapshotOf(client: QuorateClient): AsyncGenerator<Uint8Array, void, undefined> {
+  for await (const { bytes } of client.snapshot()) yield bytes;
+}
 
 /** Does the work of `restoreMember`. */
 export async function restoreDirectory(member: OpenMemberOptions, backup: RestoreOptions): Promise<void> {
@@ -31,16 +51,20 @@ export async function restoreDirectory(member: OpenMemberOptions, backup: Restor
       progress: () => undefined,
     });
   } catch (error) {
-    if (!(error instanceof StorageError || error instanceof SnapshotError)) throw error;
-    const code = error instanceof StorageError ? error.code : 'damaged';
-    throw new OptionWords(options.settings ?? {}).error(new ServerError(code, error.message, error));
+    throw new OptionWords(options.settings ?? {}).error(toServerError(error));
   }
 }
 
 function valueProblem(backup: Partial<RestoreOptions> | undefined): string | null {
   if (typeof backup?.file !== 'string')
     return "restoreMember needs a second argument such as { file: 'backup.snapshot' }";
+  if (!existsSync(backup.file)) return `there is no backup ${backup.file}`;
   const { bumpRevision = 0 } = backup;
   if (Number.isSafeInteger(bumpRevision) && bumpRevision >= 0) return null;
   return `bumpRevision must be a whole number from 0 on, got ${bumpRevision}`;
+}
+
+function toServerError(error: unknown): unknown {
+  if (error instanceof StorageError) return new ServerError(error.code, error.message, error);
+  return error instanceof SnapshotError ? new ServerError('damaged', error.message, error) : error;
 }
