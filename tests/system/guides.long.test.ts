@@ -1,6 +1,6 @@
 /** Follows the guides for new users, and expects what they promise. */
 import assert from 'node:assert/strict';
-import { cp, symlink, writeFile } from 'node:fs/promises';
+import { cp, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { EtcdProcess } from '../compatibility/harness/etcd-process.ts';
