@@ -27,7 +27,6 @@ const sections: readonly Section[] = [
     text: 'Write programs',
     pages: [
       'packages/client/README.md',
-      'packages/cli/README.md',
       'docs/locks.md',
       'docs/jobs.md',
       'docs/testing-your-code.md',
@@ -79,6 +78,7 @@ const sections: readonly Section[] = [
       'packages/server/DESIGN.md',
       'packages/grpc/DESIGN.md',
       'packages/simulator/DESIGN.md',
+      'packages/cli/README.md',
       'packages/console/README.md',
       'packages/playground/README.md',
       'docs/one-round-trip-writes.md',

@@ -88,6 +88,13 @@ test('set up TLS', { skip: missingCommand('openssl', 'openssl') }, async () => {
   );
 });
 
+test('certificates for the members on Kubernetes', async () => {
+  await using directory = await TemporaryDirectory.create();
+  const guide = await Guide.open('deploy/kubernetes/README.md', directory.path, {});
+  await guide.succeeds(guide.commands[0]);
+  await guide.succeeds('cd certificates && ls ca.crt ca.key quorate-{0,4}.{crt,key} root.{crt,key}');
+});
+
 test('items of memcached are ordinary keys', async () => {
   await using member = await withMember('docs/memcached.md', 'quorate up --memcached');
   const { guide } = member;

@@ -19,8 +19,6 @@ const sessionErrors = {
   'session-shared': 'Fix the client: two writes had one sequence number.',
 } as const;
 
-const callers = { nothing: 'anybody', login: 'users', root: 'root' } as const;
-
 /** Returns `docs/wire-api.md` with its tables written anew. Each stands between two link definitions, which are not shown. */
 export function withWireApiTables(page: string): string {
   const tables = { methods: methodTable(), errors: errorTable() };
@@ -42,12 +40,13 @@ function methodTable(): string {
       const notes = [
         method.comment,
         requestStream ? 'A stream in both directions.' : '',
+        rule.needs === 'root' ? 'Needs the role `root`.' : '',
         route === undefined ? '' : `JSON: \`${route}\``,
       ];
       const link = `[\`${path.slice(1)}\`](../${protoFolder}${method.file})`;
-      return `| ${link} | ${callers[rule.needs]} | ${notes.filter((note) => note !== '').join(' ')} |\n`;
+      return `| ${link} | ${notes.filter((note) => note !== '').join(' ')} |\n`;
     });
-  return `| Method | For | What it does |\n|---|---|---|\n${rows.join('')}`;
+  return `| Method | What it does |\n|---|---|\n${rows.join('')}`;
 }
 
 /** The file and the comment of each method in Quorate's .proto files, by its path. No file has two services. */
@@ -74,7 +73,7 @@ function declaredMethods(): Map<string, { readonly file: string; readonly commen
 function errorTable(): string {
   const rows = Object.entries(sessionErrors).map(([code, advice]) => {
     const { status, message } = storeErrors[code as keyof typeof sessionErrors];
-    return `| \`${status.toUpperCase().replaceAll('-', '_')}\` | \`${message}\` | ${advice} |\n`;
+    return `| \`${status.toUpperCase().replaceAll('-', '_')}\`: "${message}" | ${advice} |\n`;
   });
-  return `| Status | Message | What to do |\n|---|---|---|\n${rows.join('')}`;
+  return `| Status and message | What to do |\n|---|---|\n${rows.join('')}`;
 }
