@@ -5,9 +5,9 @@ WORKDIR /source
 COPY . .
 # Scripts of dependencies only fetch tools that the image has or does not need.
 RUN npm ci --ignore-scripts
-RUN mkdir /packed && npm pack --workspaces --pack-destination=/packed
+RUN mkdir /packed && npm pack --pack-destination=/packed
 WORKDIR /quorate
-RUN npm install --omit=dev --ignore-scripts /packed/*.tgz
+RUN npm install --ignore-scripts /packed/quorate-*.tgz
 
 FROM node:26-slim
 COPY --from=build /quorate /quorate

@@ -32,7 +32,7 @@ function main([version = '']: readonly string[]): void {
     writeManifest(directory, releaseManifest(manifest, directory, { version, names, repository }));
     if (manifest.private !== true) copyFileSync(join(root, 'LICENSE'), join(root, directory, 'LICENSE'));
   }
-  writeManifest('.', { ...rootManifest, version });
+  writeManifest('.', releaseManifest(rootManifest, '.', { version, names, repository }));
   execFileSync('npm', ['install', '--package-lock-only', '--ignore-scripts', '--no-audit', '--no-fund'], {
     cwd: root,
     stdio: ['ignore', 'ignore', 'inherit'],

@@ -1,27 +1,39 @@
 import assert from 'node:assert/strict';
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { type CommandResult, runCommand } from './harness/command.ts';
+import { after, before, test } from 'node:test';
+import { type CommandResult, succeed } from './harness/command.ts';
 import { freePortRange } from './harness/free-ports.ts';
+import { type InstalledPackage, installInto, withDist } from './harness/installed-package.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { UpProcess } from './harness/up-process.ts';
 
 const root = join(import.meta.dirname, '../..');
 
+/** Mixes the package `quorate` with the packages `@quorate/*`, which are other copies of the same code. */
 const program = `import { QuorateKeyv } from '@quorate/adapters/keyv';
-import { QuorateClient, QuorateError } from '@quorate/client';
-import { openMember } from 'quorate';
+import * as apart from '@quorate/client';
+import { ServerError } from '@quorate/server';
+import { ConfigurationError } from '@quorate/server/configuration';
+import * as whole from 'quorate';
+import { QuorateKeyv as OwnKeyv } from 'quorate/keyv';
 
-await using client = new QuorateClient({ endpoints: process.argv[2], timeoutMs: 120_000 });
-console.log((await client.get('color')).text());
-await using member = await openMember({ dataDir: 'embedded' });
-await member.client.put('color', 'green', { timeoutMs: 120_000 });
-console.log((await member.client.get('color')).text());
-const store = new QuorateKeyv({ client: member.client });
-await store.set('color', 'red', 60_000);
-console.log(await store.get('color'));
-await member.client.get('').catch((error) => console.log(error instanceof QuorateError));
+await using client: whole.QuorateClient = new apart.QuorateClient({ endpoints: process.argv[2] ?? '', timeoutMs: 120_000 });
+console.log((await client.get('color'))?.text());
+await using member = await whole.openMember({ dataDir: 'embedded' });
+const own: apart.QuorateClient = member.client;
+await own.put('color', 'green', { timeoutMs: 120_000 });
+console.log((await own.get('color'))?.text());
+for (const store of [new QuorateKeyv({ client: own }), new OwnKeyv({ client })]) {
+  await store.set('color', 'red', 60_000);
+  console.log(await store.get('color'));
+}
+await own.transaction().if(apart.compare('color', 'value', '=', 'green')).then(apart.operation.put('color', 'pink')).commit();
+console.log((await own.get('color'))?.text());
+await own.get('').catch((error) => console.log(error instanceof apart.QuorateError));
+await client.get('').catch((error) => console.log(error instanceof whole.QuorateError));
+await whole.openMember({ dataDir: '' }).catch((error) => console.log(error instanceof ConfigurationError));
+await whole.openMember({ dataDir: 'embedded' }).catch((error) => console.log(error instanceof ServerError));
 `;
 
 const clusterTest = `import assert from 'node:assert/strict';
@@ -55,7 +67,7 @@ const strictProject = {
 /** The types of the frameworks that the adapters serve have errors of their own. */
 const lenientProject = {
   compilerOptions: { ...strictProject.compilerOptions, skipLibCheck: true },
-  files: ['adapters.mts'],
+  files: ['adapters.mts', 'program.mts'],
 };
 
 type Manifest = {
@@ -70,7 +82,7 @@ type Manifest = {
 async function publicPackages(): Promise<ReadonlyMap<string, Manifest>> {
   const { workspaces } = await readJson<{ workspaces: readonly string[] }>('package.json');
   const packages = new Map<string, Manifest>();
-  for (const path of workspaces) {
+  for (const path of ['.', ...workspaces]) {
     const manifest = await readJson<Manifest>(`${path}/package.json`);
     if (manifest.private !== true) packages.set(path, manifest);
   }
@@ -82,53 +94,61 @@ function publicExports({ exports }: Manifest): string[] {
   return Object.keys(exports).filter((name) => exports[name]?.['default'] !== undefined);
 }
 
-/** A program that imports all that is published. */
-function importEverything(packages: Iterable<Manifest>): string {
-  const names = [...packages].flatMap((manifest) =>
-    publicExports(manifest).map((path) => `${manifest.name}${path.slice(1)}`),
-  );
+const isAdapter = (name: string): boolean => /\/(?:express-session|keyv|node-cron|unstorage)$/.test(name);
+
+/** A program that imports all adapters, or all else that is published. */
+function importEverything(packages: Iterable<Manifest>, adapters: boolean): string {
+  const names = [...packages]
+    .flatMap((manifest) => publicExports(manifest).map((path) => `${manifest.name}${path.slice(1)}`))
+    .filter((name) => isAdapter(name) === adapters);
   const imports = names.map((name, index) => `import * as package${index} from '${name}';`);
   const counts = names.map((_, index) => `Object.keys(package${index}).length`);
   return `${imports.join('\n')}\nconsole.log([${counts.join(', ')}].every((count) => count > 0));\n`;
 }
 
-/** Runs something that must succeed. */
-async function run(directory: string, file: string, args: readonly string[]): Promise<CommandResult> {
-  const result = await runCommand(file, args, { directory });
-  assert.equal(result.code, 0, `${file} ${args.join(' ')}\n${result.stdout}${result.stderr}`);
-  return result;
+function run(directory: string, file: string, args: readonly string[]): Promise<CommandResult> {
+  return succeed(file, args, { directory });
 }
 
-/** Packs all packages and installs them in an empty project, with the frameworks that some of them serve. */
-async function install(project: string, packages: ReadonlyMap<string, Manifest>): Promise<void> {
-  await run(root, 'npm', ['run', 'build']);
-  // Without scripts: they change package.json for a moment, which other tests read.
-  const packing = ['pack', '--ignore-scripts', `--pack-destination=${project}`];
-  const workspaces = [...packages.keys()].map((path) => `--workspace=${path}`);
-  const { stdout } = await run(root, 'npm', [...packing, ...workspaces]);
-  const files = stdout.trim().split('\n');
-  assert.equal(files.length, packages.size);
+type PackedPackage = { readonly filename: string; readonly files: readonly { readonly path: string }[] };
+
+const directory = await TemporaryDirectory.create();
+const packages = await publicPackages();
+/** The packed files, by the folders of their packages. */
+const packed = new Map<string, PackedPackage>();
+
+before(() =>
+  withDist(async () => {
+    await run(root, 'npm', ['run', 'build']);
+    await run(root, 'npm', ['run', 'build:packages']);
+    for (const path of packages.keys()) {
+      // Without scripts: they change package.json for a moment, which other tests read.
+      const packing = [
+        'pack',
+        '--ignore-scripts',
+        '--json',
+        '--silent',
+        `--pack-destination=${directory.path}`,
+      ];
+      packed.set(path, JSON.parse((await run(join(root, path), 'npm', packing)).stdout)[0]);
+    }
+  }),
+);
+after(() => directory[Symbol.asyncDispose]());
+
+/** Installs all packages in an empty project, with the frameworks that some of them serve. */
+function install(): Promise<InstalledPackage> {
   const frameworks = [...packages.values()].flatMap(({ peerDependencies = {}, devDependencies = {} }) =>
     Object.entries(devDependencies)
       .filter(([name]) => Object.hasOwn(peerDependencies, name.replace(/^@types\//, '')))
       .map(([name, version]) => `${name}@${version}`),
   );
-  await writeFile(join(project, 'package.json'), '{ "private": true }');
-  await run(project, 'npm', [
-    'install',
-    '--prefer-offline',
-    '--no-audit',
-    ...files.map((file) => `./${file}`),
-    ...frameworks,
-  ]);
+  const files = [...packed.values()].map(({ filename }) => join(directory.path, filename));
+  return installInto(join(directory.path, 'project'), [...files, ...frameworks]);
 }
 
-test('built packages work in a project that installs them', async () => {
-  await using directory = await TemporaryDirectory.create();
-  const project = directory.path;
-  const packages = await publicPackages();
-  await install(project, packages);
-  const command = join(project, 'node_modules/quorate/bin/quorate.js');
+test('built packages work together in a project that installs them', async () => {
+  const { project, command } = await install();
   const port = await freePortRange(6);
   const endpoint = `127.0.0.1:${port}`;
   await using up = new UpProcess(join(project, 'data'), port, 3, [process.execPath, command]);
@@ -136,28 +156,19 @@ test('built packages work in a project that installs them', async () => {
 
   const options = [`--endpoints=${endpoint}`, '--timeout=120s'];
   await run(project, process.execPath, [command, ...options, 'put', 'color', 'blue']);
-  // Alone, it finds no other package: all that such a command loads is in its bundle.
-  await using elsewhere = await TemporaryDirectory.create();
-  await cp(join(project, 'node_modules/quorate'), elsewhere.path, { recursive: true });
-  const alone = join(elsewhere.path, 'bin/quorate.js');
-  const get = await run(elsewhere.path, process.execPath, [alone, ...options, 'get', 'color']);
-  assert.equal(get.stdout, 'blue');
 
-  // The threads of the load and the parts of the report are files of their own.
+  // The threads of the load and the parts of the report are in the bundle.
   const bench = ['bench', `--endpoints=${endpoint}`, '--keys=10', '--duration=100ms', '--html=report.html'];
   const measured = await run(project, process.execPath, [command, ...bench]);
   assert.match(measured.stdout, /OPS\/S/);
 
-  await writeFile(join(project, 'program.mjs'), program);
-  const { stdout } = await run(project, process.execPath, ['program.mjs', endpoint]);
-  assert.equal(stdout, 'blue\ngreen\nred\ntrue\n');
+  await writeFile(join(project, 'program.mts'), program);
+  const { stdout } = await run(project, process.execPath, ['program.mts', endpoint]);
+  assert.equal(stdout, 'blue\ngreen\nred\nred\npink\ntrue\ntrue\ntrue\ntrue\n');
   assert.equal(await up.interrupt(), 0);
 
-  const all = [...packages.values()];
-  const adapters = all.filter(({ peerDependencies }) => peerDependencies !== undefined);
-  const others = all.filter((manifest) => !adapters.includes(manifest));
-  await writeFile(join(project, 'imports.mts'), importEverything(others));
-  await writeFile(join(project, 'adapters.mts'), importEverything(adapters));
+  await writeFile(join(project, 'imports.mts'), importEverything(packages.values(), false));
+  await writeFile(join(project, 'adapters.mts'), importEverything(packages.values(), true));
   for (const file of ['imports.mts', 'adapters.mts']) {
     assert.equal((await run(project, process.execPath, [file])).stdout, 'true\n');
   }
@@ -169,25 +180,18 @@ test('built packages work in a project that installs them', async () => {
   }
 });
 
-type PackedPackage = { readonly filename: string; readonly files: readonly { readonly path: string }[] };
-
 async function readJson<Value>(path: string): Promise<Value> {
   return JSON.parse(await readFile(join(root, path), 'utf8')) as Value;
 }
 
 test('every published package has files and types where its manifest says', async () => {
-  await using directory = await TemporaryDirectory.create();
-  await run(root, 'npm', ['run', 'build']);
-  for (const [path, manifest] of await publicPackages()) {
-    const packing = ['pack', '--ignore-scripts', '--json', `--pack-destination=${directory.path}`];
-    const { stdout } = await run(join(root, path), 'npm', packing);
-    const [packed] = JSON.parse(stdout) as readonly PackedPackage[];
-    assert.ok(packed !== undefined);
-    const names = packed.files.map((file) => file.path);
+  for (const [path, manifest] of packages) {
+    const { filename = '', files = [] } = packed.get(path) ?? {};
+    const names = files.map((file) => file.path);
     assert.ok(names.includes('LICENSE') && names.includes('README.md'), `${path}: ${names.join()}`);
     const tests = names.filter((name) => /\.test\.|\/testing\//.test(name));
     assert.deepEqual(tests, []);
-    const file = join(directory.path, packed.filename);
+    const file = join(directory.path, filename);
     await run(root, join(root, 'node_modules/.bin/publint'), ['run', file, '--strict']);
     // All are ES modules, which CommonJS can load, too. So do not ask for a second build in its format.
     const options = ['--profile=esm-only', '--format=ascii'];

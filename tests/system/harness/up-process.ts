@@ -44,11 +44,11 @@ export class UpProcess implements AsyncDisposable {
     });
   }
 
-  /** Sends Ctrl-C, waits for the end and returns the exit code. */
-  async interrupt(): Promise<number | null> {
+  /** Sends Ctrl-C or another signal, waits for the end and returns the exit code. */
+  async interrupt(signal: NodeJS.Signals = 'SIGINT'): Promise<number | null> {
     if (this.#child.exitCode === null && this.#child.signalCode === null) {
       const exited = once(this.#child, 'exit');
-      this.#child.kill('SIGINT');
+      this.#child.kill(signal);
       await exited;
     }
     return this.#child.exitCode;

@@ -26,7 +26,6 @@ const bundledPackages: ReadonlySet<string> = new Set(['console']);
 
 /** What the tests of a package may import in addition. */
 const testArrows: Readonly<Record<string, readonly string[]>> = {
-  adapters: ['cli'],
   client: ['certificates'],
 };
 

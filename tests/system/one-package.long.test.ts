@@ -1,0 +1,237 @@
+/** Installs the package `quorate` as its users do, outside of the checkout. */
+import assert from 'node:assert/strict';
+import { cp, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { runCommand, succeed } from './harness/command.ts';
+import { eventually } from './harness/eventually.ts';
+import { freePortRange, freePorts } from './harness/free-ports.ts';
+import { Guide } from './harness/guide.ts';
+import { type InstalledPackage, installInto, packPackage } from './harness/installed-package.ts';
+import { type Runtime, runtime } from './harness/runtimes.ts';
+import { TemporaryDirectory } from './harness/temporary-directory.ts';
+import { UpProcess } from './harness/up-process.ts';
+
+const root = join(import.meta.dirname, '../..');
+const directory = await TemporaryDirectory.create();
+const at = (...path: string[]): string => join(directory.path, ...path);
+const readme = await Guide.open('README.md', directory.path, {});
+const [example = ''] = readme.programs;
+let file: string;
+let packed: InstalledPackage;
+
+// Every process here has a cache of its own user, and knows no cluster of the developer.
+Object.assign(process.env, {
+  XDG_CACHE_HOME: at('cache'),
+  XDG_STATE_HOME: at('state'),
+  QUORATE_ENDPOINTS: '',
+});
+
+before(async () => {
+  file = await packPackage(directory.path);
+  packed = await installInto(at('packed'), ['--omit=optional', file]);
+});
+after(() => directory[Symbol.asyncDispose]());
+
+/** A repository with the files of the checkout as they are now, committed or not. */
+async function cloneOfCheckout(): Promise<string> {
+  const clone = at('clone');
+  const { stdout } = await succeed('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard']);
+  for (const name of stdout.split('\0').filter((each) => each !== '' && existsSync(join(root, each)))) {
+    await cp(join(root, name), join(clone, name));
+  }
+  const author = ['-c', 'user.name=Test', '-c', 'user.email=test@example.com', '-c', 'commit.gpgsign=false'];
+  for (const args of [['init'], ['add', '--all'], [...author, 'commit', '--message=all']]) {
+    await succeed('git', args, { directory: clone });
+  }
+  return clone;
+}
+
+/** Types what the README says after `quorate up`, with this Node.js first in PATH. Resolves to what `up` printed. */
+async function followReadme({ project, command }: InstalledPackage, name: Runtime): Promise<string> {
+  const node = await runtime(name);
+  const here = join(project, name);
+  await mkdir(here);
+  await using up = new UpProcess(join(here, 'quorate-data'), await freePortRange(6), 3, [node, command]);
+  const [, leader] = await up.says(/Ready: (m\d) leads/);
+  const [, pid = ''] = await up.says(new RegExp(`^  ${leader} .* (\\d+)$`, 'm'));
+  const script = (readme.commands[1] ?? '')
+    .replace('PID', pid)
+    .replaceAll('npx quorate', '$& --timeout=120s');
+  const environment = { PATH: [dirname(node), process.env['PATH']].join(delimiter) };
+  const { stdout, stderr } = await succeed('bash', ['-ec', script], { directory: here, environment });
+  assert.match(stdout, /hello$/);
+  assert.doesNotMatch(stderr, /quorate:|Warning/);
+  await up.says(new RegExp(`${leader} has ended: killed by SIGKILL`));
+  assert.equal(await up.interrupt(), 0);
+  return up.output;
+}
+
+async function runExample({ project }: InstalledPackage, name: Runtime): Promise<string> {
+  const here = join(project, `${name}-example`);
+  await mkdir(here);
+  await writeFile(join(here, 'example.mjs'), example);
+  return (await succeed(await runtime(name), ['example.mjs'], { directory: here })).stdout;
+}
+
+for (const source of ['the packed file', 'a git URL']) {
+  describe(`installed from ${source}`, () => {
+    let installed: InstalledPackage;
+    before(async () => {
+      installed =
+        source === 'a git URL'
+          ? await installInto(at('git'), [`git+${pathToFileURL(await cloneOfCheckout()).href}`])
+          : packed;
+    });
+
+    for (const name of ['node22', 'node24.0', 'node26'] as const) {
+      test(`the README works on ${name}`, async () => {
+        assert.doesNotMatch(await followReadme(installed, name), /from npm/);
+        assert.equal(await runExample(installed, name), 'hello\n');
+      });
+    }
+
+    test('the command works on Node.js 20, and takes another from npm only once', async () => {
+      const isFirst = !(await readdir(at('cache/quorate')).catch(() => [])).some((each) =>
+        each.startsWith('node-'),
+      );
+      const output = await followReadme(installed, 'node20');
+      const notices = output.match(
+        /^quorate: Node\.js 20\S+ is not supported: taking node@26\S+ from npm, once/gm,
+      );
+      assert.equal(notices?.length ?? 0, isFirst ? 1 : 0);
+    });
+
+    test('the member has a console', async () => {
+      const port = await freePortRange(2);
+      await using up = new UpProcess(join(installed.project, 'one'), port, 1, [
+        process.execPath,
+        installed.command,
+      ]);
+      await up.says(/Ready: /);
+      assert.match(await (await fetch(`http://127.0.0.1:${port}/console/`)).text(), /console\.js/);
+      assert.equal((await fetch(`http://127.0.0.1:${port}/console/console.js`)).status, 200);
+    });
+  });
+}
+
+test('the package is small, needs no other, and has no install script', async () => {
+  const modules = join(packed.project, 'node_modules');
+  const paths = await readdir(modules, { recursive: true });
+  const sizes = await Promise.all(paths.map(async (path) => (await stat(join(modules, path))).blocks * 512));
+  assert.ok(sizes.reduce((sum, size) => sum + size) <= 12_000_000);
+  const lock = JSON.parse(await readFile(join(modules, '.package-lock.json'), 'utf8'));
+  assert.deepEqual(Object.keys(lock.packages), ['node_modules/quorate']);
+  assert.equal(lock.packages['node_modules/quorate'].hasInstallScript, undefined);
+});
+
+test('npm install -g and npx give the command', async () => {
+  const options = { directory: directory.path };
+  await succeed('npm', ['install', '-g', `--prefix=${at('global')}`, '--prefer-offline', file], options);
+  assert.match((await succeed(at('global/bin/quorate'), ['--version'], options)).stdout, /^\d+\.\d+\.\d+\n$/);
+  const npx = [
+    '--yes',
+    `--cache=${at('npx')}`,
+    '--omit=optional',
+    `--package=${file}`,
+    'quorate',
+    '--version',
+  ];
+  assert.match((await succeed('npx', npx, options)).stdout, /^\d+\.\d+\.\d+\n$/);
+});
+
+test('openMember works on Bun', async () => {
+  assert.equal(await runExample(packed, 'bun'), 'hello\n');
+});
+
+describe('on Node.js 20', () => {
+  test('the library fails at import with one sentence', async () => {
+    for (const name of ['quorate', 'quorate/testing', 'quorate/keyv']) {
+      const args = ['--eval', `import('${name}').catch(({ message }) => console.log(message))`];
+      const { stdout } = await succeed(await runtime('node20'), args, { directory: packed.project });
+      assert.match(stdout, /^Quorate needs Node\.js 22.*, but this is Node\.js 20\.\d+\.\d+\.\n$/);
+    }
+  });
+
+  test('a variable forbids the download, and a download that fails leaves nothing', async () => {
+    const [port] = await freePorts(1);
+    const version = async (environment: Record<string, string>) =>
+      runCommand(await runtime('node20'), [packed.command, '--version'], {
+        environment: { XDG_CACHE_HOME: at('empty'), ...environment },
+      });
+    const forbidden = await version({ QUORATE_NO_NODE_DOWNLOAD: '1' });
+    assert.equal(forbidden.code, 1);
+    assert.match(
+      forbidden.stderr,
+      /^quorate: Node\.js 20.* QUORATE_NO_NODE_DOWNLOAD forbids .* Install Node\.js 22/,
+    );
+    assert.ok(!existsSync(at('empty')));
+    const failed = await version({
+      npm_config_registry: `http://127.0.0.1:${port}`,
+      npm_config_cache: at('no-packages'),
+      npm_config_fetch_retries: '0',
+    });
+    assert.equal(failed.code, 1);
+    assert.match(failed.stderr, /could not be taken from npm: .*ECONNREFUSED.*Install Node\.js 22/s);
+    assert.deepEqual(await readdir(at('empty/quorate')), []);
+  });
+
+  test('members end when the process that the user started is killed', async () => {
+    const port = await freePortRange(2);
+    await using up = new UpProcess(at('killed'), port, 1, [await runtime('node20'), packed.command]);
+    await up.says(/Ready: /);
+    await up.interrupt('SIGKILL');
+    await eventually('the member stops', async () => {
+      assert.match(await readFile(at('killed/m1.log'), 'utf8'), /m1: stopped/);
+    });
+  });
+});
+
+/** Writes so much that a thread copies SQLite's log, and prints what a bundler could break. */
+const bundledProgram = `import { openMember } from 'quorate';
+
+async function main(engine) {
+  let threads = 0;
+  process.on('worker', (worker) => worker.once('message', () => (threads += 1)));
+  const warn = (...details) => console.log('logged', ...details);
+  const quiet = () => undefined;
+  const logger = { trace: quiet, debug: quiet, info: quiet, warn, error: warn, child: () => logger };
+  const member = await openMember({ dataDir: engine, engine, logger, listenClientUrls: [process.argv[3]] });
+  const value = Buffer.alloc(100_000);
+  do await member.client.put('large', value, { timeoutMs: 120_000 });
+  while (engine === 'sqlite' && threads === 0);
+  console.log((await fetch(process.argv[3] + '/console/console.js')).status);
+  await member.close();
+}
+main(process.argv[2]).catch(({ message }) => console.log(message));
+`;
+
+for (const format of ['esm', 'cjs']) {
+  test(`a program that esbuild has bundled as ${format} runs without node_modules`, async () => {
+    const { project } = await installInto(at(`esbuild-${format}`), [file, 'esbuild@0.28.2']);
+    await writeFile(join(project, 'program.mjs'), bundledProgram);
+    const name = format === 'esm' ? 'bundle.mjs' : 'bundle.cjs';
+    const flags = [
+      '--bundle',
+      '--platform=node',
+      `--format=${format}`,
+      `--outfile=${name}`,
+      '--log-level=warning',
+    ];
+    const built = await succeed('npx', ['esbuild', 'program.mjs', ...flags], { directory: project });
+    assert.equal(built.stderr, '');
+    await cp(join(project, name), at(format, name));
+    const run = async (place: string, engine: string): Promise<string> => {
+      const url = `http://127.0.0.1:${(await freePorts(1)).join()}`;
+      return (await succeed(process.execPath, [name, engine, url], { directory: place })).stdout;
+    };
+    assert.equal(await run(at(format), 'sqlite'), '200\n');
+    assert.match(
+      await run(at(format), 'lmdb'),
+      /^the engine lmdb cannot be loaded: install the package lmdb/,
+    );
+    assert.equal(await run(project, 'lmdb'), '200\n');
+  });
+}
