@@ -1,7 +1,15 @@
 import type { CallOptions } from './caller.ts';
 import { type NameList, OptionNames } from './option-names.ts';
 
-export const callNames: NameList<CallOptions> = { timeoutMs: true, signal: true };
+export const callNames: NameList<CallOptions> = {
+  timeoutMs: true,
+  signal: {
+    findNestedProblem: (where, path, value) =>
+      typeof (value as Partial<AbortSignal>).addEventListener === 'function'
+        ? null
+        : `${where}: ${path} must be an AbortSignal, such as controller.signal`,
+  },
+};
 
 /** The options of a call that has none of its own. */
 export const callOptions = new OptionNames<CallOptions>(callNames);

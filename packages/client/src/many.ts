@@ -38,7 +38,7 @@ export async function putMany(
   entries: Iterable<readonly [Bytes, Bytes]>,
   options: PutManyOptions,
 ): Promise<{ revision: number }> {
-  const list = [...entries].map(([key, value]) => ({ key: toBytes(key), value: toBytes(value) }));
+  const list = [...entries].map(toEntry);
   if (options.chunked !== true) checkCount(list.length);
   const { lease = 0n } = options;
   let revision = 0;
@@ -63,6 +63,8 @@ export async function getMany(
   keys: Iterable<Bytes>,
   options: ManyOptions & ReadOptions,
 ): Promise<(KeyValue | null)[]> {
+  if (typeof keys === 'string')
+    throw new QuorateError('invalid-argument', 'getMany takes a list of keys, got a string');
   const list = [...keys].map(toBytes);
   if (options.chunked !== true) checkCount(list.length);
   const found: (KeyValue | null)[] = [];
@@ -87,6 +89,13 @@ export async function getMany(
 }
 
 type Entry = { readonly key: Uint8Array; readonly value: Uint8Array };
+
+function toEntry([key, value, surplus]: readonly [Bytes, Bytes, unknown?]): Entry {
+  if (surplus === undefined) return { key: toBytes(key), value: toBytes(value) };
+  const message =
+    'an entry of putMany is a key and a value: give options for all entries as the second argument';
+  throw new QuorateError('invalid-argument', message);
+}
 
 /** Divides entries into transactions. The cluster refuses an entry that is too large by itself. */
 function* chunksOf(entries: readonly Entry[], mayCut: boolean): Generator<readonly Entry[]> {

@@ -134,6 +134,13 @@ test("near misses and other libraries' spellings are refused with what was meant
   }
   assert.match((await refusalOf(operation, 'put', 'k', 'v', { ttlSeconds: 1 })) ?? '', /createLease/);
   assert.match((await refusalOf(operation, 'transaction', { else: [] })) ?? '', /mean failure/);
+  assert.match((await refusalOf(client, 'transaction', { success: [] })) ?? '', /\.then\(/);
+  assert.match((await refusalOf(client, 'putMany', [['k', 'v', 60]])) ?? '', /a key and a value/);
+  assert.match((await refusalOf(client, 'getMany', 'key')) ?? '', /a list of keys/);
+  assert.match(
+    (await refusalOf(client, 'get', 'k', { signal: new AbortController() })) ?? '',
+    /controller.signal/,
+  );
   assert.match((await refusalOf(client, 'lock', 'k', work)) ?? '', /await using lock/);
   assert.match((await refusalOf(client, 'schedule', 'job', '* * * * *', {})) ?? '', /a function and options/);
   assert.match((await refusalOf(client.roles, 'grantPermission', 'r', 'rw', range)) ?? '', /readwrite/);

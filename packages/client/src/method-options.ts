@@ -19,12 +19,14 @@ import type { WatchOptions } from './watch.ts';
 
 type Signal = Pick<CallOptions, 'signal'>;
 
+const { signal } = callNames;
+const chain = 'Write transaction().if(...).then(...).else(...).commit().';
 const loop = 'Loop over what it returns with `for await`.';
 const withoutTimeout = { timeoutMs: 'It has no time limit: end it by a signal.' };
 const onlyPut = 'Use put, which has it.';
 const onlyRangePage = 'Use rangePage, which has it.';
 
-const lockNames: NameList<LockOptions> = { waitMs: true, signal: true, ttlSeconds: true, lease: true };
+const lockNames: NameList<LockOptions> = { waitMs: true, signal, ttlSeconds: true, lease: true };
 const lockAdvice = {
   spellings: {
     waitMs: ['timeout', 'acquireTimeout', 'lockWaitTime', 'waitTimeout', 'waitTime', 'maxWait'],
@@ -95,7 +97,7 @@ export const optionsOf = {
       only: ['puts', 'deletions'],
       progress: true,
       patienceMs: true,
-      signal: true,
+      signal,
     },
     {
       spellings: {
@@ -109,6 +111,10 @@ export const optionsOf = {
       callback: loop,
     },
   ),
+  transaction: new OptionNames<object>(
+    {},
+    { instead: { conditions: chain, compare: chain, success: chain, failure: chain }, callback: chain },
+  ),
   compact: new OptionNames<CallOptions & { physical?: boolean }>({ physical: true, ...callNames }),
   members: new OptionNames<CallOptions & { serializable?: boolean }>({ serializable: true, ...callNames }),
   addMember: new OptionNames<CallOptions & { learner?: boolean }>(
@@ -116,7 +122,7 @@ export const optionsOf = {
     { spellings: { learner: ['isLearner', 'asLearner', 'nonVoter'] } },
   ),
   snapshot: new OptionNames<Signal & { endpoint?: string }>(
-    { endpoint: true, signal: true },
+    { endpoint: true, signal },
     { notes: withoutTimeout, callback: loop },
   ),
   lease: new OptionNames<LeaseOptions & CallOptions>(
@@ -138,5 +144,5 @@ export const optionsOf = {
     ...lockAdvice,
     callback: 'Write `await using leadership = await client.campaign(name, value)`, and the work after it.',
   }),
-  observe: new OptionNames<Signal>({ signal: true }, { notes: withoutTimeout, callback: loop }),
+  observe: new OptionNames<Signal>({ signal }, { notes: withoutTimeout, callback: loop }),
 } as const;

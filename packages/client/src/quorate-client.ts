@@ -228,7 +228,7 @@ export class QuorateClient implements AsyncDisposable {
 
   /** Creates a transaction. Its `commit` sends it. */
   transaction(): Transaction {
-    noOptions.check('transaction', arguments[0], arguments[1]);
+    optionsOf.transaction.check('transaction', arguments[0], arguments[1]);
     return new Transaction(this.#caller);
   }
 
