@@ -1,5 +1,5 @@
-import assert from 'node:assert/strict';
 import type { StoredRecord } from './engine/engine.ts';
+import { EngineError } from './engine/engine-error.ts';
 import { decodeHeader } from './record.ts';
 import type { VersionedMap } from './versioned-map.ts';
 import { ChangeLog } from './watch/change-log.ts';
@@ -10,7 +10,7 @@ const recordOverheadBytes = 8;
 const sliceMaxBytes = 4 * 1024 * 1024;
 
 /** The limits of one call of `HistoryMeter.measure`. */
-export type MeasureLimits = {
+type MeasureLimits = {
   /** The most changes to read. */
   readonly maxChanges: number;
   /** It stops when it knows of so much history. */
@@ -18,9 +18,6 @@ export type MeasureLimits = {
   /** How exactly it remembers which revision frees how much. It keeps one object for so many bytes. */
   readonly precisionBytes: number;
 };
-
-/** What a `HistoryMeter` knows. It is valid until the store changes. */
-export type MeasuredHistory = Pick<HistoryMeter, 'bytes' | 'isComplete' | 'revisionThatFrees'>;
 
 /**
  * Measures the history: the records that a compaction would remove. These are replaced values, deleted values and
@@ -38,6 +35,8 @@ export class HistoryMeter {
   #revision = 0;
   /** The deletions of that revision. Watchers need them until a later revision is compacted. */
   #deletionBytes = 0;
+  /** The position of the first change of a compacted revision. */
+  #oldest = { revision: 0, position: 1 };
 
   constructor(map: VersionedMap) {
     this.#map = map;
@@ -61,6 +60,24 @@ export class HistoryMeter {
       if (left <= 0) return part.revision;
     }
     return this.#parts.at(-1)?.revision ?? 0;
+  }
+
+  /**
+   * If the index certainly has more than `maxVersions` replaced versions, the revision whose compaction leaves about
+   * `keptVersions`. Otherwise 0. It needs no `measure`. Throws an EngineError.
+   */
+  revisionThatKeeps(maxVersions: number, keptVersions: number): number {
+    const { compactedRevision, nextPosition, index } = this.#map;
+    if (this.#oldest.revision !== compactedRevision) {
+      const position = new ChangeLog(this.#map).locate(compactedRevision);
+      this.#oldest = { revision: compactedRevision, position };
+    }
+    // Each change since the compacted revision is the newest version of its key, or a replaced one.
+    const versions = nextPosition - this.#oldest.position - index.size;
+    if (versions <= maxVersions) return 0;
+    const { header } = this.#recordAt(this.#oldest.position + Math.floor(versions - keptVersions));
+    const { modRevision } = decodeHeader(header);
+    return modRevision > compactedRevision ? modRevision : 0;
   }
 
   /** Reads more changes. Throws an EngineError. */
@@ -117,7 +134,8 @@ export class HistoryMeter {
 
   #recordAt(position: number): StoredRecord {
     const record = this.#map.recordAt(position);
-    assert(record !== null, 'a record that is not compacted exists');
+    if (record === null)
+      throw new EngineError('damaged', `the engine lost the record at position ${position}`);
     return record;
   }
 }

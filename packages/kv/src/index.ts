@@ -41,4 +41,4 @@ export type { WatchOptions } from './watch/watch-hub.ts';
 export type { WatchNotice, WatchRefusal } from './watch/watch-notice.ts';
 export type { WatchStream } from './watch/watch-stream.ts';
 export { Watcher } from './watch/watcher.ts';
-export type { MeasuredHistory } from './history-meter.ts';
+export type { HistoryMeter } from './history-meter.ts';

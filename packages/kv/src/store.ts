@@ -12,7 +12,7 @@ import { stateDigest } from './digest.ts';
 import type { Engine } from './engine/engine.ts';
 import { EngineError } from './engine/engine-error.ts';
 import { Executor } from './executor.ts';
-import { HistoryMeter, type MeasuredHistory, type MeasureLimits } from './history-meter.ts';
+import { HistoryMeter } from './history-meter.ts';
 import { type MemberAttributes, MemberAttributesTable } from './member-attributes.ts';
 import { KeyIndex } from './key-index.ts';
 import { type Lease, LeaseTable } from './lease-table.ts';
@@ -316,11 +316,10 @@ export class Store {
     return !this.#compactor.isDone || this.#removedPositions.length > 0;
   }
 
-  /** Continues to measure what compactions would free (see `HistoryMeter`). */
-  measureHistory(limits: MeasureLimits): MeasuredHistory {
-    const meter = (this.#historyMeter ??= new HistoryMeter(this.#map));
-    this.#guard(() => meter.measure(limits));
-    return meter;
+  /** Measures what compactions would free. It is valid until a snapshot is installed. */
+  get history(): HistoryMeter {
+    this.#checkUsable();
+    return (this.#historyMeter ??= new HistoryMeter(this.#map));
   }
 
   /**
@@ -330,7 +329,7 @@ export class Store {
   tidy(): boolean {
     if (this.#failure !== null) throw this.#failure;
     if (this.#phase !== 'serving') return false;
-    const isWaiting = this.#compactor.isDone || this.#snapshotsInNeed > 0;
+    const isWaiting = !this.isRemoving || this.#snapshotsInNeed > 0;
     if (this.#mayShrink || !isWaiting) this.removeCompacted(tidyMaxRecords);
     if (this.#engine.upkeep !== 'done' || !this.#checkpointer.isDue(this.#map)) return false;
     return this.#guard(() => !this.#stepCheckpoint());

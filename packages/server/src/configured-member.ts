@@ -1,3 +1,4 @@
+import { totalmem } from 'node:os';
 import { Store } from '@quorate/kv';
 import { type Configuration, productionRaftOptions, toMemberId } from '@quorate/raft';
 import {
@@ -161,6 +162,14 @@ function raftOptions({ heartbeatInterval, electionTimeout, reads, replication }:
   return productionRaftOptions({ electionTimeoutTicks, reads, replication });
 }
 
+/** A replaced version takes 32 to 128 bytes of the index, so the history gets at most a quarter of the memory. */
+const memoryBytesPerVersion = 512;
+
+/** The memory of the host, or of the container if that is less. Without a limit, Node.js reports 0 or a huge number. */
+function memoryBytes(): number {
+  return Math.min(totalmem(), process.constrainedMemory() || Infinity);
+}
+
 function replicaLimits(configuration: ServerConfiguration): ReplicaLimits {
   const { maxRequestBytes, quotaBackendBytes, quotaCompaction } = configuration;
   return {
@@ -172,5 +181,6 @@ function replicaLimits(configuration: ServerConfiguration): ReplicaLimits {
     applyLagMaxEntries: 5_000,
     spaceQuotaBytes: quotaBackendBytes,
     compactsAtQuota: quotaCompaction,
+    historyMaxVersions: Math.floor(memoryBytes() / memoryBytesPerVersion),
   };
 }

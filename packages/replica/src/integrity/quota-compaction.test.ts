@@ -192,6 +192,33 @@ test('a follower with a smaller quota compacts for itself, and a new leader goes
   await world.assertRoom();
 });
 
+test('a large compaction is made in steps', async () => {
+  const megabyte = 1024 * 1024;
+  const large = {
+    spaceQuotaBytes: 40 * megabyte,
+    requestMaxBytes: 2 * megabyte,
+    pendingProposalsMaxBytes: 2 * megabyte,
+  };
+  await using world = await World.start({ members: 1, limits: large });
+  const { leader } = world;
+  await world.repeat(leader, 31, () => put('key', megabyte));
+  const { appliedIndex } = leader.store;
+  await world.repeat(leader, 1, () => put('key', megabyte));
+  await world.cluster.clock.until(() => leader.store.sizeInUseBytes <= 28 * megabyte);
+  assert.ok(leader.store.appliedIndex - appliedIndex >= 3, 'the put and at least two compactions');
+});
+
+test('small values are compacted when the index has too many of them, but live keys do not count', async () => {
+  await using world = await World.start({ members: 1, limits: { historyMaxVersions: 40 } });
+  const { leader, cluster } = world;
+  await world.repeat(leader, 100, (number) => put(`key ${Math.min(number, 69)}`, 1));
+  await cluster.clock.advance(100);
+  assert.equal(leader.store.compactedRevision, 0);
+  await world.repeat(leader, 200, () => put('key 0', 1));
+  await cluster.clock.advance(100);
+  assert.equal(leader.store.revision - leader.store.compactedRevision + 1, 70 + 35);
+});
+
 test('deleted keys are history, too', async () => {
   await using world = await World.start({ members: 1 });
   const longKey = (number: number): string => `${Math.floor(number / 2)}`.padEnd(1000, '.');

@@ -1,4 +1,4 @@
-import { type CommandBody, type MeasuredHistory, StoreError, takesSpace, thisMember } from '@quorate/kv';
+import { type CommandBody, type HistoryMeter, StoreError, takesSpace, thisMember } from '@quorate/kv';
 import { AlarmType, CompactionRequest } from '@quorate/protocol';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
@@ -21,6 +21,16 @@ const sliceMaxRecords = 512;
 const slicePauseMs = 1;
 /** So many changes are measured for each new one, so that measuring is faster than writing. */
 const measuredPerWritten = 8;
+/** The most new records of one turn that add to its work. */
+const writtenMaxRecords = 2048;
+/**
+ * A large compaction is made in steps. Records are removed key by key, so pages become free only near the end of a step,
+ * and held writes wait for that. Each step visits every key, so it grows with their number.
+ */
+const stepMinBytes = 2 * 1024 * 1024;
+const stepBytesPerKey = 64;
+/** The part of `historyMaxVersions` that stays after a compaction for the sake of memory. */
+const indexTargetRatio = 7 / 8;
 /** For so long the newest revision is left to a script that deletes keys and then compacts, which would fail otherwise. */
 const newestRevisionGraceMs = 5_000;
 /** The time limit of a proposal, and the pause after a failed one, in milliseconds. */
@@ -28,7 +38,7 @@ const attemptMs = 2_000;
 const pauseMs = 100;
 
 /**
- * Keeps the history from filling the quota. When space gets short, it measures the history and proposes an ordinary
+ * Keeps the history from filling the quota or the memory. When space gets short, it measures the history and proposes an ordinary
  * compaction of the oldest part. Each member does this for its own engine and quota, so a new leader needs no handover.
  *
  * A write that does not fit is held until there is room. It is refused only if no compaction can make room for it.
@@ -40,6 +50,8 @@ export class QuotaCompaction implements Feature {
   #measured = { usedBytes: 0, writtenBytes: 0, removedRevision: 0 };
   /** The store's revision at the last tick, and since when it has had it. */
   #newest = { revision: 0, sinceMs: 0 };
+  /** The revision up to which this member has decided to compact, and why, for the log. */
+  #goal = { revision: 0, reason: '' };
   #lastPosition: number;
   #isTick = false;
   #isFull = false;
@@ -89,7 +101,9 @@ export class QuotaCompaction implements Feature {
     const heldBytes = writes.hasHeld ? this.#releaseWrites(null) : 0;
     const startRatio = core.role === 'leader' ? leaderStartRatio : followerStartRatio;
     const neededBytes = this.#usedBytes + heldBytes;
-    if (neededBytes >= this.#quotaBytes * startRatio) this.#makeRoom(neededBytes, isTick, written);
+    if (isTick) this.#checkIndex();
+    if (neededBytes >= this.#quotaBytes * startRatio || this.#hasGoal)
+      this.#makeRoom(neededBytes, isTick, written);
   }
 
   stop(): void {
@@ -99,6 +113,10 @@ export class QuotaCompaction implements Feature {
   get #usedBytes(): number {
     const { usedBytes, writtenBytes } = this.#measured;
     return usedBytes + Math.max(0, this.#driver.store.writtenBytes - writtenBytes);
+  }
+
+  get #hasGoal(): boolean {
+    return this.#goal.revision > this.#driver.store.compactedRevision;
   }
 
   get #hasAlarm(): boolean {
@@ -118,6 +136,19 @@ export class QuotaCompaction implements Feature {
     return this.#usedBytes + this.#driver.writes.releasedBytes + bytes <= this.#quotaBytes && !this.#hasAlarm;
   }
 
+  /** Sets a goal if the index holds too many replaced versions. Small values reach that limit before the quota. */
+  #checkIndex(): void {
+    const { store, core, options } = this.#driver;
+    const { historyMaxVersions = Infinity } = options.limits;
+    const maxVersions =
+      historyMaxVersions * (core.role === 'leader' ? 1 : followerStartRatio / leaderStartRatio);
+    if (this.#hasGoal || store.nextPosition <= maxVersions) return;
+    const revision = store.history.revisionThatKeeps(maxVersions, historyMaxVersions * indexTargetRatio);
+    if (revision === 0) return;
+    const reason = `to save memory: the index had more than ${historyMaxVersions} replaced versions`;
+    this.#goal = { revision, reason };
+  }
+
   /** Does one slice of the work: it measures, removes what is compacted, or proposes the next compaction. */
   #makeRoom(neededBytes: number, isTick: boolean, written: number): void {
     const { store, writes } = this.#driver;
@@ -125,33 +156,51 @@ export class QuotaCompaction implements Feature {
     const isUrgent = isBlocked || neededBytes > this.#quotaBytes * roomAgainRatio;
     const sliceRecords = isUrgent || isTick ? sliceMaxRecords : 0;
     const wantedBytes = neededBytes - this.#quotaBytes * targetRatio;
-    const history = store.measureHistory({
-      maxChanges: sliceRecords + Math.min(written * measuredPerWritten, 4 * sliceMaxRecords),
-      enoughBytes: 2 * wantedBytes,
-      precisionBytes: this.#quotaBytes / 1024,
+    const stepBytes = Math.max(stepMinBytes, store.sizes.keys * stepBytesPerKey);
+    const enoughBytes = this.#hasGoal ? Math.max(stepBytes, 2 * wantedBytes) : 2 * wantedBytes;
+    const { history } = store;
+    history.measure({
+      maxChanges: sliceRecords + Math.min(written, writtenMaxRecords) * measuredPerWritten,
+      enoughBytes,
+      precisionBytes: Math.min(this.#quotaBytes / 1024, stepBytes),
     });
-    const isKnown = history.isComplete || history.bytes >= 2 * wantedBytes;
+    const isKnown = history.isComplete || history.bytes >= enoughBytes;
     if (isUrgent && (!isKnown || store.isRemoving)) this.#scheduleSlice();
     if (store.isRemoving) {
-      // The size says nothing about the next compaction until the last one has freed its space.
-      if (sliceRecords === 0) return;
-      store.removeCompacted(sliceRecords);
+      // The size says nothing about the next compaction until the last one has freed its space. The store keeps up with
+      // small batches by itself.
+      const extraRecords = 2 * written > sliceMaxRecords / 2 ? 2 * Math.min(written, writtenMaxRecords) : 0;
+      if (sliceRecords + extraRecords === 0) return;
+      store.removeCompacted(sliceRecords + extraRecords);
       this.#measureEngine();
+    } else if (this.#hasGoal) {
+      this.#step(history, stepBytes);
     } else if (this.#isWorthCompacting(history, neededBytes)) {
+      if (!isKnown && !isBlocked) return;
       // The newer half stays for watchers that are a little behind. Only an alarm is worth all of it.
       const freedBytes = Math.min(wantedBytes, this.#hasAlarm ? history.bytes : history.bytes / 2);
-      if (isKnown || isBlocked) this.#compact(history.revisionThatFrees(freedBytes));
+      const reason = `to stay within the quota: ${this.#usedBytes} of ${this.#quotaBytes} bytes were in use`;
+      this.#goal = { revision: history.revisionThatFrees(freedBytes), reason };
+      this.#step(history, stepBytes);
     } else if (history.isComplete) {
       this.#isFull = !this.#mayEndAlarm(history, this.#usedBytes);
       this.#releaseWrites(history);
     }
   }
 
+  /** Proposes the next compaction on the way to the goal, if enough is measured to know it. */
+  #step(history: HistoryMeter, stepBytes: number): void {
+    const goal = this.#goal.revision;
+    const revision = history.revisionThatFrees(stepBytes);
+    if (history.bytes >= stepBytes) this.#compact(Math.min(revision, goal));
+    else if (revision >= goal || history.isComplete) this.#compact(goal);
+  }
+
   /**
    * Beside much live data, the history may take a third of the room that is left. A compaction that cannot make enough
    * room is not tried, because it would only destroy the history.
    */
-  #isWorthCompacting(history: MeasuredHistory, neededBytes: number): boolean {
+  #isWorthCompacting(history: HistoryMeter, neededBytes: number): boolean {
     const { bytes } = history;
     if (this.#hasAlarm) return bytes > 0 && this.#mayEndAlarm(history, this.#usedBytes);
     const freeBytes = this.#quotaBytes - neededBytes;
@@ -160,7 +209,7 @@ export class QuotaCompaction implements Feature {
     );
   }
 
-  #mayEndAlarm({ bytes }: MeasuredHistory, usedBytes: number): boolean {
+  #mayEndAlarm({ bytes }: HistoryMeter, usedBytes: number): boolean {
     return usedBytes - bytes * engineOverheadMax <= this.#quotaBytes * roomAgainRatio;
   }
 
@@ -168,7 +217,7 @@ export class QuotaCompaction implements Feature {
    * Releases held writes in their order while they fit. With the whole `history`, it refuses those that never will.
    * Returns the size of the first write that is still held, or 0.
    */
-  #releaseWrites(history: MeasuredHistory | null): number {
+  #releaseWrites(history: HistoryMeter | null): number {
     const { writes } = this.#driver;
     for (const held of writes.held()) {
       if (!mayTakeSpace(held.body) || this.#fits(held.bytes)) {
@@ -186,7 +235,7 @@ export class QuotaCompaction implements Feature {
     return 0;
   }
 
-  #isHopeless(history: MeasuredHistory, bytes: number): boolean {
+  #isHopeless(history: HistoryMeter, bytes: number): boolean {
     const neededBytes = this.#usedBytes + bytes;
     const isTooMuch = this.#hasAlarm
       ? this.#usedBytes > this.#quotaBytes * roomAgainRatio
@@ -207,18 +256,16 @@ export class QuotaCompaction implements Feature {
     if (this.#isProposing || nowMs < this.#pausedUntilMs) return;
     const isOld = revision === this.#newest.revision && nowMs >= this.#newest.sinceMs + newestRevisionGraceMs;
     if (revision === store.revision && !isOld && !writes.hasHeld) return;
-    const figures = { revision, usedBytes: this.#usedBytes, quotaBytes: this.#quotaBytes };
     const compaction = CompactionRequest.create({ revision });
+    const { revision: goal, reason } = this.#goal;
     this.#isProposing = true;
     this.#driver
       .propose({ $case: 'compaction', compaction }, { deadlineMs: nowMs + attemptMs, author: thisMember })
       .then(
         () => {
           this.#isProposing = false;
-          logger.info(
-            figures,
-            `compacted revisions before ${revision} to stay within the quota: ${figures.usedBytes} of ${figures.quotaBytes} bytes were in use`,
-          );
+          if (revision === goal)
+            logger.info({ revision }, `compacted revisions before ${revision} ${reason}`);
         },
         (error: unknown) => {
           this.#isProposing = false;

@@ -71,6 +71,8 @@ export type ReplicaLimits = {
   readonly spaceQuotaBytes: number;
   /** Whether the member compacts the oldest history before that fills the quota. Default true. */
   readonly compactsAtQuota?: boolean;
+  /** With `compactsAtQuota`, the most replaced versions in the index, which is in memory. Default: no limit. */
+  readonly historyMaxVersions?: number;
   /** The most waiting inputs of the core. Messages beyond it are dropped, like in a network. Default 65,536. */
   readonly inputQueueMax: number;
 };

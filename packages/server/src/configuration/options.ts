@@ -267,7 +267,7 @@ export const options = {
     summary:
       'Compacts the oldest revisions when 80 % of the quota are in use, so that history never fills it.',
     reason:
-      'With `false`, history that nobody compacts ends in the alarm NOSPACE, as in etcd. Set it on all members, because a compaction by one applies to all.',
+      'It also compacts when the index of the history could take a quarter of the memory. With `false`, history that nobody compacts ends in the alarm NOSPACE, as in etcd. Set it on all members, because a compaction by one applies to all.',
   }),
   corruptionCheckInterval: option({
     name: 'corruption-check-interval',
