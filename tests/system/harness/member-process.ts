@@ -28,6 +28,8 @@ const stopTimeoutMs = 300_000;
 /** One `quorate serve` process that can be killed, paused and started again. */
 export class MemberProcess {
   readonly plan: MemberPlan;
+  /** The program of the next start, and its arguments before `serve`. By default this Node.js runs the sources. */
+  command: readonly [string, ...string[]] = [process.execPath, ...quorateArguments];
   #child: ChildProcess | null = null;
 
   constructor(plan: MemberPlan) {
@@ -68,9 +70,10 @@ export class MemberProcess {
   /** Starts the process, without waiting until it answers. */
   start(): void {
     assert(!this.isRunning, `${this.name} runs already`);
+    const [program, ...args] = this.command;
     const output = openSync(this.plan.logFile, 'a');
     try {
-      this.#child = spawn(process.execPath, [...quorateArguments, 'serve', ...this.plan.args], {
+      this.#child = spawn(program, [...args, 'serve', ...this.plan.args], {
         stdio: ['ignore', output, output],
         env: { ...process.env, ...this.plan.environment },
       });
