@@ -338,7 +338,7 @@ export class Caller implements PutCaller {
         const ended = call.signal === undefined ? signal : AbortSignal.any([signal, call.signal]);
         const { clock } = this.#settings;
         await this.#pauses.wait(call.deadlineMs - clock.nowMs(), ended);
-        const error = new QuorateError('deadline-exceeded', 'no session could be opened in time');
+        const error = this.endpoints.waitedTooLong('no session could be opened in time');
         this.#throwIfEnded(call, error);
         if (clock.nowMs() >= call.deadlineMs) throw error;
       }
@@ -441,7 +441,7 @@ export class Caller implements PutCaller {
   }: Pick<PreparedCall, 'deadlineMs' | 'signal'>): Promise<CallFailure | null> {
     const { clock, login } = this.#settings;
     const ended = new AbortController();
-    let failure: QuorateError | null = new QuorateError('deadline-exceeded', 'the login took too long');
+    let failure: QuorateError | null = this.endpoints.waitedTooLong('the login took too long');
     void login
       .renew((name, password) => this.#authenticate(name, password))
       .then((result) => {

@@ -1,4 +1,5 @@
 import type { OperationMethod, SessionStamp } from '@quorate/protocol';
+import type { MemberCondition } from './call-failure.ts';
 import type { TransportFailure } from './transport-failure.ts';
 
 /** Says who makes the calls. A connection sends the token as the metadata `token` with each of them. */
@@ -81,6 +82,8 @@ export interface Connection {
   readonly isReady: boolean;
   /** Whether `unary` can send a PUT_MANY now, which is an operation and no call. Default false. */
   readonly takesPutMany?: boolean;
+  /** What is known of the member without asking it. Only a connection within the process knows anything. */
+  condition?(): MemberCondition;
   /** Connects if necessary, and waits for that for at most `timeoutMs`. */
   connect(timeoutMs: number, signal: AbortSignal | undefined): Promise<ConnectResult>;
   /** Allows the next `connect` to make an attempt at once, even if the last attempt has just failed. */

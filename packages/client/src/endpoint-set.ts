@@ -3,6 +3,7 @@ import type { Settings } from './client-options.ts';
 import type { Connection } from './connection.ts';
 import type { Endpoint } from './endpoint.ts';
 import { NetworkConnection } from './network-connection.ts';
+import { QuorateError } from './quorate-error.ts';
 
 /** An endpoint with its connection and its state. */
 export type Route = {
@@ -72,6 +73,13 @@ export class EndpointSet {
     route.failures += 1;
     route.avoidUntilMs = clock.nowMs() + backoffDelayMs(route.failures, avoidance, random);
     if (this.routes[this.#current] === route) this.#current = (this.#current + 1) % this.routes.length;
+  }
+
+  /** The error of a call whose time ended while it waited for another call. It names the cause, if that is known. */
+  waitedTooLong(message: string): QuorateError {
+    const { member, trouble = null } = this.routes[this.#current]?.connection.condition?.() ?? {};
+    if (trouble === null) return new QuorateError('deadline-exceeded', message);
+    return new QuorateError('deadline-exceeded', `${member} ${trouble.cause}`, { hint: trouble.hint });
   }
 
   close(): void {

@@ -67,6 +67,10 @@ class MemberConnection extends LocalConnection {
     this.#member = member;
   }
 
+  condition(): { readonly member: string; readonly trouble: Trouble | null } {
+    return { member: `member ${this.#member.name}`, trouble: this.#member.trouble() };
+  }
+
   override unary(attempt: UnaryAttempt): Promise<UnaryResult> {
     return super.unary(attempt).then(this.#explainResult);
   }
@@ -91,8 +95,7 @@ class MemberConnection extends LocalConnection {
     result.ok ? result : { ok: false, failure: this.#explain(result.failure) };
 
   #explain(failure: TransportFailure): TransportFailure {
-    const condition = { member: `member ${this.#member.name}`, trouble: this.#member.trouble() };
-    const explained = { ...failure, condition };
+    const explained = { ...failure, condition: this.condition() };
     return explained;
   }
 }

@@ -54,11 +54,14 @@ test('names the members that it cannot reach, and is ready when a majority runs'
   await assert.rejects(watch.batches().next(), { code: 'no-leader', message: /cannot reach a majority/ });
   const renewal = a.client.renewLease(1n, { timeoutMs: 200 });
   await assert.rejects(renewal, { isOutage: true, message: /cannot reach a majority/ });
+  // The second write waits for the client session that the first one opens.
+  const first = a.client.put('first', 'value', patient);
+  await assert.rejects(a.client.put('second', 'value', { timeoutMs: 200 }), /cannot reach a majority/);
   assert.equal(isReady, false);
 
   await open('b', { members });
   await a.ready;
-  await a.client.put('key', 'value', patient);
+  await first;
 });
 
 test('is not ready if it is closed first, whether or not the program asks', async (context) => {
