@@ -58,7 +58,12 @@ async function threads(path: string, sources: Readonly<Record<string, string>>):
   const scripts: Record<string, string> = {};
   const starter = (): string => `import { Worker } from 'node:worker_threads';
     const scripts = ${JSON.stringify(scripts)};
-    export const startThread = (script, workerData) => new Worker(scripts[script], { workerData, eval: true });`;
+    export const startThread = (script, workerData) => new Worker(scripts[script], {
+      workerData,
+      eval: true,
+      // Node.js 22 would warn again in each thread that SQLite is experimental.
+      env: { ...process.env, NODE_NO_WARNINGS: '1' },
+    });`;
   for (const [name, input] of Object.entries(sources)) {
     const { output } = await build({
       ...sourceOptions,

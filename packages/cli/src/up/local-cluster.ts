@@ -184,7 +184,7 @@ export class LocalCluster {
       this.#line('Or with etcdctl:\n');
       const { ca, cert, key } = certificates;
       const files = `--cacert=${ca} --cert=${cert} --key=${key}`;
-      this.#line(`  ETCDCTL_API=3 etcdctl --endpoints=${endpoints} ${files} get greeting\n`);
+      this.#line(`  etcdctl --endpoints=${endpoints} ${files} get greeting\n`);
     }
     this.#line(`Ctrl-C stops the cluster. "quorate up" starts it again with the data in ${data}.\n`);
   }
