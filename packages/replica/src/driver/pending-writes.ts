@@ -38,6 +38,8 @@ const once = { once: true } as const;
 /** The limits of one batch of proposals, so that a forwarded batch fits into one message. */
 const batchMaxProposals = 1024;
 const batchMaxBytes = 1024 * 1024;
+/** More than an encoded compaction or alarm takes. */
+const compactionMaxBytes = 128;
 
 /**
  * The writes of this member's clients that have no answer yet.
@@ -99,10 +101,17 @@ export class PendingWrites {
     return this.#releasedBytes;
   }
 
-  /** Holds a write that was just added. */
+  /** Holds a write that was just added. It fails with `overloaded` if it leaves no place for the compaction. */
   hold(sequence: number, body: CommandBody): void {
     const write = this.#pending.get(sequence);
     if (write === undefined) return;
+    if (this.#pending.size >= this.#maxCount || this.#bytes + compactionMaxBytes > this.#maxBytes) {
+      this.#fail(
+        write,
+        new ReplicaError('overloaded', `${this.#held.size} writes are waiting for space already`),
+      );
+      return;
+    }
     this.#waiting.delete(write);
     this.#held.set(write, { sequence, body, bytes: write.data.length });
     this.#releasedBytes -= write.data.length;

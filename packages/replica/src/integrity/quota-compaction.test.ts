@@ -166,6 +166,18 @@ test('a held write has no effect if its deadline passes', async () => {
   assert.equal(await world.execute(leader, put('large', 20_000)), 'overloaded');
 });
 
+test('held writes leave a place for the compaction that they wait for', async () => {
+  await using world = await World.start({ members: 1, limits: { pendingProposalsMax: 2 } });
+  const { leader, cluster } = world;
+  await world.repeat(leader, 35, overwrite);
+  const writes = [1, 2].map(() => world.propose(leader, put('large', 20_000)));
+  const outcomes = await cluster.clock.finish(Promise.allSettled(writes));
+  assert.deepEqual(
+    outcomes.map(({ status }) => status),
+    ['fulfilled', 'rejected'],
+  );
+});
+
 test('a one-round-trip write that does not fit is left to the ordinary way', async () => {
   await using world = await World.start({ replication: 'nilext' });
   const { leader, cluster } = world;
