@@ -13,7 +13,7 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   dataDir: must('the path of a directory', isText),
   name: must('a string', isScalar),
   members: membersProblem,
-  joins: must('true or false', (value) => typeof value === 'boolean'),
+  joins: must('true or false', (value) => value === true || !value),
   listenClientUrls: must(
     "an array of URLs, such as ['http://127.0.0.1:2379']",
     (value) => Array.isArray(value) && value.every((url) => isText(url) || url instanceof URL),

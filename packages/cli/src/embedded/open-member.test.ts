@@ -6,6 +6,8 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@quorate/bench';
 import { type QuorateClient, QuorateError } from '@quorate/client';
+import { DataDirectory } from '@quorate/storage';
+import { NodeFileSystem } from '@quorate/storage/node';
 import type { EmbeddedMember } from './embedded-member.ts';
 import type { OpenMemberOptions } from './member-options.ts';
 import { openMember, restoreMember } from './open-member.ts';
@@ -102,6 +104,40 @@ test('says why it has stopped, and keeps the data of a member that has served', 
   const again = open('b', { members, joins: true }).then(async ({ ready }) => ready);
   await assert.rejects(again, { code: 'removed' });
   assert.ok((await readdir(join(directory, 'b'))).includes('identity.json'));
+});
+
+test('joins deletes the directory of another cluster only if no leader has written to it', async (context) => {
+  const { directory, members: three, open } = await setUp(context);
+  const members = { a: three.a, b: three.b };
+  const alone = await open('b', { engine: 'sqlite' });
+  await alone.ready;
+  await alone.client.put('key', 'value', patient);
+  await alone.close();
+  // As after a crash between the write and the mark.
+  const [fileSystem, path] = [new NodeFileSystem(), join(directory, 'b')];
+  const identity = await DataDirectory.identityOf(fileSystem, path);
+  assert.ok(identity !== null);
+  const files = await DataDirectory.open({ fileSystem, path, identity, random: { integer: () => 0 } });
+  await files.changeIdentity({ ...identity, unpublished: true });
+  await files.close();
+  const a = await open('a', { members: { a: members.a } });
+  await a.client.addMember([`http://${members.b}`], patient);
+  await assert.rejects(open('b', { members, joins: true, engine: 'sqlite' }));
+  const again = await open('b', { engine: 'sqlite' });
+  assert.equal((await again.client.get('key', patient))?.text(), 'value');
+
+  const dataDir = join(directory, 'founded-by-mistake');
+  await (await open('b', { dataDir, members: { b: three.b, c: three.c } })).close();
+  await (await open('b', { dataDir, members, joins: true })).ready;
+});
+
+test('a member that is alone keeps its address when it is opened without one', async (context) => {
+  const { members, open } = await setUp(context);
+  const first = await open('a', { members: { a: members.a }, engine: 'sqlite' });
+  await first.ready;
+  await first.close();
+  const second = await open('a', { engine: 'sqlite', joins: '' as never });
+  assert.deepEqual((await second.client.members(patient))[0]?.peerUrls, [`http://${members.a}`]);
 });
 
 test('ends loops over watches and leaders without an error when it is closed', async (context) => {

@@ -28,7 +28,7 @@ export async function startMember(given: OpenMemberOptions, surplus: unknown): P
   let member: EmbeddedMember | null = null;
   try {
     member = embed(server, configuration, options, words);
-    await settleAddress(server, member.client, configuration);
+    if (options.members !== undefined) await settleAddress(server, member.client, configuration);
     return member;
   } catch (error) {
     await (member ?? server).close();

@@ -1,4 +1,4 @@
-import { DataDirectory, type FileSystem } from '@quorate/storage';
+import { DataDirectory, type FileSystem, inspectLog } from '@quorate/storage';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { ask, findOwn, type JoinOptions } from './join-cluster.ts';
 
@@ -16,8 +16,9 @@ const answerTimeoutMs = 2_000;
  * A member that has lost its directory first starts as a founding member, and writes a new one before the others refuse
  * it. When it is then added again and told to join, this deletes that directory.
  *
- * Two conditions make that safe. The directory is unpublished, so its member has never served a client. And a committed
- * configuration has another member at this URL that has not run yet, and does not have the directory's member any more.
+ * Three conditions make that safe. The directory is unpublished. A committed configuration has another member at this URL
+ * that has not run yet, and does not have the directory's member any more. And the directory belongs to that cluster, which
+ * has all that it acknowledged, or no leader has written to it: a crash can leave a member unpublished that has served.
  * In every other case, also if nobody answers, the directory stays. Rejects with a StorageError.
  */
 export async function discardFalseStart(options: FalseStartOptions): Promise<void> {
@@ -29,12 +30,23 @@ export async function discardFalseStart(options: FalseStartOptions): Promise<voi
   const [peerUrl = ''] = initialAdvertisePeerUrls;
   const others = initialCluster.map((member) => member.peerUrl).filter((url) => url !== peerUrl);
   const answers = await Promise.all(others.map(async (url) => ask(url, options, { answerTimeoutMs })));
+  const isUnused = !(await hasEntriesOfLeader(fileSystem, dataDir));
   const isReplaced = answers.some((answer) => {
-    const added = 'description' in answer ? findOwn(answer.description, peerUrl) : null;
+    if (!('description' in answer)) return false;
+    if (!isUnused && answer.description.clusterId !== identity.clusterId) return false;
+    const added = findOwn(answer.description, peerUrl);
     if (added === null || added.isVoter || added.hasStarted) return false;
     return [added.address, ...added.peers].every(({ id }) => id !== identity.memberId);
   });
   if (!isReplaced) return;
   await DataDirectory.discard(fileSystem, dataDir);
   logger.info({}, `joining as a new member: deleted what a refused start had written to ${dataDir}`);
+}
+
+/** Whether the log may have more than its first entry, which names the founding members. */
+async function hasEntriesOfLeader(fileSystem: FileSystem, dataDir: string): Promise<boolean> {
+  for await (const { type, index } of inspectLog({ fileSystem, directory: `${dataDir}/log` })) {
+    if (type === 'damage' || (index ?? 0) > 1) return true;
+  }
+  return false;
 }
