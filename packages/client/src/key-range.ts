@@ -21,26 +21,27 @@ const none = new Uint8Array(0);
 const zero = Uint8Array.of(0);
 
 const inOptions = 'Give it in the options, which are the next argument.';
+const rangeAdvice = {
+  spellings: {
+    prefix: ['startsWith', 'keyPrefix'],
+    from: ['start', 'startKey', 'fromKey', 'begin', 'gte', 'gt'],
+    to: ['end', 'endKey', 'toKey', 'rangeEnd', 'until', 'lt', 'lte'],
+  },
+  instead: {
+    limit: inOptions,
+    keysOnly: inOptions,
+    order: inOptions,
+    sort: inOptions,
+    revision: inOptions,
+    startRevision: inOptions,
+    only: inOptions,
+    previous: inOptions,
+  },
+  notes: { from: 'The range includes it.', to: 'The range ends before it.' },
+};
 const rangeNames = new OptionNames<{ key?: Bytes; prefix?: Bytes; from?: Bytes; to?: Bytes }>(
   { key: true, prefix: true, from: true, to: true },
-  {
-    spellings: {
-      prefix: ['startsWith', 'keyPrefix'],
-      from: ['start', 'startKey', 'fromKey', 'begin', 'gte', 'gt'],
-      to: ['end', 'endKey', 'toKey', 'rangeEnd', 'until', 'lt', 'lte'],
-    },
-    instead: {
-      limit: inOptions,
-      keysOnly: inOptions,
-      order: inOptions,
-      sort: inOptions,
-      revision: inOptions,
-      startRevision: inOptions,
-      only: inOptions,
-      previous: inOptions,
-    },
-    notes: { from: 'The range includes it.', to: 'The range ends before it.' },
-  },
+  rangeAdvice,
 );
 
 /** For a function of one key, whose caller wants all keys with a prefix. */
@@ -75,8 +76,19 @@ export function checkRangeCall<Options extends object>(
   surplus: unknown,
 ): void {
   if (Object.is(range, options)) return;
-  checkRange(where, range);
+  checkRange(where, withoutOptions(range, options));
   names.check(where, options, surplus);
+}
+
+/** What a range has beside its bounds is not lost if the options have it too. */
+function withoutOptions(range: KeyRange, options: object): KeyRange {
+  if (typeof range !== 'object' || range === null || typeof options !== 'object') return range;
+  const isOption = (name: string): boolean => name in rangeAdvice.instead && name in Object(options);
+  for (const name in range) {
+    if (isOption(name))
+      return Object.fromEntries(Object.entries(range).filter(([each]) => !isOption(each))) as KeyRange;
+  }
+  return range;
 }
 
 /** Translates a range. Throws `invalid-argument` if `from` is not below `to`. */

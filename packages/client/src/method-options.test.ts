@@ -206,6 +206,17 @@ test('what correct programs pass is accepted in silence', async () => {
   assert.deepEqual(warnings, []);
 });
 
+test('an option in the wrong place is accepted if nothing is lost', async () => {
+  const client = await closedClient();
+  assert.equal(await refusalOf(client, 'putMany', [['k', 'v']], { ttlSeconds: 10, lease: 1n }), null);
+  assert.match(
+    (await refusalOf(client, 'putMany', [['k', 'v']], { ttlSeconds: 10, lease: 0n })) ?? '',
+    /createLease/,
+  );
+  assert.equal(await refusalOf(client, 'rangePage', { prefix: 'a', limit: 1 }, { limit: 1 }), null);
+  assert.match((await refusalOf(client, 'rangePage', { prefix: 'a', limit: 1 }, {})) ?? '', /next argument/);
+});
+
 test('one object of options may serve several calls, which warn once of what they ignore', async () => {
   const client = await closedClient();
   const shared = { signal: new AbortController().signal, timeoutMs: 1, ttlSeconds: 5 };

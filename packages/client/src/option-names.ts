@@ -104,6 +104,8 @@ export class OptionNames<Options extends object> {
     const { instead = {}, notes = {} } = this.#advice;
     const meant = this.#meantBy(name);
     if (meant !== null && !this.#rules.has(meant)) {
+      // One object may serve to make a lease and to write with it.
+      if (meant === 'ttlSeconds' && this.#rules.has('lease') && options['lease']) return null;
       return `${where} has no option ${path}${name}. ${instead[meant]}`;
     }
     if (meant !== null && options[meant] === undefined) {
