@@ -29,6 +29,11 @@ if (otherNode !== null) {
 /** The path of the Node.js that must run the command, or null if this one can. */
 async function chooseNode() {
   if (!isCheckout) {
+    if (!existsSync(here('../dist/main.js'))) {
+      throw new Error(
+        'the package was not built; install a git URL without --ignore-scripts, or a packed file',
+      );
+    }
     return isSupportedNode(process.versions.node) ? null : (await import('./pinned-node.js')).pinnedNode();
   }
   if (process.execArgv.includes(sourceCondition) && isSupportedNode(process.versions.node)) return null;

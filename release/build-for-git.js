@@ -1,9 +1,4 @@
-// The script `prepare`, which is the only one that npm runs before it packs a dependency from git. npm also runs it for
-// `npm ci` and `npx quorate` in a clone, where the sources run as they are and nothing needs to be built.
-import { realpathSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-
-const project = process.env.npm_config_local_prefix;
-const root = fileURLToPath(new URL('..', import.meta.url));
-
-if (project === undefined || realpathSync(project) !== realpathSync(root)) await import('./build.ts');
+// To install a git URL, npm runs `npm install` in a temporary clone with this variable, and packs the clone without running
+// `prepack`. So this is the script `prepare` of a workspace. As one of the root, it would also be in the packed file, where npm
+// warns of it. A developer's clone runs the sources as they are, and needs no build.
+if (process.env._PACOTE_NO_PREPARE_ !== undefined) await import('./build.ts');

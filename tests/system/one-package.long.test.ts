@@ -124,7 +124,11 @@ test('the package is small, needs no other, and has no install script', async ()
   assert.ok(sizes.reduce((sum, size) => sum + size) <= 12_000_000);
   const lock = JSON.parse(await readFile(join(modules, '.package-lock.json'), 'utf8'));
   assert.deepEqual(Object.keys(lock.packages), ['node_modules/quorate']);
-  assert.equal(lock.packages['node_modules/quorate'].hasInstallScript, undefined);
+  const { scripts } = JSON.parse(await readFile(join(modules, 'quorate/package.json'), 'utf8'));
+  assert.deepEqual(
+    Object.keys(scripts).filter((name) => /install$|^prepare$/.test(name)),
+    [],
+  );
 });
 
 test('npm install -g and npx give the command', async () => {
