@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AuthUserAddRequest } from '@quorate/protocol';
+import { GuardedMember } from '../testing/guarded-member.ts';
 import { TestFrontend } from '../testing/test-frontend.ts';
 
 test('a client with a user learns that authentication is off', async () => {
@@ -42,4 +43,33 @@ test('a password reaches the log only as a hash, even if the client sends a hash
     assert.match(text, /"hashedPassword":"\$scrypt\$/);
     assert.doesNotMatch(text, /secret|made by the client/);
   }
+});
+
+test('a user may have an empty password, and a change to an empty one leaves the user without any', async () => {
+  await using member = await GuardedMember.open();
+  const { auth } = member.frontend.client;
+  const logIn = async (password: string): Promise<unknown> => auth.authenticate({ name: 'bob', password });
+  const change = async (password: string, hashedPassword = ''): Promise<unknown> =>
+    auth.userChangePassword({ name: 'bob', password, hashedPassword }, member.root);
+  await auth.userAdd(AuthUserAddRequest.create({ name: 'bob' }), member.root);
+  assert.match(member.frontend.member.logger.lines.join(), /every client can log in as this user/);
+  await logIn('');
+  await assert.rejects(logIn('guess'), /authentication failed/);
+  await change('secret');
+  await assert.rejects(logIn(''), /authentication failed/);
+  await assert.rejects(change('', 'made by the client'), /has a hash but no password/);
+  await logIn('secret');
+  await change('');
+  for (const password of ['', 'secret']) await assert.rejects(logIn(password), /authentication failed/);
+});
+
+test('the role root is shown with the permission for all keys', async () => {
+  await using frontend = await TestFrontend.open();
+  const { auth } = frontend.client;
+  await auth.roleAdd({ name: 'root' });
+  const { perm } = await auth.roleGet({ role: 'root' });
+  assert.deepEqual(
+    perm.map(({ permType, key, rangeEnd }) => [permType, [...key], [...rangeEnd]]),
+    [[2, [], [0]]],
+  );
 });

@@ -1,13 +1,16 @@
 import { randomBytes } from 'node:crypto';
 import { type Permissions, StoreError, thisMember } from '@quorate/kv';
 import {
+  auth as authMessages,
   type AuthChange,
   type AuthenticateRequest,
   authService,
   type AuthUserAddRequest,
+  type AuthUserChangePasswordRequest,
   type ResponseHeader,
 } from '@quorate/protocol';
 import type { Authentication } from '../authentication/authentication.ts';
+import { AuthenticationError } from '../authentication/authentication-error.ts';
 import { type HandledMethod, unary } from './api-method.ts';
 import type { CallContext } from './call-context.ts';
 import { authFailure } from './error-table.ts';
@@ -17,6 +20,11 @@ import { headerAt, type Member } from './member.ts';
 const tokenKeyBytes = 32;
 
 const { methods } = authService;
+
+/** What the role `root` permits, whatever was granted to it, as etcd spells it. */
+const rootPermissions: Permissions = [
+  { permType: authMessages.Permission_Type.READWRITE, key: new Uint8Array(0), rangeEnd: new Uint8Array(1) },
+];
 
 /** etcd's Auth service: users, their roles, what roles may do, and how users log in. */
 export function authMethods(member: Member, authentication: Authentication): readonly HandledMethod[] {
@@ -58,11 +66,18 @@ function userMethods(
   return [
     unary(methods.userAdd, async (request, context) => {
       const userAdd = { ...request, password: '', hashedPassword: await firstHash(authentication, request) };
-      return change({ $case: 'userAdd', userAdd }, context);
+      const response = await change({ $case: 'userAdd', userAdd }, context);
+      if (request.password === '' && userAdd.hashedPassword !== '') {
+        member.logger.warn(
+          { user: request.name },
+          'a user was added with an empty password, so every client can log in as this user; if it is meant for a certificate, add it with --no-password',
+        );
+      }
+      return response;
     }),
-    unary(methods.userChangePassword, async ({ name, password }, context) => {
-      const hashedPassword = await authentication.passwords.hash(password);
-      const userChangePassword = { name, password: '', hashedPassword };
+    unary(methods.userChangePassword, async (request, context) => {
+      const hashedPassword = await nextHash(authentication, request);
+      const userChangePassword = { name: request.name, password: '', hashedPassword };
       return change({ $case: 'userChangePassword', userChangePassword }, context);
     }),
     unary(methods.userDelete, async (userDelete, context) =>
@@ -141,12 +156,28 @@ async function logIn(
   return tokens.issue({ user: name, revision });
 }
 
-/** The hash of a new user's password. Empty for one who logs in with a certificate only. */
+/**
+ * The hash of a new user's password. Empty for one who logs in with a certificate only. As in etcd, an empty password
+ * is a password like any other here.
+ */
 async function firstHash(
   { passwords }: Authentication,
   { password, options }: AuthUserAddRequest,
 ): Promise<string> {
   return options?.noPassword === true ? '' : passwords.hash(password);
+}
+
+/** The hash of a changed password. As in etcd, a change to an empty password leaves the user without one. */
+async function nextHash(
+  { passwords }: Authentication,
+  { password, hashedPassword }: AuthUserChangePasswordRequest,
+): Promise<string> {
+  if (password !== '') return passwords.hash(password);
+  if (hashedPassword === '') return '';
+  throw new AuthenticationError(
+    'empty-password',
+    'the request has a hash but no password; send the password, because members make their own hashes',
+  );
 }
 
 function rolesOf({ store }: Member, user: string): readonly string[] {
@@ -158,5 +189,5 @@ function rolesOf({ store }: Member, user: string): readonly string[] {
 function permissionsOf({ store }: Member, role: string): Permissions {
   const permissions = store.auth.roles.get(role);
   if (permissions === undefined) throw new StoreError('role-not-found');
-  return permissions;
+  return role === 'root' ? rootPermissions : permissions;
 }

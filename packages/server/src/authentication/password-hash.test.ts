@@ -23,10 +23,12 @@ test('a hash says its cost, so that it is valid after the cost was raised', asyn
   assert.match(await raised.hash('secret'), /^\$scrypt\$ln=15,/);
 });
 
-test('an empty password is refused for a new user; a short one is not', async () => {
+test('an empty password matches its own hash, and not a user without a password', async () => {
   const hashes = new PasswordHashes(cheap);
-  await assert.rejects(hashes.hash(''), { code: 'empty-password' });
-  await hashes.hash('a');
+  const hash = await hashes.hash('');
+  assert.equal(await hashes.verify({ user: 'alice', password: '', hash }), true);
+  assert.equal(await hashes.verify({ user: 'alice', password: 'a', hash }), false);
+  assert.equal(await hashes.verify({ user: 'alice', password: '', hash: null }), false);
 });
 
 test('a user who does not exist costs as much as one who does, and the queue has an end', async () => {

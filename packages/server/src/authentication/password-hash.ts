@@ -44,13 +44,10 @@ export class PasswordHashes {
   }
 
   /**
-   * Hashes the password of a new user. Refuses only an empty one (`empty-password`): scripts that create users for etcd
-   * may use short ones, and `LoginAttempts` keeps strangers from trying many.
+   * Hashes any password: scripts that create users for etcd may use short or empty ones, and `LoginAttempts` keeps
+   * strangers from trying many.
    */
   async hash(password: string): Promise<string> {
-    if (password === '') {
-      throw new AuthenticationError('empty-password', 'the password is empty; choose one');
-    }
     const salt = randomBytes(saltBytes);
     const cost = this.#cost;
     return encode({ cost, salt, hash: await this.#derive(password, salt, cost) });
