@@ -1,3 +1,4 @@
+import { toKeyRange } from '@quorate/kv';
 import {
   Compare,
   Compare_CompareResult as Result,
@@ -78,13 +79,19 @@ export class OwnershipQueue {
   }
 
   /**
-   * Resolves when the place is the first, with the header of that read. Rejects with `waiting.failure`, or if the place
-   * is lost.
+   * Resolves when the place is the first, with the header of that read. Rejects with `waiting.failure`, if the place
+   * is lost, or if the user may no longer read the queue and write the key of the place.
    */
   async awaitTurn(place: Place, waiting: WaitingCall): Promise<ResponseHeader | undefined> {
+    const { key, rangeEnd } = this.range;
+    waiting.requirePermission(
+      (rights) =>
+        rights.mayRead(toKeyRange(key, rangeEnd)) && rights.mayWrite(toKeyRange(place.key, noBytes)),
+    );
     for (;;) {
       if (waiting.failure !== null) throw waiting.failure;
       await this.#member.linearize(waiting.call());
+      waiting.checkPermission();
       const { header, kvs } = this.#member.store.range(
         RangeRequest.create({
           ...this.range,

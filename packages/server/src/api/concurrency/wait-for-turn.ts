@@ -1,3 +1,4 @@
+import { thisMember } from '@quorate/kv';
 import type { ResponseHeader } from '@quorate/protocol';
 import type { Member } from '../member.ts';
 import type { OwnershipQueue, Place } from './ownership-queue.ts';
@@ -26,8 +27,10 @@ export async function waitForTurn(
     return await queue.awaitTurn(place, waiting);
   } catch (error) {
     const isKept = waiting.failure?.status === 'unavailable';
+    // The user may have lost the permission to delete the key, which would then block everybody behind it.
+    const call = { ...waiting.uninterruptibleCall(), author: thisMember };
     // If giving up fails, the place ends with its lease. The caller gets the first error.
-    if (!isKept) await queue.leave(place, waiting.uninterruptibleCall()).catch(() => undefined);
+    if (!isKept) await queue.leave(place, call).catch(() => undefined);
     throw waiting.failure ?? error;
   }
 }

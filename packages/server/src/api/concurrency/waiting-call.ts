@@ -1,13 +1,15 @@
+import { type Rights, StoreError } from '@quorate/kv';
 import type { Author } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import { ApiError } from '../api-error.ts';
 import type { CallContext } from '../call-context.ts';
-import { replicaFailure } from '../error-table.ts';
+import { replicaFailure, toApiError } from '../error-table.ts';
 import type { Member } from '../member.ts';
 
 /**
- * All waiting calls. Ends them when the server stops. The calls do not listen to the signal `stopping` themselves,
- * because adding a listener takes time in proportion to the number of listeners: a minute in all for 30,000 calls.
+ * All waiting calls. Ends them when the server stops, or when their users lose the permission. The calls do not listen
+ * to the signal `stopping` themselves, because adding a listener takes time in proportion to the number of listeners: a
+ * minute in all for 30,000 calls.
  */
 export class WaitingCalls {
   readonly #member: Member;
@@ -17,7 +19,10 @@ export class WaitingCalls {
   constructor(member: Member, stopping: AbortSignal) {
     this.#member = member;
     this.#stopping = stopping;
+    // The state machine is in the middle of a command when it calls the listener.
+    const unsubscribe = member.store.auth.onChange(() => queueMicrotask(() => this.#endForbidden()));
     const stop = (): void => {
+      unsubscribe();
       for (const waiting of this.#waiting) waiting.end(replicaFailure('stopped'));
     };
     stopping.addEventListener('abort', stop, { once: true });
@@ -30,11 +35,23 @@ export class WaitingCalls {
     if (this.#stopping.aborted) waiting.end(replicaFailure('stopped'));
     return waiting;
   }
+
+  #endForbidden(): void {
+    for (const waiting of this.#waiting) {
+      try {
+        waiting.checkPermission();
+      } catch (error) {
+        const refusal = toApiError(error);
+        if (refusal === null) throw error;
+        waiting.end(refusal);
+      }
+    }
+  }
 }
 
 /**
  * A call that may last until the client's own deadline. `signal` is aborted when the client cancels it, at the
- * deadline, or when the server stops. `failure` says which.
+ * deadline, when the permission is revoked, or when the server stops. `failure` says which.
  */
 export class WaitingCall {
   readonly signal: AbortSignal;
@@ -43,6 +60,7 @@ export class WaitingCall {
   readonly #context: CallContext;
   readonly #release: () => void;
   #reason: ApiError | null = null;
+  #isPermitted: ((rights: Rights) => boolean) | null = null;
 
   constructor(member: Member, context: CallContext, closed: () => void) {
     this.#member = member;
@@ -70,6 +88,18 @@ export class WaitingCall {
   /** Why the waiting is over, or null while it goes on. */
   get failure(): ApiError | null {
     return this.#reason;
+  }
+
+  /** Says what the user needs from now on. A change of users or roles that takes it away ends the waiting. */
+  requirePermission(isPermitted: (rights: Rights) => boolean): void {
+    this.#isPermitted = isPermitted;
+  }
+
+  /** Throws `permission-denied` or `auth-revision-old` if the user does not have what is required. */
+  checkPermission(): void {
+    if (this.#isPermitted === null || this.#isPermitted(this.#member.store.auth.rightsOf(this.author)))
+      return;
+    throw new StoreError('permission-denied');
   }
 
   /** For a request to the replica that can be abandoned when the waiting is over. */
