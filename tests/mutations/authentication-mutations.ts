@@ -2,6 +2,10 @@ import { type Mutation, tests } from './mutation.ts';
 
 const folder = 'packages/server/src/authentication';
 const access = 'packages/server/src/api/access/access-control.ts';
+const api = 'packages/server/src/api';
+const leaseRights = `${api}/access/lease-rights.ts`;
+const leaseTests = tests(`${api}/access/lease-rights.test.ts`);
+const waitingTests = tests(`${api}/concurrency/waiting-call.test.ts`);
 const accessTests = tests('packages/server/src/api/access/access-control.test.ts');
 
 /** Faults in how a member finds out who somebody is, and whether this user may call a method. */
@@ -41,6 +45,42 @@ export const authenticationMutations: readonly Mutation[] = [
       },
     ],
     detectors: [accessTests],
+  },
+  {
+    name: 'stream-ends-with-its-token',
+    fault: 'a watch or a keep-alive stream ends when its token expires',
+    edits: [{ file: access, find: 'stream.rule.endsWithToken === true', replace: 'true' }],
+    detectors: [accessTests],
+  },
+  {
+    name: 'renewal-by-anybody',
+    fault: 'a user keeps alive the keys of others',
+    edits: [{ file: leaseRights, find: '!rights.mayWrite(only(key))', replace: 'false' }],
+    detectors: [leaseTests],
+  },
+  {
+    name: 'renewal-by-old-permissions',
+    fault: 'a member that is behind renews a lease for a user who has lost the permission',
+    edits: [{ file: leaseRights, find: '  await member.linearize(call, () => []);\n', replace: '' }],
+    detectors: [leaseTests],
+  },
+  {
+    name: 'leases-listed-for-anybody',
+    fault: 'a user lists the leases of others',
+    edits: [{ file: leaseRights, find: 'else isAll = false;', replace: '' }],
+    detectors: [leaseTests],
+  },
+  {
+    name: 'forbidden-place-stays',
+    fault: 'the key of a waiting user who has lost the permission blocks the lock',
+    edits: [
+      {
+        file: `${api}/concurrency/wait-for-turn.ts`,
+        find: 'author: thisMember }',
+        replace: 'author: waiting.author }',
+      },
+    ],
+    detectors: [waitingTests],
   },
   {
     name: 'key-for-tokens-in-backups',

@@ -1,6 +1,7 @@
 import { type Key, type SlicedRead, toBytes } from '@quorate/kv';
 import { leasesService, type LeaseSummary } from '@quorate/protocol';
 import type { LeaseTime } from '@quorate/replica';
+import { mayReadAllKeys, mayReadKey, visibleLeases } from './access/lease-rights.ts';
 import { type HandledMethod, unary } from './api-method.ts';
 import type { CallContext } from './call-context.ts';
 import { listQueues } from './concurrency/queue-list.ts';
@@ -11,22 +12,44 @@ import { headerAt, type Member } from './member.ts';
 const keysMax = 10;
 /** How many keys are looked at in one turn. */
 const stepKeys = 1_000;
+/** The most leases whose times the leader is asked for at once. */
+const askedMax = 10_000;
 
 /** Quorate's own Leases service, which the console calls. */
 export function leaseListMethods(member: Member): readonly HandledMethod[] {
   const { methods } = leasesService;
   return [
     unary(methods.list, async ({ limit }, context) => {
-      const times = await member.leases.times({ ids: [], soonest: listLimit(limit) }, context);
-      await member.linearize(context);
+      const { total, times } = await soonestVisible(member, listLimit(limit), context);
       const leases = await member.readTurns.run(summaries(member, times, context), context);
-      return { header: headerAt(member, member.store.revision), total: member.store.sizes.leases, leases };
+      return { header: headerAt(member, member.store.revision), total, leases };
     }),
     unary(methods.queues, async ({ limit }, context) => {
       const { total, queues } = await listQueues(member, listLimit(limit), context);
       return { header: headerAt(member, member.store.revision), total, queues };
     }),
   ];
+}
+
+/** The leases that end first among those that the user may see. `total` also counts those beyond `limit`. */
+async function soonestVisible(
+  member: Member,
+  limit: number,
+  context: CallContext,
+): Promise<{ readonly total: number; readonly times: readonly LeaseTime[] }> {
+  await member.linearize(context);
+  const rights = member.store.auth.rightsOf(context.author);
+  if (mayReadAllKeys(rights)) {
+    const times = await member.leases.times({ ids: [], soonest: limit }, context);
+    return { total: member.store.sizes.leases, times };
+  }
+  const { ids } = await member.readTurns.run(visibleLeases(member, rights), context);
+  let times: readonly LeaseTime[] = [];
+  for (let start = 0; start < ids.length; start += askedMax) {
+    const more = await member.leases.times({ ids: ids.slice(start, start + askedMax), soonest: 0 }, context);
+    times = [...times, ...more].sort((one, other) => one.remainingMs - other.remainingMs).slice(0, limit);
+  }
+  return { total: ids.length, times };
 }
 
 /** Leaves out leases that have ended. */
@@ -36,7 +59,7 @@ function* summaries(
   { author }: CallContext,
 ): SlicedRead<LeaseSummary[]> {
   const rights = store.auth.rightsOf(author);
-  const mayReadAll = rights.mayRead({ start: '', end: null });
+  const mayReadAll = mayReadAllKeys(rights);
   const listed: LeaseSummary[] = [];
   let looked = 0;
   for (const { id, remainingMs } of times) {
@@ -47,7 +70,7 @@ function* summaries(
     for (const key of mayReadAll ? [] : lease.keys) {
       looked += 1;
       if (looked % stepKeys === 0) yield;
-      if (!rights.mayRead({ start: key, end: `${key}\0` })) continue;
+      if (!mayReadKey(rights, key)) continue;
       keyCount += 1;
       if (keys.length < keysMax) keys.push(key);
     }

@@ -1,4 +1,4 @@
-import { type Lease, StoreError, toBytes, toKeyRange } from '@quorate/kv';
+import { type Lease, StoreError, toBytes } from '@quorate/kv';
 import {
   expiringService,
   type LeaseKeepAliveRequest,
@@ -8,6 +8,7 @@ import {
   type LeaseTimeToLiveResponse,
   PutRequest,
 } from '@quorate/protocol';
+import { mayReadKey, renewableLeases, visibleLeases } from './access/lease-rights.ts';
 import { batchStream, type HandledMethod, unary } from './api-method.ts';
 import type { CallContext } from './call-context.ts';
 import { completeHeader, headerAt, type Member } from './member.ts';
@@ -31,8 +32,10 @@ export function leaseMethods(member: Member): readonly HandledMethod[] {
     unary(methods.leaseTimeToLive, async (request, context) => timeToLive(member, request, context)),
     unary(methods.leaseLeases, async (_request, context) => {
       await member.linearize(context);
-      const leases = [...member.store.leases()].map(({ id }) => ({ ID: id }));
-      return { header: headerAt(member, member.store.revision), leases };
+      const rights = member.store.auth.rightsOf(context.author);
+      const { isAll, ids } = await member.readTurns.run(visibleLeases(member, rights), context);
+      if (!isAll) throw new StoreError('permission-denied');
+      return { header: headerAt(member, member.store.revision), leases: ids.map((ID) => ({ ID })) };
     }),
     unary(expiringService.methods.put, async ({ key, value, ttl, lease, prevKv }, context) => {
       const put = PutRequest.create({ key, value, lease, prevKv });
@@ -45,7 +48,7 @@ export function leaseMethods(member: Member): readonly HandledMethod[] {
 
 /**
  * Answers in the order of the requests, as etcd does. Leases that need not wait are renewed together. A lease that must
- * wait delays those behind it, and none before it.
+ * wait delays those behind it, and none before it. A lease that the user may not renew ends the stream.
  */
 async function* keepAlive(
   member: Member,
@@ -53,7 +56,9 @@ async function* keepAlive(
   context: StreamContext,
 ): AsyncGenerator<readonly LeaseKeepAliveResponse[]> {
   for await (const batch of requests) {
-    for (let ids = batch.map(({ ID }) => ID); ids.length > 0; ) {
+    const asked = batch.map(({ ID }) => ID);
+    const permitted = await renewableLeases(member, asked, context.call());
+    for (let ids = permitted; ids.length > 0; ) {
       // Read the revision before the renewal. A lease may have ended by a later revision (etcd's rule).
       const header = headerAt(member, member.store.revision);
       const ttls = await member.leases.renewAtOnce(ids, context.call());
@@ -68,6 +73,7 @@ async function* keepAlive(
       }
       ids = ids.slice(waiting.length);
     }
+    if (permitted.length < asked.length) throw new StoreError('permission-denied');
   }
 }
 
@@ -80,8 +86,7 @@ async function renew(member: Member, ID: bigint, context: StreamContext): Promis
 function keysFor({ store }: Member, { keys }: Lease, { author }: CallContext): Uint8Array[] {
   const rights = store.auth.rightsOf(author);
   for (const key of keys) {
-    if (!rights.mayRead(toKeyRange(toBytes(key), new Uint8Array(0))))
-      throw new StoreError('permission-denied');
+    if (!mayReadKey(rights, key)) throw new StoreError('permission-denied');
   }
   return [...keys].sort().map(toBytes);
 }

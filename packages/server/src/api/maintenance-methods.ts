@@ -1,4 +1,9 @@
-import { type AlarmMember, maintenanceService } from '@quorate/protocol';
+import { thisMember } from '@quorate/kv';
+import {
+  type AlarmMember,
+  AlarmRequest_AlarmAction as AlarmAction,
+  maintenanceService,
+} from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
 import { alarmName } from './alarm-name.ts';
 import { ApiError } from './api-error.ts';
@@ -14,7 +19,11 @@ export function maintenanceMethods(member: Member): readonly HandledMethod[] {
   return [
     unary(methods.status, async () => status(member)),
     unary(methods.alarm, async (request, context) => {
-      const { alarm } = await execute(member, { $case: 'alarm', alarm: request }, context);
+      // The state machine knows only users, and the owner of any client certificate may list alarms.
+      const { deadlineMs, signal, caller } = context;
+      const call =
+        request.action === AlarmAction.GET ? { deadlineMs, signal, caller, author: thisMember } : context;
+      const { alarm } = await execute(member, { $case: 'alarm', alarm: request }, call);
       return completeHeader(member, alarm);
     }),
     // Like etcd's, the responses of Defragment and MoveLeader have no header.

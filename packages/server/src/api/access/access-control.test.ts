@@ -3,8 +3,11 @@ import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { test } from 'node:test';
 import {
-  auth,
+  type Author,
   AuthUserAddRequest,
+  clusterService,
+  electionService,
+  fastWritesService,
   kvService,
   LeaseKeepAliveRequest,
   leaseService,
@@ -23,10 +26,12 @@ import {
 } from '@quorate/protocol';
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
+import { GuardedMember, type Login } from '../../testing/guarded-member.ts';
 import { SoloMember } from '../../testing/solo-member.ts';
 import { methodDescriptions } from '../api.ts';
-import { TestFrontend } from '../../testing/test-frontend.ts';
+import type { TestFrontend } from '../../testing/test-frontend.ts';
 import { until } from '../../testing/until.ts';
+import { StreamContext } from '../stream-context.ts';
 import { AccessControl } from './access-control.ts';
 import { accessRules } from './access-rules.ts';
 
@@ -37,50 +42,6 @@ const bytes = (text: string): Uint8Array => Buffer.from(text);
 const put = (key: string, fields: Partial<PutRequest> = {}): PutRequest =>
   PutRequest.create({ key: bytes(key), ...fields });
 const get = (key: string): RangeRequest => RangeRequest.create({ key: bytes(key) });
-
-/** The headers of somebody who has logged in. */
-type Login = { readonly metadata: { readonly token: string } };
-
-/** A member with the users `root`, and `ada`, who may read and write keys that begin with `ada/`. */
-class GuardedMember implements AsyncDisposable {
-  readonly frontend: TestFrontend;
-  readonly root: Login;
-  readonly ada: Login;
-
-  static async open(): Promise<GuardedMember> {
-    const frontend = await TestFrontend.open();
-    const { client } = frontend;
-    await client.kv.put(put('secret', { value: bytes('x') }));
-    for (const name of ['root', 'ada']) {
-      await client.auth.userAdd(AuthUserAddRequest.create({ name, password: `password of ${name}` }));
-    }
-    await client.auth.userGrantRole({ user: 'root', role: 'root' });
-    await client.auth.roleAdd({ name: 'team' });
-    const perm = {
-      permType: auth.Permission_Type.READWRITE,
-      key: bytes('ada/'),
-      rangeEnd: bytes('ada0'),
-    };
-    await client.auth.roleGrantPermission({ name: 'team', perm });
-    await client.auth.userGrantRole({ user: 'ada', role: 'team' });
-    await client.auth.authEnable({});
-    const logIn = async (name: string): Promise<Login> => {
-      const { token } = await client.auth.authenticate({ name, password: `password of ${name}` });
-      return { metadata: { token } };
-    };
-    return new GuardedMember(frontend, await logIn('root'), await logIn('ada'));
-  }
-
-  private constructor(frontend: TestFrontend, root: Login, ada: Login) {
-    this.frontend = frontend;
-    this.root = root;
-    this.ada = ada;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.frontend[Symbol.asyncDispose]();
-  }
-}
 
 test('it is declared for every method who may call it', () => {
   const paths = methodDescriptions.map(({ path }) => path);
@@ -492,6 +453,80 @@ test('streams end with the login of their user, and when logins become necessary
   const anonymous = await openAll();
   await client.auth.authEnable({});
   for (const endOf of anonymous) assert.equal(await endOf(), ended);
+});
+
+test('streams outlive their token, but not their password; only those that carry single calls end with it', async () => {
+  await using member = await GuardedMember.open();
+  const { client, member: solo } = member.frontend;
+  const clock = new ManualClock();
+  let claims: Author | null = { user: 'ada', revision: solo.store.auth.revision };
+  let uses = 0;
+  const verify = (): Author | null => {
+    uses += 1;
+    return claims;
+  };
+  const access = new AccessControl({ member: solo, tokens: { verify }, clock, certifiedNameOf: () => null });
+  const open = async ({ path }: { readonly path: string }): Promise<StreamContext> => {
+    const call = {
+      timeoutMs: null,
+      signal: new AbortController().signal,
+      connection: {},
+      metadata: () => 'token',
+    };
+    const context = new StreamContext(call, solo.clock, { timeoutMaxMs: 300_000, answerReserveMs: 0 });
+    await access.identify(path, context, context.call());
+    await access.admitStream(path, context);
+    return context;
+  };
+  const streams = await Promise.all(
+    [
+      watchService.methods.watch,
+      leaseService.methods.leaseKeepAlive,
+      electionService.methods.observe,
+      operationsService.methods.execute,
+      fastWritesService.methods.record,
+    ].map(open),
+  );
+  const ended = (): readonly boolean[] => streams.map(({ failure }) => failure !== null);
+  uses = 0;
+  await clock.advance(5_000);
+  assert.equal(uses, streams.length, 'an open stream keeps a simple token valid');
+  claims = null;
+  await clock.advance(60_000);
+  assert.deepEqual(ended(), [false, false, false, true, true]);
+  await client.auth.userChangePassword({ name: 'ada', password: 'new', hashedPassword: '' }, member.root);
+  assert.deepEqual(ended(), [true, true, true, true, true]);
+  access.close();
+});
+
+test('a certificate whose name is no user shows status, members and alarms, and nothing else', async () => {
+  await using member = await GuardedMember.open();
+  const { client, member: solo, clock } = member.frontend;
+  const tokens = { verify: () => ({ user: 'probe', revision: 1 }) };
+  const access = new AccessControl({ member: solo, tokens, clock, certifiedNameOf: () => 'probe' });
+  const admitted = async (token: string | null): Promise<readonly string[]> => {
+    const paths: string[] = [];
+    for (const [path, { needs }] of accessRules) {
+      if (needs === 'nothing') continue;
+      const caller = { metadata: () => token, connection: {}, author: undefined };
+      const call = { deadlineMs: clock.monotonicMs() + 300_000 };
+      await access.identify(path, caller, call);
+      await access.admit(path, caller.author, call).then(
+        () => paths.push(path),
+        (error: unknown) => assert.match(String(error), /has no permission/),
+      );
+    }
+    return paths;
+  };
+  const { alarm, status } = maintenanceService.methods;
+  assert.deepEqual(await admitted(null), [clusterService.methods.memberList.path, alarm.path, status.path]);
+  assert.deepEqual(await admitted('of a deleted user'), []);
+  await client.maintenance.alarm({ action: 0, memberID: 0n, alarm: 0 }, member.ada);
+  await assert.rejects(
+    client.maintenance.alarm({ action: 1, memberID: 1n, alarm: 1 }, member.ada),
+    /permission denied/,
+  );
+  access.close();
 });
 
 test('the audit log hears of every call, with who made it and how it ended', async () => {

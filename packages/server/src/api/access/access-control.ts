@@ -20,7 +20,11 @@ export type AccessControlOptions = {
 /** The part of a call that says who calls. */
 type Caller = Pick<IncomingCall, 'metadata' | 'connection' | 'login'>;
 
-type OpenStream = { readonly rule: AccessRule; readonly token: string | null };
+/** `token` is null if the stream has none, or if it has expired. */
+type OpenStream = { readonly rule: AccessRule; token: string | null };
+
+/** Somebody who is known by a client certificate. There may be no user of that name. */
+type CertifiedAuthor = Author & { readonly isCertified: true };
 
 /** How often the tokens of open streams are looked at again. */
 const sweepIntervalMs = 5_000;
@@ -119,7 +123,7 @@ export class AccessControl {
     return !hasLoggedIn && this.#options.certifiedNameOf(caller.connection) === null;
   }
 
-  async #authorOf(caller: Caller, call: Call): Promise<Author> {
+  async #authorOf(caller: Caller, call: Call): Promise<Author | CertifiedAuthor> {
     const { tokens, member, certifiedNameOf } = this.#options;
     const { auth } = member.store;
     if (caller.login !== undefined) return caller.login;
@@ -127,7 +131,7 @@ export class AccessControl {
     if (token === null) {
       const user = certifiedNameOf(caller.connection);
       if (user === null) throw authFailure('not-logged-in');
-      return { user, revision: auth.revision };
+      return { user, revision: auth.revision, isCertified: true };
     }
     // The key for tokens, or the user, may be newer than the latest command that this member has applied.
     if (auth.tokenKey === null) await this.#catchUp(call);
@@ -139,6 +143,7 @@ export class AccessControl {
 
   #check(rule: AccessRule, author: Author | undefined): void {
     const { auth } = this.#options.member.store;
+    if (rule.takesAnyCertificate === true && author !== undefined && 'isCertified' in author) return;
     if (rule.needs === 'login') auth.rightsOf(author);
     else if (rule.needs === 'root') auth.requireRoot(author);
   }
@@ -158,15 +163,16 @@ export class AccessControl {
   #sweepLater(): Timer {
     return this.#options.clock.setTimer(sweepIntervalMs, () => {
       this.#sweepTimer = this.#streams.size === 0 ? null : this.#sweepLater();
-      for (const [context, { token }] of this.#streams) {
-        if (context.author !== undefined && token !== null) void this.#endOutdated(context, token);
-      }
+      for (const [context, stream] of this.#streams) void this.#useToken(context, stream);
     });
   }
 
-  /** An open stream counts as a use of its token. A token with a fixed end ends its streams. */
-  async #endOutdated(context: StreamContext, token: string): Promise<void> {
-    if ((await this.#options.tokens.verify(token)) === null) context.fail(authFailure('login-ended'));
+  /** An open stream counts as a use of its token, which keeps a simple token valid. */
+  async #useToken(context: StreamContext, stream: OpenStream): Promise<void> {
+    if (context.author === undefined || stream.token === null) return;
+    if ((await this.#options.tokens.verify(stream.token)) !== null) return;
+    stream.token = null;
+    if (stream.rule.endsWithToken === true) context.fail(authFailure('login-ended'));
   }
 }
 

@@ -31,6 +31,13 @@ export type AccessRule = {
    * - `latest`: it catches up for each call.
    */
   readonly knowing: 'anything' | 'start' | 'latest';
+  /** A client certificate is enough even if no user has its name. Health checks have such certificates. */
+  readonly takesAnyCertificate?: true;
+  /**
+   * The stream ends when its token expires. Other streams outlive their token, because etcd's clients do not log in
+   * again for them.
+   */
+  readonly endsWithToken?: true;
 };
 
 const anybody: AccessRule = { needs: 'nothing', knowing: 'anything' };
@@ -39,6 +46,8 @@ const user: AccessRule = { needs: 'login', knowing: 'start' };
 const userAnytime: AccessRule = { needs: 'login', knowing: 'anything' };
 /** Every user, but only for keys that the user's roles permit. The state machine checks that when it reads or writes. */
 const keys: AccessRule = user;
+/** Carries reads and writes that are single calls in etcd, where each needs a valid token. */
+const keysWhileLoggedIn: AccessRule = { ...keys, endsWithToken: true };
 const root: AccessRule = { needs: 'root', knowing: 'latest' };
 /** Reads everything that the member has, also when the majority is lost. */
 const rootWithoutLeader: AccessRule = { needs: 'root', knowing: 'start' };
@@ -70,9 +79,10 @@ export const accessRules: ReadonlyMap<string, AccessRule> = new Map([
   ...rulesFor(leaseService, {
     leaseGrant: user,
     leaseRevoke: keys,
-    leaseKeepAlive: user,
+    // The handlers of these three check the keys of the leases.
+    leaseKeepAlive: keys,
     leaseTimeToLive: keys,
-    leaseLeases: user,
+    leaseLeases: keys,
   }),
   ...rulesFor(lockService, { lock: keys, unlock: keys }),
   ...rulesFor(electionService, {
@@ -86,13 +96,13 @@ export const accessRules: ReadonlyMap<string, AccessRule> = new Map([
     memberAdd: root,
     memberRemove: root,
     memberUpdate: root,
-    memberList: userAnytime,
+    memberList: { ...userAnytime, takesAnyCertificate: true },
     memberPromote: root,
   }),
   ...rulesFor(maintenanceService, {
     // Users may list alarms. The state machine lets only root raise or clear them.
-    alarm: user,
-    status: userAnytime,
+    alarm: { ...user, takesAnyCertificate: true },
+    status: { ...userAnytime, takesAnyCertificate: true },
     defragment: root,
     hash: rootWithoutLeader,
     hashKV: rootWithoutLeader,
@@ -121,11 +131,11 @@ export const accessRules: ReadonlyMap<string, AccessRule> = new Map([
     roleRevokePermission: root,
   }),
   ...rulesFor(expiringService, { put: keys }),
-  // Lists leave out the keys that the user may not read.
+  // Lists leave out the keys, and their leases, that the user may not read.
   ...rulesFor(leasesService, { list: user, queues: user }),
   ...rulesFor(sessionsService, { open: user, close: user, list: root }),
-  ...rulesFor(operationsService, { execute: keys }),
-  ...rulesFor(fastWritesService, { describe: user, record: keys }),
+  ...rulesFor(operationsService, { execute: keysWhileLoggedIn }),
+  ...rulesFor(fastWritesService, { describe: user, record: keysWhileLoggedIn }),
   ...rulesFor(reportsService, { cluster: userAnytime }),
   ...rulesFor(browseService, { list: keys, versions: keys, deleted: keys }),
   ...rulesFor(leadershipService, { transfer: root }),

@@ -1,6 +1,7 @@
 import { firstOf, type Key, type Rights, type SlicedRead, toBytes } from '@quorate/kv';
 import { type KeyValue, type Queue, RangeRequest } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
+import { mayReadKey } from '../access/lease-rights.ts';
 import type { Member } from '../member.ts';
 
 /** The most places that a queue is listed with. */
@@ -53,7 +54,7 @@ function* findCandidates(
     for (const key of keys) {
       looked += 1;
       if (looked % stepKeys === 0) yield;
-      if (!key.endsWith(end) || !rights.mayRead({ start: key, end: `${key}\0` })) continue;
+      if (!key.endsWith(end) || !mayReadKey(rights, key)) continue;
       const name = key.slice(0, -end.length);
       const candidates = found.get(name);
       if (candidates === undefined) found.set(name, { name, keys: [key] });

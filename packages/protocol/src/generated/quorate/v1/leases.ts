@@ -40,7 +40,7 @@ export const ListLeasesRequest: MessageCodec<ListLeasesRequest> = {
 
 export type ListLeasesResponse = {
   header: ResponseHeader | undefined;
-  /** How many leases there are. */
+  /** How many leases the user may see. */
   total: number;
   /** The one that ends first comes first. */
   leases: LeaseSummary[];
