@@ -9,7 +9,7 @@ import { runCommand, succeed } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
 import { freePortRange, freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
-import { type InstalledPackage, installInto, packPackage } from './harness/installed-package.ts';
+import { type InstalledPackage, installInto, packPackage, withDist } from './harness/installed-package.ts';
 import { type Runtime, runtime } from './harness/runtimes.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { UpProcess } from './harness/up-process.ts';
@@ -20,6 +20,7 @@ const at = (...path: string[]): string => join(directory.path, ...path);
 const readme = await Guide.open('README.md', directory.path, {});
 const [example = ''] = readme.programs;
 let file: string;
+let gitUrl: string;
 let packed: InstalledPackage;
 
 // Every process here has a cache of its own user, and knows no cluster of the developer.
@@ -31,6 +32,7 @@ Object.assign(process.env, {
 
 before(async () => {
   file = await packPackage(directory.path);
+  gitUrl = `git+${pathToFileURL(await withDist(cloneOfCheckout)).href}`;
   packed = await installInto(at('packed'), ['--omit=optional', file]);
 });
 after(() => directory[Symbol.asyncDispose]());
@@ -80,10 +82,7 @@ for (const source of ['the packed file', 'a git URL']) {
   describe(`installed from ${source}`, () => {
     let installed: InstalledPackage;
     before(async () => {
-      installed =
-        source === 'a git URL'
-          ? await installInto(at('git'), [`git+${pathToFileURL(await cloneOfCheckout()).href}`])
-          : packed;
+      installed = source === 'a git URL' ? await installInto(at('git'), [gitUrl]) : packed;
     });
 
     for (const name of ['node22', 'node24.0', 'node26'] as const) {
@@ -144,6 +143,15 @@ test('npm install -g and npx give the command', async () => {
     '--version',
   ];
   assert.match((await succeed('npx', npx, options)).stdout, /^\d+\.\d+\.\d+\n$/);
+});
+
+test('npm install -g of a git URL gives the command', async () => {
+  const options = { directory: directory.path, timeoutMs: 1_200_000 };
+  await succeed('npm', ['install', '-g', `--prefix=${at('from-git')}`, '--prefer-offline', gitUrl], options);
+  assert.match(
+    (await succeed(at('from-git/bin/quorate'), ['--version'], options)).stdout,
+    /^\d+\.\d+\.\d+\n$/,
+  );
 });
 
 test('openMember works on Bun', async () => {
