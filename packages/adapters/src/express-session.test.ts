@@ -132,6 +132,63 @@ test('touching a session undoes nothing that another request did', async (contex
   assert.equal(await get('1'), null);
 });
 
+test('a session that has ended stays so, whatever a slower request saves', async () => {
+  const { store, get, set, touch } = open();
+  const [destroy, clear] = [promisify(store.destroy.bind(store)), promisify(store.clear.bind(store))];
+  for (const end of [async () => destroy('1'), clear]) {
+    const saved = { cookie: cookieFor(hourMs), visits: 1 };
+    await set('1', saved);
+    const loaded = await promisify(store.load.bind(store))('1');
+    const listed = (await promisify(store.all.bind(store))())?.['1'];
+    const slow = [saved, await get('1'), loaded, listed].map((data) => data ?? assert.fail());
+    await end();
+    for (const visits of [undefined, 5]) {
+      // The second time, a new session has the same id.
+      if (visits !== undefined) await set('1', { cookie: cookieFor(hourMs), visits });
+      for (const data of slow) {
+        await touch('1', Object.assign(data, { cookie: cookieFor(2 * hourMs) }));
+        await set('1', data);
+        assert.equal((await get('1'))?.visits, visits);
+      }
+    }
+  }
+});
+
+test('saves a session that another request has written, also under another id', async () => {
+  const { get, set } = open();
+  await set('1', { cookie: cookieFor(hourMs) });
+  const [slow, quick] = [(await get('1')) ?? assert.fail(), { cookie: cookieFor(hourMs), visits: 1 }];
+  await set('1', quick);
+  for (const [visits, data] of [slow, quick].entries()) {
+    for (const sid of ['1', '2']) {
+      await set(sid, Object.assign(data, { visits }));
+      assert.equal((await get(sid))?.visits, visits);
+    }
+  }
+});
+
+test('returns what was stored, and an old date in it does not end the session', async (context) => {
+  const { store, get, set } = open();
+  context.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+  const data = { cookie: cookieFor(hourMs), visits: 1 };
+  await set('1', data);
+  context.mock.timers.tick(hourMs + 1);
+  const read = (await get('1')) ?? assert.fail();
+  assert.deepEqual(read, JSON.parse(JSON.stringify(data)));
+  assert.equal((await promisify(store.load.bind(store))('1'))?.cookie.maxAge, hourMs);
+  await set('1', read);
+  assert.deepEqual(await get('1'), read);
+});
+
+test('touching a session stores a changed cookie, but not over that of a later request', async () => {
+  const { get, set, touch } = open();
+  await set('1', { cookie: cookieFor(hourMs) });
+  const slow = (await get('1')) ?? assert.fail();
+  await touch('1', { cookie: { ...cookieFor(hourMs), secure: true } });
+  await touch('1', Object.assign(slow, { cookie: cookieFor(hourMs / 2) }));
+  assert.equal((await get('1'))?.cookie.secure, true);
+});
+
 test('follows a cookie whose life has become longer or shorter', async () => {
   const { get, set, touch, prefix } = open();
   await set('1', { cookie: cookieFor(hourMs), name: 'Ada' });

@@ -1,4 +1,4 @@
-import { callbackify } from 'node:util';
+import { callbackify, isDeepStrictEqual } from 'node:util';
 import type { KeyValue } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
 import session, { type SessionData } from 'express-session';
@@ -19,11 +19,14 @@ const reserve = 1 / 8;
 
 /** What this process knows of a session in the store. */
 type StoredSession = {
+  readonly sid: string;
   /** The session ends at this time, in milliseconds since 1970. */
   readonly endMs: number;
   /** As JSON. */
   readonly text: string;
   readonly revision: number;
+  /** Tells the session from a later one with the same id. */
+  readonly createRevision: number;
 };
 
 type Request = Parameters<session.Store['createSession']>[0];
@@ -53,6 +56,7 @@ export class QuorateSessionStore extends session.Store {
     settle(this.#get(sid), callback);
   }
 
+  /** Writes nothing if `data` was read or written as this session before, and the session has ended since. */
   override set(sid: string, data: SessionData, callback?: Callback): void {
     settle(this.#set(sid, data), callback);
   }
@@ -82,49 +86,68 @@ export class QuorateSessionStore extends session.Store {
   }
 
   override createSession(request: Request, data: SessionData): session.Session & SessionData {
-    const created = super.createSession(request, data);
     const stored = this.#stored.get(data);
+    // Most requests do not write their date, so that of a session in use can be in the past.
+    if (stored !== undefined && maxAgeOf(data) > 0 && expiryOf(data) <= Date.now()) {
+      data.cookie.expires = new Date(Date.now() + maxAgeOf(data));
+    }
+    const created = super.createSession(request, data);
     if (stored !== undefined) this.#stored.set(created, stored);
     return created;
   }
 
   async #get(sid: string): Promise<SessionData | null> {
     const stored = await this.#read(sid);
-    if (stored === null) return null;
-    const data = JSON.parse(stored.text) as SessionData;
-    // The date in the store is that of an earlier request, and this one makes the session last longer.
-    const maxAge = data.cookie?.originalMaxAge;
-    if (typeof maxAge === 'number') data.cookie.expires = new Date(Date.now() + maxAge);
+    return stored === null ? null : this.#toData(stored);
+  }
+
+  #toData(stored: StoredSession): SessionData {
+    const data = parse(stored);
     this.#stored.set(data, stored);
     return data;
   }
 
+  /** What `data` was read from or written to, unless that is another session. */
+  #known(sid: string, data: SessionData): StoredSession | null {
+    const stored = this.#stored.get(data);
+    return stored?.sid === sid ? stored : null;
+  }
+
   async #set(sid: string, data: SessionData): Promise<void> {
-    const ttlMs = this.#ttlOf(data);
+    const known = this.#known(sid, data);
+    const ttlMs = this.#ttlOf(data, known);
     if (ttlMs <= 0) return this.#destroy(sid);
     const item = toItem(sid, JSON.stringify(data), ttlMs);
-    this.#stored.set(data, { ...item, revision: await this.#space.put(item) });
+    if (known !== null) {
+      const revision = await this.#space.putIf(known.createRevision, item, 'createRevision');
+      if (revision !== null) this.#stored.set(data, { ...known, ...item, revision });
+      return;
+    }
+    this.#stored.set(data, { ...item, ...(await this.#space.putWithRevisions(item)) });
   }
 
   async #touch(sid: string, data: SessionData): Promise<void> {
-    const ttlMs = this.#ttlOf(data);
+    const known = this.#known(sid, data);
+    const ttlMs = this.#ttlOf(data, known);
     if (ttlMs <= 0) return this.#destroy(sid);
-    const stored = this.#stored.get(data) ?? (await this.#read(sid));
-    if (stored === null) return;
-    const written = JSON.parse(stored.text) as SessionData;
+    const stored = known ?? (await this.#read(sid));
+    if (stored === null || (await this.#prolong(stored, data, ttlMs))) return;
+    // Another request has written or destroyed the session since this one read it.
+    const current = await this.#read(sid);
+    if (current?.createRevision !== stored.createRevision) return;
+    if (haveSameCookie(parse(current), parse(stored))) await this.#prolong(current, data, ttlMs);
+  }
+
+  /** Returns false if the store no longer has `stored`. */
+  async #prolong(stored: StoredSession, data: SessionData, ttlMs: number): Promise<boolean> {
+    const written = parse(stored);
     const leftMs = stored.endMs - Date.now();
     const isLongEnough = leftMs >= ttlMs && leftMs <= ttlMs * (1 + 2 * reserve);
-    // express-session itself changes the number by some milliseconds now and then.
-    if (isLongEnough && Math.abs(maxAgeOf(written) - maxAgeOf(data)) < 1_000) return;
-    const text = JSON.stringify({ ...written, cookie: data.cookie });
-    const item = toItem(sid, text, ttlMs);
+    if (isLongEnough && haveSameCookie(written, data)) return true;
+    const item = toItem(stored.sid, JSON.stringify({ ...written, cookie: data.cookie }), ttlMs);
     const revision = await this.#space.putIf(stored.revision, item);
-    if (revision !== null) {
-      this.#stored.set(data, { ...item, revision });
-    } else if (this.#stored.delete(data)) {
-      // Another request has written or destroyed the session since this one read it.
-      await this.#touch(sid, data);
-    }
+    if (revision !== null) this.#stored.set(data, { ...stored, ...item, revision });
+    return revision !== null;
   }
 
   async #destroy(sid: string): Promise<void> {
@@ -132,25 +155,47 @@ export class QuorateSessionStore extends session.Store {
   }
 
   async #all(): Promise<Record<string, SessionData>> {
-    const sessions: Record<string, SessionData> = {};
+    const sessions: [string, SessionData][] = [];
     for await (const entry of this.#space.entries()) {
-      const stored = toStored(entry);
-      if (stored !== null) sessions[this.#space.nameOf(entry)] = JSON.parse(stored.text) as SessionData;
+      const stored = toStored(this.#space.nameOf(entry), entry);
+      if (stored !== null) sessions.push([stored.sid, this.#toData(stored)]);
     }
-    return sessions;
+    return Object.fromEntries(sessions);
   }
 
   async #read(sid: string): Promise<StoredSession | null> {
     const entry = await this.#space.get(sid);
-    return entry === null ? null : toStored(entry);
+    return entry === null ? null : toStored(sid, entry);
   }
 
   /** How long the session may be idle, in milliseconds. Not positive if it is over. */
-  #ttlOf({ cookie }: SessionData): number {
-    // The date is null or false if the cookie lasts as long as the browser runs.
-    const leftMs = new Date(cookie?.expires || Number.NaN).getTime() - Date.now();
-    return Number.isNaN(leftMs) ? this.#ttlMs : leftMs;
+  #ttlOf(data: SessionData, known: StoredSession | null): number {
+    const expiryMs = expiryOf(data);
+    if (Number.isNaN(expiryMs)) return this.#ttlMs;
+    // A date that comes from the store is that of an earlier request.
+    const isFromStore = known !== null && maxAgeOf(data) > 0 && expiryMs === expiryOf(parse(known));
+    return isFromStore ? maxAgeOf(data) : expiryMs - Date.now();
   }
+}
+
+function parse({ text }: StoredSession): SessionData {
+  return JSON.parse(text) as SessionData;
+}
+
+/** In milliseconds since 1970. NaN if the cookie lasts as long as the browser runs: its date is null or false then. */
+function expiryOf({ cookie }: SessionData): number {
+  return new Date(cookie?.expires || Number.NaN).getTime();
+}
+
+/** Whether the cookies differ only in their dates. */
+function haveSameCookie(one: SessionData, other: SessionData): boolean {
+  // express-session itself changes the age by some milliseconds now and then.
+  const isSameAge = Math.abs(maxAgeOf(one) - maxAgeOf(other)) < 1_000;
+  return isSameAge && isDeepStrictEqual(attributesOf(one), attributesOf(other));
+}
+
+function attributesOf({ cookie }: SessionData): object {
+  return { ...(JSON.parse(JSON.stringify(cookie ?? {})) as object), expires: null, originalMaxAge: null };
 }
 
 /** How long the cookie lasts after each request, in milliseconds. 0 if it lasts as long as the browser runs. */
@@ -163,18 +208,19 @@ function toItem(
   sid: string,
   text: string,
   ttlMs: number,
-): Item & Omit<StoredSession, 'revision'> & { readonly ttlMs: number } {
+): Item & Omit<StoredSession, 'revision' | 'createRevision'> & { readonly ttlMs: number } {
   const lifeMs = Math.ceil(ttlMs * (1 + reserve));
   const endMs = Date.now() + lifeMs;
-  return { name: sid, value: `${endMs} ${text}`, ttlMs: lifeMs, endMs, text };
+  return { sid, name: sid, value: `${endMs} ${text}`, ttlMs: lifeMs, endMs, text };
 }
 
 /** Null if the session is over: its lease removes it up to some seconds later. */
-function toStored(entry: KeyValue): StoredSession | null {
+function toStored(sid: string, entry: KeyValue): StoredSession | null {
   const value = entry.text();
   const space = value.indexOf(' ');
   const endMs = Number(value.slice(0, space));
-  return endMs <= Date.now() ? null : { endMs, text: value.slice(space + 1), revision: entry.modRevision };
+  const { modRevision: revision, createRevision } = entry;
+  return endMs <= Date.now() ? null : { sid, endMs, text: value.slice(space + 1), revision, createRevision };
 }
 
 function settle<Result>(result: Promise<Result>, callback: Callback<Result> = warnOfFailure): void {

@@ -80,7 +80,7 @@ test('of items with the same name the last one counts, and missing ones are no e
     { name: 'a', value: '2', ttlMs: hourMs },
   ]);
   assert.equal((await space.get('a'))?.text(), '2');
-  assert.equal(await space.deleteMany(['a', 'a', 'none']), 1);
+  assert.deepEqual(await space.deleteMany(['a', 'a', 'none']), new Set(['a']));
   assert.equal((await space.putIf(0, { name: 'c', value: '1', ttlMs: hourMs })) !== null, true);
   assert.equal(await space.putIf(0, { name: 'c', value: '2', ttlMs: hourMs }), null);
 });

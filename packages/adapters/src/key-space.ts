@@ -81,38 +81,56 @@ export class KeySpace {
     );
   }
 
-  async has(name: string): Promise<boolean> {
-    return (await this.#client.count({ key: this.#prefix + name })) > 0;
+  async has(name: string, revision?: number): Promise<boolean> {
+    return (
+      (await this.#client.count({ key: this.#prefix + name }, revision === undefined ? {} : { revision })) > 0
+    );
   }
 
   async count(): Promise<number> {
     return this.#client.count(this.range());
   }
 
-  /** Returns the revision of the item. */
-  async put({ name, value, ttlMs }: Item): Promise<number> {
+  async put({ name, value, ttlMs }: Item): Promise<void> {
     const key = this.#prefix + name;
-    if (ttlMs === undefined) return (await this.#client.put(key, value)).revision;
-    return this.#leases.attach(
-      ttlMs,
-      1,
-      async (lease) => (await this.#client.put(key, value, { lease })).revision,
+    if (ttlMs === undefined) await this.#client.put(key, value);
+    else await this.#leases.attach(ttlMs, 1, async (lease) => this.#client.put(key, value, { lease }));
+  }
+
+  /** Writes an item, and returns the revisions of this write and of the item's creation. */
+  async putWithRevisions({
+    name,
+    value,
+    ttlMs,
+  }: Item & { readonly ttlMs: number }): Promise<{ revision: number; createRevision: number }> {
+    const { revision, previous } = await this.#leases.attach(ttlMs, 1, async (lease) =>
+      this.#client.put(this.#prefix + name, value, { lease, previous: true }),
     );
+    return { revision, createRevision: previous?.createRevision ?? revision };
+  }
+
+  /** Writes an item and deletes others in one step. */
+  async replace(names: readonly string[], { name, value, ttlMs }: Item): Promise<void> {
+    const deletions = names.map((each) => operation.delete(this.#prefix + each));
+    const write = async (lease: bigint): Promise<unknown> =>
+      this.#commit([...deletions, operation.put(this.#prefix + name, value, { lease })]);
+    await (ttlMs === undefined ? write(0n) : this.#leases.attach(ttlMs, 1, write));
   }
 
   /**
-   * Writes an item only if its last change was at `revision`, or if it does not exist and `revision` is 0. Returns its
-   * new revision, or null if the condition was false.
+   * Writes an item only if its last change, or else its creation, was at `revision`, or if it does not exist and
+   * `revision` is 0. Returns its new revision, or null if the condition was false.
    */
   async putIf(
     revision: number,
     { name, value, ttlMs }: Item & { readonly ttlMs: number },
+    compared: 'modRevision' | 'createRevision' = 'modRevision',
   ): Promise<number | null> {
     const key = this.#prefix + name;
     const { succeeded, revision: written } = await this.#leases.attach(ttlMs, 1, async (lease) =>
       this.#client
         .transaction()
-        .if(compare(key, 'modRevision', '=', revision))
+        .if(compare(key, compared, '=', revision))
         .then(operation.put(key, value, { lease }))
         .commit(),
     );
@@ -137,16 +155,27 @@ export class KeySpace {
     return (await this.#client.delete(this.#prefix + name)).deleted > 0;
   }
 
-  /** Deletes in several steps if there are many. Returns how many there were. */
-  async deleteMany(names: readonly string[]): Promise<number> {
-    let deleted = 0;
+  /** Deletes in several steps if there are many. Returns the names that existed. */
+  async deleteMany(names: readonly string[]): Promise<ReadonlySet<string>> {
+    const deleted = new Set<string>();
     for (const part of partsOf([...new Set(names)])) {
-      const deletions = part.map((name) => operation.delete(this.#prefix + name));
-      for (const result of await this.#commit(deletions)) {
-        deleted += result.kind === 'delete' ? result.deleted : 0;
+      const results = await this.#commit(part.map((name) => operation.delete(this.#prefix + name)));
+      for (const [index, name] of part.entries()) {
+        const result = results[index];
+        if (result?.kind === 'delete' && result.deleted > 0) deleted.add(name);
       }
     }
     return deleted;
+  }
+
+  /** The items whose names begin with `start`: the rest of each name, and the value as text. */
+  async *texts(start = '', revision?: number): AsyncGenerator<[string, string], void> {
+    for await (const entry of this.#client.range(
+      this.range(start),
+      revision === undefined ? {} : { revision },
+    )) {
+      yield [this.nameOf(entry).slice(start.length), entry.text()];
+    }
   }
 
   /** All items in the order of their names, as they are at the beginning of the loop. */

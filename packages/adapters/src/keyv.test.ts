@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
 import { afterEach, beforeEach, describe, it, test } from 'node:test';
 import keyvTestSuite, { keyvIteratorTests } from '@keyv/test-suite';
 import { QuorateClient } from '@quorate/client';
@@ -75,6 +76,69 @@ for (const [version, Keyv] of [
     });
   });
 }
+
+describe('the namespaces of Keyv 6', () => {
+  const open = (prefix: string, namespace?: string, own?: { namespace: string }): Keyv6 =>
+    new Keyv6({ store: new QuorateKeyv({ client, prefix, ...own }), ...(namespace && { namespace }) });
+  const list = async (keyv: Keyv6): Promise<unknown[]> => Readable.from(keyv.iterator()).toArray();
+  const putOld = async (key: string, value: number): Promise<unknown> =>
+    client.put(key, JSON.stringify({ value }));
+
+  it('are apart, whatever their names and keys', async () => {
+    const caches = [
+      ['a::b::c', open('apart/')],
+      ['b::c', open('apart/', 'a')],
+      [':b::c', open('apart/', 'a:')],
+      ['c', open('apart/', 'a::b')],
+      ['b::c', open('apart/', 'a', { namespace: 'tenant' })],
+    ] as const;
+    for (const [index, [key, keyv]] of caches.entries()) await keyv.set(key, index);
+    for (const [index, [key, keyv]] of caches.entries()) {
+      assert.deepEqual(await list(keyv), [[key, index]]);
+      await keyv.clear();
+      assert.equal(await keyv.get(key), undefined);
+    }
+  });
+
+  it('have the entries of the old layout, which do not come back', async () => {
+    for (const key of ['a', 'b', 'c', 'd', 'e']) await putOld(`old//users::${key}`, 1);
+    await putOld('old/tenant/users::a', 7);
+    const users = open('old/', 'users');
+    assert.deepEqual(await users.getMany(['a', 'none']), [1, undefined]);
+    await users.set('a', 2, 3_600_000);
+    await users.setMany([{ key: 'b', value: 2 }]);
+    assert.equal(await users.delete('c'), true);
+    assert.deepEqual(await users.deleteMany(['d', 'none']), [true, false]);
+    assert.deepEqual((await list(users)).join(' '), 'a,2 b,2 e,1');
+    assert.equal(await client.count({ prefix: 'old//' }), 1);
+    await users.clear();
+    assert.deepEqual(await list(users), []);
+    assert.equal(await open('old/', 'users', { namespace: 'tenant' }).get('a'), 7);
+  });
+
+  it('keep their old entries when the cache without a namespace is cleared', async () => {
+    for (const key of ['plain', '::1', 'users::ada']) await putOld(`none//${key}`, 1);
+    const keyv = open('none/');
+    assert.deepEqual(await keyv.getMany(['plain', '::1']), [1, 1]);
+    assert.deepEqual(await list(keyv), [['plain', 1]]);
+    await keyv.clear();
+    assert.deepEqual(await keyv.getMany(['plain', '::1']), [undefined, undefined]);
+    await keyv.set('users::ada', 2);
+    assert.equal(await open('none/', 'users').get('ada'), 1);
+  });
+});
+
+test('warns if two namespaces share a store', (context) => {
+  const warn = context.mock.method(process, 'emitWarning', () => undefined);
+  for (const Keyv of [Keyv5, Keyv6 as unknown as typeof Keyv5]) {
+    warn.mock.resetCalls();
+    const store = new QuorateKeyv({ client });
+    new Keyv({ store, namespace: 'a' }).namespace = 'b';
+    assert.equal(warn.mock.callCount(), 0);
+    assert.equal(new Keyv({ store, namespace: 'c' }).namespace, 'c');
+    assert.match(String(warn.mock.calls[0]?.arguments[0]), /give each a QuorateKeyv of its own/);
+  }
+});
 
 test('entries vanish from the cluster after their time to live', async () => {
   const store = new QuorateKeyv({ client });

@@ -1,8 +1,9 @@
 import { OptionNames } from '@quorate/client/internal';
 import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
+import { Keyv6Space } from './keyv-6-space.ts';
 
 export type QuorateKeyvOptions = AdapterOptions & {
-  /** Separates the entries of this store from those of others. Keyv sets it to its own namespace, if it has one. */
+  /** Separates the entries of this store from those of others. Keyv 5 replaces it with its own namespace. */
   readonly namespace?: string;
 };
 
@@ -23,15 +24,17 @@ type Entry = {
  *
  * Give each Keyv a store of its own, because a store has one namespace. Values can have 1.5 MiB, unless the cluster is
  * configured otherwise.
- *
- * There is no `has`, so that Keyv reads the entry and checks its time. The cluster removes an entry a little later.
  */
 export class QuorateKeyv {
   /** Keyv 5 offers `iterator()` only for the databases that it knows, and this one has the API of etcd. */
   readonly opts = { dialect: 'etcd', url: '' };
   readonly #options: AdapterOptions;
   #namespace: string | undefined;
-  #space: KeySpace;
+  #space: KeySpace | Keyv6Space;
+  /** Once Keyv 6 has taken the store: the namespace that the store had then. */
+  #ownNamespace: string | undefined;
+  /** How many have asked for events. Each Keyv does that once. */
+  #listeners = 0;
 
   constructor(options: QuorateKeyvOptions) {
     keyvOptions.check('QuorateKeyv', options, arguments[1]);
@@ -40,17 +43,38 @@ export class QuorateKeyv {
     this.#space = this.#open();
   }
 
+  /**
+   * Keyv 6 reads this before anything else, and Keyv 5 never. Keyv 6 tells its namespace only to a store with `has` and
+   * `hasMany`. Keyv 5 must not find these: it would not check the time of an entry, which the cluster removes late.
+   */
+  get capabilities(): undefined {
+    if (this.#ownNamespace !== undefined) return undefined;
+    this.#ownNamespace = this.#namespace ?? '';
+    this.namespace = undefined;
+    Object.assign(this, {
+      has: async (key: string) => (await this.get(key)) !== undefined,
+      hasMany: async (keys: readonly string[]) =>
+        (await this.getMany(keys)).map((text) => text !== undefined),
+    });
+    return undefined;
+  }
+
   get namespace(): string | undefined {
     return this.#namespace;
   }
 
   set namespace(namespace: string | undefined) {
+    if (this.#listeners > 1 && namespace !== this.#namespace) {
+      const message = `every Keyv with this store now uses the namespace ${namespace}: give each a QuorateKeyv of its own`;
+      process.emitWarning(message, 'QuorateWarning');
+    }
     this.#namespace = namespace;
     this.#space = this.#open();
   }
 
   /** Part of Keyv's interface. This store has no events: calls reject with a `QuorateError`. */
   on(): this {
+    this.#listeners += 1;
     return this;
   }
 
@@ -77,12 +101,14 @@ export class QuorateKeyv {
   }
 
   async delete(key: string): Promise<boolean> {
-    return this.#space.delete(key);
+    return (await this.#space.deleteMany([key])).size > 0;
   }
 
-  /** Resolves to true if all of them existed. */
+  /** Resolves to true if all of them existed. Keyv 6 gets an answer for each, which the types of Keyv 5 forbid. */
   async deleteMany(keys: readonly string[]): Promise<boolean> {
-    return (await this.#space.deleteMany(keys)) === new Set(keys).size;
+    const deleted = await this.#space.deleteMany(keys);
+    const existed = keys.map((key) => deleted.has(key));
+    return this.#space instanceof Keyv6Space ? (existed as unknown as boolean) : existed.every(Boolean);
   }
 
   /** Deletes the entries of the namespace, in steps. */
@@ -91,12 +117,14 @@ export class QuorateKeyv {
   }
 
   async *iterator(): AsyncGenerator<[string, string], void> {
-    const space = this.#space;
-    for await (const entry of space.entries()) yield [space.nameOf(entry), entry.text()];
+    yield* this.#space.texts();
   }
 
-  #open(): KeySpace {
+  #open(): KeySpace | Keyv6Space {
     const { client, prefix = 'keyv/' } = this.#options;
+    if (this.#ownNamespace !== undefined) {
+      return new Keyv6Space(new KeySpace(client, prefix), this.#ownNamespace, this.#namespace ?? '');
+    }
     // Encoded, so that no namespace is the beginning of another.
     return new KeySpace(client, `${prefix}${encodeURIComponent(this.#namespace ?? '')}/`);
   }

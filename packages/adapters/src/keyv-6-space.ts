@@ -1,0 +1,107 @@
+import type { KeyValue } from '@quorate/client';
+import type { Item, KeySpace } from './key-space.ts';
+
+/** What Keyv 6 puts between namespace and key for a store that does not know its namespace. */
+const separator = '::';
+/** The most names that `clear` keeps in memory. */
+const namesMax = 1_000;
+
+/**
+ * The entries of one namespace of Keyv 6. They lie below `STORE:NAMESPACE/`, where STORE is the store's own namespace.
+ * Both parts are encoded and so have no colon or slash: no other namespace, also of Keyv 5, begins like this.
+ *
+ * The old layout is `STORE/NAMESPACE::KEY`, or `STORE/KEY` without a namespace. An old entry is read until a write or
+ * a deletion of its key removes it. An old name with `::` may belong to a namespace or to the cache without one. That
+ * cache reads it by its key, but does not list it, and `clear` only leaves a mark that ends the reading.
+ */
+export class Keyv6Space {
+  readonly #root: KeySpace;
+  readonly #start: string;
+  readonly #oldStart: string;
+  /** The name of the mark. Null in a namespace. */
+  readonly #clearedMark: string | null;
+
+  constructor(root: KeySpace, storeNamespace: string, namespace: string) {
+    const store = encodeURIComponent(storeNamespace);
+    this.#root = root;
+    this.#start = `${store}:${encodeURIComponent(namespace)}/`;
+    this.#oldStart = namespace === '' ? `${store}/` : `${store}/${namespace}${separator}`;
+    this.#clearedMark = namespace === '' ? `${store}:` : null;
+  }
+
+  async get(key: string): Promise<KeyValue | null> {
+    return (await this.getMany([key]))[0] ?? null;
+  }
+
+  async getMany(keys: readonly string[]): Promise<(KeyValue | null)[]> {
+    const namesOf = await this.#naming(keys);
+    const names = keys.flatMap(namesOf);
+    const entries = await this.#root.getMany(names);
+    const found = new Map(names.map((name, index) => [name, entries[index]]));
+    return keys.map(
+      (key) =>
+        namesOf(key)
+          .map((name) => found.get(name))
+          .find(Boolean) ?? null,
+    );
+  }
+
+  async put(item: Item): Promise<void> {
+    const [name, ...oldNames] = (await this.#naming([item.name]))(item.name);
+    await this.#root.replace(oldNames, { ...item, name });
+  }
+
+  async putMany(items: readonly Item[]): Promise<void> {
+    const keys = items.map(({ name }) => name);
+    const namesOf = await this.#naming(keys);
+    await this.#root.putMany(items.map((item) => ({ ...item, name: this.#start + item.name })));
+    await this.#root.deleteMany(keys.flatMap((key) => namesOf(key).slice(1)));
+  }
+
+  /** Returns the keys that existed. */
+  async deleteMany(keys: readonly string[]): Promise<ReadonlySet<string>> {
+    const namesOf = await this.#naming(keys);
+    // The old name goes first, so that no reader finds it behind a deleted entry.
+    const deleted = await this.#root.deleteMany(keys.flatMap((key) => namesOf(key).toReversed()));
+    return new Set(keys.filter((key) => namesOf(key).some((name) => deleted.has(name))));
+  }
+
+  async clear(): Promise<void> {
+    if (this.#clearedMark === null) await this.#root.clear(this.#oldStart);
+    else await this.#clearOldWithoutNamespace(this.#clearedMark);
+    await this.#root.clear(this.#start);
+  }
+
+  /** Keys and values, as they are at the beginning of the loop. */
+  async *texts(): AsyncGenerator<[string, string], void> {
+    const revision = await this.#root.revision();
+    yield* this.#root.texts(this.#start, revision);
+    for await (const [key, text] of this.#root.texts(this.#oldStart, revision)) {
+      if (!this.#isAmbiguous(key) && !(await this.#root.has(this.#start + key, revision))) yield [key, text];
+    }
+  }
+
+  async #clearOldWithoutNamespace(mark: string): Promise<void> {
+    const names: string[] = [];
+    let needsMark = false;
+    for await (const name of this.#root.names(this.#oldStart)) {
+      if (this.#isAmbiguous(name)) needsMark = true;
+      else names.push(name);
+      if (names.length === namesMax) await this.#root.deleteMany(names.splice(0));
+    }
+    await this.#root.deleteMany(names);
+    if (needsMark) await this.#root.put({ name: mark, value: '' });
+  }
+
+  /** Returns a function that gives the name of each of these keys, and its old name if that still counts. */
+  async #naming(keys: readonly string[]): Promise<(key: string) => [string, ...string[]]> {
+    const mark = keys.some((key) => this.#isAmbiguous(key)) ? this.#clearedMark : null;
+    const isCleared = mark !== null && (await this.#root.has(mark));
+    return (key) =>
+      isCleared && this.#isAmbiguous(key) ? [this.#start + key] : [this.#start + key, this.#oldStart + key];
+  }
+
+  #isAmbiguous(key: string): boolean {
+    return this.#clearedMark !== null && key.includes(separator);
+  }
+}
