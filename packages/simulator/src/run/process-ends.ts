@@ -11,7 +11,7 @@ import type { InjectedFaults } from '../faults/fault-injector.ts';
  * fault was injected. If the log is damaged, the member is lost.
  */
 export function judgeProcessEnd(
-  member: SimulatedMember,
+  member: { readonly identity: Pick<SimulatedMember['identity'], 'id' | 'name'> },
   { stage, error }: ProcessEnd,
   injected: InjectedFaults,
   report: Report,
@@ -21,11 +21,7 @@ export function judgeProcessEnd(
     if (injected.damaged && damageCodes.has(error.code)) {
       return 'lost';
     }
-    const isExpected =
-      error.code === 'damaged'
-        ? injected.misdirectedReads
-        : injected.diskErrors && diskErrorCodes.has(error.code);
-    if (isExpected) {
+    if (isExplained(error, injected)) {
       return 'restart';
     }
   }
@@ -44,6 +40,14 @@ export function judgeProcessEnd(
     explanation: `${member.identity.name} ended itself while ${stage}: ${error.stack ?? error.message}`,
   });
   return 'lost';
+}
+
+/** Whether an injected fault can have caused the error, so that the member may start again. */
+function isExplained({ code, offset }: StorageError, injected: InjectedFaults): boolean {
+  if (code === 'damaged') return injected.misdirectedReads;
+  // An offset means that no operation failed: recovery read the end of the log twice, and got different bytes.
+  if (code === 'disk-failed' && offset !== null) return injected.misdirectedReads || injected.damaged;
+  return injected.diskErrors && diskErrorCodes.has(code);
 }
 
 /** The errors that a changed bit can cause, depending on its position. */
