@@ -192,7 +192,7 @@ type Shape = Pick<
 function drawShape(random: RandomStream): Shape {
   return {
     members: random.pick([1, 3, 3, 3, 3, 5, 5]),
-    mode: random.pick(['vanilla', 'pipelined', 'pipelined', 'pipelined']),
+    mode: random.pick(['vanilla', 'pipelined', 'pipelined', 'nilext']),
     reads: random.pick(['read-index', 'read-index', 'lease']),
     engine: random.pick(['memory', 'memory', 'durable-memory', 'durable-memory']),
     durationMs: random.between(8, 16) * 1000,

@@ -29,6 +29,16 @@ describe('simulated clusters', () => {
     }
   });
 
+  test('complete writes after one round trip when the seed draws the mode nilext', async () => {
+    const plans = Array.from({ length: 50 }, (_, seed) => drawPlan(seed, { faults: [], durationMs: 1000 }));
+    for (const plan of plans.filter(({ mode }) => mode === 'nilext')) {
+      const { violation, figures } = await runPlan(plan, 'off');
+      assert.equal(violation, null);
+      if (figures.fastWrites > 0) return;
+    }
+    assert.fail('no run made a nilext write');
+  });
+
   test('allow and refuse what users do while their permissions change', async () => {
     const { violation, figures } = await runPlan(drawPlan(firstSeed, { members: 3, faults: [] }), 'off');
     assert.equal(violation, null);
