@@ -124,7 +124,7 @@ export class FaultInjector {
     await this.#claim([follower], async () => {
       this.killed += 1;
       await follower.kill();
-      await new LogTail(leader).says('the log lost its entries', 2);
+      await new LogTail(leader).says('compacted the log', 2);
       follower.start();
     });
     return (await log.says('fetches the snapshot')) ? log : null;

@@ -22,7 +22,7 @@ const embeddingProgram = `
   const compacted = new Set();
   const open = (name) => {
     const info = ({ through }, text) => {
-      if (text.startsWith('the log lost') && through > 50) compacted.add(name);
+      if (text.startsWith('compacted the log') && through > 50) compacted.add(name);
       if (text.startsWith('has fetched the snapshot')) console.log(name, 'has fetched a snapshot');
     };
     const logger = { trace() {}, debug() {}, info, warn() {}, error: console.error, child: () => logger };
@@ -68,7 +68,7 @@ describe('the installed package on Windows, as Wine provides it', { skip }, () =
     await first.sees(/ready to serve/);
     for (let count = 0; count < 30; count += 1) await client.put('color', `shade ${count}`);
     await client.compact((await client.put('color', 'blue')).revision);
-    await first.sees(/the log lost its entries/);
+    await first.sees(/compacted the log/);
     const recover = ['recover', '--force-new-cluster', '--yes'];
     assert.match(await quorate(...recover, `--data-dir=${dataDir}`).ends(1), /is in use by process \d+/);
     await first.kill();

@@ -36,7 +36,7 @@ export async function comeBackBySnapshot(engine: 'sqlite' | 'lmdb' | 'memory'): 
   await follower.kill();
   await write(cluster, 0, 600);
   await eventually('the log is compacted', async () => {
-    assert(cluster.running.every((member) => hasSaid(member, 'the log lost its entries')));
+    assert(cluster.running.every((member) => hasSaid(member, 'compacted the log')));
   });
 
   follower.start();

@@ -24,9 +24,9 @@ export function logEvent(logger: Logger, event: RaftEvent, nameOf: (id: MemberId
       logger.debug({ term: event.term, candidate: formatMemberId(event.candidate) }, 'voted');
       return;
     case 'suffix-overwritten':
-      logger.warn(
+      logger.info(
         { from: event.from, through: event.through },
-        'uncommitted entries were overwritten by the leader',
+        'uncommitted entries were overwritten by a new leader, as is normal: no acknowledged write is lost',
       );
       return;
     case 'committed':

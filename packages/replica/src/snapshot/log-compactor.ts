@@ -105,7 +105,7 @@ export class LogCompactor {
       await this.#compact(durable as LogIndex, through);
       logger.info(
         { from: before, through, durable },
-        `the log lost its entries ${before} to ${through}: they are durable elsewhere`,
+        `compacted the log: the stored state includes entries ${before} to ${through}`,
       );
     }
     this.#lastIndex = durable;

@@ -16,5 +16,5 @@ export const followerAfterCompaction: Scenario = {
       repeat(4, 2000, (atMs, round) => ({ atMs, kind: 'partition', group: [round % 3], forMs: 1200 })),
     );
   },
-  signs: [/the log lost its entries/, /fetches the snapshot of entry/, /installed the snapshot of entry/],
+  signs: [/compacted the log/, /fetches the snapshot of entry/, /installed the snapshot of entry/],
 };

@@ -29,5 +29,5 @@ export const powerLossAfterRename: Scenario = {
       })),
     );
   },
-  signs: [/loses power/, /the log lost its entries/],
+  signs: [/loses power/, /compacted the log/],
 };
