@@ -308,9 +308,10 @@ async function takeLock(fileSystem: FileSystem, path: string): Promise<FileLock>
   );
 }
 
-const lockNames: ReadonlySet<string> = new Set(['lock', 'lock.pid']);
+/** The root of a new ext4 volume has `lost+found`. */
+const vacantNames: ReadonlySet<string> = new Set(['lock', 'lock.pid', 'lost+found']);
 
-/** Rejects with `not-empty` if there is a file other than those of the lock. */
+/** Rejects with `not-empty` if there is a file other than those of the lock and of the volume. */
 async function checkVacant(
   fileSystem: FileSystem,
   path: string,
@@ -318,7 +319,7 @@ async function checkVacant(
 ): Promise<void> {
   const known = new Set(directories.map((directory) => directory.slice(path.length + 1)));
   const names = (await listIfPresent(fileSystem, path)).filter(
-    (name) => !lockNames.has(name) && !known.has(name),
+    (name) => !vacantNames.has(name) && !known.has(name),
   );
   for (const directory of directories) names.push(...(await listIfPresent(fileSystem, directory)));
   const [first] = names;

@@ -66,6 +66,12 @@ test('options are saved only when the files are written', async (context) => {
   assert.equal((await resolveShape(directory, nothing)).members, 3);
 });
 
+test('the root of a new volume counts as empty', async (context) => {
+  const directory = await temporary(context);
+  await mkdir(join(directory, 'lost+found'), { recursive: true });
+  assert.equal((await resolveShape(directory, nothing)).members, 3);
+});
+
 test('a directory with other files is refused', async (context) => {
   const directory = await temporary(context);
   await mkdir(directory);

@@ -253,8 +253,8 @@ async function readShape(directory: string): Promise<ClusterShape | null> {
     text = await readFile(file, 'utf8');
   } catch (cause) {
     if (codeOf(cause) !== 'ENOENT') throw fileError('cannot read', file, cause);
-    const [found] = await readdir(directory);
-    if (found === undefined) return null;
+    // The root of a new ext4 volume has `lost+found`.
+    if ((await readdir(directory)).every((name) => name === 'lost+found')) return null;
     throw new CliError(`${directory} is not empty, but has no cluster of "quorate up"`, {
       hint: 'Give another --data-dir.',
     });

@@ -258,6 +258,8 @@ describe('restoring', () => {
     await assert.rejects(restoreBackup(options(fileSystem)), { code: 'not-empty', message: /precious/ });
     assert.deepEqual((await read(fileSystem, '/data/precious')).toString(), 'x');
     await fileSystem.remove('/data/precious');
+    // The root of a new volume counts as empty.
+    await fileSystem.makeDirectory('/data/lost+found');
     await restoreBackup(options(fileSystem));
     await assert.rejects(restoreBackup(options(fileSystem)), { code: 'not-empty' });
   });
