@@ -28,6 +28,8 @@ test('systemd-notify says that the member is ready, and its failure is logged', 
     await chmod(program, 0o755);
     const line = await firstLine({ NOTIFY_SOCKET: '/run/socket', PATH: directory });
     assert.match(line, /cannot tell systemd that the member has started: .*told \/run\/socket --ready/s);
+    await writeFile(program, '#!/bin/sh\n');
+    assert.match(await firstLine({ NOTIFY_SOCKET: '/run/socket', PATH: directory }), /add NotifyAccess=all/);
   } finally {
     await rm(directory, { recursive: true });
   }

@@ -8,6 +8,14 @@ import type { createLogger } from '@quorate/server';
 export function reportToServiceManager(logger: ReturnType<typeof createLogger>): void {
   if (process.env['NOTIFY_SOCKET'] === undefined) return;
   execFile('systemd-notify', ['--ready'], (error) => {
-    if (error !== null) logger.warn({}, `cannot tell systemd that the member has started: ${error.message}`);
+    if (error !== null) {
+      logger.warn({}, `cannot tell systemd that the member has started: ${error.message}`);
+      return;
+    }
+    // systemd drops the message of another process than the main one without telling the sender.
+    logger.info(
+      {},
+      'told systemd that the member has started; if it keeps waiting, add NotifyAccess=all to the unit',
+    );
   });
 }
