@@ -5,7 +5,7 @@ import { type Answer, json } from './answer.ts';
 export type WebAccessOptions = {
   /** Origins whose pages may send requests, such as `https://ui.example`. `*` allows all. */
   readonly allowedOrigins: readonly string[];
-  /** Host names under which clients may reach this member, without ports. `*` allows all. */
+  /** Host names under which clients may reach this member without TLS. They have no ports. `*` allows all. */
   readonly allowedHosts: readonly string[];
 };
 
@@ -35,7 +35,8 @@ export class WebAccess {
    */
   check(request: IncomingMessage, response: ServerResponse): Answer | null {
     const host = hostName(request.headers.host ?? '');
-    if (!isAllowed(this.#options.allowedHosts, host)) {
+    // With TLS, a browser has checked the name against the certificate.
+    if (!('encrypted' in request.socket) && !isAllowed(this.#options.allowedHosts, host)) {
       return refusal(421, `this member is not called ${host}; allow the name with --host-whitelist`);
     }
     const origin = originOf(request);

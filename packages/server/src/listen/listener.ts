@@ -2,23 +2,28 @@ import assert from 'node:assert/strict';
 import { lstat, unlink } from 'node:fs/promises';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import type { Clock } from '@quorate/replica';
-import { formatUrl, parseUrl } from '../configuration/network-address.ts';
+import { formatUrl } from '../configuration/network-address.ts';
 import { ServerError, type ServerErrorCode } from '../server-error.ts';
+import { type Binding, bindingsOf, type Endpoint, endpointOf, endpointsAt } from './bindings.ts';
+import { sniffTls } from './protocol-sniffer.ts';
 import type { TlsAcceptor } from './tls-acceptor.ts';
 
 export type ListenerOptions = {
-  /** Base URLs to listen on; port 0 lets the system choose. */
+  /** Base URLs to listen on; port 0 lets the system choose. URLs with and without TLS may share a port. */
   readonly urls: readonly string[];
   /** The option that names the URLs, for error messages. */
   readonly option: string;
-  /** The most connections at a time for each URL. The system closes further ones. */
+  /** The most connections at a time for each port. The system closes further ones. */
   readonly connectionsMax: number;
   /** Makes TLS connections at `https://` and `unixs://` URLs. Default: there are none. */
   readonly tls?: TlsAcceptor | null;
   readonly clock: Clock;
 };
 
-type Port = { readonly server: Server; readonly url: string; readonly isSecure: boolean };
+type Port = Binding & { readonly server: Server };
+
+/** The time for the first byte on a port that takes both TLS and plaintext, in milliseconds. */
+const silenceMaxMs = 10_000;
 
 /**
  * Listens on one or more URLs. `open` takes the ports, so that a port in use is found before anything is written.
@@ -27,6 +32,7 @@ type Port = { readonly server: Server; readonly url: string; readonly isSecure: 
 export class Listener {
   readonly #ports: readonly Port[];
   readonly #tls: TlsAcceptor | null;
+  readonly #clock: Clock;
   readonly #sockets = new Set<Socket>();
   /** The connections that wait for `serve`, each with the port that has accepted it. */
   readonly #waiting = new Map<Socket, Port>();
@@ -35,18 +41,24 @@ export class Listener {
   /** Rejects with a `ServerError`, and then does not listen on any URL. */
   static async open(options: ListenerOptions): Promise<Listener> {
     const { clock } = options;
-    const ports = options.urls.map((url) => ({
+    const endpoints = await Promise.all(
+      options.urls.map(async (url) =>
+        endpointOf(url).catch((error: unknown) => {
+          throw toServerError(error as NodeJS.ErrnoException, url, options.option);
+        }),
+      ),
+    );
+    const ports = bindingsOf(endpoints).map((binding) => ({
+      ...binding,
       server: createServer({ noDelay: true }),
-      url,
-      isSecure: parseUrl(url).isSecure,
     }));
-    const listener = new Listener(ports, options.tls ?? null);
+    const listener = new Listener(ports, options.tls ?? null, clock);
     for (const port of ports) {
       port.server.maxConnections = options.connectionsMax;
       port.server.on('connection', (socket) => listener.#take(socket, port));
     }
     try {
-      for (const { server, url } of ports) await listen(server, url, options.option);
+      for (const { server, own } of ports) await listen(server, own, options.option);
     } catch (error) {
       await listener.close(clock, 0);
       throw error;
@@ -54,19 +66,22 @@ export class Listener {
     return listener;
   }
 
-  private constructor(ports: readonly Port[], tls: TlsAcceptor | null) {
+  private constructor(ports: readonly Port[], tls: TlsAcceptor | null, clock: Clock) {
+    this.#clock = clock;
     this.#ports = ports;
     this.#tls = tls;
   }
 
   /** The base URLs that it listens on, with the ports that the system chose. */
   get urls(): readonly string[] {
-    return this.#ports.flatMap(({ server, url, isSecure }) => {
-      const address = server.address();
-      if (address === null) return [];
-      if (typeof address === 'string') return [formatUrl({ isSecure, path: address })];
-      return [formatUrl({ ...parseUrl(url), host: address.address, port: address.port })];
+    const urls = this.#ports.flatMap(({ server, endpoints }) => {
+      const bound = server.address();
+      if (bound === null) return [];
+      return endpoints.map(({ address }) =>
+        formatUrl(typeof bound === 'string' ? address : { ...address, port: bound.port }),
+      );
     });
+    return [...new Set(urls)];
   }
 
   /** Passes all waiting and future connections to `accept`. A later call changes who gets the future ones. */
@@ -122,8 +137,24 @@ export class Listener {
       this.#waiting.set(socket, port);
       return;
     }
-    if (!port.isSecure) {
-      this.#accept(socket);
+    const endpoints = endpointsAt(port, socket.localAddress);
+    const secure = endpoints.filter(({ address }) => address.isSecure);
+    if (secure.length === 0 || secure.length === endpoints.length) {
+      // Only a connection that has ended has no address, and so no endpoint.
+      if (endpoints.length === 0) socket.destroy();
+      else this.#hand(socket, secure.length > 0);
+      return;
+    }
+    sniffTls(socket, {
+      clock: this.#clock,
+      timeoutMs: silenceMaxMs,
+      found: (isTls) => this.#hand(socket, isTls),
+    });
+  }
+
+  #hand(socket: Socket, isSecure: boolean): void {
+    if (!isSecure) {
+      this.#accept?.(socket);
       return;
     }
     assert(this.#tls !== null, 'a member with a secure URL has a certificate');
@@ -131,8 +162,7 @@ export class Listener {
   }
 }
 
-async function listen(server: Server, url: string, option: string): Promise<void> {
-  const address = parseUrl(url);
+async function listen(server: Server, { url, address }: Endpoint, option: string): Promise<void> {
   if ('path' in address) await removeAbandoned(address.path);
   await new Promise<void>((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => reject(toServerError(error, url, option));

@@ -7,18 +7,29 @@ export type ClientProtocol = 'http1' | 'http2';
 /** Every HTTP/2 connection without TLS starts with `PRI * HTTP/2.0`. HTTP/1.1 has no method PRI. */
 const prefaceStart = Buffer.from('PRI');
 
+/** Every TLS connection starts with a record of the type "handshake". */
+const tlsStart = Buffer.of(22);
+
+type Sniffing<Found> = {
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+  readonly found: (found: Found) => void;
+};
+
 /**
  * Detects the protocol by the first three bytes, puts them back, and passes the protocol to `found`. Closes a
  * connection that sends nothing for `timeoutMs`.
  */
-export function sniffProtocol(
-  socket: Socket,
-  options: {
-    readonly clock: Clock;
-    readonly timeoutMs: number;
-    readonly found: (protocol: ClientProtocol) => void;
-  },
-): void {
+export function sniffProtocol(socket: Socket, options: Sniffing<ClientProtocol>): void {
+  sniff(socket, prefaceStart, { ...options, found: (isHttp2) => options.found(isHttp2 ? 'http2' : 'http1') });
+}
+
+/** Like `sniffProtocol`, but tells `found` whether the connection has TLS. */
+export function sniffTls(socket: Socket, options: Sniffing<boolean>): void {
+  sniff(socket, tlsStart, options);
+}
+
+function sniff(socket: Socket, prefix: Buffer, options: Sniffing<boolean>): void {
   let start: Buffer = Buffer.alloc(0);
   const timer = options.clock.setTimer(options.timeoutMs, () => socket.destroy());
   const stop = (): void => {
@@ -30,11 +41,11 @@ export function sniffProtocol(
     const bytes = socket.read() as Buffer | null;
     if (bytes === null) return;
     start = Buffer.concat([start, bytes]);
-    const maybeHttp2 = start.subarray(0, prefaceStart.length).equals(prefaceStart.subarray(0, start.length));
-    if (maybeHttp2 && start.length < prefaceStart.length) return;
+    const matches = start.subarray(0, prefix.length).equals(prefix.subarray(0, start.length));
+    if (matches && start.length < prefix.length) return;
     stop();
     socket.unshift(start);
-    options.found(maybeHttp2 ? 'http2' : 'http1');
+    options.found(matches);
   };
   socket.on('readable', look);
   socket.once('close', stop);
