@@ -19,6 +19,7 @@ import { openEngine } from './engine.ts';
 import { findPlace } from './joining/find-place.ts';
 import { joinCluster } from './joining/join-cluster.ts';
 import { memberIdentity } from './joining/member-identity.ts';
+import { nameTheDifference } from './joining/name-the-difference.ts';
 import { refuseEtcdData } from './joining/refuse-etcd-data.ts';
 import type { Listener } from './listen/listener.ts';
 import { withReplacement } from './log-damage.ts';
@@ -45,7 +46,8 @@ export type MemberHost = {
 
 /**
  * Opens the member that the configuration describes. `founders` returns the configuration with the founding members,
- * which may need DNS. It is called only if the member has no log yet. Rejects like `openMember`, or with a ServerError.
+ * which may need DNS. It is called only if the member has no log yet, or two names for its peer URL.
+ * Rejects like `openMember`, or with a ServerError.
  */
 export async function openConfiguredMember(
   configuration: ServerConfiguration,
@@ -80,7 +82,11 @@ export async function openConfiguredMember(
       starting: signal,
     });
   } catch (error) {
-    throw await withReplacement(error, configuration, fileSystem);
+    throw await withReplacement(
+      await nameTheDifference(error, configuration, fileSystem),
+      configuration,
+      fileSystem,
+    );
   }
 }
 
@@ -93,7 +99,8 @@ async function identityOf(
   const { dataDir, name, initialAdvertisePeerUrls } = configuration;
   const [peerUrl = ''] = initialAdvertisePeerUrls;
   if (found === null) await refuseEtcdData(fileSystem, dataDir);
-  const known = found === null ? await founders() : configuration;
+  const needsDns = found === null || configuration.peerUrlAlias !== undefined;
+  const known = needsDns ? await founders() : configuration;
   const { initialCluster: members } = known;
   return memberIdentity(known, found, async () =>
     known.initialClusterState === 'auto'

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { get as getPlain, type IncomingMessage } from 'node:http';
+import { get as getSecure } from 'node:https';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -309,7 +311,12 @@ describe('a failed start leaves nothing behind', () => {
     await assertServerError(
       start(alone(directory, { 'initial-cluster-token': 'other' })),
       'wrong-cluster',
-      /belongs to/,
+      /belongs to .*: --initial-cluster-token was \S+ and is now other; change that back/,
+    );
+    await assertServerError(
+      start(alone(directory, { name: 'n9', 'initial-cluster': 'n9=http://127.0.0.1:2380' })),
+      'wrong-cluster',
+      /: --name was \S+ and is now n9; /,
     );
     await (await start(alone(directory))).close();
   });
@@ -457,4 +464,27 @@ test('a repair keeps the members that were added after force-new-cluster', async
   assert.equal(server.status().configuration.addresses.length, 2);
   assert.equal(server.status().clusterId, clusterId);
   await server.close();
+});
+
+test('one port serves with and without TLS, and host-whitelist holds only without', async () => {
+  const port = await freePort();
+  const urls = [`http://127.0.0.1:${port}`, `https://127.0.0.1:${port}`];
+  const settings = { 'listen-client-urls': urls.join(), 'auto-tls': 'true', 'host-whitelist': 'db.example' };
+  const server = await start(alone(await newDirectory(), settings));
+  assert.deepEqual(server.clientUrls, urls);
+  const statusOf = async (get: typeof getSecure, host: string): Promise<number | undefined> => {
+    const request = get({
+      host: '127.0.0.1',
+      port,
+      path: '/version',
+      headers: { host },
+      agent: false,
+      rejectUnauthorized: false,
+    });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    return response.resume().statusCode;
+  };
+  assert.equal(await statusOf(getPlain, 'db.example'), 200);
+  assert.equal(await statusOf(getPlain, 'other.example'), 421);
+  assert.equal(await statusOf(getSecure, 'other.example'), 200);
 });

@@ -10,6 +10,7 @@ import {
   type ParsedConfiguration,
   parseConfiguration,
   type ServerConfiguration,
+  withOrigins,
 } from '@quorate/server/configuration';
 import { type Command, Option } from 'commander';
 import { CliError, usageError } from '../cli-error.ts';
@@ -196,7 +197,10 @@ async function runMember(
     if (starting.signal.aborted) return;
     report?.({ kind: 'refused', message: messageOf(error) });
     throw error instanceof ServerError
-      ? new CliError(error.message, { cause: error, exitCode: exitCodeFor(error) })
+      ? new CliError(withOrigins(error.message, configuration.origins), {
+          cause: error,
+          exitCode: exitCodeFor(error),
+        })
       : error;
   }
   letHeapGrow();

@@ -7,12 +7,13 @@ import { nearestName } from './nearest-name.ts';
 export type CommandLine = {
   readonly values: ReadonlyMap<string, string>;
   readonly problems: readonly ConfigurationProblem[];
+  readonly warnings: readonly string[];
 };
 
 /**
- * Reads `--name value` and `--name=value`. Like in etcd, one dash is enough. Every option has a value and may be given
- * once, but switches may stand alone. `names` are the existing options, and `switches` are those of them that are
- * boolean. etcd's flags are accepted as well.
+ * Reads `--name value` and `--name=value`. Like in etcd, one dash is enough, and the last value of a flag counts. Every
+ * option has a value, but switches may stand alone. `names` are the existing options, and `switches` are those of them that
+ * are boolean. etcd's flags are accepted as well.
  */
 export function readCommandLine(
   flags: readonly string[],
@@ -21,6 +22,7 @@ export function readCommandLine(
 ): CommandLine {
   const values = new Map<string, string>();
   const problems: ConfigurationProblem[] = [];
+  const warnings: string[] = [];
   for (let position = 0; position < flags.length; position += 1) {
     const argument = flags[position] ?? '';
     const [, stated, assigned] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(argument) ?? [];
@@ -47,13 +49,13 @@ export function readCommandLine(
     const value = assigned ?? (takesNext ? next : stands ? 'true' : undefined);
     if (value === undefined) {
       problems.push({ source: `--${name}`, message: 'has no value; write it as --NAME VALUE' });
-    } else if (values.has(name)) {
-      problems.push({ source: `--${name}`, message: 'is given twice; give it once' });
     } else {
+      if ((values.get(name) ?? value) !== value)
+        warnings.push(`--${name} is given twice; the last value counts`);
       values.set(name, value);
     }
   }
-  return { values, problems };
+  return { values, problems, warnings };
 }
 
 /** The message for an unknown name, with the most similar known one. */

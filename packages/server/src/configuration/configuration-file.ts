@@ -1,9 +1,11 @@
-import { isMap, isScalar, isSeq, LineCounter, type Pair, parseDocument, visit } from 'yaml';
 import type { ConfigurationProblem } from './configuration-error.ts';
 import { unknownName } from './command-line.ts';
-import { etcdFileSections } from './etcd-file-sections.ts';
+import { etcdFileSections, type SectionKey } from './etcd-file-sections.ts';
 import { findEtcdFlag } from './etcd-flags.ts';
 import { nearestName } from './nearest-name.ts';
+import { fileBoolean } from './spellings.ts';
+import { anyText } from './value-type.ts';
+import { YamlEntries, type YamlEntry } from './yaml-entries.ts';
 
 /**
  * The parsed configuration file: the value and the place of each key, and the problems. Keys in sections of etcd's
@@ -12,6 +14,7 @@ import { nearestName } from './nearest-name.ts';
 export type ConfigurationFile = {
   readonly values: ReadonlyMap<string, { readonly source: string; readonly value: unknown }>;
   readonly problems: readonly ConfigurationProblem[];
+  readonly warnings?: readonly string[];
 };
 
 /** The largest configuration file in bytes. */
@@ -27,64 +30,65 @@ export function readConfigurationFile(
   names: readonly string[],
 ): ConfigurationFile {
   const values = new Map<string, { source: string; value: unknown }>();
-  const problems: ConfigurationProblem[] = [];
-  const lines = new LineCounter();
-  const document = parseDocument(content, { lineCounter: lines, prettyErrors: false });
-  for (const error of document.errors) {
-    const message = `is neither YAML nor JSON: ${firstLine(error.message)}`;
-    problems.push({ source: `${path}, line ${lines.linePos(error.pos[0]).line}`, message });
-  }
-  visit(document, {
-    Alias: (_, { source, range }) => {
-      const message = `*${source} stands for another value; write the value itself`;
-      problems.push({ source: `${path}, line ${lines.linePos(range?.[0] ?? 0).line}`, message });
-    },
-  });
-  if (problems.length > 0 || document.contents === null) return { values, problems };
-  if (!isMap(document.contents)) {
+  const yaml = new YamlEntries(path, content);
+  const problems = [...yaml.problems];
+  const warnings = [...yaml.warnings];
+  const file = { values, problems, warnings };
+  if (problems.length > 0 || yaml.valueOf(yaml.root) === null) return file;
+  const entries = yaml.entriesOf(yaml.root);
+  if (entries === null) {
     problems.push({ source: path, message: 'must be a map from option to value, such as "name: n1"' });
-    return { values, problems };
+    return file;
   }
-  const place = (key: unknown): string =>
-    `${path}, line ${lines.linePos(isScalar(key) ? (key.range?.[0] ?? 0) : 0).line}`;
-  const read = ({ key, value }: Pair, name: string | undefined, known: readonly string[]): void => {
-    const written = nodeText(key);
-    if (name === undefined) {
-      const message = unknownName(written, nearestName(written, known), (declaration) => declaration.name);
-      problems.push({ source: place(key), message });
+  const read = (
+    { key, place, node }: YamlEntry,
+    meaning: SectionKey | undefined,
+    known: readonly string[],
+  ): void => {
+    if (meaning === undefined) {
+      problems.push({
+        source: place,
+        message: unknownName(key, nearestName(key, known), ({ name }) => name),
+      });
       return;
     }
-    const found = nodeValue(value);
-    if (found !== null) values.set(name, { source: `${place(key)}, ${written}`, value: found });
+    const source = `${place}, ${key}`;
+    const value = yaml.valueOf(node);
+    if (value instanceof Map && value.size !== yaml.entriesOf(node)?.length) {
+      problems.push({ source, message: 'has a name twice; give each name once' });
+    } else if (typeof meaning === 'string') {
+      if (value !== null) values.set(meaning, { source, value });
+    } else if (saysSomething(value)) {
+      if ('unused' in meaning) warnings.push(`${source} changes nothing: ${meaning.unused}`);
+      else problems.push({ source, message: `is not supported: ${meaning.refused}` });
+    }
   };
-  for (const item of document.contents.items) {
-    const name = nodeText(item.key);
-    const section = etcdFileSections.get(name);
-    if (section !== undefined && isMap(item.value)) {
-      for (const inner of item.value.items)
-        read(inner, section.get(nodeText(inner.key)), [...section.keys()]);
-    } else if (section === undefined || nodeValue(item.value) !== null) {
-      read(item, names.includes(name) ? name : findEtcdFlag(name)?.name, names);
+  for (const [key, entry] of byKey(entries, warnings)) {
+    const section = etcdFileSections.get(key);
+    const inner = yaml.entriesOf(entry.node);
+    if (section !== undefined && inner !== null) {
+      for (const [name, each] of byKey(inner, warnings)) read(each, section.get(name), [...section.keys()]);
+    } else if (section === undefined || yaml.valueOf(entry.node) !== null) {
+      read(entry, names.includes(key) ? key : findEtcdFlag(key)?.name, names);
     }
   }
-  return { values, problems };
+  return file;
 }
 
-/**
- * The value of a node: a text, a list, or a map with text keys. A scalar keeps its original text, so that `007` means
- * the same as on the command line.
- */
-function nodeValue(node: unknown): unknown {
-  if (isScalar(node)) return node.value === null ? null : (node.source ?? node.value);
-  if (isSeq(node)) return node.items.map(nodeValue);
-  if (isMap(node)) return new Map(node.items.map((pair) => [nodeText(pair.key), nodeValue(pair.value)]));
-  return null;
+/** Like in etcd, the case of a key does not matter, and the last of two equal keys counts. */
+function byKey(entries: readonly YamlEntry[], warnings: string[]): ReadonlyMap<string, YamlEntry> {
+  const found = new Map<string, YamlEntry>();
+  for (const entry of entries) {
+    const key = entry.key.toLowerCase();
+    const earlier = found.get(key);
+    if (earlier !== undefined)
+      warnings.push(`${entry.place}, ${entry.key} overrides ${earlier.place}; give it once`);
+    found.set(key, entry);
+  }
+  return found;
 }
 
-function nodeText(node: unknown): string {
-  return isScalar(node) ? String(node.source ?? node.value) : String(node);
-}
-
-function firstLine(message: string): string {
-  return message.split('\n')[0] ?? message;
+function saysSomething(value: unknown): boolean {
+  const text = anyText.parseFileValue(value);
+  return text !== '' && fileBoolean(text) !== false;
 }

@@ -1,17 +1,30 @@
-const unitsMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
+/** The units of Go. It has two characters for micro: the sign and the Greek letter. */
+const unitsMs = {
+  ns: 1e-6,
+  us: 1e-3,
+  '\u00b5s': 1e-3,
+  '\u03bcs': 1e-3,
+  ms: 1,
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+} as const;
 
-export type DurationUnit = keyof typeof unitsMs;
+export type DurationUnit = 'ms' | 's' | 'm' | 'h';
+
+const part = new RegExp(String.raw`(\d+(?:\.\d*)?|\.\d+)(${Object.keys(unitsMs).join('|')})`, 'g');
+const whole = new RegExp(String.raw`^\+?(?:${part.source})+$`);
 
 /**
- * Parses a time such as `500ms`, `10s` or `1h30m` to whole milliseconds. A number without a unit counts `plainUnit`.
- * Returns NaN if the text is not a time. Members and commands share this format.
+ * Parses a time as Go writes it, such as `500ms`, `10s` or `1h30m`, to whole milliseconds. A number without a unit counts
+ * `plainUnit`. Returns NaN if the text is not a time, or is negative. Members and commands share this format.
  */
 export function parseDuration(text: string, plainUnit: DurationUnit): number {
   if (/^\d+(\.\d+)?$/.test(text)) return Math.round(Number(text) * unitsMs[plainUnit]);
-  if (!/^(\d+(\.\d+)?(ms|s|m|h))+$/.test(text)) return Number.NaN;
+  if (!whole.test(text)) return Number.NaN;
   let ms = 0;
-  for (const [, amount, unit] of text.matchAll(/([\d.]+)(ms|s|m|h)/gy)) {
-    ms += Number(amount) * unitsMs[unit as DurationUnit];
+  for (const [, amount, unit] of text.matchAll(part)) {
+    ms += Number(amount) * unitsMs[unit as keyof typeof unitsMs];
   }
   return Math.round(ms);
 }

@@ -9,6 +9,11 @@ const sections = {
     'auto-tls': 'auto-tls',
     'crl-file': 'client-crl-file',
     'allowed-hostname': 'client-cert-allowed-hostname',
+    'ca-file': 'ca-file',
+    'allowed-cn': { refused: 'the common names of clients are not checked; state allowed-hostname' },
+    'skip-client-san-verification': {
+      unused: 'the certificate of a client is never compared with its address',
+    },
   },
   'peer-transport-security': {
     'cert-file': 'peer-cert-file',
@@ -22,12 +27,21 @@ const sections = {
     'allowed-cn': 'peer-cert-allowed-cn',
     'allowed-hostname': 'peer-cert-allowed-hostname',
     'skip-client-san-verification': 'peer-skip-client-san-verification',
+    'ca-file': 'peer-ca-file',
+    // An old sample file of etcd has these.
+    'peer-cert-file': { unused: 'etcd ignores it too; write cert-file' },
+    'peer-key-file': { unused: 'etcd ignores it too; write key-file' },
+    'peer-client-cert-auth': { unused: 'etcd ignores it too; write client-cert-auth' },
+    'peer-trusted-ca-file': { unused: 'etcd ignores it too; write trusted-ca-file' },
   },
   'socket-options': { 'reuse-port': 'socket-reuse-port', 'reuse-address': 'socket-reuse-address' },
   'discovery-config': { client: 'discovery-endpoints', token: 'discovery-token' },
 };
 
-/** The sections of etcd's configuration file. Each maps its keys to the equivalent flags. */
-export const etcdFileSections: ReadonlyMap<string, ReadonlyMap<string, string>> = new Map(
-  Object.entries(sections).map(([name, flags]) => [name, new Map(Object.entries(flags))]),
+/** The equivalent flag of a key in a section, or else the reason why its value is not used, or refused. */
+export type SectionKey = string | { readonly unused: string } | { readonly refused: string };
+
+/** The sections of etcd's configuration file, with their keys. */
+export const etcdFileSections: ReadonlyMap<string, ReadonlyMap<string, SectionKey>> = new Map(
+  Object.entries(sections).map(([name, flags]) => [name, new Map<string, SectionKey>(Object.entries(flags))]),
 );

@@ -24,6 +24,7 @@ const gateway = 'the gateway calls the member without a connection';
 const discovery = 'use initial-cluster or discovery-srv, or add members to a running cluster';
 const bbolt = 'it tunes a storage engine of etcd';
 const root = 'it must have a root certificate; an intermediate one alone is refused';
+const onePeerUrl = 'of several URLs of a member, the others call only one';
 const tracing = 'traces are not exported';
 
 /** Every flag of etcd 3.4 to 3.7, in the order of its help. */
@@ -56,7 +57,7 @@ export const etcdFlags: readonly EtcdFlag[] = [
   differs(
     'quota-backend-bytes',
     '0',
-    'units such as `2GiB` are understood; a negative number does not turn the quota off',
+    'units such as `2GiB` are understood; a negative number means the largest quota, 1 TiB',
   ),
   idle('backend-bbolt-freelist-type', 'map', bbolt),
   idle('backend-batch-interval', '', bbolt),
@@ -77,8 +78,8 @@ export const etcdFlags: readonly EtcdFlag[] = [
   idle('raft-read-timeout', '5s', 'members ping each other'),
   idle('raft-write-timeout', '5s', 'members ping each other'),
   idle('feature-gates', '', 'there are no features of etcd to switch'),
-  differs('initial-advertise-peer-urls', 'http://localhost:2380', 'one URL, exactly as in `initial-cluster`'),
-  differs('initial-cluster', 'default=http://localhost:2380', 'one URL a member, and at most nine members'),
+  differs('initial-advertise-peer-urls', 'http://localhost:2380', onePeerUrl),
+  differs('initial-cluster', 'default=http://localhost:2380', `at most nine members; ${onePeerUrl}`),
   same('initial-cluster-state', 'new'),
   differs('initial-cluster-token', 'etcd-cluster', 'the default is `quorate-cluster`'),
   same('advertise-client-urls', 'http://localhost:2379'),
@@ -185,7 +186,11 @@ export const etcdFlags: readonly EtcdFlag[] = [
     'false',
     'without it, a certificate is compared with the peer URLs of the members, and not with the address of the caller',
   ),
-  differs('watch-progress-notify-interval', '10m', '100 ms to 24 h'),
+  differs(
+    'watch-progress-notify-interval',
+    '10m',
+    'at most 24 h; in a file, a number up to 86400 counts seconds',
+  ),
   idle('warning-apply-duration', '100ms', 'slow work is measured by metrics and not logged'),
   idle('experimental-txn-mode-write-with-shared-buffer', 'true', bbolt),
   idle('bootstrap-defrag-threshold-megabytes', '0', bbolt),
@@ -210,6 +215,18 @@ export const etcdFlags: readonly EtcdFlag[] = [
   idle('proxy-read-timeout', '0', 'a member is no proxy'),
   idle('debug', 'false', 'use `log-level`'),
   idle('log-package-levels', '', 'use `log-level`'),
+  // Flags of older releases, and of previews. etcd ignores them in files and variables.
+  { ...idle('log-output', 'default', 'the log goes to standard error'), synonyms: ['stderr'] },
+  idle('ca-file', '', 'etcd ignores it too; state trusted-ca-file to demand certificates'),
+  idle('peer-ca-file', '', 'etcd ignores it too; state peer-trusted-ca-file to demand certificates'),
+  idle('wait-cluster-ready-timeout', '5s', 'a member waits for its cluster as long as it takes'),
+  idle('set-member-localaddr', 'false', 'the system chooses the address from which a member calls'),
+  // etcd takes these as switches, and ignores them. It has `config` too, which is more likely a misspelt `config-file`.
+  ...[
+    ...['cluster-active-size', 'cluster-remove-delay', 'cluster-sync-interval', 'force', 'max-result-buffer'],
+    ...['max-retry-attempts', 'peer-heartbeat-interval', 'peer-election-timeout', 'retry-interval'],
+    ...['snapshot', 'v', 'vv'],
+  ].map((name) => idle(name, 'false', 'etcd ignores it too')),
 ];
 
 const byName: ReadonlyMap<string, EtcdFlag> = new Map(etcdFlags.map((flag) => [flag.name, flag]));
@@ -219,7 +236,8 @@ const experimental = 'experimental-';
 
 /** Finds a flag of etcd by its name, with or without the prefix `experimental-`. */
 export function findEtcdFlag(name: string): EtcdFlag | null {
-  const flag = byName.get(name);
+  // The files of etcd 3.5 and 3.6 spell this one in another way than their flags.
+  const flag = byName.get(name.replace(/^experimental-snapshot-catch-up-/, 'snapshot-catchup-'));
   if (flag !== undefined) return flag;
   return (name.startsWith(experimental) && byName.get(name.slice(experimental.length))) || null;
 }

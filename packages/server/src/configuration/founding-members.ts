@@ -1,5 +1,5 @@
 import { MalformedValue } from './configuration-error.ts';
-import { parseAdvertisedUrl } from './network-address.ts';
+import { isLocal, parseAdvertisedUrl, parseUrl } from './network-address.ts';
 import { memberName, scalarText, type ValueType } from './value-type.ts';
 
 /** One member in `initial-cluster`. */
@@ -10,20 +10,26 @@ export const foundingMembersMax = 9;
 
 /**
  * The members of a new cluster, such as `n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380`. A file may have a map from
- * name to URL instead. Sorted by name, so that every member gets the same list.
+ * name to URL instead. Like in etcd, a name may have several URLs. Sorted by name, and then with the best URL first, so
+ * that every member gets the same list.
  */
 export const foundingMembers: ValueType<readonly FoundingMember[]> = {
   description: '`NAME=URL` for each member, separated by commas; in a file also a map from name to URL',
   placeholder: 'NAME=URL,...',
   parseText: (value) =>
     checked(
-      value.split(',').map((part) => {
-        const separator = part.indexOf('=');
-        if (separator < 0) {
-          throw new MalformedValue(`"${part.trim()}" is not NAME=URL; write n1=http://127.0.0.1:2380,n2=...`);
-        }
-        return parseMember(part.slice(0, separator), part.slice(separator + 1));
-      }),
+      value
+        .split(',')
+        .filter((part) => part.trim() !== '')
+        .map((part) => {
+          const separator = part.indexOf('=');
+          if (separator < 0) {
+            throw new MalformedValue(
+              `"${part.trim()}" is not NAME=URL; write n1=http://127.0.0.1:2380,n2=...`,
+            );
+          }
+          return parseMember(part.slice(0, separator), part.slice(separator + 1));
+        }),
     ),
   parseFileValue: (value) => {
     if (!(value instanceof Map)) return foundingMembers.parseText(scalarText(value));
@@ -36,24 +42,35 @@ function parseMember(name: string, url: string): FoundingMember {
   return { name: memberName.parseText(name.trim()), peerUrl: parseAdvertisedUrl(url.trim()) };
 }
 
+/** Each member with its best URL, which is the only one that the others call. */
+export function withOneUrlEach(members: readonly FoundingMember[]): readonly FoundingMember[] {
+  return members.filter(({ name }, position) => members[position - 1]?.name !== name);
+}
+
+/** Orders the URLs of one member: those that other hosts can reach come first, and among them those with TLS. */
+export function bestUrlFirst(left: string, right: string): number {
+  const rank = (url: string): number => 2 * Number(isLocal(parseUrl(url))) + Number(!parseUrl(url).isSecure);
+  return rank(left) - rank(right) || (left < right ? -1 : 1);
+}
+
 function checked(members: readonly FoundingMember[]): readonly FoundingMember[] {
-  const byName = new Map<string, FoundingMember>();
   const byUrl = new Map<string, FoundingMember>();
   for (const member of members) {
-    if (byName.has(member.name)) {
-      throw new MalformedValue(`names the member ${member.name} twice; give each member a name of its own`);
-    }
     const other = byUrl.get(member.peerUrl);
-    if (other !== undefined) {
+    if (other !== undefined && other.name !== member.name) {
       throw new MalformedValue(
         `gives ${member.peerUrl} to both ${other.name} and ${member.name}; give each member a URL of its own`,
       );
     }
-    byName.set(member.name, member);
     byUrl.set(member.peerUrl, member);
   }
-  if (members.length > foundingMembersMax) {
-    throw new MalformedValue(`names ${members.length} members; a cluster has at most ${foundingMembersMax}`);
+  const count = new Set(members.map(({ name }) => name)).size;
+  if (count === 0) throw new MalformedValue('names no member; write n1=http://127.0.0.1:2380,n2=...');
+  if (count > foundingMembersMax) {
+    throw new MalformedValue(`names ${count} members; a cluster has at most ${foundingMembersMax}`);
   }
-  return [...members].sort((left, right) => (left.name < right.name ? -1 : 1));
+  return [...byUrl.values()].sort((left, right) => {
+    if (left.name === right.name) return bestUrlFirst(left.peerUrl, right.peerUrl);
+    return left.name < right.name ? -1 : 1;
+  });
 }

@@ -100,7 +100,7 @@ function urlList(
 ): ValueType<readonly string[]> {
   const parseList = (parts: readonly string[]): readonly string[] => {
     const urls = parts.map((part) => {
-      const address = parseUrl(part.trim());
+      const address = parseUrl(part.trim().replace(/^[A-Za-z]+:/, (scheme) => scheme.toLowerCase()));
       if ('host' in address && address.protocol !== protocol) {
         const scheme = protocol ?? 'http';
         throw new MalformedValue(`"${part.trim()}" must begin with ${scheme}:// or ${scheme}s://`);
@@ -108,9 +108,8 @@ function urlList(
       check(part.trim(), address);
       return formatUrl(address);
     });
-    const repeated = urls.find((url, position) => urls.indexOf(url) !== position && !url.endsWith(':0'));
-    if (repeated !== undefined) throw new MalformedValue(`names ${repeated} twice; give each URL once`);
-    return urls;
+    // Each URL with port 0 gets a port of its own.
+    return urls.filter((url, position) => urls.indexOf(url) === position || url.endsWith(':0'));
   };
   return {
     description: 'base URLs `https://HOST:PORT`, `http://HOST:PORT` or `unix://FILE`, separated by commas',

@@ -21,6 +21,7 @@ import {
 /** The default quota, and the largest one without a warning. Both are etcd's. */
 const quotaDefaultBytes = 2 * 1024 * 1024 * 1024;
 export const quotaWarnBytes = 8 * 1024 * 1024 * 1024;
+export const quotaMaxBytes = 1024 * 1024 * 1024 * 1024;
 
 /** All options of a member, in the order of the documentation. */
 export const options = {
@@ -96,7 +97,7 @@ export const options = {
     name: 'host-whitelist',
     type: hostNameList,
     default: ['*'],
-    summary: 'Clients may call this member over HTTP/1.1 by these host names only.',
+    summary: 'Clients may call this member over HTTP/1.1 without TLS by these host names only.',
     reason:
       'This stops a web page from reading metrics and health through a DNS name of its own that points here. Such a page cannot read data in any case.',
   }),
@@ -122,7 +123,7 @@ export const options = {
     derivedDefault: 'where it listens for the other members',
     summary: 'The other members reach this one at this URL when the cluster is founded.',
     reason:
-      'It must equal the URL of this member in initial-cluster. Set it if the member listens on another address.',
+      'It must be the address of this member in initial-cluster. Set it if the member listens on another address.',
   }),
   initialCluster: derivedOption({
     name: 'initial-cluster',
@@ -178,7 +179,7 @@ export const options = {
     default: 'sqlite',
     summary: 'Stores the data in `sqlite`, `lmdb` or `memory`.',
     reason:
-      'No engine loses acknowledged writes, because the log restores them. `sqlite` needs no installation. `lmdb` is faster and needs a native package. `memory` loads its last snapshot and the log at each start.',
+      'No engine loses acknowledged writes, because the log restores them. `sqlite` needs no installation. `lmdb` needs a native package, and its commits wait for the disk. `memory` loads its last snapshot and the log at each start.',
   }),
   replication: option({
     name: 'replication',
@@ -254,7 +255,7 @@ export const options = {
   }),
   quotaBackendBytes: option({
     name: 'quota-backend-bytes',
-    type: zeroForDefault(byteSize({ min: 0, max: 1024 * 1024 * 1024 * 1024 }), quotaDefaultBytes),
+    type: zeroForDefault(byteSize({ min: 0, max: quotaMaxBytes }), quotaDefaultBytes),
     default: quotaDefaultBytes,
     summary: 'Limits the space that the state machine may use.',
     reason:
@@ -368,6 +369,7 @@ export const options = {
       ['trace', 'debug', 'info', 'warn', 'error'],
       {},
       {
+        warning: 'warn',
         dpanic: 'error',
         panic: 'error',
         fatal: 'error',

@@ -136,7 +136,6 @@ const badInput: readonly [string, Given, string][] = [
     '--cors: "ui.example" is no origin of a web page; write it as https://ui.example',
   ],
   ['a flag without a value', { flags: ['--name'] }, '--name: has no value; write it as --NAME VALUE'],
-  ['a flag given twice', { flags: ['--name', 'a', '--name=b'] }, '--name: is given twice; give it once'],
   [
     'a name that shells and lists trip over',
     { flags: ['--name', 'a=b'] },
@@ -219,8 +218,8 @@ const badInput: readonly [string, Given, string][] = [
   ],
   [
     'two members with one name',
-    { flags: ['--initial-cluster', 'n1=http://127.0.0.1:1,n1=http://127.0.0.1:2'] },
-    '--initial-cluster: names the member n1 twice; give each member a name of its own',
+    { flags: ['--name=n1', '--initial-cluster', 'n1=http://127.0.0.1:1,n1=http://127.0.0.1:2'] },
+    'initial-cluster names the member n1 twice; give each member a name of its own, or state all its URLs in initial-advertise-peer-urls',
   ],
   [
     'two members with one URL',
@@ -304,9 +303,39 @@ const badInput: readonly [string, Given, string][] = [
     'quorate.yaml, line 2: constructor is no option; see quorate serve --help for those that exist',
   ],
   [
-    'a reference to another value',
-    { file: 'name: &own n1\ndata-dir: *own\n' },
-    'quorate.yaml, line 2: *own stands for another value; write the value itself',
+    'a reference to no value',
+    { file: 'name: n1\ndata-dir: *own\n' },
+    'quorate.yaml, line 2: no value is called &own; if *own is a text, put it in quotes',
+  ],
+  [
+    'a value that contains itself',
+    { file: 'cors: &own [*own]\n' },
+    'quorate.yaml, line 1, cors: must be a single value, not a list or a map',
+  ],
+  [
+    'a map that merges itself',
+    { file: 'peer-transport-security: &own\n  <<: *own\n' },
+    'quorate.yaml, line 2: << is no option; see quorate serve --help for those that exist',
+  ],
+  [
+    'a heap of references',
+    { file: `name: &a n1\nlog-outputs: [${'*a, '.repeat(65)}]\n` },
+    'quorate.yaml, line 2: a file has at most 64 aliases; write the value itself',
+  ],
+  [
+    'a map of members with one name twice',
+    { file: 'initial-cluster: { n1: "http://a:1", n1: "http://b:1" }\n' },
+    'quorate.yaml, line 1, initial-cluster: has a name twice; give each name once',
+  ],
+  [
+    'a limit on clients that would not hold',
+    { file: 'client-transport-security: { allowed-cn: [a] }\n' },
+    'quorate.yaml, line 1, allowed-cn: is not supported: the common names of clients are not checked; state allowed-hostname',
+  ],
+  [
+    'a conflict between a variable and a file',
+    { environment: { ETCD_NAME: 'host' }, file: `initial-cluster: ${cluster}\n` },
+    'name host is not in initial-cluster, which names n1, n2, n3; correct one of them (name is from ETCD_NAME; initial-cluster is from quorate.yaml, line 1, initial-cluster)',
   ],
   [
     'a list where one value is due',

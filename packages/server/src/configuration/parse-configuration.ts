@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { readCommandLine } from './command-line.ts';
 import { ConfigurationError, type ConfigurationProblem, MalformedValue } from './configuration-error.ts';
 import {
@@ -6,12 +7,22 @@ import {
   type ConfigurationFile,
 } from './configuration-file.ts';
 import { etcdFlags, findEtcdFlag } from './etcd-flags.ts';
+import { asInEtcd, isEtcdDefault } from './etcd-values.ts';
+import {
+  fileValue,
+  findValue,
+  type GivenValue,
+  type GivenValues,
+  isEmpty,
+  readValue,
+} from './given-values.ts';
 import { nearestName } from './nearest-name.ts';
-import { environmentVariableOf, etcdVariableOf, flagOf, type Option } from './option.ts';
+import { environmentVariableOf, type Option } from './option.ts';
 import { configFileOption, options, type OptionKey, type StatedOptions } from './options.ts';
+import { type Origins, withOrigins } from './origins.ts';
 import { riskyValues } from './risky-values.ts';
 import { completeConfiguration, type ServerConfiguration } from './server-configuration.ts';
-import { anyText, type ValueType } from './value-type.ts';
+import { anyText } from './value-type.ts';
 
 /** The sources of a configuration. */
 export type ConfigurationSources = {
@@ -27,7 +38,7 @@ export type ParsedConfiguration = {
   readonly configuration: ServerConfiguration;
   /**
    * Probable mistakes that do not prevent the start, one line each: a misspelt `QUORATE_` variable, a flag of etcd
-   * without effect, or a very large quota.
+   * without effect, a value that means something else to etcd, or a very large quota.
    */
   readonly warnings: readonly string[];
 };
@@ -45,91 +56,94 @@ const etcdOnly = etcdFlags.map((flag) => flag.name).filter((name) => !optionName
 export function parseConfiguration(sources: ConfigurationSources): ParsedConfiguration {
   const { environment } = sources;
   const commandLine = readCommandLine(sources.flags, [...optionNames, configFileOption.name], switches);
-  const problems: ConfigurationProblem[] = [...commandLine.problems];
-  const path =
-    commandLine.values.get(configFileOption.name) ??
-    environment[environmentVariableOf(configFileOption)] ??
-    etcdVariable(configFileOption.name, environment)?.value;
-  const file = path === undefined ? emptyFile : readFile(path, sources.readFile);
-  problems.push(...file.problems);
-
-  const given = { flags: commandLine.values, environment, file };
-  const stated: Partial<Record<OptionKey, unknown>> = {};
-  for (const [key, option] of Object.entries(options) as [OptionKey, (typeof options)[OptionKey]][]) {
-    const found = findValue(option.name, given);
-    // Like in etcd, an empty value means the derived default.
-    if (found === null || (found.isEmpty && 'derivedDefault' in option)) continue;
-    stated[key] = parse(found.source, () => found.read(option.type), problems);
-  }
-  const idleFlags = checkEtcdFlags(given, problems);
-  if (problems.length > 0) throw new ConfigurationError(problems);
-  const configuration = completeConfiguration(stated as StatedOptions);
-  return {
-    configuration,
-    warnings: [...misspeltVariables(environment), ...idleFlags, ...riskyValues(configuration)],
+  const flags = commandLine.values;
+  const path = findValue(configFileOption.name, { flags, environment, file: emptyFile });
+  const hasFile = path !== null && !isEmpty(path);
+  const file = hasFile ? readFile(readValue(path, anyText), sources.readFile) : emptyFile;
+  const findings: Findings = {
+    problems: [...commandLine.problems, ...file.problems],
+    warnings: [...misspeltVariables(environment), ...commandLine.warnings, ...(file.warnings ?? [])],
   };
-}
-
-/** The values from all sources. */
-type GivenValues = {
-  readonly flags: ReadonlyMap<string, string>;
-  readonly environment: ConfigurationSources['environment'];
-  readonly file: ConfigurationFile;
-};
-
-/** The value of one option and its source. */
-type GivenValue = {
-  readonly source: string;
-  readonly isEmpty: boolean;
-  readonly read: (type: ValueType<unknown>) => unknown;
-};
-
-/** The value with the highest priority for an option or a flag of etcd. Null if there is none. */
-function findValue(name: string, { flags, environment, file }: GivenValues): GivenValue | null {
-  const flag = flags.get(name);
-  if (flag !== undefined) return textValue(flagOf({ name }), flag);
-  const variable = environmentVariableOf({ name });
-  const value = environment[variable];
-  if (value !== undefined) return textValue(variable, value);
-  const etcds = etcdVariable(name, environment);
-  if (etcds !== null) return textValue(etcds.variable, etcds.value);
-  const entry = file.values.get(name);
-  if (entry === undefined) return null;
-  const { source, value: written } = entry;
-  return { source, isEmpty: written === '', read: (type) => type.parseFileValue(written) };
-}
-
-function textValue(source: string, text: string): GivenValue {
-  return { source, isEmpty: text === '', read: (type) => type.parseText(text) };
-}
-
-/** The value of etcd's environment variable for a flag. Like etcd, ignores empty variables. */
-function etcdVariable(
-  name: string,
-  environment: ConfigurationSources['environment'],
-): { readonly variable: string; readonly value: string } | null {
-  if (findEtcdFlag(name) === null && name !== configFileOption.name) return null;
-  for (const spelling of [name, `experimental-${name}`]) {
-    const variable = etcdVariableOf(spelling);
-    const value = environment[variable];
-    if (value !== undefined && value !== '') return { variable, value };
+  const given = { flags, environment, file };
+  const stated: Partial<Record<OptionKey, unknown>> = {};
+  const origins: Record<string, Origins[string]> = {};
+  for (const [key, option] of Object.entries(options) as [OptionKey, AnyOption][]) {
+    const found = findValue(option.name, given);
+    if (found === null) continue;
+    const value = readOption(option, found, findings);
+    if (value !== undefined) stated[key] = value;
+    const isPath = typeof value === 'string' && ['FILE', 'DIR'].includes(option.type.placeholder);
+    if (found.kind !== 'flag')
+      origins[option.name] = { source: found.source, ...(isPath && { path: value }) };
+    if (hasFile) findings.warnings.push(...besideFile(option, found, value, file));
   }
-  return null;
+  checkEtcdFlags(given, findings);
+  if (findings.problems.length > 0) throw new ConfigurationError(findings.problems);
+  const configuration = complete(stated as StatedOptions, origins);
+  const risks = riskyValues(configuration, stated as StatedOptions).map((risk) => withOrigins(risk, origins));
+  return { configuration, warnings: [...findings.warnings, ...risks] };
+}
+
+type AnyOption = (typeof options)[OptionKey];
+
+type Findings = { readonly problems: ConfigurationProblem[]; readonly warnings: string[] };
+
+/** The value of an option. Undefined if it stands for the default, or is malformed. */
+function readOption(option: AnyOption, found: GivenValue, { problems, warnings }: Findings): unknown {
+  // Like in etcd, an empty value means the derived default.
+  if (isEmpty(found) && 'derivedDefault' in option) return undefined;
+  const flag = findEtcdFlag(option.name);
+  const warn = (difference: string): void => void warnings.push(`${found.source} ${difference}`);
+  const meant = flag === null ? found : asInEtcd(flag, found, warn);
+  try {
+    return meant === null ? undefined : readValue<unknown>(meant, option.type);
+  } catch (error) {
+    if (!(error instanceof MalformedValue)) throw error;
+    problems.push({ source: found.source, message: error.message });
+    return undefined;
+  }
 }
 
 /**
- * Checks the flags of etcd that are not options. Adds unsupported ones to `problems`, and returns warnings about those
- * without effect.
+ * With a file, etcd ignores its variables and flags, and here they count. Warns about a variable that makes a difference,
+ * because a unit or an image may have set it, and about a flag that contradicts the file.
  */
-function checkEtcdFlags(given: GivenValues, problems: ConfigurationProblem[]): readonly string[] {
-  const warnings: string[] = [];
+function besideFile(
+  option: AnyOption,
+  found: GivenValue,
+  value: unknown,
+  file: ConfigurationFile,
+): readonly string[] {
+  if (found.kind === 'file' || found.kind === 'variable' || findEtcdFlag(option.name) === null) return [];
+  const overridden = fileValue(option.name, file);
+  if (overridden === null && found.kind === 'flag') return [];
+  const preset = 'default' in option ? option.default : undefined;
+  // What is wrong with a value that is not used does not matter.
+  const other =
+    overridden === null ? undefined : readOption(option, overridden, { problems: [], warnings: [] });
+  if (isDeepStrictEqual(value ?? preset, other ?? preset)) return [];
+  const effect =
+    overridden === null ? 'counts beside the configuration file' : `overrides ${overridden.source}`;
+  return [`${found.source}=${found.written} ${effect}; etcd would ignore it and read only the file`];
+}
+
+function complete(stated: StatedOptions, origins: Origins): ServerConfiguration {
+  try {
+    return { ...completeConfiguration(stated), origins };
+  } catch (error) {
+    if (!(error instanceof ConfigurationError)) throw error;
+    throw new ConfigurationError(
+      error.problems.map(({ source, message }) => ({ source, message: withOrigins(message, origins) })),
+    );
+  }
+}
+
+/** Checks the flags of etcd that are not options. Unsupported ones are problems, and those without effect get warnings. */
+function checkEtcdFlags(given: GivenValues, { problems, warnings }: Findings): void {
   for (const flag of etcdFlags) {
     if (flag.kind === 'same' || flag.kind === 'differs') continue;
     const found = findValue(flag.name, given);
-    if (found === null) continue;
-    const value = parse(found.source, () => found.read(anyText), problems);
-    if (value === undefined || value === '') continue;
-    if ([flag.default, ...flag.synonyms].some((harmless) => harmless === value)) continue;
+    if (found === null || isEtcdDefault(flag, found)) continue;
     if (flag.kind === 'idle') {
       warnings.push(`${found.source} changes nothing: ${flag.note}`);
     } else {
@@ -137,7 +151,6 @@ function checkEtcdFlags(given: GivenValues, problems: ConfigurationProblem[]): r
       problems.push({ source: found.source, message: `is not supported: ${flag.note}; ${only}` });
     }
   }
-  return warnings;
 }
 
 const emptyFile: ConfigurationFile = { values: new Map(), problems: [] };
@@ -155,16 +168,6 @@ function readFile(path: string, read: (path: string) => Buffer): ConfigurationFi
     return { values: new Map(), problems: [{ source: path, message }] };
   }
   return readConfigurationFile(path, content.toString('utf8'), [...optionNames, ...etcdOnly]);
-}
-
-function parse(source: string, read: () => unknown, problems: ConfigurationProblem[]): unknown {
-  try {
-    return read();
-  } catch (error) {
-    if (!(error instanceof MalformedValue)) throw error;
-    problems.push({ source, message: error.message });
-    return undefined;
-  }
 }
 
 /**

@@ -1,9 +1,9 @@
 import { isWildcard, parseUrl } from './network-address.ts';
-import { options, type OptionKey, quotaWarnBytes } from './options.ts';
+import { options, type OptionKey, quotaWarnBytes, type StatedOptions } from './options.ts';
 import type { ServerConfiguration } from './server-configuration.ts';
 
 /** Warnings about values that are allowed, but probably mistakes. */
-export function riskyValues(configuration: ServerConfiguration): readonly string[] {
+export function riskyValues(configuration: ServerConfiguration, stated: StatedOptions): readonly string[] {
   const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls, listenPeerUrls, memcachedUrl } =
     configuration;
   const memberUrls = configuration.initialCluster.map(({ peerUrl }) => peerUrl);
@@ -30,6 +30,7 @@ export function riskyValues(configuration: ServerConfiguration): readonly string
   }
   return [
     ...warnings,
+    ...unusedPeerUrls(configuration, stated),
     ...advertisedInVain('advertiseClientUrls', configuration.advertiseClientUrls ?? [], listenClientUrls),
     ...advertisedInVain(
       'initialAdvertisePeerUrls',
@@ -37,6 +38,23 @@ export function riskyValues(configuration: ServerConfiguration): readonly string
       configuration.listenPeerUrls,
     ),
   ];
+}
+
+/** A member has one peer URL, also where etcd would use several. */
+function unusedPeerUrls(
+  { initialCluster, initialAdvertisePeerUrls, peerUrlAlias }: ServerConfiguration,
+  stated: StatedOptions,
+): readonly string[] {
+  const called = [...initialAdvertisePeerUrls, ...initialCluster.map(({ peerUrl }) => peerUrl)];
+  const lists = [
+    ['initialAdvertisePeerUrls', stated.initialAdvertisePeerUrls ?? [], initialAdvertisePeerUrls],
+    ['initialCluster', stated.initialCluster?.map(({ peerUrl }) => peerUrl) ?? [], called],
+  ] as const;
+  return lists.flatMap(([option, urls, used]) => {
+    const rest = urls.filter((url) => !used.includes(url) && url !== peerUrlAlias);
+    if (rest.length === 0) return [];
+    return `${nameOf(option)} has ${rest.join(', ')}, where nobody calls: each member has one peer URL, and this one has ${initialAdvertisePeerUrls.join()}`;
+  });
 }
 
 function unused(certificate: OptionKey, urls: OptionKey): string {

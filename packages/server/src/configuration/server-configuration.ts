@@ -2,9 +2,11 @@ import type { MemberAddress, MemberId } from '@quorate/raft';
 import type { AutoCompactionPolicy } from '@quorate/replica';
 import { clusterIdentity } from './cluster-identity.ts';
 import { ConfigurationError, type ConfigurationProblem } from './configuration-error.ts';
-import type { FoundingMember } from './founding-members.ts';
-import { formatUrl, isWildcard, parseUrl } from './network-address.ts';
+import { type FoundingMember, withOneUrlEach } from './founding-members.ts';
+import { isWildcard, parseUrl } from './network-address.ts';
 import { options, type OptionKey, type StatedOptions } from './options.ts';
+import type { Origins } from './origins.ts';
+import { ownPeerUrl } from './own-peer-url.ts';
 import type { tlsOptions } from './tls-options.ts';
 import {
   clientSide,
@@ -53,6 +55,10 @@ export type ServerConfiguration = Required<
    * `initialCluster`, `members` and the ids are those of this member alone, and must not be used to found a cluster.
    */
   readonly discovery: { readonly domain: string; readonly suffix: string | null } | null;
+  /** The advertised peer URL, if `initialCluster` names another host for this member. `discoverMembers` compares both. */
+  readonly peerUrlAlias?: string;
+  /** The variables and lines that have set options. */
+  readonly origins?: Origins;
   /** With `initialClusterState` `auto`, the ids count only if `initialCluster` names this member. */
   readonly memberId: MemberId;
   readonly clusterId: bigint;
@@ -69,9 +75,8 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
   const name = stated.name ?? options.name.default;
   const listenClientUrls = stated.listenClientUrls ?? options.listenClientUrls.default;
   const listenPeerUrls = stated.listenPeerUrls ?? options.listenPeerUrls.default;
-  const peerUrls =
-    stated.initialAdvertisePeerUrls ?? advertisedPeerUrls(stated, name, listenPeerUrls, problems);
-  const initialCluster = stated.initialCluster ?? peerUrls.map((peerUrl) => ({ name, peerUrl }));
+  const { url: peerUrl, alias } = ownPeerUrl(stated, name, listenPeerUrls, problems);
+  const initialCluster = withOneUrlEach(stated.initialCluster ?? [{ name, peerUrl }]);
   const complete = {
     name,
     dataDir: stated.dataDir ?? `${name}.quorate`,
@@ -85,9 +90,10 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     listenClientHttpUrls: stated.listenClientHttpUrls ?? [],
     console: stated.console ?? options.console.default,
     listenPeerUrls,
-    initialAdvertisePeerUrls: peerUrls,
+    initialAdvertisePeerUrls: [peerUrl],
+    ...(alias !== null && { peerUrlAlias: alias }),
     initialCluster,
-    discovery: discoveryOf(stated, peerUrls, problems),
+    discovery: discoveryOf(stated, problems),
     initialClusterState: stated.initialClusterState ?? options.initialClusterState.default,
     initialClusterToken: stated.initialClusterToken ?? options.initialClusterToken.default,
     forceNewCluster: stated.forceNewCluster ?? options.forceNewCluster.default,
@@ -119,9 +125,9 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
   checkTiming(complete.heartbeatInterval, complete.electionTimeout, problems);
   const all =
     complete.initialClusterState === 'auto'
-      ? withNewcomer({ name, peerUrl: peerUrls[0] ?? '' }, initialCluster, problems)
+      ? withNewcomer({ name, peerUrl }, initialCluster, problems)
       : initialCluster;
-  if (problems.length === 0) checkOwnPlace(name, peerUrls, all, problems);
+  if (problems.length === 0) checkOwnPlace(name, all, problems);
   checkReachable(listenClientUrls, complete.advertiseClientUrls, problems);
   const identity = clusterIdentity(complete.initialClusterToken, all);
   const own = identity.members.find((member) => member.name === name);
@@ -158,24 +164,6 @@ function completeCompaction(stated: StatedOptions) {
   };
 }
 
-/** The default peer URL: the one in `initial-cluster`, or else the one that the member listens on. */
-function advertisedPeerUrls(
-  stated: StatedOptions,
-  name: string,
-  listenPeerUrls: readonly string[],
-  problems: ConfigurationProblem[],
-): readonly string[] {
-  const place = stated.initialCluster?.find((member) => member.name === name);
-  if (place !== undefined) return [place.peerUrl];
-  const [url = ''] = listenPeerUrls;
-  const address = parseUrl(url);
-  if ('port' in address && address.port === 0) {
-    problems.push(conflict(`${url} cannot be connected to; state ${key('initialAdvertisePeerUrls')}`));
-  }
-  // Like etcd, a single member that listens on all interfaces advertises localhost.
-  return [isWildcard(address) && 'port' in address ? formatUrl({ ...address, host: 'localhost' }) : url];
-}
-
 function discoveryOf(
   {
     discoverySrv: domain = '',
@@ -183,7 +171,6 @@ function discoveryOf(
     initialCluster,
     initialClusterState,
   }: StatedOptions,
-  peerUrls: readonly string[],
   problems: ConfigurationProblem[],
 ): ServerConfiguration['discovery'] {
   if (domain === '') {
@@ -206,7 +193,6 @@ function discoveryOf(
       ),
     );
   }
-  if (peerUrls.length > 1) problems.push(severalPeerUrls(peerUrls));
   return { domain, suffix: suffix === '' ? null : suffix };
 }
 
@@ -262,35 +248,18 @@ function withNewcomer(
   return [...founders, own];
 }
 
-/** `initial-cluster` must have this member, with the peer URL that it advertises. */
+/** `initial-cluster` must have this member. */
 function checkOwnPlace(
   name: string,
-  peerUrls: readonly string[],
   initialCluster: readonly FoundingMember[],
   problems: ConfigurationProblem[],
 ): void {
-  const place = initialCluster.find((member) => member.name === name);
-  if (place === undefined) {
-    const names = initialCluster.map((member) => member.name).join(', ');
-    problems.push(
-      conflict(
-        `${key('name')} ${name} is not in ${key('initialCluster')}, which names ${names}; correct one of them`,
-      ),
-    );
-  } else if (peerUrls.length > 1) {
-    problems.push(severalPeerUrls(peerUrls));
-  } else if (peerUrls[0] !== place.peerUrl) {
-    problems.push(
-      conflict(
-        `${key('initialAdvertisePeerUrls')} is ${peerUrls.join(',')}, but ${key('initialCluster')} gives ${name} the URL ${place.peerUrl}; they must be the same`,
-      ),
-    );
-  }
-}
-
-function severalPeerUrls(peerUrls: readonly string[]): ConfigurationProblem {
-  return conflict(
-    `${key('initialAdvertisePeerUrls')} names ${peerUrls.length} URLs; a member has one so far`,
+  const names = initialCluster.map((member) => member.name);
+  if (names.includes(name)) return;
+  problems.push(
+    conflict(
+      `${key('name')} ${name} is not in ${key('initialCluster')}, which names ${names.join(', ')}; correct one of them`,
+    ),
   );
 }
 

@@ -1,5 +1,6 @@
 import { MalformedValue } from './configuration-error.ts';
 import { type DurationUnit, formatDuration, parseDuration } from './duration.ts';
+import { fileBoolean, goBoolean, inDecimal } from './spellings.ts';
 
 /** The type of an option's values, and their text format. Every parser throws `MalformedValue`. */
 export type ValueType<T> = {
@@ -45,17 +46,17 @@ export const anyText: ValueType<string> = {
 };
 
 export const trueOrFalse: ValueType<boolean> = {
-  ...textual({
-    description: '`true` or `false`; the flag alone means `true`',
-    placeholder: 'true|false',
-    parseText: (value) => {
-      if (value === 'true' || value === 'false') return value === 'true';
-      throw new MalformedValue(`"${value}" is neither true nor false`);
-    },
-    format: String,
-  }),
+  description: '`true` or `false`; the flag alone means `true`',
+  placeholder: 'true|false',
+  parseText: (value) => goBoolean(value) ?? refuseBoolean(value),
+  parseFileValue: (value) => fileBoolean(scalarText(value)) ?? refuseBoolean(scalarText(value)),
+  format: String,
   isSwitch: true,
 };
+
+function refuseBoolean(value: string): never {
+  throw new MalformedValue(`"${value}" is neither true nor false`);
+}
 
 /** The name of a member. Characters that are special in `initial-cluster` and in shells are not allowed. */
 export const memberName: ValueType<string> = textual({
@@ -117,7 +118,7 @@ export function wholeNumber(range: {
 }): ValueType<number> {
   const { min, max, unit, placeholder } = range;
   const parseText = (value: string): number => {
-    const number = /^[0-9]+$/.test(value.trim()) ? Number(value) : Number.NaN;
+    const number = /^[0-9]+$/.test(inDecimal(value)) ? Number(inDecimal(value)) : Number.NaN;
     if (!Number.isSafeInteger(number) || number < min || number > max) {
       throw new MalformedValue(`"${value}" is not a whole number of ${unit} from ${min} to ${max}`);
     }
@@ -145,7 +146,7 @@ export function byteSize(range: { min: number; max: number }): ValueType<number>
   const { min, max } = range;
   const limits = `${formatBytes(min)} to ${formatBytes(max)}`;
   const parseText = (value: string): number => {
-    const match = /^([0-9]+(?:\.[0-9]+)?) ?([KMG]iB|B|)$/.exec(value.trim());
+    const match = /^([0-9]+(?:\.[0-9]+)?) ?([KMG]iB|B|)$/.exec(inDecimal(value));
     const bytes =
       match === null ? Number.NaN : Number(match[1]) * (byteUnits.get(match[2] ?? '') ?? Number.NaN);
     if (!Number.isSafeInteger(bytes) || bytes < min || bytes > max) {
@@ -187,7 +188,7 @@ export function duration(range: {
     description: `time such as \`500ms\`, \`10s\` or \`1h30m\`, ${limits}; a plain number counts ${unitNames[plainUnit]}`,
     placeholder: 'TIME',
     parseText: (value) => {
-      const ms = parseDuration(value.trim(), plainUnit);
+      const ms = parseDuration(inDecimal(value), plainUnit);
       if (ms >= minMs && ms <= maxMs) return ms;
       throw new MalformedValue(`"${value}" is no time of ${limits}; write it as 500ms, 10s or 1h30m`);
     },
@@ -207,11 +208,12 @@ export const retention: ValueType<Retention> = textual({
   description: 'whole number, or time with units `s`, `m` or `h`',
   placeholder: 'NUMBER|TIME',
   parseText: (value) => {
-    const text = value.trim();
+    // `1.0` stays, and means a second.
+    const text = value.includes('.') && !/e/i.test(value) ? value.trim() : inDecimal(value);
     if (text.startsWith('-')) throw new MalformedValue(`"${value}" is negative; give 0 to keep everything`);
     if (!/^[0-9]+$/.test(text)) {
       // Like in etcd, a time of 0 turns compaction off.
-      if (/^(0+(ms|s|m|h))+$/.test(text)) return { kind: 'number', number: 0 };
+      if (!/[1-9]/.test(text) && parseDuration(text, 's') === 0) return { kind: 'number', number: 0 };
       return { kind: 'time', ms: retentionTime.parseText(text) };
     }
     if (!Number.isSafeInteger(Number(text))) throw new MalformedValue(`"${value}" is too large`);

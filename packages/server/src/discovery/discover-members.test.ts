@@ -216,3 +216,15 @@ describe('discovery fails and says why when', () => {
     assert.equal(clock.pendingTimers, 0);
   });
 });
+
+test('the advertised peer URL may be another name for the one in initial-cluster', async () => {
+  const named = (host: string): ServerConfiguration =>
+    configure('n1', `http://${host}:2380`, '--discovery-srv=', '--initial-cluster=n1=http://n1.example:2380');
+  const dns = new ZoneDns({
+    addresses: { 'n1.example': ['192.0.2.1'], n1: ['192.0.2.1'], n2: ['192.0.2.2'] },
+  });
+  const found = await discover(named('n1'), dns);
+  assert.deepEqual(found.initialAdvertisePeerUrls, ['http://n1.example:2380']);
+  assert.equal(found.memberId, named('n1.example').memberId);
+  await assert.rejects(discover(named('n2'), dns), /they must be the same, or resolve to the same address/);
+});

@@ -3,7 +3,7 @@ import type { Clock } from '@quorate/replica';
 import { clusterIdentity } from '../configuration/cluster-identity.ts';
 import { MalformedValue } from '../configuration/configuration-error.ts';
 import { type FoundingMember, foundingMembersMax } from '../configuration/founding-members.ts';
-import { parseAdvertisedUrl, parseUrl } from '../configuration/network-address.ts';
+import { type HostAddress, parseAdvertisedUrl, parseUrl } from '../configuration/network-address.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { ServerError } from '../server-error.ts';
 import type { Dns } from './dns.ts';
@@ -19,7 +19,7 @@ export const discoveryTimeoutMs = 10_000;
 
 /**
  * Completes a configuration that has `discovery-srv` with the members from the SRV records, like etcd. Returns any
- * other configuration unchanged.
+ * other configuration unchanged, after it has checked that its `peerUrlAlias` is the address in `initial-cluster`.
  *
  * etcd does not need the names of the other members, but here the member ids are derived from names, which must be
  * equal on all founding members. So the founding name of each member is `HOST:PORT` from its record. `name` is
@@ -33,7 +33,11 @@ export async function discoverMembers(
   parts: DiscoveryParts,
 ): Promise<ServerConfiguration> {
   const { discovery, initialClusterState, initialClusterToken } = configuration;
-  if (discovery === null) return configuration;
+  if (discovery === null) {
+    if (configuration.peerUrlAlias !== undefined)
+      await checkAlias(configuration.peerUrlAlias, configuration, parts);
+    return configuration;
+  }
   return inTime(parts, async () => {
     const [advertised = ''] = configuration.initialAdvertisePeerUrls;
     const initialCluster = await findMembers(discovery, parseUrl(advertised).isSecure, parts.dns);
@@ -103,7 +107,23 @@ async function findOwn(
   if (named !== undefined) return named;
   const address = parseUrl(advertised);
   if ('path' in address) throw failure(`${advertised} is a Unix socket, and SRV records cannot name one`);
-  const { host, port } = address;
+  const matching = await membersAt(address, members, dns);
+  const [only] = matching;
+  if (only !== undefined && matching.length === 1) return only;
+  const urls = (only === undefined ? members : matching).map(({ peerUrl }) => peerUrl).join(', ');
+  throw failure(
+    only === undefined
+      ? `this member, at ${advertised}, is not among those that DNS names, ${urls}; correct initial-advertise-peer-urls or the records`
+      : `several records resolve to ${advertised}: ${urls}; set initial-advertise-peer-urls to the right one`,
+  );
+}
+
+/** The members whose URLs have the port and one of the IP addresses of `address`. */
+async function membersAt(
+  { host, port }: HostAddress,
+  members: readonly FoundingMember[],
+  dns: Dns,
+): Promise<readonly FoundingMember[]> {
   const own = new Set(await ask(host, async () => dns.addresses(host)));
   const matching: FoundingMember[] = [];
   for (const member of members) {
@@ -112,13 +132,22 @@ async function findOwn(
     const addresses = await ask(place.host, async () => dns.addresses(place.host));
     if (addresses.some((address) => own.has(address))) matching.push(member);
   }
-  const [only] = matching;
-  if (only !== undefined && matching.length === 1) return only;
-  const urls = (only === undefined ? members : matching).map(({ peerUrl }) => peerUrl).join(', ');
-  throw failure(
-    only === undefined
-      ? `this member, at ${advertised}, is not among those that DNS names, ${urls}; correct initial-advertise-peer-urls or the records`
-      : `several records resolve to ${advertised}: ${urls}; set initial-advertise-peer-urls to the right one`,
+  return matching;
+}
+
+/** A member with the wrong name must not take the place of another one. */
+async function checkAlias(
+  alias: string,
+  { name, initialAdvertisePeerUrls: [peerUrl = ''] }: ServerConfiguration,
+  parts: DiscoveryParts,
+): Promise<void> {
+  const address = parseUrl(alias);
+  assert('host' in address, 'only a URL with a host is an alias');
+  const matching = await inTime(parts, async () => membersAt(address, [{ name, peerUrl }], parts.dns));
+  if (matching.length > 0) return;
+  throw new ServerError(
+    'discovery-failed',
+    `initial-advertise-peer-urls is ${alias}, but initial-cluster gives ${name} the URL ${peerUrl}; they must be the same, or resolve to the same address`,
   );
 }
 

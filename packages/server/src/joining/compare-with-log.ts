@@ -1,4 +1,5 @@
 import type { Configuration, MemberId } from '@quorate/raft';
+import { withOrigins } from '../configuration/origins.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 
 /**
@@ -8,7 +9,7 @@ import type { ServerConfiguration } from '../configuration/server-configuration.
 export function compareWithLog(
   configuration: Pick<
     ServerConfiguration,
-    'name' | 'initialCluster' | 'initialClusterState' | 'initialAdvertisePeerUrls'
+    'name' | 'initialCluster' | 'initialClusterState' | 'initialAdvertisePeerUrls' | 'origins'
   >,
   self: MemberId,
   logged: Configuration,
@@ -18,10 +19,11 @@ export function compareWithLog(
   if (own === undefined) return [];
   const warnings: string[] = [];
   const id = self.toString(16);
-  const { name, initialCluster, initialClusterState, initialAdvertisePeerUrls } = configuration;
-  if (!sameSet(own.peerUrls, initialAdvertisePeerUrls)) {
-    warnings.push(
-      `the other members call this one at ${own.peerUrls.join(',')}, and not at ${initialAdvertisePeerUrls.join(',')} as configured; if it has moved, run "quorate member update ${id} --peer-url ${initialAdvertisePeerUrls.join(',')}"`,
+  const { name, initialCluster, initialClusterState, initialAdvertisePeerUrls, origins } = configuration;
+  const warn = (message: string): void => void warnings.push(withOrigins(message, origins));
+  if (!initialAdvertisePeerUrls.every((url) => own.peerUrls.includes(url))) {
+    warn(
+      `the other members call this one at ${own.peerUrls.join(',')}, and not at ${initialAdvertisePeerUrls.join(',')} as initial-advertise-peer-urls says; if it has moved, run "quorate member update ${id} --peer-url ${initialAdvertisePeerUrls.join(',')}"`,
     );
   }
   // With `auto`, initial-cluster goes on naming the founding members, whoever has joined or left since.
@@ -33,13 +35,9 @@ export function compareWithLog(
     peerUrls.some((url) => others.includes(url));
   if (others.length > 0 && !(others.every(isOther) && loggedOthers.every(isNamed))) {
     const urls = logged.addresses.map(({ peerUrls }) => peerUrls.join(',')).join(', ');
-    warnings.push(
+    warn(
       `the members are now at ${urls}; initial-cluster says otherwise, and counts only until a member has started: correct it, or leave it out`,
     );
   }
   return warnings;
-}
-
-function sameSet(left: readonly string[], right: readonly string[]): boolean {
-  return left.length === right.length && left.every((each) => right.includes(each));
 }

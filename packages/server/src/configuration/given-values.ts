@@ -1,0 +1,52 @@
+import type { ConfigurationFile } from './configuration-file.ts';
+import { findEtcdFlag } from './etcd-flags.ts';
+import { environmentVariableOf, etcdVariableOf, flagOf } from './option.ts';
+import { configFileOption } from './options.ts';
+import type { ValueType } from './value-type.ts';
+
+/** The values from all sources. */
+export type GivenValues = {
+  readonly flags: ReadonlyMap<string, string>;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly file: ConfigurationFile;
+};
+
+/** One value for an option, as it was written. `source` names its place in messages. */
+export type GivenValue = { readonly source: string } & (
+  | { readonly kind: 'flag' | 'variable' | 'etcd-variable'; readonly written: string }
+  | { readonly kind: 'file'; readonly written: unknown }
+);
+
+/** The value with the highest priority for an option or a flag of etcd. Null if there is none. */
+export function findValue(name: string, { flags, environment, file }: GivenValues): GivenValue | null {
+  const flag = flags.get(name);
+  if (flag !== undefined) return { kind: 'flag', source: flagOf({ name }), written: flag };
+  const variable = environmentVariableOf({ name });
+  const value = environment[variable];
+  if (value !== undefined) return { kind: 'variable', source: variable, written: value };
+  return etcdVariable(name, environment) ?? fileValue(name, file);
+}
+
+export function fileValue(name: string, file: ConfigurationFile): GivenValue | null {
+  const entry = file.values.get(name);
+  return entry === undefined ? null : { kind: 'file', source: entry.source, written: entry.value };
+}
+
+/** Throws `MalformedValue`. */
+export function readValue<T>(given: GivenValue, type: ValueType<T>): T {
+  return given.kind === 'file' ? type.parseFileValue(given.written) : type.parseText(given.written);
+}
+
+export function isEmpty({ written }: GivenValue): boolean {
+  return written === '' || (Array.isArray(written) && written.length === 0);
+}
+
+/** Like etcd, ignores empty variables. */
+function etcdVariable(name: string, environment: GivenValues['environment']): GivenValue | null {
+  if (findEtcdFlag(name) === null && name !== configFileOption.name) return null;
+  for (const source of [name, `experimental-${name}`].map(etcdVariableOf)) {
+    const written = environment[source];
+    if (written !== undefined && written !== '') return { kind: 'etcd-variable', source, written };
+  }
+  return null;
+}

@@ -1,0 +1,60 @@
+import { isIP } from 'node:net';
+import type { ConfigurationProblem } from './configuration-error.ts';
+import { bestUrlFirst } from './founding-members.ts';
+import { formatUrl, isWildcard, parseUrl } from './network-address.ts';
+import type { StatedOptions } from './options.ts';
+
+export type OwnPeerUrl = {
+  /** The one URL at which the other members call this one. */
+  readonly url: string;
+  /** The advertised URL, if it has another host than `url`. DNS must confirm that both are one address. */
+  readonly alias: string | null;
+};
+
+/**
+ * Finds the peer URL of a member: in `initial-cluster`, or else in `initial-advertise-peer-urls`, or else where it listens.
+ * Adds a problem if the first two have different addresses for it.
+ */
+export function ownPeerUrl(
+  { initialCluster = [], initialAdvertisePeerUrls }: StatedOptions,
+  name: string,
+  listenPeerUrls: readonly string[],
+  problems: ConfigurationProblem[],
+): OwnPeerUrl {
+  const report = (message: string): void => void problems.push({ source: null, message });
+  const listed = initialCluster.filter((member) => member.name === name).map(({ peerUrl }) => peerUrl);
+  const advertised = initialAdvertisePeerUrls?.toSorted(bestUrlFirst);
+  const [url] = listed;
+  if (url === undefined) return { url: advertised?.[0] ?? listening(listenPeerUrls, report), alias: null };
+  if (advertised === undefined) {
+    if (listed.length > 1) {
+      report(
+        `initial-cluster names the member ${name} twice; give each member a name of its own, or state all its URLs in initial-advertise-peer-urls`,
+      );
+    }
+    return { url, alias: null };
+  }
+  if (advertised.join() === listed.join()) return { url, alias: null };
+  const [alias = ''] = advertised;
+  if (advertised.length === 1 && listed.length === 1 && mayResolveAlike(alias, url)) return { url, alias };
+  report(
+    `initial-advertise-peer-urls is ${advertised.join()}, but initial-cluster gives ${name} the URL ${listed.join()}; they must be the same`,
+  );
+  return { url, alias: null };
+}
+
+function listening([url = '']: readonly string[], report: (message: string) => void): string {
+  const address = parseUrl(url);
+  if ('path' in address) return url;
+  if (address.port === 0) report(`${url} cannot be connected to; state initial-advertise-peer-urls`);
+  // Like etcd, a single member that listens on all interfaces advertises localhost.
+  return isWildcard(address) ? formatUrl({ ...address, host: 'localhost' }) : url;
+}
+
+/** Whether two URLs differ only in their hosts, of which at least one is a name. */
+function mayResolveAlike(leftUrl: string, rightUrl: string): boolean {
+  const [left, right] = [parseUrl(leftUrl), parseUrl(rightUrl)];
+  if ('path' in left || 'path' in right) return false;
+  const hasName = isIP(left.host) === 0 || isIP(right.host) === 0;
+  return hasName && left.port === right.port && left.isSecure === right.isSecure;
+}
