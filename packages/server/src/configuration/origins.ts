@@ -30,6 +30,6 @@ function mentionOf(option: string): RegExp {
 
 function hasPath(message: string, path: string): boolean {
   return [' ', '/', ':', ',', ';'].some((end) =>
-    ` ${message} `.includes(` ${path.replace(/\/+$/, '')}${end}`),
+    ` ${message} `.includes(` ${path.replace(/\/$/, '')}${end}`),
   );
 }
