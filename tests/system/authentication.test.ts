@@ -10,11 +10,16 @@ const questions = [
   ['/v3/auth/user/list', {}],
 ] as const;
 
-async function answerOf(endpoint: string, path: string, request: object): Promise<string | null> {
+async function answerOf(
+  endpoint: string,
+  path: string,
+  request: object,
+  token?: string,
+): Promise<string | null> {
   const init = {
     method: 'POST',
     body: JSON.stringify(request),
-    headers: { 'content-type': 'application/json' },
+    headers: { 'content-type': 'application/json', ...(token === undefined ? {} : { authorization: token }) },
   };
   const response = await fetch(`http://${endpoint}${path}`, init).catch(() => null);
   return response && response.text();
@@ -57,6 +62,16 @@ test('a member that is killed and started again lets nobody in without a login',
   await ada.put('ada/1', 'x');
   await assert.rejects(ada.get('a'), { code: 'permission-denied' });
   assert.equal((await root.get('a'))?.text(), 'for root');
+  const lease = await ada.createLease({ ttlSeconds: 3_600 });
+  await ada.put('ada/1', 'x', { lease: lease.id });
+  const renewals = async (): Promise<readonly (string | null)[]> => {
+    const login = await answerOf(follower.endpoint, '/v3/auth/authenticate', { name: 'ada', password });
+    const { token } = JSON.parse(login ?? '') as { token: string };
+    const request = { ID: String(lease.id) };
+    return Promise.all(endpoints.map(async (each) => answerOf(each, '/v3/lease/keepalive', request, token)));
+  };
+  for (const answer of await renewals()) assert.match(answer ?? '', /"TTL":"3600"/);
   await root.users.revokeRole('ada', 'team');
+  for (const answer of await renewals()) assert.match(answer ?? '', /permission denied/);
   await assert.rejects(ada.put('ada/1', 'y'), { code: 'permission-denied' });
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { status } from '@grpc/grpc-js';
 import {
   auth,
   DeleteRangeRequest,
@@ -50,7 +51,9 @@ async function renew(
   for (const ID of ids) stream.write(Buffer.from(LeaseKeepAliveRequest.encode({ ID }).finish()));
   stream.end();
   return new Promise((resolve) => {
-    stream.once('status', ({ code, details }) => resolve(code === 0 ? answered : [...answered, details]));
+    stream.once('status', ({ code, details }) =>
+      resolve(code === status.OK ? answered : [...answered, details]),
+    );
   });
 }
 
