@@ -113,7 +113,7 @@ class DriverWatch implements AsyncDisposable {
         if (!(error instanceof QuorateError)) throw error;
         if (signal.aborted || error.code === 'client-closed') return;
         // The interface has no other way to tell.
-        next = error.compactedRevision;
+        next = error.code === 'cluster-restored' ? 0 : error.compactedRevision;
         const event = next === null ? 'has ended' : 'has missed changes';
         process.emitWarning(`storage.watch ${event}: ${error.message}`, 'QuorateWarning');
       }

@@ -140,3 +140,10 @@ test('the message of a refusal names the revision, lease or member', () => {
     true,
   );
 });
+
+test('the size limits of gRPC for Go are no overload', () => {
+  const received = failure(8, 'grpc: received message larger than max (9 vs. 8)');
+  assert.equal(judge('write', received), 'request-too-large none give-up');
+  const sent = failure(8, 'trying to send message larger than max (9 vs. 8)');
+  assert.equal(judge('read', sent), 'answer-too-large none give-up');
+});

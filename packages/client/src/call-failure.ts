@@ -36,6 +36,8 @@ export type CallFailure = { readonly error: QuorateError; readonly advice: Advic
  */
 export const saysNothingOfEarlierAttempts: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
   'database-full',
+  'answer-too-large',
+  'reads-too-much',
   'unimplemented',
   'unauthenticated',
   'wrong-password',
@@ -105,8 +107,17 @@ const codeOfMessage: ReadonlyMap<string, QuorateErrorCode> = new Map([
   ['role is not granted to the user', 'role-not-granted'],
   ['permission is not granted to the role', 'permission-not-granted'],
   ['quorate: the session has ended, or never existed; open another one', 'session-expired'],
-  // The client then writes without a session.
-  ['quorate: too many sessions are open', 'failed-precondition'],
+  // These limits have the status of overload, but a retry would meet them again.
+  ['quorate: too many sessions are open', 'too-many-sessions'],
+  ['quorate: the answer is too large; ask for less with a limit, or for keys only', 'answer-too-large'],
+  [
+    'quorate: the transaction compares or reads too many keys; use shorter ranges, or read outside of it',
+    'reads-too-much',
+  ],
+  [
+    'quorate: the name is longer than 256 bytes, or there are too many users, roles or permissions',
+    'auth-limit',
+  ],
   ['quorate: the request has been executed, but its answer is too large to be given', 'answer-lost'],
   ['request timed out', 'deadline-exceeded'],
   ['request timed out, possibly due to previous leader failure', 'deadline-exceeded'],
@@ -186,6 +197,11 @@ export function isForUser(message: string): boolean {
   return wantsLogin(message) || message === 'etcdserver: permission denied';
 }
 
+/** Whether a member refused a stream because too many are open. */
+export function isStreamLimit(message: string): boolean {
+  return message.startsWith('quorate: too many streams are open');
+}
+
 function messageOf(
   code: QuorateErrorCode,
   text: string,
@@ -205,6 +221,12 @@ function codeOf(failure: TransportFailure, text: string, responseMaxBytes: numbe
   ) {
     // The client's own limit gives the same message as the server's: the number tells which limit was exceeded.
     return text.endsWith(`vs ${responseMaxBytes})`) ? 'response-too-large' : 'request-too-large';
+  }
+  if (failure.grpcCode === grpcStatus.resourceExhausted) {
+    // These are the words of gRPC for Go, and so of etcd and its proxy.
+    if (/^grpc: (received )?message (after decompression )?larger than max/.test(text))
+      return 'request-too-large';
+    if (/^(grpc: )?trying to send message larger than max/.test(text)) return 'answer-too-large';
   }
   return codeOfMessage.get(text) ?? codeOfStatus.get(failure.grpcCode) ?? 'server-error';
 }

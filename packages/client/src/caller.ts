@@ -308,7 +308,7 @@ export class Caller implements PutCaller {
     return this.#closed;
   }
 
-  get settings(): Pick<Settings, 'clock' | 'responseMaxBytes' | 'requestMaxBytes'> {
+  get settings(): Pick<Settings, 'clock' | 'login' | 'responseMaxBytes' | 'requestMaxBytes'> {
     return this.#settings;
   }
 
@@ -326,7 +326,7 @@ export class Caller implements PutCaller {
     await Promise.all([settled, this.#leader.close()]);
   }
 
-  /** Opens a session, and gives the call its place there. Returns null if the cluster has none for this client. */
+  /** Opens a session, and gives the call its place there. Returns null if the servers have no sessions. */
   async #enterSession(call: PreparedCall): Promise<WritePlace | null> {
     while (this.#hasSessions) {
       if (this.#opening === null) {
@@ -340,6 +340,7 @@ export class Caller implements PutCaller {
         await this.#pauses.wait(call.deadlineMs - clock.nowMs(), ended);
         const error = this.endpoints.waitedTooLong('no session could be opened in time');
         this.#throwIfEnded(call, error);
+        if (signal.reason instanceof QuorateError) throw signal.reason;
         if (clock.nowMs() >= call.deadlineMs) throw error;
       }
       const place = this.#sessions.next();
@@ -359,8 +360,10 @@ export class Caller implements PutCaller {
       return (await this.#tryUntilDone(new PreparedCall(call, limit, signal, requestMaxBytes))).session;
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
-      if (error.code === 'unimplemented') this.#hasSessions = false;
-      else if (error.code !== 'failed-precondition') throw error;
+      // The writes that wait for this session fail, too.
+      if (error.code === 'too-many-sessions') this.#opening.abort(error);
+      if (error.code !== 'unimplemented') throw error;
+      this.#hasSessions = false;
       return null;
     } finally {
       this.#opening.abort();

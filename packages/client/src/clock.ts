@@ -1,3 +1,5 @@
+import { setImmediate } from 'node:timers/promises';
+
 /** The time and the timers of the client. Tests use another clock. */
 export type Clock = {
   /** The time in milliseconds since an arbitrary moment. It never goes back. */
@@ -6,10 +8,20 @@ export type Clock = {
   dateMs(): number;
   /** Calls `callback` once, after at least `delayMs`. Returns a function that cancels the timer. */
   setTimer(delayMs: number, callback: () => void): () => void;
+  /**
+   * Counts a step of work that can wait. Now and then it returns a promise, which resolves when timers and I/O have had
+   * their turn. A simulated clock needs none, because its time stands still during work.
+   */
+  shareTurn?(): Promise<void> | null;
 };
 
 /** Returns a number in [0, 1), for jitter. Tests use fixed numbers. */
 export type Random = () => number;
+
+/** All clients of a process count together, because they share its event loop. */
+const stepsPerTurn = 512;
+let steps = 0;
+let nextTurn: Promise<void> | null = null;
 
 export const systemClock: Clock = {
   nowMs: () => performance.now(),
@@ -18,5 +30,15 @@ export const systemClock: Clock = {
     // A deadline may have passed. Node.js would print a warning about a negative delay.
     const timer = setTimeout(callback, Math.max(0, delayMs));
     return () => clearTimeout(timer);
+  },
+  shareTurn: () => {
+    steps += 1;
+    if (steps >= stepsPerTurn) {
+      nextTurn ??= setImmediate().then(() => {
+        steps = 0;
+        nextTurn = null;
+      });
+    }
+    return nextTurn;
   },
 };

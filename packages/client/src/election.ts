@@ -1,10 +1,11 @@
+import { Buffer } from 'node:buffer';
 import type { Bytes } from './bytes.ts';
 import { callOptions } from './call-options.ts';
 import type { Caller, CallOptions } from './caller.ts';
 import type { Comparison } from './compare.ts';
 import type { KeyValue } from './key-value.ts';
 import { type Owned, type Ownership, ownerOf, type QueueClient, queueRange } from './ownership.ts';
-import { QuorateError } from './quorate-error.ts';
+import { hasMissedChanges } from './restore-check.ts';
 
 /** The current leader of an election, with the value that it proclaims. */
 export type Leader = {
@@ -77,24 +78,20 @@ export async function* observeLeaders(
   name: Bytes,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Leader, void, undefined> {
-  // The revisions of the last entry that was yielded. A new leader's value may be older than the last value of its
-  // predecessor.
-  let last = { createRevision: 0, modRevision: 0 };
+  let last: KeyValue | null = null;
   const readOwner = async (): ReturnType<typeof ownerOf> => ownerOf(client, name, { signal });
   const end = signal ?? new AbortController().signal;
   for (let reads = 0; ; reads += 1) {
     // The first read fails if the cluster cannot be reached. Later reads wait for the end of an outage, like the watch.
     const { revision, owner } = await (reads === 0 ? readOwner() : caller.throughOutages(readOwner, end));
-    if (
-      owner !== null &&
-      (owner.createRevision !== last.createRevision || owner.modRevision > last.modRevision)
-    ) {
-      last = owner;
-      yield toLeader(owner);
-    }
     const target = owner === null ? queueRange(name) : owner.key;
+    // Make the watch before the consumer gets control, so that it knows to which cluster the revision belongs.
     const watch = client.watch(target, { startRevision: revision + 1, signal });
     try {
+      if (owner !== null && (last === null || !isSameEntry(owner, last))) {
+        last = owner;
+        yield toLeader(owner);
+      }
       for await (const event of watch) {
         // After the first candidate has entered, or the leader's key was deleted, read the owner again.
         if (owner === null || event.type === 'delete') break;
@@ -102,10 +99,19 @@ export async function* observeLeaders(
         yield toLeader(event.entry);
       }
     } catch (error) {
-      // The changes were compacted: read the owner again.
-      if (!(error instanceof QuorateError && error.code === 'compacted')) throw error;
+      // After a compaction or a restore, read the owner again.
+      if (!hasMissedChanges(error)) throw error;
     } finally {
       await watch.close();
     }
   }
+}
+
+/** Revisions alone do not tell, because a restored cluster uses them again. */
+function isSameEntry(one: KeyValue, other: KeyValue): boolean {
+  return (
+    one.modRevision === other.modRevision &&
+    Buffer.compare(one.key, other.key) === 0 &&
+    Buffer.compare(one.value, other.value) === 0
+  );
 }

@@ -1,3 +1,4 @@
+import type { ResponseHeader } from '@quorate/protocol';
 import { backoffDelayMs, type BackoffPolicy } from './backoff.ts';
 import type { Settings } from './client-options.ts';
 import type { Connection } from './connection.ts';
@@ -26,9 +27,11 @@ const avoidance: BackoffPolicy = { baseMs: 200, maxMs: 5_000 };
  */
 export class EndpointSet {
   readonly routes: readonly Route[];
+  /** The cluster and its revision in the last response. Both are 0 before the first one. */
+  lastSeen: Pick<ResponseHeader, 'clusterId' | 'revision'> = { clusterId: 0n, revision: 0 };
   readonly #settings: Settings;
   #current: number;
-  #turn = 0;
+  #turn: number;
 
   constructor(settings: Settings) {
     this.#settings = settings;
@@ -40,6 +43,7 @@ export class EndpointSet {
       avoidUntilMs: 0,
     }));
     this.#current = Math.floor(settings.random() * this.routes.length);
+    this.#turn = this.#current;
   }
 
   /**

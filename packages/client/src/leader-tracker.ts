@@ -37,6 +37,7 @@ export class LeaderTracker {
     const header = (response as { header?: ResponseHeader }).header;
     if (header === undefined) return;
     route.memberId = header.memberId;
+    if (header.revision > 0) this.#endpoints.lastSeen = header;
     if (header.raftTerm <= this.#term) return;
     this.#term = header.raftTerm;
     this.#leader = null;

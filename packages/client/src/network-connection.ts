@@ -1,3 +1,4 @@
+import { watchService } from '@quorate/protocol';
 import { backoffDelayMs, type BackoffPolicy } from './backoff.ts';
 import type { Settings } from './client-options.ts';
 import type { Endpoint } from './endpoint.ts';
@@ -16,6 +17,9 @@ import { type TransportFailure, unsent } from './transport-failure.ts';
 
 /** The pauses between attempts to connect. */
 const reconnectPauses: BackoffPolicy = { baseMs: 100, maxMs: 3_000 };
+
+/** A response beyond a lower `responseMaxBytes` ends only its watch, and not the stream that others share. */
+const watchResponseMaxBytes = 64 * 1024 * 1024;
 
 /**
  * A connection over the network. It connects when it is first used and after it was lost. Between failed attempts it
@@ -72,7 +76,10 @@ export class NetworkConnection implements Connection {
     const { token } = this.#settings.login;
     const fields = requireLeader ? ['hasleader', 'true'] : [];
     if (token !== null) fields.push(tokenKey, token);
-    return new NetworkStream(session.call(path, fields), session);
+    const { responseMaxBytes } = this.#settings;
+    const isShared = path === watchService.methods.watch.path;
+    const maxBytes = isShared ? Math.max(responseMaxBytes, watchResponseMaxBytes) : responseMaxBytes;
+    return new NetworkStream(session.call(path, fields, maxBytes), session);
   }
 
   close(): void {

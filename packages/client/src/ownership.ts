@@ -8,6 +8,7 @@ import type { KeyValue } from './key-value.ts';
 import type { Lease, LeaseOptions } from './lease.ts';
 import { operation } from './operation.ts';
 import { QuorateError } from './quorate-error.ts';
+import { hasMissedChanges } from './restore-check.ts';
 import type { PageOptions, RangePage } from './read-options.ts';
 import type { Transaction } from './transaction.ts';
 import type { Watch, WatchOptions } from './watch.ts';
@@ -214,7 +215,8 @@ export class Ownership {
         signal,
       );
       const [own, before] = items;
-      if (own?.createRevision !== this.#revision) throw lostOwnership();
+      // In a restored cluster, the key of another client may have this revision.
+      if (own?.createRevision !== this.#revision || own.lease !== this.lease.id) throw lostOwnership();
       if (before === undefined) return;
       await this.#deletionOf(before, revision + 1, signal);
     }
@@ -225,8 +227,8 @@ export class Ownership {
     try {
       for await (const event of watch) if (event.type === 'delete') return;
     } catch (error) {
-      // The deletion may have been compacted: the caller reads the queue again.
-      if (!(error instanceof QuorateError && error.code === 'compacted')) throw error;
+      // After a compaction or a restore, the caller reads the queue again.
+      if (!hasMissedChanges(error)) throw error;
     } finally {
       await watch.close();
     }

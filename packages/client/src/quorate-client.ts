@@ -67,6 +67,7 @@ import { readSnapshot, type SnapshotPart } from './snapshot.ts';
 import { Transaction, type TransactionResult } from './transaction.ts';
 import { Users } from './users.ts';
 import { Watch, type WatchOptions } from './watch.ts';
+import { WatchPool } from './watch-pool.ts';
 
 /**
  * A client of a Quorate cluster, or of another server with the etcd v3 API.
@@ -87,6 +88,7 @@ export class QuorateClient implements AsyncDisposable {
   readonly authentication: Authentication;
   readonly jobs: Jobs;
   readonly #caller: Caller;
+  readonly #watches: WatchPool;
   /** The leases that the client renews. */
   readonly #leases = new Set<Lease>();
   #closing: Promise<void> | null = null;
@@ -95,6 +97,7 @@ export class QuorateClient implements AsyncDisposable {
   constructor(options: QuorateClientOptions) {
     clientOptions.check('QuorateClient', options, arguments[1]);
     this.#caller = new Caller(toSettings(options));
+    this.#watches = new WatchPool(this.#caller);
     this.users = new Users(this.#caller);
     this.roles = new Roles(this.#caller);
     this.authentication = new Authentication(this.#caller);
@@ -186,7 +189,7 @@ export class QuorateClient implements AsyncDisposable {
    */
   watch(target: Bytes | KeyRange, options: WatchOptions = {}): Watch {
     checkRangeCall(optionsOf.watch, 'watch', toKeyRange(target), options, arguments[2]);
-    return new Watch(this.#caller, target, options);
+    return new Watch(this.#watches, target, options);
   }
 
   /** Reads a range with one request and all options of the API, such as sorting and bounds. The answer may be large. */

@@ -40,6 +40,33 @@ export const errorCodes = {
     meaning: 'The answer exceeds responseMaxBytes of the client.',
     hint: 'Ask for fewer keys at once (limit, pageSize), or raise responseMaxBytes.',
   },
+  'answer-too-large': {
+    meaning: 'The answer exceeds the limit of the cluster (256 MiB for a read, 32 MiB for a write).',
+    hint: 'Read in pages, or only the keys. Delete without `previous`, or a shorter range at a time.',
+  },
+  'reads-too-much': {
+    meaning: 'A transaction that writes would compare or read more keys than the cluster allows.',
+    hint: 'Use shorter ranges, or read outside of the transaction.',
+  },
+  'auth-limit': {
+    meaning:
+      'A name exceeds 256 bytes, or there would be more than 16,384 users, roles or permissions of a role.',
+    hint: 'Choose a shorter name, or remove users, roles or permissions that are not needed.',
+  },
+  'too-many-sessions': {
+    meaning:
+      'The cluster has 65,536 client sessions, so it cannot make sure that a write takes effect once. It was not sent.',
+    hint: 'Close clients that are not needed, and share one in each process. A session ends after ten idle minutes.',
+  },
+  'too-many-watches': {
+    meaning: 'The member has the maximum number of watchers, or of streams.',
+    hint: 'Close watches that are not needed, or watch a prefix instead of many keys.',
+  },
+  'cluster-restored': {
+    meaning:
+      'The cluster was restored from a backup or replaced, so the revisions of a watch are no longer valid.',
+    hint: 'Read the keys again, and start a new watch after the revision of that read.',
+  },
   compacted: {
     meaning: 'The requested revision has been compacted.',
     hint: 'Give a newer revision, or none.',

@@ -14,6 +14,7 @@ import type { Lease } from './lease.ts';
 import { noOptions, OptionNames } from './option-names.ts';
 import type { QueueClient } from './ownership.ts';
 import { QuorateError } from './quorate-error.ts';
+import { hasMissedChanges } from './restore-check.ts';
 
 /** What a job is told about its run. */
 export type JobRun = {
@@ -292,8 +293,8 @@ export class ScheduledJob implements AsyncDisposable {
     try {
       for await (const event of watch) if (!this.#records.isBeginning(event)) return;
     } catch (error) {
-      // The changes were compacted: read the state again.
-      if (!(error instanceof QuorateError && error.code === 'compacted')) throw error;
+      // After a compaction or a restore, read the state again.
+      if (!hasMissedChanges(error)) throw error;
     } finally {
       cancelTimer();
       await watch.close();

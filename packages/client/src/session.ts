@@ -91,8 +91,8 @@ export class Session implements ConnectionOwner, OperationConnection {
   }
 
   /** Starts a call. `fields` has the name and the value of each header in turn. */
-  call(path: string, fields: readonly string[]): ClientCall {
-    return this.#grpc.call(path, fields, this.#settings.responseMaxBytes);
+  call(path: string, fields: readonly string[], responseMaxBytes = this.responseMaxBytes): ClientCall {
+    return this.#grpc.call(path, fields, responseMaxBytes);
   }
 
   async askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {

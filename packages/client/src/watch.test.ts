@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { systemClock } from './clock.ts';
 import type { FakeCluster } from './testing/fake-cluster.ts';
 import { type FakeWatch, toPut } from './testing/fake-watch.ts';
 import { startClient } from './testing/start-client.ts';
@@ -107,6 +108,8 @@ test('after a failure, the watch continues at another endpoint after the last ev
   const watch = client.watch('a');
   const reader = new Reader(watch);
   const first = await opened(cluster, 1);
+  // The third member lags behind, and the cluster does not.
+  cluster.store.revision = 15;
   first.respond(10, { created: true });
   await until('it is created', () => watch.revision === 10);
   first.fail(14, 'etcdserver: server stopped');
@@ -224,32 +227,6 @@ test('a watch ends with `cancelled`, without an error by close, and with `client
   assert.equal(((await last.end) as { code: string }).code, 'client-closed');
 });
 
-test('a slow consumer slows the server down', async (context) => {
-  // Calls use the endpoints in turn, so some of them share the connection of the watch.
-  const { client, cluster } = await startClient(context);
-  const batches = client.watch('a', { startRevision: 1 }).batches();
-  const reading = batches.next();
-  const stream = await opened(cluster, 1);
-  const [put] = [toPut('a@1')];
-  const fill = (modRevision: number): void => {
-    const kv = { ...put.kv, value: Buffer.alloc(100_000), modRevision } as NonNullable<typeof put.kv>;
-    stream.respond(modRevision, { events: [{ ...put, kv }] });
-  };
-  fill(1);
-  assert.equal((await reading).value?.revision, 1);
-  for (let revision = 2; revision <= 300; revision += 1) fill(revision);
-  // Calls still work on the same connection. Meanwhile the server sends as much of the watch as it can.
-  for (let call = 0; call < 100; call += 1) await client.get('b', { serializable: true });
-  const sentBytes = cluster.members.reduce((sum, member) => sum + member.sentBytes, 0);
-  assert.ok(sentBytes < 10_000_000, `${sentBytes} bytes were sent to a client that does not read`);
-  const revisions: number[] = [];
-  while (revisions.length < 299) revisions.push((await batches.next()).value?.revision ?? 0);
-  assert.deepEqual(
-    revisions,
-    Array.from({ length: 299 }, (_, index) => index + 2),
-  );
-});
-
 test('requestProgress requests a progress report', async (context) => {
   const { client, cluster } = await startClient(context);
   const watch = client.watch('a');
@@ -276,4 +253,150 @@ test('one response can have very many events', async (context) => {
   assert.equal(reader.told[0]?.length, '2: '.length + 2 * 200_000 - 1);
   await watch.close();
   assert.equal(await reader.end, 'done');
+});
+
+/** The ids of the watchers that were requested on a stream, or cancelled. */
+function idsOf(stream: FakeWatch, kind: 'createRequest' | 'cancelRequest'): bigint[] {
+  return stream.requests.flatMap(({ requestUnion: union }) => {
+    if (union?.$case !== kind) return [];
+    return [union.$case === 'createRequest' ? union.createRequest.watchId : union.cancelRequest.watchId];
+  });
+}
+
+async function codeOf(reader: Reader): Promise<string> {
+  return ((await reader.end) as { code: string }).code;
+}
+
+test('watches share a stream, and the end of one leaves the others alone', async (context) => {
+  const { client, cluster } = await startClient(context, { responseMaxBytes: 1_000 });
+  const early = client.watch('e');
+  const [a, full, large] = ['a', 'b', 'c'].map((key) => new Reader(client.watch(key)));
+  const closed = new Reader(early);
+  assert.ok(a && full && large);
+  const stream = await opened(cluster, 1);
+  stream.respond(1, { created: true });
+  await until('all are requested', () => stream.requests.length === 4);
+  await early.close();
+  const cancelReason = 'etcdserver: too many requests';
+  stream.respond(1, { watchId: -1n, created: true, canceled: true, cancelReason });
+  stream.respond(1, { watchId: 3n, created: true });
+  stream.respond(1, { watchId: 4n, created: true });
+  stream.respond(2, { watchId: 3n, events: Array.from({ length: 100 }, () => toPut('c@2')) });
+  stream.respond(3, { watchId: 4n, events: [toPut('e@3')] });
+  stream.tell('a@4');
+  assert.deepEqual([await codeOf(full), await codeOf(large)], ['too-many-watches', 'response-too-large']);
+  await until('all is said', () => a.told.length === 1 && stream.requests.length === 6);
+  assert.deepEqual([a.told, closed.told, idsOf(stream, 'cancelRequest')], [['4: a'], [], [4n, 3n]]);
+});
+
+test('a proxy that chooses the ids gets one request at a time', async (context) => {
+  const { client, cluster } = await startClient(context);
+  const readers = ['a', 'b', 'c'].map((key) => new Reader(client.watch(key)));
+  const stream = await opened(cluster, 1);
+  for (const [id, key] of ['a', 'b', 'c'].entries()) {
+    await until('the next is requested', () => stream.requests.length === id + 1);
+    stream.respond(1, { watchId: BigInt(id), created: true });
+    stream.respond(2, { watchId: BigInt(id), events: [toPut(`${key}@2`)] });
+  }
+  await until('all are told', () => readers.every(({ told }) => told.length === 1));
+  assert.deepEqual(
+    readers.map(({ told }) => told),
+    [['2: a'], ['2: b'], ['2: c']],
+  );
+});
+
+test('a request that is too large for the member ends only its own watch', async (context) => {
+  const { client, cluster } = await startClient(context);
+  const small = new Reader(client.watch('a'));
+  const large = new Reader(client.watch('b'.repeat(1_000)));
+  const first = await opened(cluster, 1);
+  first.respond(1, { created: true });
+  await until('both are requested', () => first.requests.length === 2);
+  first.fail(8, 'grpc: received message larger than max (1000 vs. 500)');
+  assert.equal(await codeOf(large), 'request-too-large');
+  (await opened(cluster, 2)).tell('a@2');
+  await until('it is told', () => small.told.length === 1);
+});
+
+test('a new watch fails if no member takes another stream', async (context) => {
+  const { client, cluster } = await startClient(context, { clock: systemClock });
+  const reader = new Reader(client.watch('a'));
+  const refusal = 'quorate: too many streams are open at this member, and this client has its share of them';
+  const streams = (): FakeWatch[] => cluster.members.flatMap(({ watches }) => watches);
+  for (const count of [1, 2, 3]) {
+    await until('a stream is opened', () => streams().length === count);
+    for (const stream of streams()) stream.fail(8, refusal);
+  }
+  assert.equal(await codeOf(reader), 'too-many-watches');
+});
+
+test('a slow consumer leaves the stream, and continues where its queue ends', async (context) => {
+  const { client, cluster } = await startClient(context);
+  const batches = client.watch('a').batches();
+  const reading = batches.next();
+  const quick = new Reader(client.watch('b'));
+  const stream = await opened(cluster, 1);
+  stream.respond(1, { created: true });
+  await until('both are requested', () => stream.requests.length === 2);
+  stream.respond(1, { watchId: 2n, created: true });
+  for (let revision = 2; revision < 10; revision += 1) {
+    const put = toPut(`a@${revision}`);
+    assert.ok(put.kv !== undefined);
+    stream.respond(revision, { events: [{ ...put, kv: { ...put.kv, value: Buffer.alloc(2 ** 20) } }] });
+  }
+  stream.respond(10, { watchId: 2n, events: [toPut('b@10')] });
+  await until('the other is told', () => quick.told.length === 1 && stream.requests.length === 3);
+  assert.deepEqual(idsOf(stream, 'cancelRequest'), [1n]);
+  const revisions = [(await reading).value?.revision];
+  while (revisions.length < 5) revisions.push((await batches.next()).value?.revision);
+  await until('it returns', () => stream.requests.length === 4);
+  const union = stream.requests[3]?.requestUnion;
+  assert.equal(union?.$case === 'createRequest' && union.createRequest.startRevision, 7);
+  stream.respond(10, { watchId: 3n, created: true });
+  stream.respond(10, { watchId: 3n, events: [toPut('a@7')] });
+  revisions.push((await batches.next()).value?.revision);
+  assert.deepEqual(revisions, [2, 3, 4, 5, 6, 7]);
+});
+
+for (const [change, clusterId, revision] of [
+  ['another id and a lower revision', 0xc2n, 5],
+  ['another id and a higher revision', 0xc2n, 50],
+  ['the same id and a lower revision', 0xc1n, 5],
+] as const) {
+  test(`a watch fails if its cluster comes back with ${change}`, async (context) => {
+    const { client, cluster } = await startClient(context);
+    const reader = new Reader(client.watch('a'));
+    const first = await opened(cluster, 1);
+    first.tell('a@10');
+    await until('it is told', () => reader.told.length === 1);
+    first.fail(14, 'gone');
+    const second = await opened(cluster, 2);
+    cluster.store.revision = revision;
+    second.clusterId = clusterId;
+    second.respond(revision, { created: true });
+    assert.equal(await codeOf(reader), 'cluster-restored');
+  });
+}
+
+test('a watch fails if the cluster was restored since the read that gave its revision', async (context) => {
+  const { client, cluster } = await startClient(context);
+  const { revision } = await client.put('a', '1');
+  const reader = new Reader(client.watch('a', { startRevision: revision + 1 }));
+  const stream = await opened(cluster, 1);
+  stream.clusterId = 0xc2n;
+  stream.tell('a@9');
+  assert.deepEqual([await codeOf(reader), reader.told], ['cluster-restored', []]);
+});
+
+test('an observer reads the leader again after a restore', async (context) => {
+  const { client, cluster } = await startClient(context);
+  await client.put('boss/1', 'Ada');
+  const leaders = client.observe('boss');
+  assert.equal((await leaders.next()).value?.entry.text(), 'Ada');
+  const next = leaders.next();
+  const stream = await opened(cluster, 1);
+  await client.put('boss/1', 'Bob');
+  stream.clusterId = 0xc2n;
+  stream.respond(1, { created: true });
+  assert.equal((await next).value?.entry.text(), 'Bob');
 });

@@ -165,3 +165,17 @@ test('a session whose first write gets no answer is left before the cluster must
   stuck?.release();
   assert.deepEqual(ended, [7n]);
 });
+
+test('writes fail at once, and are not sent, while the cluster has no room for a session', async (context) => {
+  const { client, cluster } = await start(context, systemClock);
+  for (const member of cluster.members) {
+    member.faultyMethods = new Set(['Open']);
+    member.always = { kind: 'status', code: 8, details: 'quorate: too many sessions are open' };
+  }
+  const writes = ['a', 'b', 'c'].map(async (key) => client.put(key, '1'));
+  const refusal = { code: 'too-many-sessions', outcome: 'none', isOutage: false };
+  await Promise.all(writes.map(async (write) => assert.rejects(write, refusal)));
+  assert.equal(cluster.calls().length, 1);
+  for (const member of cluster.members) member.always = null;
+  assert.equal((await client.put('a', '1')).revision, 2);
+});

@@ -8,10 +8,13 @@ export class FakeWatch {
   readonly requests: WatchRequest[] = [];
   /** The client has ended the stream, or its connection broke. */
   isGone = false;
+  /** The cluster id in the responses. */
+  clusterId = 0xc1n;
   /** The value of the metadata `hasleader`. */
   readonly hasLeader: string | null;
   readonly #call: ServerDuplexStream<Buffer, Uint8Array>;
   readonly #memberId: bigint;
+  #isAnswered = false;
 
   constructor(call: ServerDuplexStream<Buffer, Uint8Array>, memberId: bigint) {
     this.#call = call;
@@ -31,9 +34,13 @@ export class FakeWatch {
     return union.createRequest;
   }
 
-  /** Responds. Returns false if the client should read before more is written. */
+  /** Responds, by default to the first watcher, which is confirmed first. Returns false if the client should read. */
   respond(revision: number, response: Partial<WatchResponse> = {}): boolean {
-    const header = { clusterId: 0xc1n, memberId: this.#memberId, revision, raftTerm: 1 };
+    if (!this.#isAnswered && response.created !== true) {
+      this.respond((response.events?.[0]?.kv?.modRevision ?? revision + 1) - 1, { created: true });
+    }
+    this.#isAnswered = true;
+    const header = { clusterId: this.clusterId, memberId: this.#memberId, revision, raftTerm: 1 };
     const { watchId } = this.created;
     const complete = { ...WatchResponse.create({ watchId, ...response, events: [] }), header };
     return this.#call.write(WatchResponse.encode({ ...complete, events: response.events ?? [] }).finish());

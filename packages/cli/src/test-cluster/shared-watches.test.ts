@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { openTestCluster } from 'quorate/testing';
+
+test('more watches than a connection has streams get each event once, through the loss of members', async () => {
+  await using cluster = await openTestCluster();
+  const { client } = cluster;
+  const { revision: first } = await client.put('key', '');
+  const reading = Array.from({ length: 1_100 }, async () => {
+    const revisions: number[] = [];
+    for await (const event of client.watch('key', { startRevision: first })) {
+      if (revisions.push(event.revision) === 4) break;
+    }
+    return revisions.join();
+  });
+  const expected = [first];
+  for (const member of cluster.members) {
+    cluster.kill(member);
+    expected.push((await client.put('key', '', { timeoutMs: 60_000 })).revision);
+    await cluster.restart(member);
+  }
+  assert.deepEqual(new Set(await Promise.all(reading)), new Set([expected.join()]));
+});
+
+test('a watch gets progress although another one starts in the future, and that one gets none', async () => {
+  await using cluster = await openTestCluster();
+  const { client } = cluster;
+  const { revision } = await client.put('key', '');
+  await using asking = client.watch('key');
+  await using future = client.watch('key', { startRevision: revision + 1 });
+  const [progress, event] = [asking.batches().next(), future.batches().next()];
+  await cluster.advance(1_000);
+  asking.requestProgress();
+  assert.deepEqual((await progress).value, { revision, events: [] });
+  await client.put('key', '');
+  assert.equal((await event).value?.events.length, 1);
+});
