@@ -130,3 +130,16 @@ test('a command without an author is refused, but not one that a member proposes
   }
   assert.equal(driver.store.lease(1n), undefined);
 });
+
+test('a key that is no longer attached to a lease does not count, whatever the member has checked before', () => {
+  const driver = storeFor([WRITE, 'a']);
+  const root = { user: 'root', revision: 1000 };
+  const attach = (key: string, lease: bigint): CommandBody => ({
+    $case: 'put',
+    put: putRequest(key, 'x', { lease }),
+  });
+  driver.apply(attach('a', 1n), undefined, ada);
+  driver.apply(attach('secret', 1n), undefined, root);
+  driver.apply(attach('secret', 0n), undefined, root);
+  driver.apply(attach('a', 1n), undefined, ada);
+});

@@ -44,7 +44,10 @@ export class GrantedRights implements Rights {
   /** Only looks at keys that are new since the last time, because each put with the lease asks this. */
   mayWriteKeysOf(lease: Lease): boolean {
     const keys = recentKeysOf(lease, this.#checkedLeases.get(lease) ?? null);
-    for (const key of keys) if (!this.#writable.covers({ start: key, end: `${key}\0` })) return false;
+    for (const key of keys) {
+      // A member that has restarted does not know of keys that were detached again, and all must decide alike.
+      if (lease.keys.has(key) && !this.#writable.covers({ start: key, end: `${key}\0` })) return false;
+    }
     this.#checkedLeases.set(lease, lease.attachments);
     return true;
   }
