@@ -141,5 +141,7 @@ test('a key that is no longer attached to a lease does not count, whatever the m
   driver.apply(attach('a', 1n), undefined, ada);
   driver.apply(attach('secret', 1n), undefined, root);
   driver.apply(attach('secret', 0n), undefined, root);
+  const { revision } = driver.store;
   driver.apply(attach('a', 1n), undefined, ada);
+  assert.equal(driver.store.revision, revision + 1);
 });

@@ -45,16 +45,16 @@ test('a password reaches the log only as a hash, even if the client sends a hash
   }
 });
 
-test('a user may have an empty password, and a change to an empty one leaves the user without any', async () => {
+test('an empty password leaves a user without any, so that nobody can log in with it', async () => {
   await using member = await GuardedMember.open();
   const { auth } = member.frontend.client;
   const logIn = async (password: string): Promise<unknown> => auth.authenticate({ name: 'bob', password });
   const change = async (password: string, hashedPassword = ''): Promise<unknown> =>
     auth.userChangePassword({ name: 'bob', password, hashedPassword }, member.root);
   await auth.userAdd(AuthUserAddRequest.create({ name: 'bob' }), member.root);
-  assert.match(member.frontend.member.logger.lines.join(), /every client can log in as this user/);
-  await logIn('');
-  await assert.rejects(logIn('guess'), /authentication failed/);
+  for (const password of ['', 'guess']) await assert.rejects(logIn(password), /authentication failed/);
+  const hashOnly = AuthUserAddRequest.create({ name: 'eve', hashedPassword: 'made by the client' });
+  await assert.rejects(auth.userAdd(hashOnly, member.root), /has a hash but no password/);
   await change('secret');
   await assert.rejects(logIn(''), /authentication failed/);
   await assert.rejects(change('', 'made by the client'), /has a hash but no password/);

@@ -5,7 +5,6 @@ import {
   type AuthChange,
   type AuthenticateRequest,
   authService,
-  type AuthUserAddRequest,
   type AuthUserChangePasswordRequest,
   type ResponseHeader,
 } from '@quorate/protocol';
@@ -65,18 +64,12 @@ function userMethods(
   const { auth } = member.store;
   return [
     unary(methods.userAdd, async (request, context) => {
-      const userAdd = { ...request, password: '', hashedPassword: await firstHash(authentication, request) };
-      const response = await change({ $case: 'userAdd', userAdd }, context);
-      if (request.password === '' && userAdd.hashedPassword !== '') {
-        member.logger.warn(
-          { user: request.name },
-          'a user was added with an empty password, so every client can log in as this user; if it is meant for a certificate, add it with --no-password',
-        );
-      }
-      return response;
+      const hashedPassword =
+        request.options?.noPassword === true ? '' : await hashOf(authentication, request);
+      return change({ $case: 'userAdd', userAdd: { ...request, password: '', hashedPassword } }, context);
     }),
     unary(methods.userChangePassword, async (request, context) => {
-      const hashedPassword = await nextHash(authentication, request);
+      const hashedPassword = await hashOf(authentication, request);
       const userChangePassword = { name: request.name, password: '', hashedPassword };
       return change({ $case: 'userChangePassword', userChangePassword }, context);
     }),
@@ -157,18 +150,10 @@ async function logIn(
 }
 
 /**
- * The hash of a new user's password. Empty for one who logs in with a certificate only. As in etcd, an empty password
- * is a password like any other here.
+ * The hash to store. An empty password leaves the user without one, so only a certificate identifies that user. etcd
+ * would let every client log in with it (CVE-2020-15115).
  */
-async function firstHash(
-  { passwords }: Authentication,
-  { password, options }: AuthUserAddRequest,
-): Promise<string> {
-  return options?.noPassword === true ? '' : passwords.hash(password);
-}
-
-/** The hash of a changed password. As in etcd, a change to an empty password leaves the user without one. */
-async function nextHash(
+async function hashOf(
   { passwords }: Authentication,
   { password, hashedPassword }: AuthUserChangePasswordRequest,
 ): Promise<string> {

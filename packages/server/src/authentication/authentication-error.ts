@@ -4,7 +4,7 @@
  * - `no-token-key`: the cluster has no key for tokens yet. It has one as soon as it has a leader.
  * - `verify-only`: this member has only the public key of JSON Web Tokens.
  * - `user-name-too-long`: a token cannot hold the name of this user.
- * - `empty-password`: a change of a password has only a hash that the client made.
+ * - `empty-password`: a request has no password, but only a hash that the client made.
  * - `too-many-passwords`: too many passwords wait to be checked.
  * - `too-many-attempts`: too many logins have failed. `retryAfterMs` says when to try again.
  */

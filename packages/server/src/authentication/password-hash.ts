@@ -44,7 +44,7 @@ export class PasswordHashes {
   }
 
   /**
-   * Hashes any password: scripts that create users for etcd may use short or empty ones, and `LoginAttempts` keeps
+   * Hashes any password: scripts that create users for etcd may use short ones, and `LoginAttempts` keeps
    * strangers from trying many.
    */
   async hash(password: string): Promise<string> {
