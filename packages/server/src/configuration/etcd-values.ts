@@ -12,6 +12,7 @@ const emptyForDefault: ReadonlySet<string> = new Set([
   'listen-client-urls',
   'initial-cluster-state',
   'initial-cluster-token',
+  'auth-token',
   'auto-compaction-mode',
   'auto-compaction-retention',
   'tls-min-version',

@@ -424,7 +424,6 @@ test("automatic compaction has etcd's options", () => {
     [['--auto-compaction-retention=-1'], /--auto-compaction-retention: "-1" is negative; give 0/],
     [['--auto-compaction-retention=-1h'], /"-1h" is negative/],
     [['--auto-compaction-retention=soon'], /"soon" is no time/],
-    [['--auto-compaction-retention=1h', '--auto-compaction-mode=revision'], /must be a number of revisions/],
     [['--auto-compaction-mode=daily'], /"daily" is none of periodic, revision/],
   ];
   for (const [flags, message] of wrong) {
@@ -472,4 +471,16 @@ test('Unix sockets may have absolute and relative paths', () => {
   const { listenClientUrls, initialAdvertisePeerUrls } = configurationOf({ flags });
   assert.deepEqual(listenClientUrls, ['unix:///run/q.sock', 'unix://localhost:2379']);
   assert.deepEqual(initialAdvertisePeerUrls, ['unix:///a']);
+});
+
+test('values that start etcd without doing anything there start a member too', () => {
+  const flags = ['--auto-compaction-retention=1h', '--auto-compaction-mode=revision', '--auth-token='];
+  const { configuration, warnings } = parseConfiguration({
+    flags,
+    environment: {},
+    readFile: () => Buffer.of(),
+  });
+  assert.equal(configuration.autoCompaction, null);
+  assert.deepEqual(configuration.authToken, { kind: 'simple' });
+  assert.match(warnings.join(), /auto-compaction-retention is a time, which compacts nothing/);
 });

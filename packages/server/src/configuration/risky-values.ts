@@ -19,6 +19,11 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
   ) {
     warnings.push(unused('certFile', 'listenClientUrls'));
   }
+  if (stated.autoCompactionMode === 'revision' && stated.autoCompactionRetention?.kind === 'time') {
+    warnings.push(
+      `${nameOf('autoCompactionRetention')} is a time, which compacts nothing with ${nameOf('autoCompactionMode')} revision; state a number of revisions, or the mode periodic`,
+    );
+  }
   if (memcachedUrl.length > 0 && configuration.autoCompaction === null) {
     const remedy = `state ${nameOf('autoCompactionRetention')}, such as 5m`;
     warnings.push(

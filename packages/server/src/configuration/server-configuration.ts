@@ -107,7 +107,7 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     quotaBackendBytes: stated.quotaBackendBytes ?? options.quotaBackendBytes.default,
     quotaCompaction: stated.quotaCompaction ?? options.quotaCompaction.default,
     corruptionCheckInterval: stated.corruptionCheckInterval ?? options.corruptionCheckInterval.default,
-    autoCompaction: autoCompactionOf(stated, problems),
+    autoCompaction: autoCompactionOf(stated),
     maxTxnOps: stated.maxTxnOps ?? options.maxTxnOps.default,
     watchProgressNotifyInterval:
       stated.watchProgressNotifyInterval ?? options.watchProgressNotifyInterval.default,
@@ -196,10 +196,7 @@ function discoveryOf(
   return { domain, suffix: suffix === '' ? null : suffix };
 }
 
-function autoCompactionOf(
-  stated: StatedOptions,
-  problems: ConfigurationProblem[],
-): AutoCompactionPolicy | null {
+function autoCompactionOf(stated: StatedOptions): AutoCompactionPolicy | null {
   const mode = stated.autoCompactionMode ?? options.autoCompactionMode.default;
   const retention = stated.autoCompactionRetention ?? options.autoCompactionRetention.default;
   if (retention.kind === 'number' && retention.number === 0) return null;
@@ -207,13 +204,8 @@ function autoCompactionOf(
     const retentionMs = retention.kind === 'time' ? retention.ms : retention.number * 3_600_000;
     return { mode, retentionMs };
   }
-  if (retention.kind === 'number') return { mode, revisions: retention.number };
-  problems.push(
-    conflict(
-      `${key('autoCompactionRetention')} is a time, but with ${key('autoCompactionMode')} revision it must be a number of revisions`,
-    ),
-  );
-  return null;
+  // etcd takes the nanoseconds of a time for the number of revisions to keep, and so never compacts.
+  return retention.kind === 'number' ? { mode, revisions: retention.number } : null;
 }
 
 function checkTiming(
