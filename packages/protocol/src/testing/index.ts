@@ -22,3 +22,4 @@ export const messageLike: fc.Arbitrary<Buffer> = fc.letrec<{ message: Buffer; fi
       return Buffer.concat([Buffer.from(head), content]);
     }),
 })).message;
+export { savedForms } from './saved-forms.ts';

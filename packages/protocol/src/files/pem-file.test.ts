@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { savedForms } from '../testing/saved-forms.ts';
+import { pemBlocks, pemText } from './pem-file.ts';
+
+const block = (letter: string): string =>
+  `-----BEGIN CERTIFICATE-----\n${letter.repeat(64)}\n${letter}A==\n-----END CERTIFICATE-----\n`;
+const [first, second] = [block('a'), block('b')];
+const read = (content: Uint8Array | string): string => pemText(pemBlocks(content));
+
+test('a bundle has all its blocks, however each part was saved', () => {
+  for (const [firstForm, start] of savedForms(first)) {
+    assert.equal(read(start.toString()), first, `${firstForm}, read as UTF-8`);
+    for (const [secondForm, end] of savedForms(second)) {
+      assert.equal(read(Buffer.concat([start, end])), first + second, `${firstForm}, then ${secondForm}`);
+    }
+  }
+});
+
+test('indentation, spaces for line ends and text between blocks do not matter', () => {
+  assert.equal(read(first.replaceAll(/^/gm, '    ')), first);
+  assert.equal(read((first + second).replaceAll('\n', ' ')), first + second);
+  assert.equal(read(`Bag Attributes\nsubject=CN = Müller\n${first}# next\n${second}end`), first + second);
+});
+
+test('a block that is commented out stays out', () => {
+  assert.equal(read(`#${first}${second}`), second);
+  assert.equal(read(`${second}${first.replaceAll(/^(?=.)/gm, '# ')}${second}`), second + second);
+});
+
+test('the headers of an encrypted key stay', () => {
+  const key =
+    '-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\n\nAAAA\n-----END EC PRIVATE KEY-----\n';
+  assert.equal(read(key), key);
+});
+
+test('no block is skipped without an error', () => {
+  assert.throws(() => read(first + second.slice(0, 50)), /BEGIN CERTIFICATE in line 5 has no END line/);
+  assert.throws(
+    () => read(`${first.slice(0, 50)}\n${second}`),
+    /BEGIN CERTIFICATE in line 1 has no END line/,
+  );
+  assert.throws(() => read(first + second.slice(1)), /END CERTIFICATE in line 8 has no BEGIN line/);
+  assert.throws(() => read(`${first}# next${second}`), /BEGIN CERTIFICATE in line 5 must begin its line/);
+});
