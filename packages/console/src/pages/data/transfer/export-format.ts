@@ -1,7 +1,10 @@
+import { decodeTextFile } from '@quorate/protocol/internal';
 import { decodeStrictly } from '@quorate/protocol/printable';
 import { bytesOf } from '../../../api/json-values.ts';
 import { bytesOfKey, type Key, keyOfBytes, keyOfText, shownKey } from '../store/key.ts';
 import type { RawEntry } from '../store/key-store.ts';
+import { type FoundEntry, foundEntries, isObject } from './found-entries.ts';
+import { jsonDocuments } from './json-documents.ts';
 
 /** A key and the value that it is to have. */
 export type Wanted = { readonly key: Key; readonly value: Uint8Array };
@@ -18,64 +21,89 @@ function contentOf(base64: string): Content {
   return decodeStrictly(bytesOf(base64)) ?? { base64 };
 }
 
+/** What a file has to import. */
+export type ImportedFile = {
+  readonly wanted: readonly Wanted[];
+  /** What the user must know before the keys are written. */
+  readonly warnings: readonly string[];
+  /** Whether it has only exported lines in UTF-8, which `importCommand` reads, too. */
+  readonly isExport: boolean;
+};
+
 /**
- * Reads exported lines, and also the output of `quorate get --json`. Throws an error that names the line and what is
- * wrong there.
+ * Reads exported lines, and the JSON that `quorate`, `etcdctl` and the gateway print for keys. Throws an error that names
+ * the line and what is wrong there.
  */
-export function parseExport(text: string): readonly Wanted[] {
+export function readImport(bytes: Uint8Array): ImportedFile {
+  const { text, problem } = decodeTextFile(bytes);
+  if (problem !== null) throw new Error(`the file ${problem}`);
+  const documents = [...jsonDocuments(text)];
+  const found = documents.flatMap(({ value, line }) => [...foundEntries(value, `line ${line}`)]);
   const wanted = new Map<Key, Wanted>();
-  const add = (entry: Wanted, place: string): void => {
-    if (wanted.has(entry.key)) throw new Error(`${place}: the key ${shownKey(entry.key)} is there twice`);
+  for (const each of found) {
+    const entry = wantedOf(each);
+    if (wanted.has(entry.key))
+      throw new Error(`${each.place}: the key ${shownKey(entry.key)} is there twice`);
     wanted.set(entry.key, entry);
-  };
-  for (const [index, line] of text.split('\n').entries()) {
-    if (line.trim() === '') continue;
-    const place = `line ${index + 1}`;
-    const value = parseLine(line, place);
-    if (isObject(value) && Array.isArray(value['kvs'])) {
-      for (const [number, entry] of value['kvs'].entries()) {
-        add(entryOf(entry, `${place}, kvs[${number}]`), `${place}, kvs[${number}]`);
-      }
-    } else {
-      add(entryOf(value, place), place);
-    }
   }
   if (wanted.size === 0) throw new Error('the file has no keys');
-  return [...wanted.values()];
+  const isExport =
+    decodeStrictly(bytes) === text &&
+    text.trim().split('\n').length === found.length &&
+    found.every(({ entry, isOutput }, index) => !isOutput && entry === documents[index]?.value);
+  return { wanted: [...wanted.values()], warnings: warningsOf(found), isExport };
 }
 
-function parseLine(line: string, place: string): unknown {
-  try {
-    return JSON.parse(line);
-  } catch (error) {
-    throw new Error(`${place} is not JSON: ${(error as Error).message}`, { cause: error });
+/** The keys in the text of a file. Throws as `readImport` does. */
+export function parseExport(text: string): readonly Wanted[] {
+  return readImport(new TextEncoder().encode(text)).wanted;
+}
+
+function warningsOf(found: readonly FoundEntry[]): readonly string[] {
+  const warnings: string[] = [];
+  if (found.every(({ entry, isOutput }) => isOutput && (entry['value'] ?? '') === '')) {
+    warnings.push(
+      'All values in this file are empty. If it was made with --keys-only, make it again without.',
+    );
   }
+  if (found.at(-1)?.isPartial === true) {
+    warnings.push('This file has only the first keys of its range, because it was made with a limit.');
+  }
+  if (found.some(({ entry: { lease = 0 } }) => lease !== 0 && lease !== '0')) {
+    warnings.push('Leases are not imported: keys that had one will not expire.');
+  }
+  return warnings;
 }
 
-function entryOf(entry: unknown, place: string): Wanted {
-  if (!isObject(entry)) throw new Error(`${place} is not like {"key":"color","value":"blue"}`);
-  // The command's output has base64 in `key`, and the same as text in `keyText`.
-  const isOutput = 'keyText' in entry;
+function wantedOf({ entry, place, isOutput }: FoundEntry): Wanted {
   const bytes = (name: 'key' | 'value'): Uint8Array => {
-    const content = entry[name];
+    // etcd leaves out an empty value, and jq makes null of that.
+    const content = isOutput ? (entry[name] ?? '') : entry[name];
     const base64 = isObject(content) ? content['base64'] : isOutput ? content : undefined;
-    if (typeof base64 === 'string') return decodeBase64(base64, `${place}: ${name}`);
+    if (typeof base64 === 'string') return decodeBase64(base64, `${place}: ${name}`, isOutput);
     if (typeof content === 'string') return bytesOfKey(keyOfText(content));
     throw new Error(`${place}: ${name} is neither a string nor {"base64":"..."}`);
   };
-  const key = keyOfBytes(bytes('key'));
-  if (key === '') throw new Error(`${place}: the key is empty`);
-  return { key, value: bytes('value') };
+  const [key, value] = [bytes('key'), bytes('value')];
+  if (key.length === 0) throw new Error(`${place}: the key is empty`);
+  for (const [name, content] of Object.entries({ key, value })) {
+    const text = entry[`${name}Text`];
+    if (typeof text === 'string' && text !== decodeStrictly(content)) {
+      throw new Error(`${place}: ${name}Text differs from the base64 in ${name}; change both, or neither`);
+    }
+  }
+  return { key: keyOfBytes(key), value };
 }
 
-function decodeBase64(base64: string, place: string): Uint8Array {
+function decodeBase64(base64: string, place: string, isOutput: boolean): Uint8Array {
+  // Commands always pad. `atob` does not ask for it, and would take many a word for base64.
+  if (isOutput && (base64.length % 4 !== 0 || /[^A-Za-z\d+/=]/.test(base64))) {
+    const remedy = 'write text as lines like {"key":"color","value":"blue"}, without other fields';
+    throw new Error(`${place} is not valid base64, as it is in the output of a command; ${remedy}`);
+  }
   try {
     return bytesOf(base64);
   } catch (error) {
     throw new Error(`${place} is not valid base64`, { cause: error });
   }
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null;
 }

@@ -5,7 +5,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { formatBytes } from '../../../components/units.ts';
 import { importCommand } from '../commands/commands.ts';
 import type { Workspace } from '../workspace/workspace.ts';
-import { parseExport, type Wanted } from './export-format.ts';
+import { type ImportedFile, readImport } from './export-format.ts';
 import { WriteKeys } from './write-keys.tsx';
 import { stepMaxKeys } from './write-plan.ts';
 
@@ -14,7 +14,7 @@ const fileMaxBytes = 100 * 1024 ** 2;
 
 /** Writes the keys of an exported file. */
 export function ImportDialog({ workspace, onClose }: { workspace: Workspace; onClose: () => void }) {
-  const [chosen, setChosen] = useState<{ name: string; wanted: readonly Wanted[] } | null>(null);
+  const [chosen, setChosen] = useState<(ImportedFile & { name: string }) | null>(null);
   const [error, setError] = useState<Error | null>(null);
   const choose = async (file: File | undefined): Promise<void> => {
     if (file === undefined) return;
@@ -22,7 +22,7 @@ export function ImportDialog({ workspace, onClose }: { workspace: Workspace; onC
       if (file.size > fileMaxBytes) {
         throw new Error(`the file is larger than ${formatBytes(fileMaxBytes)}: split it, or use the command`);
       }
-      setChosen({ name: file.name, wanted: parseExport(await file.text()) });
+      setChosen({ name: file.name, ...readImport(new Uint8Array(await file.arrayBuffer())) });
       setError(null);
     } catch (failure) {
       setChosen(null);
@@ -33,11 +33,17 @@ export function ImportDialog({ workspace, onClose }: { workspace: Workspace; onC
     <Dialog title="Import keys" onClose={onClose}>
       <label>
         <span>
-          File with exported lines, or with the output of <code>quorate get --json</code>
+          File with exported lines, or with the output of <code>quorate get --json</code> or{' '}
+          <code>etcdctl get -w json</code>
         </span>
         <input type="file" onChange={({ currentTarget }) => void choose(currentTarget.files?.[0])} />
       </label>
       <Notice title="Cannot import this file" error={error} />
+      {chosen?.warnings.map((warning) => (
+        <p key={warning} class="notice" role="status">
+          {warning}
+        </p>
+      ))}
       {chosen === null ? (
         <div class="actions">
           <Button onClick={onClose}>Cancel</Button>
@@ -48,7 +54,7 @@ export function ImportDialog({ workspace, onClose }: { workspace: Workspace; onC
           workspace={workspace}
           wanted={chosen.wanted}
           action="Import"
-          command={importCommand(chosen.name, stepMaxKeys)}
+          command={chosen.isExport ? importCommand(chosen.name, stepMaxKeys) : null}
           onClose={onClose}
         />
       )}

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { savedForms } from '@quorate/protocol/testing';
 import { bytesOfKey, type Key } from '../store/key.ts';
 import type { Entry } from '../store/key-store.ts';
-import { exportedLine, parseExport, type Wanted } from './export-format.ts';
+import { exportedLine, parseExport, readImport, type Wanted } from './export-format.ts';
 import { planWrites } from './write-plan.ts';
 
 const wanted = (key: Key, value: string): Wanted => ({ key, value: bytesOfKey(value) });
@@ -37,6 +38,65 @@ describe('exported lines', () => {
     assert.throws(() => parseExport('{"key":{"base64":"?"},"value":""}'), /line 1: key is not valid base64/);
     assert.throws(() => parseExport(good + good), /line 2: the key a is there twice/);
     assert.throws(() => parseExport('\n'), /no keys/);
+  });
+});
+
+describe('an import', () => {
+  const header = '"header":{"cluster_id":14841639068965178418,"member_id":10276657743932975437,"revision":3}';
+  const color = '{"key":"Y29sb3I=","create_revision":2,"mod_revision":2,"version":1,"value":"cmVk"}';
+  const empty = '{"key":"AP8=","create_revision":3,"mod_revision":3,"version":1}';
+  const kvs = `"kvs":[${color},${empty}]`;
+  const get = `{${header},${kvs},"count":2}`;
+  const expected = [wanted('color', 'red'), wanted('\0\xff', '')];
+  const read = (text: string) => readImport(Buffer.from(text));
+
+  test('decodes the answers of etcdctl and of the gateway, also after jq', () => {
+    const forms = [
+      get,
+      get.replaceAll(/:(\d+)/g, ':"$1"'),
+      JSON.stringify(JSON.parse(get), null, 2),
+      `{${header}}\n{${header},"kvs":[${color}]}{${header},"kvs":[${empty}]}`,
+      `[${color},${empty}]`,
+      `${color}\n${empty}`,
+      `{${header},"kvs":[{"key":"Y29sb3I=","value":"cmVk"},{"key":"AP8=","value":null}]}`,
+      `{"result":{"range_response":${get}}}`,
+      `{${header},"succeeded":true,"responses":[{"Response":{"ResponseRange":{${kvs}}}}]}`,
+      `{${header},"responses":[{"response_put":{}},{"response_range":{${kvs}}}]}`,
+    ];
+    for (const form of forms)
+      assert.deepEqual(read(form), { wanted: expected, warnings: [], isExport: false }, form);
+  });
+
+  test('is the same however an editor saves the file', () => {
+    const lines = '{"key":"a","value":"}\\"\\\\"}\n{"key":"b","value":"\ufeffx"}\n';
+    for (const [form, bytes] of savedForms(lines)) {
+      assert.deepEqual(readImport(bytes).wanted, [wanted('a', '}"\\'), wanted('b', '\xef\xbb\xbfx')], form);
+    }
+    assert.ok(read(lines).isExport);
+    assert.throws(
+      () => readImport(Buffer.from('{"key":"ä","value":""}', 'latin1')),
+      /not valid UTF-8 in line 1/,
+    );
+  });
+
+  test('warns of what the file lacks', () => {
+    assert.match(read(`{${header},"kvs":[${empty}]}`).warnings.join(), /--keys-only/);
+    assert.match(read(`{${header},${kvs},"more":true,"count":3}`).warnings.join(), /with a limit/);
+    assert.match(read(color.replace('{', '{"lease":7587869753911325445,')).warnings.join(), /^Leases/);
+  });
+
+  test('refuses what is not the content of keys', () => {
+    assert.throws(() => read(`{${header}}`), /the file has no keys/);
+    assert.throws(() => read('{"revision":3,"count":0,"kvs":[]}'), /the file has no keys/);
+    assert.throws(() => read(`{"Header":{},"Events":[{"kv":${color}}]}`), /has changes of keys/);
+    assert.throws(
+      () => read('{"code":16,"message":"invalid auth token"}'),
+      /is an error.*invalid auth token/,
+    );
+    assert.throws(() => read(color.replace('cmVk', 'red')), /value is not valid base64/);
+    assert.throws(() => read(color.replace('{', '{"valueText":"blue",')), /valueText differs/);
+    assert.throws(() => read('{"key":"a"}'), /value is neither a string/);
+    assert.throws(() => read('{"key":"a","value":12345678901234567890}'), /value is neither a string/);
   });
 });
 
