@@ -134,32 +134,58 @@ export class ClientPerCommand implements ClientSource {
 
   /** Rejects with a usage error if an endpoint or a certificate is not valid. */
   async open(options: ConnectionOptions, context: Context): Promise<QuorateClient> {
-    // Import the client here, because members and the help do not need it.
-    const { QuorateClient, QuorateError } = await import('@quorate/client');
-    const timeoutMs = parseDuration(options.timeout ?? '5s');
-    const access = await this.accessOf(options, context);
-    try {
-      return new QuorateClient({
-        endpoints: endpointsOf(options, context),
-        timeoutMs,
-        retry: { retriesMax },
-        ...access,
-      });
-    } catch (error) {
-      if (error instanceof QuorateError) throw usageError(error.message, error.hint ?? undefined);
-      throw error;
-    }
+    return openClient(options, await this.accessOf(options, context), context);
   }
 
   /** The certificates of the client, and the user who logs in. */
-  async accessOf(options: AccessOptions, context: Context): Promise<Access> {
+  async accessOf(options: ConnectionOptions, context: Context): Promise<Access> {
     const tls = tlsOf(options, context);
-    const user = options.user ?? context.environment[clientVariables.user] ?? '';
-    if (user === '') return tls;
+    const name = options.user ?? context.environment[clientVariables.user] ?? '';
+    if (name === '') return tls;
     // Import it here, because most commands ask for no password.
     const password = await import('./password.ts');
     this.#passwords ??= new password.Passwords();
-    return { ...tls, user: await this.#passwords.userOf(user, options.passwordFile, context) };
+    const isWrong = (user: KnownUser): Promise<boolean> =>
+      isWrongPassword(options, { ...tls, user }, context);
+    return { ...tls, user: await this.#passwords.userOf(name, options.passwordFile, context, isWrong) };
+  }
+}
+
+async function openClient(
+  options: ConnectionOptions,
+  access: Access,
+  context: Context,
+): Promise<QuorateClient> {
+  // Import the client here, because members and the help do not need it.
+  const { QuorateClient, QuorateError } = await import('@quorate/client');
+  const timeoutMs = parseDuration(options.timeout ?? '5s');
+  try {
+    return new QuorateClient({
+      endpoints: endpointsOf(options, context),
+      timeoutMs,
+      retry: { retriesMax },
+      ...access,
+    });
+  } catch (error) {
+    if (error instanceof QuorateError) throw usageError(error.message, error.hint ?? undefined);
+    throw error;
+  }
+}
+
+async function isWrongPassword(
+  options: ConnectionOptions,
+  access: Access,
+  context: Context,
+): Promise<boolean> {
+  const { QuorateError } = await import('@quorate/client');
+  await using client = await openClient(options, access, context);
+  try {
+    await client.authentication.status({ signal: context.signal });
+    return false;
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    // The command reports any other error itself, if it meets it.
+    return error.code === 'wrong-password';
   }
 }
 

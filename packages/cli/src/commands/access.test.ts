@@ -90,6 +90,16 @@ describe('users and roles', () => {
     assert.match(await run('shell --user root --password-file root.password', script), /^x\n.*\n.* leader /);
   });
 
+  test('a password file may have what an editor adds, also if that was set as the password', async () => {
+    await writeFile(join(directory, 'ada.password'), Buffer.from('\ufeffsecret\r\n\r\n', 'utf16le'));
+    assert.equal(await run('get app/1 --user ada --password-file ada.password'), 'x');
+    await member.client.users.changePassword('ada', '\ufeffolder');
+    await writeFile(join(directory, 'ada.password'), '\ufeffolder\r\n');
+    assert.equal(await run('get app/1 --user ada --password-file ada.password'), 'x');
+    await run('user passwd ada --user root:r00t', { stdin: '\ufeffsecret\r' });
+    assert.equal(await run('get app/1 --user ada:secret'), 'x');
+  });
+
   test('the client of the member in this process logs in, too, and comes back after changes', async () => {
     await member.client.put('app/2', 'y');
     await member.client.users.revokeRole('ada', 'team');

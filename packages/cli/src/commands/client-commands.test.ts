@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import test, { type TestContext } from 'node:test';
 import { CertificateAuthority } from '@quorate/certificates';
 import { FakeCluster, serveByTls } from '@quorate/client/testing';
+import { savedForms } from '@quorate/protocol/testing';
 import { type CommandOptions, type CommandResult, runCommand } from '../testing/run-command.ts';
 
 type Run = (args: readonly string[], options?: CommandOptions) => Promise<CommandResult>;
@@ -330,4 +331,23 @@ test('help and version exit with 0', async () => {
   const nothing = await runCommand([]);
   assert.equal(nothing.code, 2);
   assert.match(nothing.stderr, /^Usage: quorate/);
+});
+
+test('transactions and scripts mean the same however an editor saves them, and values stay bytes', async (context) => {
+  const { quorate } = await start(context);
+  const inputs = [
+    ['txn', '# A comment.\nput a 1\nput b Größe\n'],
+    ['txn', '{ "then":\n[{ "put": { "key": "b", "value": "Größe" } }] }\n'],
+    ['shell', '# A comment.\nput a 1\nput b Größe\n'],
+  ] as const;
+  for (const [command, text] of inputs) {
+    for (const [form, stdin] of savedForms(text)) {
+      await quorate(['put', 'b'], { stdin });
+      assert.equal((await quorate(['get', 'b'])).stdout, stdin.toString(), form);
+      assert.equal((await quorate([command], { stdin })).stderr, '', form);
+      assert.equal((await quorate(['get', 'b'])).stdout, 'Größe', `${command}, ${form}`);
+    }
+  }
+  const latin = await quorate(['txn'], { stdin: Buffer.from('put a 1\nput b Größe', 'latin1') });
+  assert.match(latin.stderr, /the transaction is not valid UTF-8 in line 2/);
 });

@@ -5,7 +5,8 @@ import { usageError } from '../cli-error.ts';
 import { type CommandParts, type ConnectionOptions, withConnection } from '../connection.ts';
 import type { Context } from '../context.ts';
 import { entryToJson } from '../format/entry-json.ts';
-import { decodeStrictly, printable } from '@quorate/protocol/printable';
+import { decodeTextFile } from '@quorate/protocol/internal';
+import { printable } from '@quorate/protocol/printable';
 import { counted } from '../format/units.ts';
 import { styled, write, writeJson } from '../output.ts';
 import { askForTransaction } from '../txn/interactive.ts';
@@ -64,8 +65,8 @@ export function addTxn(program: Command, { context, clients }: CommandParts): vo
 
 async function readPlan({ file }: TxnOptions, context: Context): Promise<TransactionPlan> {
   if (file === undefined && context.stdin.isTTY === true) return askForTransaction(context);
-  const text = decodeStrictly(await readSource(file ?? '-', context));
-  if (text === null) throw usageError('the transaction is not valid UTF-8', 'Write other bytes as \\xNN.');
+  const { text, problem } = decodeTextFile(await readSource(file ?? '-', context));
+  if (problem !== null) throw usageError(`the transaction ${problem}`, 'Write other bytes as \\xNN.');
   const plan = text.trimStart().startsWith('{') ? parseTransactionJson(text) : parseTransactionText(text);
   if (plan.conditions.length + plan.success.length + plan.failure.length > 0) return plan;
   throw usageError('the transaction is empty');

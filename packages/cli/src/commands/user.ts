@@ -1,3 +1,4 @@
+import { decodeTextFile } from '@quorate/protocol/internal';
 import type { Command } from 'commander';
 import { readAll } from '../byte-source.ts';
 import { usageError } from '../cli-error.ts';
@@ -115,7 +116,7 @@ async function newPassword(name: string, options: PasswordOptions, context: Cont
   if (context.stdin.isTTY === true) {
     return askPassword([`New password of ${name}: `, 'Type it again: '], context);
   }
-  const [line = ''] = (await readAll(context.stdin)).toString('utf8').split(/\r?\n/, 1);
+  const [line = ''] = decodeTextFile(await readAll(context.stdin)).text.split('\n', 1);
   if (line !== '') return line;
   throw usageError('no new password given', 'Write it to standard input, or give --new-password-file FILE.');
 }

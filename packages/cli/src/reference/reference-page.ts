@@ -36,6 +36,9 @@ every member: if one is down, the command asks the next. Without either, it uses
 | show a certificate | \`--cert FILE --key FILE\` | \`QUORATE_CERT\`, \`QUORATE_KEY\` |
 | log in | \`--user NAME\` | \`QUORATE_USER\` |
 | be not asked for the password | \`--password-file FILE\` | \`QUORATE_PASSWORD\` |
+
+Transactions, scripts of the shell, passwords and certificates may be UTF-8 or UTF-16, with a byte order mark and any line
+ends. Line ends after a password are not part of it. A value from \`put --file\` or a pipe is stored byte for byte.
 `;
 
 const output = `## Output

@@ -1,5 +1,6 @@
 import { createInterface, type Interface } from 'node:readline';
 import type { Input, Output } from '../context.ts';
+import { TextStream } from './text-stream.ts';
 
 export type LineReaderOptions = {
   readonly input: Input;
@@ -21,8 +22,10 @@ export class LineReader {
 
   constructor({ input, output, history = [], complete }: LineReaderOptions) {
     this.#isTerminal = input.isTTY === true;
+    const script = this.#isTerminal ? null : input.pipe(new TextStream());
+    if (script !== null) input.once('error', (error) => script.destroy(error));
     this.#interface = createInterface({
-      input,
+      input: script ?? input,
       ...(this.#isTerminal ? { output } : {}),
       terminal: this.#isTerminal,
       history: [...history],
@@ -33,6 +36,7 @@ export class LineReader {
     });
     this.#interface.on('line', (line) => this.#take(line));
     this.#interface.on('close', () => {
+      if (script !== null) input.unpipe(script);
       this.#ended = true;
       this.#waiter?.(null);
       this.#waiter = null;

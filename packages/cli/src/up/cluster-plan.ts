@@ -1,5 +1,6 @@
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { decodeTextFile } from '@quorate/protocol/internal';
 import {
   environmentVariableOf,
   options as serverOptions,
@@ -250,7 +251,7 @@ async function readShape(directory: string): Promise<ClusterShape | null> {
   const file = join(directory, 'cluster.json');
   let text: string;
   try {
-    text = await readFile(file, 'utf8');
+    text = decodeTextFile(await readFile(file)).text;
   } catch (cause) {
     if (codeOf(cause) !== 'ENOENT') throw fileError('cannot read', file, cause);
     // The root of a new ext4 volume has `lost+found`.
