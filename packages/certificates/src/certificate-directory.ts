@@ -10,6 +10,7 @@ import {
   parseCertificate,
   validFor,
 } from './certificate-authority.ts';
+import { pemBlocks, pemText } from '@quorate/protocol/internal';
 import { CertificateError } from './certificate-error.ts';
 import type { ValidTime } from './signed-certificate.ts';
 
@@ -162,7 +163,7 @@ function kindOf(certificate: X509Certificate): CertificateEntry['kind'] {
 }
 
 function read(file: string): Promise<string> {
-  return attempt(`cannot read ${file}`, () => readFile(file, 'utf8'));
+  return attempt(`cannot read ${file}`, async () => pemText(pemBlocks(await readFile(file))));
 }
 
 /** Replaces a file atomically, so that a server that reads it now gets the old content or the new one. */

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import test, { type TestContext } from 'node:test';
 import { inspect } from 'node:util';
 import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
+import { savedForms } from '@quorate/protocol/testing';
 import type { QuorateClientOptions } from './client-options.ts';
 import { QuorateClient } from './quorate-client.ts';
 import { serveByTls } from './testing/serve-by-tls.ts';
@@ -124,4 +125,41 @@ test('files are read again for each connection, and may be missing for a while',
   await rm(cert);
   await reconnect();
   assert.deepEqual(names, ['CN=alice', 'CN=bob', 'CN=bob']);
+});
+
+test('a wildcard stands for one label, also before a short name', async (context) => {
+  const { endpoint } = await serveByTls(context, authority.issueMember({ ...local, hosts: ['*.store'] }));
+  const get = (serverName: string) =>
+    connect(context, { endpoints: endpoint, tls: { ca, serverName } }).get('a');
+  assert.equal(await get('a.store'), null);
+  await assert.rejects(get('a.b.store'), { code: 'wrong-server-name' });
+});
+
+test('files mean the same however an editor saves them', async (context) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-tls-'));
+  context.after(() => rm(directory, { recursive: true }));
+  const { endpoint } = await serveByTls(context, member, { ca, requestCert: true, rejectUnauthorized: true });
+  for (const form of savedForms('').keys()) {
+    const save = async (name: string, ...parts: string[]): Promise<string> => {
+      await writeFile(
+        join(directory, name),
+        parts.flatMap((part) => savedForms(part).get(form) ?? []),
+      );
+      return join(directory, name);
+    };
+    const tls = {
+      ca: await save('ca.crt', stranger.certificate, ca),
+      cert: await save('user.crt', user.certificate),
+      key: await save('user.key', user.key),
+    };
+    assert.equal(await connect(context, { endpoints: endpoint, tls }).get('a'), null, form);
+  }
+});
+
+test('a damaged CA is reported, and does not hide those after it', () => {
+  const damaged = stranger.certificate.replace(/\n.{8}/, '\n');
+  assert.throws(() => new QuorateClient({ endpoints: 'a:1', tls: { ca: damaged + ca } }), {
+    code: 'invalid-argument',
+    message: /the certificate in line 1 is damaged/,
+  });
 });

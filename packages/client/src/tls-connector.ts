@@ -1,6 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
+import {
+  certificateBlocks,
+  namesHost,
+  type PemBlock,
+  PemError,
+  pemBlocks,
+  pemText,
+} from '@quorate/protocol/internal';
 import type { Endpoint } from './endpoint.ts';
 import { QuorateError } from './quorate-error.ts';
 
@@ -53,8 +61,12 @@ export class TlsConnector {
       secureContext: this.#newestContext(),
       ALPNProtocols: ['h2'],
       // An address is no server name, but members can have certificates for addresses.
-      ...(isIP(serverName) === 0 ? { servername: serverName } : {}),
-      checkServerIdentity: (_host, certificate) => checkServerIdentity(serverName, certificate),
+      ...(isIP(serverName) === 0 ? { servername: serverName.replace(/\.$/, '') } : {}),
+      // Accept what etcd's clients accept, and what Node.js does.
+      checkServerIdentity: (_host, certificate) =>
+        namesHost(certificate.subjectaltname, serverName)
+          ? undefined
+          : checkServerIdentity(serverName, certificate),
       rejectUnauthorized: !skipVerification,
     });
   }
@@ -72,9 +84,9 @@ export class TlsConnector {
   #load(): SecureContext {
     const { ca, cert, key } = this.#options;
     const material = {
-      ...(ca === undefined ? {} : { ca: read('the certificate of the authority', ca) }),
-      ...(cert === undefined ? {} : { cert: read('the certificate of the client', cert) }),
-      ...(key === undefined ? {} : { key: read('the key of the client', key, true) }),
+      ...(ca === undefined ? {} : { ca: readAuthorities(ca) }),
+      ...(cert === undefined ? {} : { cert: pemText(read('the certificate of the client', cert)) }),
+      ...(key === undefined ? {} : { key: pemText(read('the key of the client', key, true)) }),
     };
     try {
       return tls().createSecureContext({ ...material, minVersion: 'TLSv1.2' });
@@ -92,15 +104,46 @@ export class TlsConnector {
   }
 }
 
-function read(title: string, source: string, isSecret = false): string {
-  const text = source.includes('-----BEGIN ') ? source : readText(title, source, isSecret);
-  if (text.includes('-----BEGIN ')) return text;
-  throw new QuorateError('invalid-argument', `${title} is not valid: ${source} has no PEM text`);
+/** Parses each certificate, because OpenSSL stops at a damaged one without an error. */
+function readAuthorities(source: string): string {
+  const title = 'the certificate of the authority';
+  const { X509Certificate } = process.getBuiltinModule('node:crypto');
+  const blocks = certificateBlocks(read(title, source));
+  if (blocks.length === 0) throw notValid(title, source, 'it has no BEGIN CERTIFICATE');
+  for (const { text, line } of blocks) {
+    try {
+      void new X509Certificate(text);
+    } catch (cause) {
+      throw notValid(title, source, `the certificate in line ${line} is damaged: ${String(cause)}`);
+    }
+  }
+  return pemText(blocks);
 }
 
-function readText(title: string, path: string, isSecret: boolean): string {
+function read(title: string, source: string, isSecret = false): readonly PemBlock[] {
   try {
-    return readFileSync(path, 'utf8');
+    const blocks = pemBlocks(isPemText(source) ? source : readBytes(title, source, isSecret));
+    if (blocks.length > 0) return blocks;
+  } catch (error) {
+    throw error instanceof PemError ? notValid(title, source, error.message) : error;
+  }
+  const name = isPemText(source) ? 'it' : source;
+  throw new QuorateError('invalid-argument', `${title} is not valid: ${name} has no PEM text`);
+}
+
+/** A program that reads a UTF-16 file as UTF-8 gets zeros between the letters. */
+function isPemText(source: string): boolean {
+  return source.replaceAll('\0', '').includes('-----BEGIN ');
+}
+
+function notValid(title: string, source: string, reason: string): QuorateError {
+  const place = isPemText(source) ? '' : ` in ${source}`;
+  return new QuorateError('invalid-argument', `${title}${place} is not valid: ${reason}`);
+}
+
+function readBytes(title: string, path: string, isSecret: boolean): Uint8Array {
+  try {
+    return readFileSync(path);
   } catch (cause) {
     if (!existsSync(path)) {
       // It may be a key without its header, which must not get into logs. So the cause is left out, too.

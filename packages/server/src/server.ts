@@ -218,7 +218,7 @@ async function openAuthentication({ configuration, replica, host }: RunningMembe
   const { clock } = host;
   const keys = { current: () => replica.store.auth.tokenKey };
   return {
-    tokens: await openTokens(configuration, keys, clock),
+    tokens: await openTokens(configuration, keys, clock, host.logger),
     passwords: new PasswordHashes(),
     attempts: new LoginAttempts(clock),
   };

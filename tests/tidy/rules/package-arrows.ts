@@ -7,7 +7,7 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   raft: [],
   protocol: [],
   grpc: [],
-  certificates: [],
+  certificates: ['protocol'],
   console: ['protocol'],
   storage: ['raft'],
   kv: ['protocol'],

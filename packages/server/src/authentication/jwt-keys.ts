@@ -1,5 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
+import { decodeTextFile, PemError, pemBlocks, pemText } from '@quorate/protocol/internal';
+import type { Logger } from '@quorate/replica';
 import type { AuthToken } from '../configuration/auth-token.ts';
 import { ServerError } from '../server-error.ts';
 
@@ -13,20 +15,35 @@ export type JwtKeys = { readonly signing: JwtKey | null; readonly verifying: Jwt
  * Reads the files with the keys. As in etcd, the secret of HMAC is the whole private file, a line end included. Rejects
  * with a ServerError, `unusable-token-key`.
  */
-export async function readJwtKeys(setting: AuthToken & { readonly kind: 'jwt' }): Promise<JwtKeys> {
+export async function readJwtKeys(
+  setting: AuthToken & { readonly kind: 'jwt' },
+  logger?: Logger,
+): Promise<JwtKeys> {
   const { signMethod, publicKeyFile, privateKeyFile } = setting;
   if (signMethod.startsWith('HS')) {
     const secret = await readKey(privateKeyFile, (bytes) => bytes);
     if (secret === null || secret.length === 0) {
       throw unusableTokenKey(`${privateKeyFile} is empty; put a random secret into it`);
     }
+    if (hasAdditionsOfEditor(secret)) {
+      logger?.warn(
+        { file: privateKeyFile },
+        `${privateKeyFile} has a byte order mark, CR, an empty last line or UTF-16, which is part of the secret; all members and issuers of tokens need exactly these bytes`,
+      );
+    }
     return { signing: secret, verifying: secret };
   }
-  const signing = await readKey(privateKeyFile, createPrivateKey);
-  const verifying = await readKey(publicKeyFile, createPublicKey);
+  const signing = await readKey(privateKeyFile, (bytes) => createPrivateKey(pemText(pemBlocks(bytes))));
+  const verifying = await readKey(publicKeyFile, (bytes) => createPublicKey(pemText(pemBlocks(bytes))));
   if (verifying !== null) return { signing, verifying };
   if (signing !== null) return { signing, verifying: createPublicKey(signing) };
   throw unusableTokenKey('there is neither a private nor a public key');
+}
+
+/** Whether the secret is text that another editor would save as other bytes. */
+function hasAdditionsOfEditor(secret: Buffer): boolean {
+  const { text, problem } = decodeTextFile(secret);
+  return problem === null && (text.endsWith('\n\n') || !secret.equals(Buffer.from(text)));
 }
 
 async function readKey<Key>(path: string | null, parse: (bytes: Buffer) => Key): Promise<Key | null> {
@@ -41,6 +58,7 @@ async function readKey<Key>(path: string | null, parse: (bytes: Buffer) => Key):
   try {
     return parse(bytes);
   } catch (error) {
+    if (error instanceof PemError) throw unusableTokenKey(`${path} is damaged: ${error.message}`, error);
     throw unusableTokenKey(`${path} has no such key; it must be a PEM file without a passphrase`, error);
   }
 }

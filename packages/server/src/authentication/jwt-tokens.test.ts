@@ -4,9 +4,12 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { savedForms } from '@quorate/protocol/testing';
 import { ManualClock } from '@quorate/replica/testing';
 import { type JWTPayload, SignJWT } from 'jose';
 import { authToken } from '../configuration/auth-token.ts';
+import { RecordingLogger } from '../testing/recording-logger.ts';
+import { readJwtKeys } from './jwt-keys.ts';
 import { JwtTokens } from './jwt-tokens.ts';
 
 const claims = { user: 'alice', revision: 7 };
@@ -44,6 +47,29 @@ describe('JSON Web Tokens', () => {
     assert(setting.kind === 'jwt');
     return JwtTokens.open(setting, clock);
   };
+
+  test('keys mean the same however an editor saves them', async () => {
+    const token = await (await open('sign-method=RS256,priv-key=@rsa.key')).issue(claims);
+    const publicForms = savedForms(rsa.publicKey.export({ type: 'spki', format: 'pem' }));
+    for (const [form, bytes] of savedForms(rsa.privateKey.export({ type: 'pkcs1', format: 'pem' }))) {
+      await save('saved.key', bytes);
+      await save('saved.pub', publicForms.get(form) ?? '');
+      const tokens = await open('sign-method=RS256,priv-key=@saved.key,pub-key=@saved.pub');
+      assert.equal(await tokens.issue(claims), token, form);
+    }
+  });
+
+  test('a secret stays bytes, and the log names what an editor has added', async () => {
+    for (const [form, bytes] of savedForms('a secret\n')) {
+      await save('saved', bytes);
+      const setting = authToken.parseText(`jwt,sign-method=HS256,priv-key=${directory}/saved`);
+      assert(setting.kind === 'jwt');
+      const logger = new RecordingLogger();
+      assert.deepEqual((await readJwtKeys(setting, logger)).signing, bytes);
+      const isPlain = form === 'unchanged' || form === 'no last line end';
+      assert.equal(logger.count('part of the secret'), isPlain ? 0 : 1, form);
+    }
+  });
 
   test('every method signs, and another member verifies', async () => {
     const pairs = {

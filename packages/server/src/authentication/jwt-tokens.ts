@@ -1,4 +1,4 @@
-import type { Clock } from '@quorate/replica';
+import type { Clock, Logger } from '@quorate/replica';
 import { errors, jwtVerify, SignJWT } from 'jose';
 import type { AuthToken } from '../configuration/auth-token.ts';
 import { AuthenticationError } from './authentication-error.ts';
@@ -27,8 +27,12 @@ export class JwtTokens implements Tokens {
   }
 
   /** Reads the keys and tries them. Rejects with a ServerError, `unusable-token-key`. */
-  static async open(setting: AuthToken & { readonly kind: 'jwt' }, clock: Clock): Promise<JwtTokens> {
-    const keys = await readJwtKeys(setting);
+  static async open(
+    setting: AuthToken & { readonly kind: 'jwt' },
+    clock: Clock,
+    logger?: Logger,
+  ): Promise<JwtTokens> {
+    const keys = await readJwtKeys(setting, logger);
     const tokens = new JwtTokens(setting, keys, clock);
     await tokens.#tryKeys();
     return tokens;

@@ -1,4 +1,4 @@
-import type { Clock } from '@quorate/replica';
+import type { Clock, Logger } from '@quorate/replica';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { SimpleTokens, type TokenKeys } from './simple-tokens.ts';
 import type { Tokens } from './token-issuer.ts';
@@ -11,9 +11,10 @@ export async function openTokens(
   { authToken, authTokenTtl }: Pick<ServerConfiguration, 'authToken' | 'authTokenTtl'>,
   keys: TokenKeys,
   clock: Clock,
+  logger?: Logger,
 ): Promise<Tokens> {
   if (authToken.kind === 'simple') return new SimpleTokens({ keys, ttlMs: authTokenTtl, clock });
   // Loading the library takes as long as the rest of the start, and most members do not need it.
   const { JwtTokens } = await import('./jwt-tokens.ts');
-  return JwtTokens.open(authToken, clock);
+  return JwtTokens.open(authToken, clock, logger);
 }

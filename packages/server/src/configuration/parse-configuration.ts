@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { decodeTextFile } from '@quorate/protocol/internal';
 import { readCommandLine } from './command-line.ts';
 import { ConfigurationError, type ConfigurationProblem, MalformedValue } from './configuration-error.ts';
 import {
@@ -167,7 +168,12 @@ function readFile(path: string, read: (path: string) => Buffer): ConfigurationFi
     const message = `has ${content.byteLength} bytes; a configuration file has at most ${configurationFileMaxBytes}`;
     return { values: new Map(), problems: [{ source: path, message }] };
   }
-  return readConfigurationFile(path, content.toString('utf8'), [...optionNames, ...etcdOnly]);
+  const { text, problem } = decodeTextFile(content);
+  // A comment in another character set does no harm.
+  if (problem !== null && text.includes('\0')) {
+    return { ...emptyFile, problems: [{ source: path, message: problem }] };
+  }
+  return readConfigurationFile(path, text, [...optionNames, ...etcdOnly]);
 }
 
 /**

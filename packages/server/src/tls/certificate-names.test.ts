@@ -58,3 +58,28 @@ test('the common name is no name of a host', () => {
   assert.equal(commonNameOf(client), 'db.example');
   assert.ok(!isForHost(client, 'db.example'));
 });
+
+test('hosts match as in Go, and an allowed host may be a domain', () => {
+  const hosts = ['*.store', 'n1.a.example'];
+  const pod = new X509Certificate(
+    authority.issueMember({ name: 'n1', peerUrl: 'https://n1:2380', hosts }).certificate,
+  );
+  for (const host of ['a.store', 'a.store.', '.a.example']) assert.ok(isForHost(pod, host), host);
+  for (const host of ['store', 'a.b.store', '.b.example']) assert.ok(!isForHost(pod, host), host);
+  assert.ok(isForPeerUrl(hostsOnly, 'https://n1.a.example.:2380'));
+});
+
+test('of several common names the last counts', () => {
+  const certificate = new X509Certificate(`-----BEGIN CERTIFICATE-----
+MIIBVzCCAQmgAwIBAgIUTFfCWA/bm+PR8dV9TdPvxhAGw/EwBQYDK2VwMCAxDjAM
+BgNVBAMMBVVzZXJzMQ4wDAYDVQQDDAVhbGljZTAgFw0yNjEyMjYyMTIyMTZaGA8y
+MTI2MTIwMjIxMjIxNlowIDEOMAwGA1UEAwwFVXNlcnMxDjAMBgNVBAMMBWFsaWNl
+MCowBQYDK2VwAyEAYeBMRhRiRS3LfnnSM3VacKo6Lvds12fvy0rn1DgINrqjUzBR
+MB0GA1UdDgQWBBTWHVy3hqS2dwO5PAxReaHPbfSW0zAfBgNVHSMEGDAWgBTWHVy3
+hqS2dwO5PAxReaHPbfSW0zAPBgNVHRMBAf8EBTADAQH/MAUGAytlcANBAHaKHYqR
+nsX9WA3C18E/gZNzGDI0TDGgDsXx/eJXkVOat+KCpLx25G3ZW/RoIfwGt7+ImuFJ
+LUcwdThRhi9zag0=
+-----END CERTIFICATE-----`);
+  assert.equal(certificate.subject, 'CN=Users\nCN=alice');
+  assert.equal(commonNameOf(certificate), 'alice');
+});

@@ -1,12 +1,14 @@
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
+import { namesHost } from '@quorate/protocol/internal';
 import { MalformedValue } from '../configuration/configuration-error.ts';
 import { formatUrl, parseUrl } from '../configuration/network-address.ts';
 
-/** The common name of whom the certificate is for. Null if it has none or several. */
+/** The common name of whom the certificate is for. Of several, the last counts, as in Go. Null if it has none. */
 export function commonNameOf(certificate: X509Certificate): string | null {
   const names: unknown = certificate.toLegacyObject().subject?.CN;
-  return typeof names === 'string' ? names : null;
+  const name: unknown = Array.isArray(names) ? names.at(-1) : names;
+  return typeof name === 'string' ? name : null;
 }
 
 /** The number that its authority has given to the certificate. It can be negative. */
@@ -14,13 +16,14 @@ export function serialNumberOf({ serialNumber }: X509Certificate): bigint {
   return serialNumber.startsWith('-') ? -BigInt(`0x${serialNumber.slice(1)}`) : BigInt(`0x${serialNumber}`);
 }
 
-/** Whether the certificate is for a host, as a client checks it. The common name does not count. */
+/**
+ * Whether the certificate is for a host, as etcd checks it. The common name does not count. OpenSSL's rules add that an
+ * allowed host `.example.com` stands for all hosts in that domain.
+ */
 export function isForHost(certificate: X509Certificate, host: string): boolean {
-  const found =
-    isIP(host) === 0
-      ? certificate.checkHost(host, { subject: 'never', partialWildcards: false })
-      : certificate.checkIP(host);
-  return found !== undefined;
+  if (namesHost(certificate.subjectAltName, host)) return true;
+  const options = { subject: 'never', partialWildcards: false } as const;
+  return isIP(host) === 0 && certificate.checkHost(host, options) !== undefined;
 }
 
 /**

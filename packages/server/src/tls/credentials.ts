@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import type { CertifiedKey } from '@quorate/certificates';
+import { certificateBlocks, type PemBlock, PemError, pemBlocks, pemText } from '@quorate/protocol/internal';
+import type { Logger } from '@quorate/replica';
 import type { CertificateFiles } from '../configuration/transport-security.ts';
 import type { FileContents } from './credential-files.ts';
 import { CredentialsError } from './credentials-error.ts';
@@ -35,9 +37,10 @@ export function readPair(
   contents: FileContents,
   nowMs: number,
 ): Dated<CertifiedKey> {
-  const [first] = readCertificates(files.certificate, contents);
-  const key = readKey(files.key, contents);
-  if (!first.checkPrivateKey(key)) {
+  const { certificates, text } = readCertificates(files.certificate, contents);
+  const [first] = certificates;
+  const key = pemText(blocksOf('the key', files.key, contents));
+  if (!first.checkPrivateKey(parseKey(files.key, key))) {
     throw new CredentialsError(
       `the key in ${files.key} does not belong to the certificate in ${files.certificate}`,
     );
@@ -53,7 +56,7 @@ export function readPair(
       `the certificate in ${files.certificate} is valid from ${first.validFrom} on; check the clock of this machine`,
     );
   }
-  const pair = { certificate: textOf(files.certificate, contents), key: textOf(files.key, contents) };
+  const pair = { certificate: text, key };
   try {
     createSecureContext({ cert: pair.certificate, key: pair.key });
   } catch (error) {
@@ -67,31 +70,41 @@ export function readPair(
  * Reads the certificates of authorities. Throws a CredentialsError if they are malformed. One that has expired is no
  * error, because the file may have its successor, too.
  */
-export function readAuthorities(file: string, contents: FileContents): Dated<string> {
-  const certificates = readCertificates(file, contents);
-  checkRoot(file, certificates);
+export function readAuthorities(file: string, contents: FileContents, logger: Logger): Dated<string> {
+  const { certificates, text } = readCertificates(file, contents);
+  checkRoots(file, certificates, logger);
   const expiry = certificates
     .map((certificate) => expiryOf(file, certificate))
     .reduce((latest, each) => (each.untilMs > latest.untilMs ? each : latest));
-  return { value: textOf(file, contents), expiry };
+  return { value: text, expiry };
 }
 
 /** OpenSSL trusts an authority only if it also has the certificates of those above it, up to one that signed itself. */
-function checkRoot(file: string, certificates: readonly X509Certificate[]): void {
-  if (certificates.some((each) => each.checkIssued(each))) return;
-  const last = certificates.find((each) => !certificates.some((other) => each.checkIssued(other)));
-  const { subject = '', issuer = '' } = last ?? {};
-  throw new CredentialsError(
-    `${file} has no root certificate: add that of ${onOneLine(issuer)}, which has signed that of ${onOneLine(subject)}`,
-  );
+function checkRoots(file: string, certificates: readonly X509Certificate[], logger: Logger): void {
+  const rootless = certificates.filter((each) => !certificates.some((other) => each.checkIssued(other)));
+  if (!certificates.some((each) => each.checkIssued(each))) {
+    throw new CredentialsError(`${file} has no root certificate: ${addIssuer(rootless[0])}`);
+  }
+  for (const each of rootless) {
+    logger.warn({ file }, `a certificate in ${file} is not trusted without its root: ${addIssuer(each)}`);
+  }
+}
+
+function addIssuer(certificate: X509Certificate | undefined): string {
+  const { subject = '', issuer = '' } = certificate ?? {};
+  return `add that of ${onOneLine(issuer)}, which has signed that of ${onOneLine(subject)}`;
 }
 
 /** Reads a list of revoked certificates. Rejects with a CredentialsError if it is malformed. */
 export async function readRevocations(file: string, contents: FileContents): Promise<ReadonlySet<bigint>> {
   // Load the package here, because it takes time and most members do not need it.
   const { CertificateError, revokedSerialNumbers } = await import('@quorate/certificates');
+  const content = contentOf(file, contents);
+  // A long list in DER is not worth searching for text. It begins with the tag of a sequence, and a long length.
+  const isDer = content[0] === 0x30 && (content[1] ?? 0) > 0x80;
+  const blocks = isDer ? [] : blocksOf('a list', file, contents);
   try {
-    return revokedSerialNumbers(contentOf(file, contents));
+    return revokedSerialNumbers(blocks.length === 0 ? content : Buffer.from(pemText(blocks)));
   } catch (error) {
     if (!(error instanceof CertificateError)) throw error;
     throw new CredentialsError(
@@ -100,28 +113,28 @@ export async function readRevocations(file: string, contents: FileContents): Pro
   }
 }
 
-/** The certificates in a file in PEM format, at least one. */
+/** The certificates in a PEM file, at least one. `text` has exactly these, and is what OpenSSL gets. */
 function readCertificates(
   file: string,
   contents: FileContents,
-): readonly [X509Certificate, ...X509Certificate[]] {
-  // Somebody may be writing the file. So a block without an end is not passed over: it is damaged.
-  const blocks =
-    textOf(file, contents).match(/-----BEGIN CERTIFICATE-----[^-]+(?:-----END CERTIFICATE-----)?/g) ?? [];
-  try {
-    const [first, ...others] = blocks.map((block) => new X509Certificate(block));
-    if (first !== undefined) return [first, ...others];
-  } catch (error) {
-    throw new CredentialsError(`a certificate in ${file} is damaged: ${messageOf(error)}`);
-  }
+): { readonly certificates: readonly [X509Certificate, ...X509Certificate[]]; readonly text: string } {
+  const blocks = certificateBlocks(blocksOf('a certificate', file, contents));
+  const [first, ...others] = blocks.map(({ text, line }) => {
+    try {
+      return new X509Certificate(text);
+    } catch (error) {
+      throw new CredentialsError(`a certificate in ${file} is damaged: line ${line}: ${messageOf(error)}`);
+    }
+  });
+  if (first !== undefined) return { certificates: [first, ...others], text: pemText(blocks) };
   throw new CredentialsError(`${file} has no certificate in PEM format, which begins with BEGIN CERTIFICATE`);
 }
 
-function readKey(file: string, contents: FileContents): KeyObject {
+function parseKey(file: string, text: string): KeyObject {
   try {
-    return createPrivateKey(contentOf(file, contents));
+    return createPrivateKey(text);
   } catch (error) {
-    if (textOf(file, contents).includes('ENCRYPTED')) {
+    if (text.includes('ENCRYPTED')) {
       throw new CredentialsError(`the key in ${file} is encrypted; store it without a passphrase`);
     }
     throw new CredentialsError(`${file} has no private key in PEM format: ${messageOf(error)}`);
@@ -138,8 +151,13 @@ function contentOf(file: string, contents: FileContents): Buffer {
   return content;
 }
 
-function textOf(file: string, contents: FileContents): string {
-  return contentOf(file, contents).toString('latin1');
+function blocksOf(what: string, file: string, contents: FileContents): readonly PemBlock[] {
+  try {
+    return pemBlocks(contentOf(file, contents));
+  } catch (error) {
+    if (!(error instanceof PemError)) throw error;
+    throw new CredentialsError(`${what} in ${file} is damaged: ${error.message}`);
+  }
 }
 
 /** Node.js writes each part of a name on its own line. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, rename, symlink } from 'node:fs/promises';
 import { test } from 'node:test';
 import { CertificateAuthority, type CertifiedKey } from '@quorate/certificates';
+import { savedForms } from '@quorate/protocol/testing';
 import { TestCredentials, testAuthority, validInTests } from './testing/test-credentials.ts';
 
 function issue(name: string, days = 1_000): CertifiedKey {
@@ -114,4 +115,47 @@ test('files that cannot be used are refused with a reason', async (context) => {
   await files.write('ca.crt', `${testAuthority.certificate}${testAuthority.certificate.slice(0, 300)}`);
   assert.match(await refusalOf({ authorities: 'ca.crt' }), /^a certificate in ca\.crt is damaged: /);
   assert.match(await refusalOf({ revocations: 'own.crt' }), /^own\.crt has no list of revoked certificates/);
+});
+
+test('OpenSSL gets exactly what was checked, however the files are saved', async (context) => {
+  const files = await TestCredentials.create(context);
+  const own = issue('n1');
+  const next = CertificateAuthority.create(validInTests()).certificate;
+  const [first, second] = [
+    testAuthority.revoke([own.certificate]),
+    testAuthority.revoke([issue('n2').certificate]),
+  ];
+  const written = {
+    'own.crt': [own.certificate, testAuthority.certificate],
+    'own.key': [own.key],
+    'ca.crt': [next, testAuthority.certificate],
+    revoked: [first, second],
+  };
+  for (const form of savedForms('').keys()) {
+    for (const [name, parts] of Object.entries(written)) {
+      await files.write(name, Buffer.concat(parts.flatMap((part) => savedForms(part).get(form) ?? [])));
+    }
+    const credentials = await files.open({ authorities: 'ca.crt', revocations: 'revoked' });
+    const { value } = credentials;
+    await credentials.close();
+    assert.deepEqual(value.own, { certificate: written['own.crt'].join(''), key: own.key }, form);
+    assert.equal(value.authorities, written['ca.crt'].join(''), form);
+    assert.equal(value.revoked.size, 2, form);
+  }
+});
+
+test('a reloaded bundle has all its CAs, and one without its root is reported', async (context) => {
+  const files = await TestCredentials.create(context);
+  await files.writePair(issue('n1'));
+  await files.write('ca.crt', testAuthority.certificate);
+  const credentials = await files.open({ authorities: 'ca.crt' });
+  const next = CertificateAuthority.create(validInTests()).certificate;
+  await files.write('ca.crt', testAuthority.certificate.trimEnd() + next);
+  await files.look();
+  assert.equal(credentials.value.authorities, testAuthority.certificate + next);
+  assert.equal(files.logger.count('warn: '), 0);
+  await files.write('ca.crt', next + issue('n2').certificate);
+  await files.look();
+  assert.equal(files.logger.count('ca.crt is not trusted without its root: add that of CN=Quorate CA'), 1);
+  await credentials.close();
 });

@@ -131,7 +131,7 @@ async function openParts({ security, fileSystem, clock, logger }: CurrentCredent
     authorities:
       authorities === null
         ? null
-        : await open([authorities], (contents) => readAuthorities(authorities, contents)),
+        : await open([authorities], (contents) => readAuthorities(authorities, contents, logger)),
     revoked:
       revocations === null
         ? null

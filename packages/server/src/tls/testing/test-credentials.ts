@@ -39,7 +39,7 @@ export class TestCredentials {
     return join(this.directory, name);
   }
 
-  async write(name: string, content: string): Promise<void> {
+  async write(name: string, content: string | Uint8Array): Promise<void> {
     await writeFile(this.path(name), content);
   }
 
