@@ -9,6 +9,7 @@ import type { CallStatistics } from './api/call-statistics.ts';
 import { HealthMethods } from './api/health-methods.ts';
 import { LeaderlessStreams } from './api/leaderless-streams.ts';
 import type { Member } from './api/member.ts';
+import { ReadyGate } from './api/ready-gate.ts';
 import { refuseIsolated } from './api/refuse-isolated.ts';
 import { refuseLearner } from './api/refuse-learner.ts';
 import { requireLeader } from './api/require-leader.ts';
@@ -63,6 +64,8 @@ const connectionCallsMax = 2_048;
  * can have half of them, which is less than the 5,000 unapplied entries at which all writes are refused.
  */
 const waitingCallsMax = 8_192;
+/** The most calls and streams that wait for the member to get ready. */
+const earlyCallsMax = 32_768;
 /** The most open streams, in all and on one connection. */
 const streamsMax = 32_768;
 const connectionStreamsMax = 1_024;
@@ -94,6 +97,7 @@ export class ClientInterface {
   readonly #streams = new StreamLimit({ streamsMax, connectionStreamsMax });
   readonly #health = new HealthMethods(serviceNames);
   readonly #stopping = new AbortController();
+  readonly #gate: ReadyGate;
   readonly #access: AccessControl;
   readonly #grpc: GrpcServer;
   readonly #http: HttpServer;
@@ -108,6 +112,7 @@ export class ClientInterface {
     const logger = options.logger.child({ component: 'api' });
     const messageMaxBytes = options.requestMaxBytes + messageOverheadBytes;
     const leaderless = new LeaderlessStreams({ member, clock, electionTimeoutMs });
+    this.#gate = new ReadyGate({ member, clock, waitingMax: earlyCallsMax });
     this.#access = new AccessControl({
       member,
       tokens: options.authentication.tokens,
@@ -130,6 +135,7 @@ export class ClientInterface {
       stopping: this.#stopping.signal,
       diagnosis: options.diagnosis,
       reports: options.reports,
+      gate: this.#gate,
       guards: [
         this.#limit.guard,
         this.#streams.guard,
@@ -174,6 +180,12 @@ export class ClientInterface {
   /** Called once, when the member has applied everything that was committed when it started. */
   caughtUp(): void {
     this.#access.caughtUp();
+    this.#gate.open();
+  }
+
+  /** Called instead of `caughtUp` if the member will never be ready, so that no call waits for that. */
+  stopWaiting(): void {
+    this.#gate.open();
   }
 
   accept(socket: Socket): void {
@@ -195,6 +207,7 @@ export class ClientInterface {
    * could not succeed. Streams end last, so that watchers see the effects of those calls. Called once.
    */
   async drain(clock: Clock): Promise<void> {
+    this.#gate.stop();
     this.#health.stop();
     this.#stopping.abort();
     this.#connections.closeSilent();

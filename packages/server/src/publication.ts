@@ -17,9 +17,11 @@ export type PublicationOptions = {
   readonly beforePublishing: (call: Call) => Promise<void>;
   /**
    * Called once, when the member is ready for clients: the cluster knows its attributes, and the member has the role
-   * for which it was added. A member that was added as a voter is a learner first, and refuses clients.
+   * for which it was added. A member that was added as a voter is a learner first, and clients wait.
    */
   readonly ready: () => void;
+  /** Called instead of `ready` after a failure that no retry can fix. */
+  readonly failed?: () => void;
 };
 
 /** The pause between attempts in milliseconds. It is seldom needed, because an attempt itself waits for a leader. */
@@ -64,6 +66,7 @@ export class Publication {
         if (error instanceof ReplicaError && error.code === 'stopped') return;
         if (!(error instanceof ReplicaError)) {
           this.#options.logger.error({ err: error }, 'could not publish the attributes of this member');
+          this.#options.failed?.();
           return;
         }
         this.#options.logger.debug({ err: error }, 'could not publish the attributes of this member yet');

@@ -201,6 +201,7 @@ function publish(
       announceReady(listening, logger);
       ready.resolve();
     },
+    failed: () => clients.stopWaiting(),
   });
   parts.defer(async () => publication.stop());
   publication.start();

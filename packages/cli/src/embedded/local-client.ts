@@ -136,6 +136,9 @@ export class LocalConnection implements Connection, OperationConnection {
   ): IncomingCall {
     const { token } = this.#credentials;
     const all = token === null ? fields : { [tokenKey]: token, ...fields };
-    return { signal, timeoutMs, connection: this.#caller, metadata: (name) => all[name] ?? null };
+    // By the user agent a member that is not ready knows that this client retries, and does not let it wait.
+    const metadata = (name: string): string | null =>
+      name === 'user-agent' ? 'quorate-client' : (all[name] ?? null);
+    return { signal, timeoutMs, connection: this.#caller, metadata };
   }
 }

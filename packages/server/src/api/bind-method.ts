@@ -9,10 +9,13 @@ import { type CallStatistics, countEnd } from './call-statistics.ts';
 import { CallContext, type CallTimes, type IncomingCall } from './call-context.ts';
 import { toApiError } from './error-table.ts';
 import type { Guard, GuardedCall } from './guard.ts';
+import type { ReadyGate } from './ready-gate.ts';
 import { StreamContext } from './stream-context.ts';
 import { untilAborted } from './until-aborted.ts';
 
 export type BindOptions = {
+  /** Lets calls wait, before anything else, while the member starts. Undefined: the member is ready. */
+  readonly gate?: ReadyGate;
   /** Called in this order, before `access`. They keep the member from harm. */
   readonly guards: readonly Guard[];
   /** Decides who may call what. */
@@ -110,7 +113,7 @@ function answerEncoded(
 
 async function answer<Response>(
   { description, handle }: HandledAs<'unary'>,
-  { guards, access, audit, clock, logger, times, statistics }: BindOptions,
+  { gate, guards, access, audit, clock, logger, times, statistics }: BindOptions,
   call: IncomingCall,
   form: MessageForm<Response>,
 ): Promise<Response> {
@@ -124,6 +127,7 @@ async function answer<Response>(
   count.started += 1;
   try {
     context = new CallContext(call, startMs, times);
+    if (gate?.holds(path, context) === true) await gate.passCall(context);
     end = admit(guards, { kind: 'call', path, decode: form.decode, context });
     const isOpen = access.isOpen(path);
     // The request of a stranger is not decoded, because that may take much time and many times its size.
@@ -146,7 +150,7 @@ async function answer<Response>(
 /** Runs a stream's handler until it returns or the stream is over. */
 async function* streamAnswers(
   { description }: HandledAs<'server-stream' | 'bidi-stream' | 'batch-stream'>,
-  { guards, access, audit, clock, logger, times, statistics }: BindOptions,
+  { gate, guards, access, audit, clock, logger, times, statistics }: BindOptions,
   call: IncomingCall,
   begin: (context: StreamContext) => {
     readonly request: unknown;
@@ -163,6 +167,7 @@ async function* streamAnswers(
   let status: StatusName | 'ok' = 'cancelled';
   count.started += 1;
   try {
+    if (gate?.holds(path, context) === true) await gate.passStream(context);
     end = admit(guards, { kind: 'stream', path, context });
     await access.identify(path, context, context.call());
     const begun = begin(context);

@@ -33,7 +33,7 @@ export type CallTimes = {
 /** What a handler knows about its call. It can be passed to the replica as a `Call`. */
 export class CallContext implements Call {
   /** When the replica gives up, on the member's monotonic clock. */
-  readonly deadlineMs: number;
+  deadlineMs: number;
   /**
    * When the client gives up, on the same clock. May be later than `deadlineMs`. Infinity if the client sent no
    * timeout.
@@ -71,6 +71,11 @@ export class CallContext implements Call {
 
   get login(): Author | undefined {
     return this.#incoming.login;
+  }
+
+  /** After a wait for the member to get ready: gives the replica its usual time, within the client's deadline. */
+  resume(nowMs: number): void {
+    this.deadlineMs = Math.min(this.clientDeadlineMs, nowMs + this.timeoutMaxMs);
   }
 
   /** A read with the client's own deadline, for work that delays no other client. */

@@ -4,7 +4,7 @@ import {
   AlarmRequest_AlarmAction as AlarmAction,
   maintenanceService,
 } from '@quorate/protocol';
-import { toMemberId } from '@quorate/raft';
+import { isVoter, toMemberId } from '@quorate/raft';
 import { alarmName } from './alarm-name.ts';
 import { ApiError } from './api-error.ts';
 import { type HandledMethod, unary } from './api-method.ts';
@@ -64,7 +64,8 @@ function status(member: Member) {
       ...store.alarms().map(describeAlarm),
     ],
     dbSizeInUse: store.sizeInUseBytes,
-    isLearner: configuration.learners.includes(memberId),
+    // A member that has just joined is in no configuration that it knows.
+    isLearner: !isVoter(configuration, memberId),
     storageVersion: etcdVersion,
     dbSizeQuota: member.spaceQuotaBytes,
     downgradeInfo: { enabled: false, targetVersion: '' },

@@ -1,5 +1,6 @@
 import { thisMember } from '@quorate/kv';
 import { AlarmType, RangeRequest } from '@quorate/protocol';
+import { isVoter } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
 import { alarmName } from '../api/alarm-name.ts';
 import type { Member } from '../api/member.ts';
@@ -99,7 +100,7 @@ async function noCorruption({ member }: HealthOptions): Promise<void> {
 
 async function noLearner({ member }: HealthOptions): Promise<void> {
   const { configuration, memberId } = member.status();
-  const isLearner = configuration.learners.includes(memberId);
+  const isLearner = !isVoter(configuration, memberId);
   return isLearner ? Promise.reject(new Error('not supported for learner')) : Promise.resolve();
 }
 

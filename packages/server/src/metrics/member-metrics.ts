@@ -1,5 +1,5 @@
 import type { Store } from '@quorate/kv';
-import { formatMemberId } from '@quorate/raft';
+import { formatMemberId, isVoter } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
 import { alarmName } from '../api/alarm-name.ts';
 import { type CallStatistics, type MethodCount, methodLabels, runningOf } from '../api/call-statistics.ts';
@@ -47,7 +47,7 @@ export const memberMetrics: readonly Metric[] = [
   ),
   gauge('etcd_server_is_learner', 'Whether the member is a learner: 1 or 0.', ({ replica }) => {
     const { configuration, memberId } = replica.status();
-    return flag(configuration.learners.includes(memberId));
+    return flag(!isVoter(configuration, memberId));
   }),
   counter(
     'etcd_server_leader_changes_seen_total',

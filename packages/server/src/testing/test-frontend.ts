@@ -16,6 +16,8 @@ import { SoloMember } from './solo-member.ts';
 import { testAuthentication } from './test-authentication.ts';
 import { TestClient } from './test-client.ts';
 
+const anyHost: WebAccessOptions = { allowedOrigins: [], allowedHosts: ['*'] };
+
 /** What clients see of a member, on a real port, in front of a member without consensus. */
 export class TestFrontend implements AsyncDisposable {
   readonly clock: Clock;
@@ -30,10 +32,14 @@ export class TestFrontend implements AsyncDisposable {
   readonly audited: AuditEvent[] = [];
   readonly #sockets: Socket[] = [];
 
-  static async open(
-    clock: Clock = new SystemClock(),
-    webAccess: WebAccessOptions = { allowedOrigins: [], allowedHosts: ['*'] },
-  ): Promise<TestFrontend> {
+  static async open(clock: Clock = new SystemClock(), webAccess = anyHost): Promise<TestFrontend> {
+    const frontend = await TestFrontend.starting(clock, webAccess);
+    frontend.clients.caughtUp();
+    return frontend;
+  }
+
+  /** One that is not ready before `clients.caughtUp` is called. */
+  static async starting(clock: Clock, webAccess = anyHost): Promise<TestFrontend> {
     const urls = ['http://127.0.0.1:0'];
     const listener = await Listener.open({
       urls,
@@ -67,7 +73,6 @@ export class TestFrontend implements AsyncDisposable {
       authentication: testAuthentication(this.member, clock),
       audit: { record: (event) => this.audited.push(event) },
     });
-    this.clients.caughtUp();
     listener.serve((socket) => this.clients.accept(socket));
     this.client = new TestClient(this.url);
   }
