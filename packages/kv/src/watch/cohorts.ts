@@ -84,7 +84,7 @@ export class Cohorts {
     const [cohort] = this.#queue.values();
     assert(cohort !== undefined, 'there is a cohort to read for');
     this.#queue.delete(cohort.next);
-    if (cohort.next < Math.max(log.compactedRevision, 0)) {
+    if (cohort.next < log.compactedRevision) {
       for (const watcher of [...cohort.watchers.watchers]) {
         watcher.stream.compacted(watcher, log.compactedRevision);
       }

@@ -33,12 +33,13 @@ export type WatchNotice =
 /**
  * Why a watcher was not created.
  *
+ * - `negative-revision`: the start revision is less than 0.
  * - `empty-range`: the end of the range is not after its start.
  * - `duplicate-id`: the stream has a watcher with this id.
  * - `forbidden`: the user may not read these keys.
  * - `too-many`: the member has the maximum number of watchers.
  */
-export type WatchRefusal = 'empty-range' | 'duplicate-id' | 'forbidden' | 'too-many';
+export type WatchRefusal = 'negative-revision' | 'empty-range' | 'duplicate-id' | 'forbidden' | 'too-many';
 
 /** The approximate memory for a notice, and for each of its events, without keys and values. */
 const noticeBytes = 128;

@@ -182,6 +182,7 @@ export class WatchStream implements WatcherOutlet {
   }
 
   #reasonAgainst(request: WatchCreateRequest): WatchRefusal | null {
+    if (request.startRevision < 0) return 'negative-revision';
     const range = watchedRange(request);
     if (range.end !== null && range.start >= range.end) return 'empty-range';
     if (!this.mayWatch(request)) return 'forbidden';

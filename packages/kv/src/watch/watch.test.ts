@@ -131,10 +131,9 @@ test('a start that is compacted ends the watcher, a start at the compacted revis
   assert.deepEqual(watch.told(), [
     '0 created@5',
     '1 created@5',
-    '2 created@5',
+    'refused negative-revision',
     '0 compacted 5',
     '1 events@5: delete a@5',
-    '2 compacted 5',
   ]);
   assert.equal(watch.stream.size, 1);
 });
@@ -258,6 +257,7 @@ test('periodic progress is reported to watchers that want it and have received n
   watch.create('c');
   watch.queued();
   watch.stream.tellProgress();
+  assert.deepEqual(watch.told(), ['0 progress@1', '1 progress@1']);
   driver.put('a');
   watch.stream.tellProgress();
   assert.deepEqual(watch.told(), ['0 events@2: put a=@2', '1 progress@2']);

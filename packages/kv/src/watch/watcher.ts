@@ -47,7 +47,7 @@ export class Watcher {
   readonly allowsFragments: boolean;
   state: WatcherState = { type: 'ended' };
   /** Whether it has received events since the last periodic progress notices. */
-  hasRecentEvents = true;
+  hasRecentEvents = false;
   readonly wantsPrevious: boolean;
   readonly wantsPuts: boolean;
   readonly wantsDeletions: boolean;

@@ -16,6 +16,7 @@ const noWatcher = -1n;
 
 /** The exact texts of etcd, where it has one. */
 const refusalReasons: Readonly<Record<WatchRefusal, string>> = {
+  'negative-revision': storeErrors.compacted.message,
   'empty-range': 'mvcc: watcher range is empty',
   'duplicate-id': 'mvcc: duplicate watch ID provided on the WatchStream',
   forbidden: `rpc error: code = PermissionDenied desc = ${storeErrors['permission-denied'].message}`,
@@ -141,12 +142,11 @@ function toResponse(
         cancelReason: refusalReasons.forbidden,
       });
     case 'compacted':
-      // Like etcd's, this response has no current revision and no reason. `compactRevision` must not be 0, which would
-      // mean that there was no compaction. A negative start revision ends here, too.
+      // Like etcd's, this response has no current revision and no reason.
       return response(makeHeader(0), {
         watchId: notice.watcher.id,
         canceled: true,
-        compactRevision: Math.max(notice.compactedRevision, 1),
+        compactRevision: notice.compactedRevision,
       });
   }
 }

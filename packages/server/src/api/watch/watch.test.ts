@@ -61,16 +61,18 @@ test('a compacted start revision cancels the watcher, with the revision to start
   await using frontend = await TestFrontend.open();
   const watch = new WatchTester(frontend.client);
   watch.create('a', { startRevision: -1 });
-  assert.deepEqual(await watch.next(2), ['0@1: created', '0@0: canceled, compacted 1']);
+  assert.deepEqual(await watch.next(1), [
+    '-1@1: created, canceled, etcdserver: mvcc: required revision has been compacted',
+  ]);
   for (const value of ['1', '2', '3']) await put(frontend, 'a', value);
   await frontend.client.kv.compact(CompactionRequest.create({ revision: 3 }));
   watch.create('a', { startRevision: 2 });
   watch.create('a', { startRevision: 3, prevKv: true });
   assert.deepEqual((await watch.next(4)).toSorted(), [
-    '1@0: canceled, compacted 3',
+    '0@0: canceled, compacted 3',
+    '0@4: created',
     '1@4: created',
-    '2@4: created',
-    '2@4: put a=2@3, put a=3@4 after 2',
+    '1@4: put a=2@3, put a=3@4 after 2',
   ]);
 });
 
@@ -105,6 +107,7 @@ test('progress is reported at intervals to watchers that request it, unless they
   watch.create('c');
   await watch.next(3);
   await clock.advance(10_000);
+  assert.deepEqual(await watch.next(2), ['0@1', '1@1']);
   await put(frontend, 'a', '1');
   await clock.advance(10_000);
   assert.deepEqual(await watch.next(2), ['0@2: put a=1@2', '1@2']);
