@@ -10,6 +10,7 @@ export { type IndexFile, MemoryIndexFile } from './engine/index-file.ts';
 export * from './engine/memory-engine.ts';
 export { type Key, type KeyRange, toBytes, toKey, toKeyRange } from './key-range.ts';
 export { isUnbounded } from './range-request.ts';
+export { validateRange } from './validation.ts';
 export type { Lease } from './lease-table.ts';
 export type { MemberAttributes } from './member-attributes.ts';
 export * from './snapshot-error.ts';

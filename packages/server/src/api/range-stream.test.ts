@@ -131,9 +131,29 @@ describe('RangeStream', () => {
     ]);
   });
 
-  test('ignores a sort target without an order, and refuses orders that need all keys in memory', async () => {
+  test('sorts by a target without an order, over all parts and before the limit', async () => {
+    const listed = await Listed.of(12);
+    await listed.put('k/100', value);
+    const request = { sortTarget: RangeRequest_SortTarget.MOD, limit: 11 };
+    assert.deepEqual(await listed.parts(request), [
+      [9, undefined, 0, false],
+      [2, 14, 12, true],
+    ]);
+    const revisions: number[] = [];
+    for await (const { rangeResponse } of listed.stream(request)) {
+      revisions.push(...(rangeResponse?.kvs ?? []).map(({ modRevision }) => modRevision));
+    }
+    assert.deepEqual(revisions, [3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
+  });
+
+  test('refuses invalid requests first, then other orders and bounds of revisions', async () => {
     const listed = await Listed.of(2);
-    assert.deepEqual(await listed.parts({ sortTarget: RangeRequest_SortTarget.MOD }), [[2, 3, 2, false]]);
+    await assert.rejects(listed.parts({ key: Buffer.alloc(0), minModRevision: 3 }), {
+      code: 'key-not-provided',
+    });
+    await assert.rejects(listed.parts({ sortOrder: 9 as RangeRequest_SortOrder }), {
+      code: 'invalid-sort-option',
+    });
     const refused = { status: 'unimplemented', message: /use Range$/ };
     await assert.rejects(listed.parts({ sortOrder: RangeRequest_SortOrder.DESCEND }), refused);
     await assert.rejects(listed.parts({ minModRevision: 3 }), refused);

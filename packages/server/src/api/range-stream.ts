@@ -1,32 +1,40 @@
-import { isUnbounded } from '@quorate/kv';
+import { isUnbounded, validateRange } from '@quorate/kv';
 import {
+  type KeyValue,
   type RangeRequest,
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
   type RangeStreamResponse,
 } from '@quorate/protocol';
-import { streamRange } from '@quorate/replica';
+import { type Call, streamRange } from '@quorate/replica';
 import { ApiError } from './api-error.ts';
-import { keysOf } from './kv-reads.ts';
+import { keysOf, readRange } from './kv-reads.ts';
 import { headerAt, type Member } from './member.ts';
 import type { StreamContext } from './stream-context.ts';
 
 /** The size of one part of the answer in bytes. A part may exceed it by one value. */
 const partMaxBytes = 256 * 1024;
+/** The most that the revisions, the version and the lease of a key add to a part. */
+const numbersMaxBytes = 48;
 
 /**
  * Answers a range in parts. Each part is read when the client has room for it. Only the last one has a header, a count
- * and `more`, because clients merge the parts. Like etcd, it refuses requests that cannot be answered in the order of
- * the keys. Clients then use Range.
+ * and `more`, because clients merge the parts. Like etcd, it refuses requests with another sort order than that of
+ * the keys, or with bounds of revisions. Clients then use Range.
  */
 export async function* answerRangeStream(
   member: Member,
   request: RangeRequest,
   context: StreamContext,
 ): AsyncGenerator<RangeStreamResponse> {
+  validateRange(request);
   refuseUnordered(request);
   if (!request.serializable) await member.linearize(context.call(), () => keysOf(request));
   const call = { ...context.call(), deadlineMs: Infinity };
+  if (request.sortTarget !== SortTarget.KEY) {
+    yield* answerSorted(member, request, call);
+    return;
+  }
   for await (const { kvs, end } of streamRange(member, request, partMaxBytes, call)) {
     const header = end === null ? undefined : headerAt(member, end.revision);
     yield {
@@ -35,7 +43,30 @@ export async function* answerRangeStream(
   }
 }
 
-/** Like etcd, ignores the sort target if there is no sort order. */
+/**
+ * A sort target without an order means an ascending order, and etcd accepts it here. Sorting needs all keys, so the range
+ * is read at once, within the limits of Range.
+ */
+async function* answerSorted(
+  member: Member,
+  request: RangeRequest,
+  call: Call,
+): AsyncGenerator<RangeStreamResponse> {
+  const response = await readRange(member, request, call);
+  let kvs: KeyValue[] = [];
+  let bytes = 0;
+  for (const kv of response.kvs) {
+    if (bytes >= partMaxBytes) {
+      yield { rangeResponse: { header: undefined, kvs, more: false, count: 0 } };
+      kvs = [];
+      bytes = 0;
+    }
+    kvs.push(kv);
+    bytes += kv.key.length + kv.value.length + numbersMaxBytes;
+  }
+  yield { rangeResponse: { ...response, kvs } };
+}
+
 function refuseUnordered(request: RangeRequest): void {
   const isSorted =
     request.sortOrder !== SortOrder.NONE &&
