@@ -475,9 +475,11 @@ describe('the cluster and the member', () => {
   test('hashes have the revision that they are of, and the compacted revision', async () => {
     const api = new TestApi();
     const { hashKV, hash } = maintenanceService.methods;
+    const empty = await api.call(hashKV, { revision: 0 });
+    assert.deepEqual([empty.hash, empty.compactRevision], [1_084_519_789, -1], 'JSON leaves out a 0');
     await api.put('a', '1');
     const first = await api.call(hashKV, { revision: 0 });
-    assert.deepEqual([first.hashRevision, first.compactRevision, first.header?.revision], [2, 0, 2]);
+    assert.deepEqual([first.hashRevision, first.compactRevision, first.header?.revision], [2, -1, 2]);
     assert.equal((await api.call(hash, {})).hash, first.hash);
     await api.put('a', '2');
     assert.deepEqual((await api.call(hashKV, { revision: 2 })).hash, first.hash);

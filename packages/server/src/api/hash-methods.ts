@@ -14,18 +14,26 @@ export function hashMethods(member: Member): readonly HandledMethod[] {
   return [
     unary(methods.hash, async (_request, context) => {
       const { digest } = await hashThrough(member, 0, context);
-      return { header: headerAt(member, member.store.revision), hash: digest.crc };
+      return { header: headerAt(member, member.store.revision), hash: hashOf(digest) };
     }),
     unary(methods.hashKV, async (request, context) => {
       const { digest, revision } = await hashThrough(member, request.revision, context);
       return {
         header: headerAt(member, member.store.revision),
-        hash: digest.crc,
-        compactRevision: digest.compactedRevision,
+        hash: hashOf(digest),
+        // etcd has -1 until the first compaction.
+        compactRevision: digest.compactedRevision === 0 ? -1 : digest.compactedRevision,
         hashRevision: revision,
       };
     }),
   ];
+}
+
+/** etcd's HashKV of an empty store. JSON would leave out the checksum of nothing, which is 0. */
+const emptyHash = 1_084_519_789;
+
+function hashOf({ records, crc }: RecordDigest): number {
+  return records === 0 ? emptyHash : crc;
 }
 
 /** The checksum of everything that can be read at a revision. 0 means the latest one. */
