@@ -33,12 +33,15 @@ spec:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
+          # A node that takes no member because of a taint would count as empty, and keep pods pending.
+          nodeTaintsPolicy: Honor
           labelSelector: &members
             matchLabels:
               app.kubernetes.io/name: quorate
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
+          nodeTaintsPolicy: Honor
           labelSelector: *members
       containers:
         - name: quorate
