@@ -432,6 +432,11 @@ export class Store {
     return this.#engine.isPersistent;
   }
 
+  /** The number of keys that exist. `sizes.keys` includes deleted ones. */
+  countKeys(): number {
+    return this.#map.countKeys();
+  }
+
   get sizes(): StoreSizes {
     const { watchers, watchersBehind } = this.#watchHub;
     return { keys: this.#map.index.size, leases: this.#map.leases.size, watchers, watchersBehind };

@@ -5,7 +5,7 @@ import type { Engine, PositionedRecord, StoredRecord } from './engine/engine.ts'
 import { EngineError } from './engine/engine-error.ts';
 import type { KeyHistory, KeyVersion } from './key-history.ts';
 import type { KeyIndex } from './key-index.ts';
-import { type Key, type KeyRange, toBytes, toKey } from './key-range.ts';
+import { type Key, type KeyRange, keysAfter, toBytes, toKey } from './key-range.ts';
 import type { LeaseTable } from './lease-table.ts';
 import { ListCache } from './list-cache.ts';
 import { encodeHeader, leaseOf } from './record.ts';
@@ -59,6 +59,8 @@ export class VersionedMap {
   #takenRecordBytes = 0;
   #stepHasChanges = false;
   #deletionCount = 0;
+  /** Null until somebody asks. */
+  #keyCount: number | null = null;
 
   /** `index` and `leases` must belong to the engine's records. */
   constructor(
@@ -93,6 +95,12 @@ export class VersionedMap {
   /** The number of keys that were deleted since this object was created. */
   get deletions(): number {
     return this.#deletionCount;
+  }
+
+  /** The number of keys that exist. The first call goes through the index, and changes keep the number from then on. */
+  countKeys(): number {
+    this.#keyCount ??= this.index.count(keysAfter(null), this.revision, Infinity).count;
+    return this.#keyCount;
   }
 
   get compactedRevision(): number {
@@ -167,6 +175,7 @@ export class VersionedMap {
       assert(history.modRevision < modRevision, 'a key changes at most once in a revision');
       history.append(modRevision, createRevision, version, position);
     }
+    if (!exists && this.#keyCount !== null) this.#keyCount += 1;
     if (lease !== 0n || this.leases.hasKeys) this.leases.attach(toKey(key), lease);
   }
 
@@ -224,6 +233,7 @@ export class VersionedMap {
     history.append(modRevision, 0, 0, this.#append(header, noBytes));
     this.leases.detach(key);
     this.#deletionCount += 1;
+    if (this.#keyCount !== null) this.#keyCount -= 1;
   }
 
   /** The record at a position; null if compaction has removed it. */

@@ -42,6 +42,21 @@ for (const replication of ['vanilla', 'pipelined'] as const) {
   });
 }
 
+test('a leader that stands still counts a late heartbeat for each peer', async () => {
+  await using cluster = await ReplicaCluster.start({ members: 3 });
+  await cluster.awaitLeader();
+  const { clock } = cluster;
+  const members = [1, 2, 3].map((number) => cluster.member(number));
+  const late = (): number[] => members.map((member) => member.measures().lateHeartbeats);
+  await clock.advance(1_000);
+  assert.deepEqual(late(), [0, 0, 0]);
+  const expected = members.map((member) => (member.status().role === 'leader' ? 2 : 0));
+  const monotonicMs = clock.monotonicMs.bind(clock);
+  clock.monotonicMs = () => monotonicMs() + 150;
+  await clock.advance(1_000);
+  assert.deepEqual(late(), expected);
+});
+
 test('a cluster of one leads at once, without waiting for an election timeout', async () => {
   await using cluster = await ReplicaCluster.start({ members: 1 });
   await cluster.clock.settling(cluster.member(1).propose(put('k', 'v'), call(cluster, 1000)));

@@ -107,7 +107,7 @@ export class ClientInterface {
   readonly #memcached: MemcachedServer;
 
   constructor(options: ClientInterfaceOptions) {
-    const { member, clock, times, console, electionTimeoutMs } = options;
+    const { member, clock, times, console, electionTimeoutMs, metrics, statistics } = options;
     this.#member = member;
     const logger = options.logger.child({ component: 'api' });
     const messageMaxBytes = options.requestMaxBytes + messageOverheadBytes;
@@ -147,7 +147,7 @@ export class ClientInterface {
       clock,
       logger,
       times,
-      statistics: options.statistics,
+      statistics,
     });
     this.methods = new Map(methods.map((method) => [method.path, method]));
     this.#grpc = new GrpcServer(methods, {
@@ -163,7 +163,7 @@ export class ClientInterface {
       bodyTimeoutMs,
       memoryMaxBytes: jsonMemoryMaxBytes,
     });
-    const served = { metrics: options.metrics, member, clock, timeoutMaxMs: times.timeoutMaxMs };
+    const served = { metrics, counts: statistics.health, member, clock, timeoutMaxMs: times.timeoutMaxMs };
     const webAccess = new WebAccess(options.webAccess);
     this.#http = new HttpServer(createHttpApi({ ...served, gateway, console, webAccess }), { clock, logger });
     this.#probes = new HttpServer(createHttpApi(served), { clock, logger });

@@ -68,7 +68,7 @@ async function readMetrics(url: string): Promise<{ held: Record<Held, number>; c
       resources: metric('nodejs_active_resources_total'),
       streams: metric('quorate_streams_open'),
       leases: metric('quorate_leases'),
-      keys: metric('etcd_debugging_mvcc_keys_total'),
+      keys: metric('quorate_index_keys'),
     },
     cpuSeconds: metric('process_cpu_seconds_total'),
   };

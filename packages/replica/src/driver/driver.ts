@@ -77,6 +77,8 @@ export class Driver {
   #isTurnScheduled = false;
   #tidyTurns = 0;
   #leaderChanges = 0;
+  #lateHeartbeats = 0;
+  #lastTickMs = Infinity;
 
   constructor(options: ReplicaOptions, core: RaftCore) {
     const { memberId, store, log, clock, random, logger, observer } = options;
@@ -303,6 +305,8 @@ export class Driver {
       unwrittenBytes: this.persister.backlogBytes,
       leaderChanges: this.#leaderChanges,
       slowApplies: this.applier.slowBatches,
+      slowReadIndexes: reads.slow,
+      lateHeartbeats: this.#lateHeartbeats,
       writesFailed: writes.failed,
       readsFailed: reads.failed,
     };
@@ -451,6 +455,11 @@ export class Driver {
   #ticked(): void {
     this.#tidyTurns = tidyTurnsMax;
     const nowMs = this.clock.monotonicMs();
+    if (nowMs - this.#lastTickMs > 2 * this.options.tickMs && this.core.leader === this.memberId) {
+      const { addresses } = this.core.status().configuration;
+      this.#lateHeartbeats += addresses.filter(({ id }) => id !== this.memberId).length;
+    }
+    this.#lastTickMs = nowMs;
     this.#requests.tick(nowMs, this.core.leader !== null);
     for (const feature of this.#features) feature.ticked?.(nowMs);
   }

@@ -57,6 +57,7 @@ test('a refused or lost request is repeated with a new id, and late answers are 
   assert.equal(reads.nextBatch(59), null);
   reads.expire(60, true);
   assert.equal(reads.nextBatch(60), 3);
+  assert.equal(reads.slow, 1, 'a refusal is not slow');
   reads.ready(2, at(1), at(5));
   assert.equal(await read.outcome(), 'waiting');
   reads.ready(3, at(5), at(5));

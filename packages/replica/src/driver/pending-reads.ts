@@ -31,6 +31,7 @@ export class PendingReads {
   #count = 0;
   #asking = 0;
   #failures = 0;
+  #slowRequests = 0;
   #earliestDeadlineMs: MonotonicMs = Number.POSITIVE_INFINITY;
 
   constructor(limits: { readonly maxCount: number; readonly retryMs: number }) {
@@ -50,6 +51,11 @@ export class PendingReads {
   /** The number of reads that have failed since the start. */
   get failed(): number {
     return this.#failures;
+  }
+
+  /** The number of requests for a read index that had no answer in time. */
+  get slow(): number {
+    return this.#slowRequests;
   }
 
   /** Resolves when a local read is linearizable. Throws `overloaded` beyond the limit. */
@@ -136,6 +142,7 @@ export class PendingReads {
   expire(nowMs: MonotonicMs, leaderKnown: boolean): void {
     for (const [id, batch] of this.#batches) {
       if (batch.index === null && nowMs - batch.askedMs >= this.#retryMs) {
+        this.#slowRequests += 1;
         this.#askAgain(id, batch);
       }
     }

@@ -105,6 +105,10 @@ export type ReplicaMeasures = {
   readonly leaderChanges: number;
   /** The number of batches that took long to apply. */
   readonly slowApplies: number;
+  /** The requests for a read index that had no answer in time, and were made again. */
+  readonly slowReadIndexes: number;
+  /** The heartbeats that this member sent as a leader more than two ticks after the last, one for each peer. */
+  readonly lateHeartbeats: number;
   /** The writes and reads of this member's clients that failed without an answer from the cluster. */
   readonly writesFailed: number;
   readonly readsFailed: number;

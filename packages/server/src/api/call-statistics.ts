@@ -1,6 +1,7 @@
 import { kvService, type MethodDescription } from '@quorate/protocol';
 import { doublings, fineDurationBounds, Histogram } from '../platform/histogram.ts';
 import type { StatusName } from './api-error.ts';
+import { HealthCounts } from './health-counts.ts';
 
 /** Named as in the metrics of gRPC libraries. */
 export type MethodKind = 'unary' | 'server_stream' | 'bidi_stream';
@@ -43,6 +44,7 @@ export class CallStatistics {
    */
   readonly writes = new Histogram(fineDurationBounds);
   readonly reads = new Histogram(fineDurationBounds);
+  readonly health = new HealthCounts();
 
   /** Returns the counters of a method. The object stays the same. */
   of({ path, requestStream, responseStream }: MethodDescription<unknown, unknown>): MethodCount {

@@ -3,12 +3,14 @@ import { AlarmType, RangeRequest } from '@quorate/protocol';
 import { isVoter } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
 import { alarmName } from '../api/alarm-name.ts';
+import type { HealthCounts } from '../api/health-counts.ts';
 import type { Member } from '../api/member.ts';
 import { type Answer, json, plainText } from './answer.ts';
 
 export type HealthOptions = {
   readonly member: Member;
   readonly clock: Clock;
+  readonly counts: HealthCounts;
   /** The time that a check waits for a leader, in milliseconds. */
   readonly timeoutMaxMs: number;
 };
@@ -29,6 +31,12 @@ const probes: Readonly<Record<string, readonly (readonly [string, Check])[]>> = 
 
 /** Answers `/health`. `serializable=true` checks only this member, and `exclude=NOSPACE` ignores an alarm. */
 export async function answerHealth(query: URLSearchParams, options: HealthOptions): Promise<Answer> {
+  const answer = await checkHealth(query, options);
+  options.counts[answer.status === 200 ? 'successes' : 'failures'] += 1;
+  return answer;
+}
+
+async function checkHealth(query: URLSearchParams, options: HealthOptions): Promise<Answer> {
   const { member } = options;
   const excluded = query.getAll('exclude');
   const standing = member.store.alarms().map(({ alarm }) => alarmName(alarm));
@@ -59,15 +67,18 @@ export async function answerProbe(
   options: HealthOptions,
 ): Promise<Answer> {
   const excluded = query.getAll('exclude');
+  const [, probe = ''] = path.split('/');
   let report = '';
   let failed = false;
   for (const [name, check] of checksOf(path)) {
     if (excluded.includes(name)) continue;
     try {
       await check(options);
+      options.counts.checked(probe, name, true);
       report += `[+]${name} ok\n`;
     } catch (error) {
       failed = true;
+      options.counts.checked(probe, name, false);
       report += `[-]${name} failed: ${messageOf(error)}\n`;
     }
   }

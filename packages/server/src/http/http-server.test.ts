@@ -213,3 +213,15 @@ test('the cost of a connection does not grow with their number', async () => {
   process.off('warning', warned);
   assert.deepEqual(warnings, [], 'no listener is left on anything shared');
 });
+
+test('unhealthy answers and failed checks are counted', async () => {
+  await using frontend = await TestFrontend.open();
+  const paths = ['health', 'readyz/linearizable_read'];
+  for (const path of paths) await fetch(`${frontend.url}/${path}`);
+  frontend.member.failure = new ReplicaError('no-leader', 'nobody leads');
+  for (const path of [...paths, ...paths]) await fetch(`${frontend.url}/${path}`);
+  const { successes, failures, checks } = frontend.statistics.health;
+  assert.deepEqual([successes, failures], [1, 2]);
+  const check = { probe: 'readyz', name: 'linearizable_read', successes: 1, failures: 2, isHealthy: false };
+  assert.deepEqual(checks, [check]);
+});

@@ -16,7 +16,14 @@ export type MetricSources = {
   readonly replica: Pick<Replica, 'status' | 'measures' | 'isIsolated' | 'spaceQuotaBytes'> & {
     readonly store: Pick<
       Store,
-      'revision' | 'compactedRevision' | 'sizeBytes' | 'sizeInUseBytes' | 'sizes' | 'operations' | 'alarms'
+      | 'revision'
+      | 'compactedRevision'
+      | 'sizeBytes'
+      | 'sizeInUseBytes'
+      | 'sizes'
+      | 'countKeys'
+      | 'operations'
+      | 'alarms'
     >;
   };
   readonly peers: () => readonly PeerConnection[];
@@ -80,6 +87,47 @@ export const memberMetrics: readonly Metric[] = [
     ({ replica }) => replica.measures().readsFailed,
   ),
   counter(
+    'etcd_server_slow_read_indexes_total',
+    'Requests for a read index that had no answer in time, and were made again.',
+    ({ replica }) => replica.measures().slowReadIndexes,
+  ),
+  counter(
+    'etcd_server_heartbeat_send_failures_total',
+    'Heartbeats that the leader sent more than two intervals after the last, one for each peer.',
+    ({ replica }) => replica.measures().lateHeartbeats,
+  ),
+  counter(
+    'etcd_server_health_success',
+    'Healthy answers of `/health`.',
+    ({ calls }) => calls.health.successes,
+  ),
+  counter(
+    'etcd_server_health_failures',
+    'Unhealthy answers of `/health`.',
+    ({ calls }) => calls.health.failures,
+  ),
+  labelled(
+    'etcd_server_healthcheck',
+    ['type', 'name'],
+    'Whether a check of `/livez` or `/readyz` passed the last time: 1 or 0.',
+    ({ calls }) =>
+      calls.health.checks.map(({ probe, name, isHealthy }) => ({
+        labels: { type: probe, name },
+        value: flag(isHealthy),
+      })),
+  ),
+  {
+    name: 'etcd_server_healthchecks_total',
+    kind: 'counter',
+    labels: ['type', 'name', 'status'],
+    help: 'Checks of `/livez` and `/readyz`, with the status `success` or `error`.',
+    read: ({ calls }) =>
+      calls.health.checks.flatMap(({ probe, name, successes, failures }) => [
+        { labels: { type: probe, name, status: 'success' }, value: successes },
+        { labels: { type: probe, name, status: 'error' }, value: failures },
+      ]),
+  },
+  counter(
     'etcd_server_slow_apply_total',
     'How often the state machine took more than 100 ms to apply a batch of entries.',
     ({ replica }) => replica.measures().slowApplies,
@@ -117,12 +165,17 @@ export const memberMetrics: readonly Metric[] = [
     'Whether the peer is connected: 1 or 0.',
     (peer) => (peer.isConnected ? 1 : 0),
   ),
-  peers(
+  labelled(
     'etcd_network_known_peers',
-    'gauge',
     ['Local', 'Remote'],
-    'A peer that the member knows. The value is always 1.',
-    () => 1,
+    'A member of the cluster, including this one. The value is always 1.',
+    ({ replica }) => {
+      const { configuration, memberId } = replica.status();
+      return configuration.addresses.map(({ id }) => ({
+        labels: { Local: formatMemberId(memberId), Remote: formatMemberId(id) },
+        value: 1,
+      }));
+    },
   ),
   peers(
     'etcd_network_peer_sent_failures_total',
@@ -185,11 +238,7 @@ export const memberMetrics: readonly Metric[] = [
     'Bytes of the engine that hold data; the rest is free.',
     ({ replica }) => replica.store.sizeInUseBytes,
   ),
-  gauge(
-    'etcd_debugging_mvcc_keys_total',
-    'Keys, including deleted ones that are not compacted yet.',
-    ({ replica }) => replica.store.sizes.keys,
-  ),
+  gauge('etcd_debugging_mvcc_keys_total', 'Keys that exist.', ({ replica }) => replica.store.countKeys()),
   gauge(
     'etcd_debugging_mvcc_current_revision',
     'The revision of the store.',
@@ -251,6 +300,11 @@ export const memberMetrics: readonly Metric[] = [
     'quorate_isolated',
     'Whether the member serves nothing, because its data is wrong: 1 or 0.',
     ({ replica }) => flag(replica.isIsolated),
+  ),
+  gauge(
+    'quorate_index_keys',
+    'Keys in memory, including deleted ones that are not compacted yet.',
+    ({ replica }) => replica.store.sizes.keys,
   ),
   gauge('quorate_leases', 'Leases in the store.', ({ replica }) => replica.store.sizes.leases),
   gauge(

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { PutRequest } from '@quorate/protocol';
+import { DeleteRangeRequest, PutRequest } from '@quorate/protocol';
 import { parseConfiguration } from '../configuration/parse-configuration.ts';
 import type { RunningServer } from '../running-server.ts';
 import { startServer } from '../server.ts';
@@ -103,12 +103,38 @@ test('a member serves its metrics', async () => {
       [...metrics.keys()].filter((name) => name.startsWith('quorate_version_info')),
       [`quorate_version_info{version="1.2.3",node="${process.version}"}`],
     );
+    await changesAreCounted(server, client);
   } finally {
     client.close();
     await server.close();
     await rm(directory, { recursive: true });
   }
 });
+
+/** Continues with the keys `a` and `b`. */
+async function changesAreCounted(server: RunningServer, client: TestClient): Promise<void> {
+  const [url = ''] = server.clientUrls;
+  await client.kv.deleteRange(
+    DeleteRangeRequest.create({ key: Buffer.from('a'), rangeEnd: Buffer.from('c') }),
+  );
+  for (const value of ['2', '3'])
+    await client.kv.put(PutRequest.create({ key: Buffer.from('a'), value: Buffer.from(value) }));
+  await fetch(`${url}/health`);
+  const id = server.status().memberId.toString(16);
+  const check = 'type="readyz",name="data_corruption"';
+  const expected: readonly [string, number][] = [
+    ['etcd_debugging_mvcc_keys_total', 1],
+    ['quorate_index_keys', 2],
+    ['etcd_server_health_success', 1],
+    ['etcd_server_health_failures', 0],
+    [`etcd_server_healthcheck{${check}}`, 1],
+    [`etcd_server_healthchecks_total{${check},status="success"}`, 1],
+    [`etcd_server_healthchecks_total{${check},status="error"}`, 0],
+    [`etcd_network_known_peers{Local="${id}",Remote="${id}"}`, 1],
+  ];
+  const metrics = await scrape(url);
+  for (const [name, value] of expected) assert.equal(metrics.get(name), value, name);
+}
 
 /** The metrics in etcd's own alerts and dashboards (`contrib/mixin`), which many others copy. */
 const named = [
@@ -154,7 +180,8 @@ test("names follow Prometheus' rules", () => {
   for (const { name, kind } of memberMetrics) {
     assert.match(name, /^(etcd|grpc|quorate)_[a-z_]+$/);
     // etcd calls some gauges totals, too.
-    if (kind === 'counter') assert.match(name, /_total$/);
+    // And two of its counters are no totals.
+    if (kind === 'counter' && !name.startsWith('etcd_server_health_')) assert.match(name, /_total$/);
   }
   assert.equal(new Set(memberMetrics.map(({ name }) => name)).size, memberMetrics.length);
 });
