@@ -139,8 +139,8 @@ export const watchMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${watch}/cohorts.ts`,
-        find: 'if (cohort.next < Math.max(log.compactedRevision, 0)) {',
-        replace: 'if (cohort.next <= Math.max(log.compactedRevision, 0)) {',
+        find: 'if (cohort.next < log.compactedRevision) {',
+        replace: 'if (cohort.next <= log.compactedRevision) {',
       },
     ],
     detectors: [simulate(100), tests(watchTests)],

@@ -193,7 +193,7 @@ describe('the index file', () => {
     const { keys } = driver.store.sizes;
     const store = Store.open(engine, withoutCheckpoints);
     assert.equal(store.sizes.keys, keys + 1, 'the deleted key is in the file');
-    assert.equal(store.countKeys(), driver.store.countKeys());
+    assert.equal(store.sizes.existingKeys, driver.store.sizes.existingKeys);
     while (!store.removeCompacted(100));
     assert.equal(store.sizes.keys, keys);
   });

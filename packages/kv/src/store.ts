@@ -432,14 +432,10 @@ export class Store {
     return this.#engine.isPersistent;
   }
 
-  /** The number of keys that exist. `sizes.keys` includes deleted ones. */
-  countKeys(): number {
-    return this.#map.countKeys();
-  }
-
   get sizes(): StoreSizes {
     const { watchers, watchersBehind } = this.#watchHub;
-    return { keys: this.#map.index.size, leases: this.#map.leases.size, watchers, watchersBehind };
+    const { index, leases, existingKeys } = this.#map;
+    return { keys: index.size, existingKeys, leases: leases.size, watchers, watchersBehind };
   }
 
   get operations(): Readonly<OperationCounts> {

@@ -97,8 +97,8 @@ export class VersionedMap {
     return this.#deletionCount;
   }
 
-  /** The number of keys that exist. The first call goes through the index, and changes keep the number from then on. */
-  countKeys(): number {
+  /** The number of keys that exist. The first use goes through the index, and changes keep the number from then on. */
+  get existingKeys(): number {
     this.#keyCount ??= this.index.count(keysAfter(null), this.revision, Infinity).count;
     return this.#keyCount;
   }

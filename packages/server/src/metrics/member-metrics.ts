@@ -16,14 +16,7 @@ export type MetricSources = {
   readonly replica: Pick<Replica, 'status' | 'measures' | 'isIsolated' | 'spaceQuotaBytes'> & {
     readonly store: Pick<
       Store,
-      | 'revision'
-      | 'compactedRevision'
-      | 'sizeBytes'
-      | 'sizeInUseBytes'
-      | 'sizes'
-      | 'countKeys'
-      | 'operations'
-      | 'alarms'
+      'revision' | 'compactedRevision' | 'sizeBytes' | 'sizeInUseBytes' | 'sizes' | 'operations' | 'alarms'
     >;
   };
   readonly peers: () => readonly PeerConnection[];
@@ -238,7 +231,11 @@ export const memberMetrics: readonly Metric[] = [
     'Bytes of the engine that hold data; the rest is free.',
     ({ replica }) => replica.store.sizeInUseBytes,
   ),
-  gauge('etcd_debugging_mvcc_keys_total', 'Keys that exist.', ({ replica }) => replica.store.countKeys()),
+  gauge(
+    'etcd_debugging_mvcc_keys_total',
+    'Keys that exist.',
+    ({ replica }) => replica.store.sizes.existingKeys,
+  ),
   gauge(
     'etcd_debugging_mvcc_current_revision',
     'The revision of the store.',
