@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type TestContext } from 'node:test';
+import { savedForms } from '@quorate/protocol/testing';
 import { validFor } from './certificate-authority.ts';
 import { CertificateDirectory } from './certificate-directory.ts';
 
@@ -78,4 +79,18 @@ test('a name cannot leave the directory, or hide the authority', async (context)
     await assert.rejects(directory.issue([{ kind: 'client', name }]), /not a name for a certificate/);
   }
   await assert.rejects(directory.issue([client, client]), /root is named twice/);
+});
+
+test('the CA works however an editor has saved its files', async (context) => {
+  const directory = await open(context);
+  await directory.createAuthority();
+  const files = ['ca.crt', 'ca.key'].map((name) => join(directory.path, name));
+  const forms = await Promise.all(files.map(async (file) => savedForms(await readFile(file, 'utf8'))));
+  const names = [...savedForms('').keys()];
+  for (const [number, name] of names.entries()) {
+    for (const [index, file] of files.entries()) await writeFile(file, forms[index]?.get(name) ?? '');
+    await directory.issue([{ ...client, name: `user${number}` }]);
+  }
+  const kinds = (await directory.list()).map(({ kind }) => kind);
+  assert.deepEqual(kinds, ['authority', ...names.map(() => 'client')]);
 });

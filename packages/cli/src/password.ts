@@ -43,7 +43,7 @@ export function splitUser(text: string): { readonly name: string; readonly passw
   return { name, password };
 }
 
-/** Reads a password from a file, without the line ends that follow it. */
+/** Reads a password from a file, without the line end and the blank lines that follow it. */
 export async function readPassword(file: string, context: Context): Promise<string> {
   return passwordIn(await readSource(file, context), file, context);
 }
@@ -51,7 +51,7 @@ export async function readPassword(file: string, context: Context): Promise<stri
 function passwordIn(bytes: Buffer, file: string, { stderr }: Context): string {
   const { text, problem } = decodeTextFile(bytes);
   if (problem !== null) stderr.write(`quorate: warning: ${file} ${problem}\n`);
-  const password = text.replace(/\n+$/, '');
+  const password = text.replace(/\n[\n\t ]*$/, '');
   if (password === '') throw new CliError(`${file} has no password`);
   return password;
 }
