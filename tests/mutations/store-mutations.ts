@@ -181,7 +181,7 @@ export const storeMutations: readonly Mutation[] = [
         file: `${kv}/range.ts`,
         find: 'return { header, kvs, more: !request.countOnly && matches > kvs.length, count };',
         replace:
-          'const counted = request.countOnly ? count : kvs.length;\n  return { header, kvs, more: !request.countOnly && matches > kvs.length, count: counted };',
+          'const answered = request.countOnly ? count : kvs.length;\n  return { header, kvs, more: !request.countOnly && matches > kvs.length, count: answered };',
       },
     ],
     detectors: [simulate(100), tests(kvTests)],
