@@ -38,7 +38,7 @@ export class RestoreCheck {
       }
       this.#foreign.add(watcher);
     } else if (now.revision >= seen.revision) {
-      watcher.seen = now;
+      Object.assign(seen, now);
       return;
     }
     this.#suspects.add(watcher);
@@ -51,8 +51,7 @@ export class RestoreCheck {
       this.#fail(watcher);
       return false;
     }
-    const { clusterId, revision: before } = watcher.seen;
-    if (revision > before) watcher.seen = { clusterId, revision };
+    watcher.seen.revision = Math.max(watcher.seen.revision, revision);
     return true;
   }
 

@@ -19,3 +19,19 @@ test('beyond 64 MiB in all queues, the watchers that fell behind first drop thei
     watchers.map((_, index) => (index < 9 ? [5, false] : [8, true])),
   );
 });
+
+test('other work gets a turn while very many watchers are closed', async () => {
+  const pool = new WatchPool(new Caller(toSettings({ endpoints: 'nowhere.invalid:1' })));
+  const request = WatchCreateRequest.create({ startRevision: 5 });
+  const watchers = Array.from(
+    { length: 2_000 },
+    () => new Watcher(pool, request, 0, { clusterId: 0n, revision: 0 }),
+  );
+  for (const watcher of watchers) watcher.receive([toPut('a@7')], 7, 0);
+  for (const watcher of watchers) pool.closeSoon(watcher);
+  const isOpen = ({ queuedBytes }: Watcher): boolean => queuedBytes > 0;
+  await new Promise(setImmediate);
+  assert.ok(watchers.some(isOpen));
+  for (let turn = 0; turn < 10; turn += 1) await new Promise(setImmediate);
+  assert.ok(!watchers.some(isOpen));
+});

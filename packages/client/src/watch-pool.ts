@@ -16,6 +16,7 @@ export class WatchPool implements WatcherOwner {
   /** The watchers whose queue is not empty. The first one has been behind for the longest time. */
   readonly #behind = new Set<Watcher>();
   #queuedBytes = 0;
+  readonly #closing = new Set<Watcher>();
 
   constructor(caller: Caller) {
     this.caller = caller;
@@ -47,6 +48,21 @@ export class WatchPool implements WatcherOwner {
     for (const slowest of this.#behind) {
       if (this.#queuedBytes <= queuedMaxBytes) return;
       slowest.rewind();
+    }
+  }
+
+  /** Closes a watcher, at once unless there are very many: one signal can abort all, and leases must be renewed meanwhile. */
+  closeSoon(watcher: Watcher): void {
+    this.#closing.add(watcher);
+    if (this.#closing.size === 1) void this.#closeAll();
+  }
+
+  async #closeAll(): Promise<void> {
+    for (const watcher of this.#closing) {
+      watcher.close();
+      const turn = this.caller.settings.clock.shareTurn?.() ?? null;
+      if (turn !== null) await turn;
+      this.#closing.delete(watcher);
     }
   }
 }

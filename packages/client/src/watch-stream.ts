@@ -31,7 +31,7 @@ type Subscription = {
   readonly olderReports: number;
   id: bigint;
   /** The events of a response whose last fragment has not arrived yet, and the bytes of the fragments. */
-  fragments: Event[];
+  fragments: Event[] | null;
   fragmentBytes: number;
 };
 
@@ -141,7 +141,7 @@ export class WatchStream {
         requestBytes: request.length,
         olderReports: this.#reports + (this.#isReportDue ? 1 : 0),
         id: this.#lastId,
-        fragments: [],
+        fragments: null,
         fragmentBytes: 0,
       };
       this.#startRevisionMax = Math.max(this.#startRevisionMax, watcher.next);
@@ -190,8 +190,8 @@ export class WatchStream {
       this.#refused(subscription.watcher, response);
     } else if (this.#restoreCheck.admits(subscription.watcher, revision)) {
       // The keys and values are views of the message. In a queue, they would keep all bytes that arrived with it.
-      const { events } = subscription.watcher.isAwaited ? response : this.#decode(copyOf(message));
-      this.#collect(subscription, { ...response, events }, message.length);
+      const kept = subscription.watcher.isAwaited ? response : this.#decode(copyOf(message));
+      this.#collect(subscription, kept, message.length);
     }
   }
 
@@ -246,11 +246,11 @@ export class WatchStream {
       return;
     }
     // Push them one by one: as arguments of a single call, many events would overflow the stack.
-    for (const event of response.events) fragments.push(event);
+    if (fragments !== null) for (const event of response.events) fragments.push(event);
+    const events = fragments ?? response.events;
+    subscription.fragments = response.fragment ? (fragments ?? [...events]) : null;
     subscription.fragmentBytes = response.fragment ? totalBytes : 0;
-    if (response.fragment) return;
-    subscription.fragments = [];
-    watcher.receive(fragments, response.header?.revision ?? 0, totalBytes);
+    if (!response.fragment) watcher.receive(events, response.header?.revision ?? 0, totalBytes);
   }
 
   /** The member has refused or ended a watcher. */

@@ -78,7 +78,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     };
     this.#watcher = new Watcher(pool, request, patienceMs, seen);
     this.#signal = options.signal;
-    this.#batches = this.#run();
+    this.#batches = this.#run(pool);
   }
 
   /** All changes up to this revision have been delivered, or are in the current batch. 0 before the watch is served. */
@@ -121,11 +121,11 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     await this.close();
   }
 
-  async *#run(): AsyncGenerator<WatchBatch, void, undefined> {
+  async *#run(pool: WatchPool): AsyncGenerator<WatchBatch, void, undefined> {
     const watcher = this.#watcher;
     // A signal of its own, because one signal with the listeners of many watches is slow, and warns of a leak.
     const signal = this.#signal === undefined ? undefined : AbortSignal.any([this.#signal]);
-    const onAbort = (): void => watcher.close();
+    const onAbort = (): void => pool.closeSoon(watcher);
     signal?.addEventListener('abort', onAbort);
     try {
       while (this.#goesOn()) {

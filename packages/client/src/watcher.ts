@@ -1,4 +1,4 @@
-import { type Event, type ResponseHeader, type WatchCreateRequest, WatchRequest } from '@quorate/protocol';
+import { type Event, type WatchCreateRequest, WatchRequest } from '@quorate/protocol';
 import type { QuorateError } from './quorate-error.ts';
 import { toBatches, type WatchBatch } from './watch-event.ts';
 
@@ -8,7 +8,7 @@ const queueMaxBytes = 4 * 1024 * 1024;
 const overheadBytes = 384;
 
 /** A revision that a cluster has had. Both are 0 if nothing is known. */
-export type ClusterRevision = Pick<ResponseHeader, 'clusterId' | 'revision'>;
+export type ClusterRevision = { clusterId: bigint; revision: number };
 
 /** Has all watchers of a client. */
 export interface WatcherOwner {
@@ -43,7 +43,7 @@ export class Watcher {
   /** The revision at which the watch starts, or 0 likewise. */
   firstRevision: number;
   /** The history to which `next` belongs. */
-  seen: ClusterRevision;
+  readonly seen: ClusterRevision;
   /** Since when it waits for a member. Null while one serves it. */
   unservedSinceMs: number | null = null;
   wasServed = false;
@@ -113,9 +113,11 @@ export class Watcher {
     const from = this.next;
     // Ignore progress before the start of the watch: a member that lags behind may report it, and so does etcd before
     // 3.6 if the start is in the future.
-    const progress = revision < from - 1 ? [] : [{ revision, events: [] }];
+    if (events.length === 0 && revision < from - 1) return;
     const batches =
-      events.length === 0 ? progress : toBatches(events).filter((batch) => batch.revision >= from);
+      events.length === 0
+        ? [{ revision, events: [] }]
+        : toBatches(events).filter((batch) => batch.revision >= from);
     const last = batches.at(-1);
     if (last === undefined) return;
     this.next = last.revision + 1;
