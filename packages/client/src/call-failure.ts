@@ -210,7 +210,8 @@ function messageOf(
 ): string {
   if (code === 'unavailable' || connectionCode !== undefined) return `${endpoint} is not available: ${text}`;
   if (text === 'user name is empty') return 'the cluster requires a login';
-  return code === 'deadline-exceeded' ? `no answer from ${endpoint} in time` : text;
+  if (code === 'deadline-exceeded') return `no answer from ${endpoint} in time`;
+  return codeOfMessage.has(text) ? text.replace(/^quorate: /, '') : text;
 }
 
 function codeOf(failure: TransportFailure, text: string, responseMaxBytes: number): QuorateErrorCode {

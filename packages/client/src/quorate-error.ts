@@ -45,8 +45,8 @@ export const errorCodes = {
     hint: 'Read in pages, or only the keys. Delete without `previous`, or a shorter range at a time.',
   },
   'reads-too-much': {
-    meaning: 'A transaction that writes would compare or read more keys than the cluster allows.',
-    hint: 'Use shorter ranges, or read outside of the transaction.',
+    meaning: 'A write would compare or read more keys than the cluster allows.',
+    hint: 'Use shorter ranges, delete without `previous`, or read the keys before the write.',
   },
   'auth-limit': {
     meaning:
