@@ -92,8 +92,10 @@ function states(...calls: readonly { readonly state: string }[]): readonly strin
 for (const kind of ['starts', 'joins'] as const) {
   test(`a member that ${kind} serves calls and streams when it is ready`, async () => {
     await using api = await setUp(kind);
-    const calls = [api.put({}, null), api.put(hasleader, 60_000), api.watch({}), api.watch(hasleader)];
+    const calls = [api.put({}, null), api.put(hasleader, 60_000), api.watch({})];
     await api.clock.advance(6_000);
+    calls.push(api.watch(hasleader));
+    await api.clock.advance(50);
     assert.deepEqual(states(...calls), ['waits', 'waits', 'waits', 'waits']);
     await api.getReady();
     assert.deepEqual(states(...calls), ['ok', 'ok', 'ok', 'ok']);
@@ -105,7 +107,7 @@ for (const kind of ['starts', 'joins'] as const) {
     const calls = [api.put({}, 2_000), api.put({}, null), api.watch(hasleader)];
     const patient = [api.put({}, 60_000), api.watch({})];
     await api.clock.advance(1_900);
-    assert.deepEqual(states(...calls), [late, 'waits', 'waits']);
+    assert.deepEqual(states(...calls), [late, 'waits', notReady], 'a short lease must find another member');
     await api.clock.advance(30_000);
     assert.deepEqual(states(...calls, ...patient), [late, late, notReady, 'waits', 'waits']);
     const readyMs = api.clock.monotonicMs();

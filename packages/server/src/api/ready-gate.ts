@@ -25,6 +25,9 @@ type Caller = Pick<IncomingCall, 'signal' | 'connection' | 'metadata'>;
 /** Ends a wait, with an error unless it is null. */
 type EndWait = (failure: ApiError | null) => void;
 
+/** Far less than the shortest lease, whose keep-alives must reach another member. Without any wait, clients would spin. */
+const leaderStreamWaitMs = 100;
+
 /** The user agent of Quorate's client. */
 const ownClient = 'quorate-client';
 
@@ -84,10 +87,11 @@ export class ReadyGate {
 
   /**
    * Waits for as long as the client does. A client that requires a leader would rather try another member, so its stream
-   * is ended after the default timeout, with an error after which it opens the stream again.
+   * is ended after a moment, with an error after which it opens the stream again.
    */
   async passStream(context: StreamContext): Promise<void> {
-    await this.#wait(context, requiresLeader(context) ? context.call().deadlineMs : Infinity, notReady);
+    const waitMs = requiresLeader(context) ? leaderStreamWaitMs : Infinity;
+    await this.#wait(context, this.#clock.monotonicMs() + waitMs, notReady);
   }
 
   /** Lets everything pass from now on, in the order of arrival. */
