@@ -15,7 +15,12 @@ const here = (path) => fileURLToPath(new URL(path, import.meta.url));
 const isWindows = process.platform === 'win32';
 const isCheckout = existsSync(here('../packages/cli/src/main.ts'));
 
-const otherNode = await chooseNode().catch((error) => fail(error.message));
+let otherNode;
+try {
+  otherNode = await chooseNode();
+} catch (error) {
+  fail(error.message);
+}
 if (otherNode !== null) {
   runWith(otherNode);
 } else {
