@@ -1,4 +1,4 @@
-import { leaseService } from '@quorate/protocol';
+import { type LeaseKeepAliveResponse, leaseService } from '@quorate/protocol';
 import { callOptions } from './call-options.ts';
 import type { Caller, CallOptions } from './caller.ts';
 import type { Clock } from './clock.ts';
@@ -31,8 +31,8 @@ const renewalMaxMs = 5_000;
 const pauseMaxMs = 60 * 60 * 1000;
 
 /**
- * A lease that the client renews until it is revoked, the client is closed, or the cluster cannot be reached for as
- * long as the lease lasts.
+ * A lease that the client renews until it is revoked, the client is closed, no renewal succeeds for as long as the
+ * lease lasts, or a renewal shows that the cluster was restored from a backup.
  *
  * `lost` is aborted then, and code that relies on the lease must stop. It is aborted before the cluster ends the lease,
  * if the clocks run at nearly the same rate and this process is not paused. Do not rely on that alone: docs/locks.md
@@ -41,14 +41,21 @@ const pauseMaxMs = 60 * 60 * 1000;
 export class Lease implements AsyncDisposable {
   readonly id: bigint;
   readonly ttlSeconds: number;
-  /** Aborted when the lease has ended or may have ended. The reason is a QuorateError, usually `lease-lost`. */
+  /**
+   * Aborted when the lease has ended or may have ended. The reason is a QuorateError, usually `lease-lost`. If renewals
+   * have failed, its `cause` is their error.
+   */
   readonly lost: AbortSignal;
   readonly #caller: Caller;
   readonly #clock: Clock;
   readonly #ended = new AbortController();
   readonly #onEnd: () => void;
+  /** The cluster that granted the lease, or 0 if that is not known. */
+  readonly #clusterId: bigint;
   /** The lease certainly lasts until this time. */
   #safeUntilMs: number;
+  /** Why the renewals since the last successful one have failed. */
+  #failure: Error | null = null;
   #cancelTimer: () => void = () => undefined;
   #renewing: Promise<void> | null = null;
 
@@ -64,6 +71,7 @@ export class Lease implements AsyncDisposable {
     this.ttlSeconds = granted.ttlSeconds;
     this.lost = this.#ended.signal;
     this.#onEnd = () => onEnd(this);
+    this.#clusterId = caller.endpoints.lastSeen.clusterId;
     this.#safeUntilMs = granted.askedMs + this.#ttlMs;
     this.#schedule(this.#ttlMs * renewalPart);
   }
@@ -107,7 +115,7 @@ export class Lease implements AsyncDisposable {
     // Never wait beyond the end of the lease, so that `lost` is aborted in time.
     const waitMs = Math.max(0, Math.min(delayMs, this.safeForMs, pauseMaxMs));
     this.#cancelTimer = this.#clock.setTimer(waitMs, () => {
-      if (this.safeForMs === 0) this.#end(unreachableTooLong());
+      if (this.safeForMs === 0) this.#end(notRenewed(this.#failure));
       else this.#renewing ??= this.#renew().finally(() => (this.#renewing = null));
     });
   }
@@ -117,16 +125,29 @@ export class Lease implements AsyncDisposable {
     const attemptMs = Math.max(1_000, Math.min(this.#ttlMs * renewalPart, renewalMaxMs));
     const timeoutMs = Math.max(1, Math.floor(Math.min(this.safeForMs, attemptMs)));
     try {
-      const ttlSeconds = await renewLease(this.#caller, this.id, { signal: this.lost, timeoutMs });
-      if (ttlSeconds === 0) {
+      const { header, TTL } = await renewLease(this.#caller, this.id, { signal: this.lost, timeoutMs });
+      if (this.#isOtherCluster(header?.clusterId ?? 0n)) {
+        // The backup may have the lease, but with other keys: a held lock is gone, and a released one is back.
+        this.#end(
+          new QuorateError('lease-lost', 'the cluster was restored or replaced since it granted the lease'),
+        );
+      } else if (TTL === 0) {
         this.#end(new QuorateError('lease-lost', 'the lease has ended in the cluster'));
-        return;
+      } else {
+        this.#failure = null;
+        this.#safeUntilMs = askedMs + TTL * 1000;
+        this.#schedule(this.#ttlMs * renewalPart);
       }
-      this.#safeUntilMs = askedMs + ttlSeconds * 1000;
-      this.#schedule(this.#ttlMs * renewalPart);
-    } catch {
+    } catch (error) {
+      // The last attempt has only the rest of the TTL, so its timeout must not hide the error before it.
+      const isTimeout = error instanceof QuorateError && error.code === 'deadline-exceeded';
+      if (!isTimeout || this.#failure === null) this.#failure = error as Error;
       if (!this.lost.aborted) this.#schedule(this.#ttlMs * retryPart);
     }
+  }
+
+  #isOtherCluster(clusterId: bigint): boolean {
+    return clusterId !== 0n && this.#clusterId !== 0n && clusterId !== this.#clusterId;
   }
 
   #end(reason: QuorateError): void {
@@ -137,12 +158,15 @@ export class Lease implements AsyncDisposable {
   }
 }
 
-/** Renews a lease once. Resolves to its TTL in seconds, or to 0 if there is no such lease. */
-export async function renewLease(caller: Caller, id: bigint, options: CallOptions): Promise<number> {
+/** Renews a lease once. The response has its TTL in seconds, or 0 if there is no such lease. */
+export async function renewLease(
+  caller: Caller,
+  id: bigint,
+  options: CallOptions,
+): Promise<LeaseKeepAliveResponse> {
   // The method takes a stream of requests, and one request with one answer is a valid stream.
   const method = leaseService.methods.leaseKeepAlive;
-  const { TTL } = await caller.call({ method, request: { ID: id }, kind: 'read', to: 'leader' }, options);
-  return TTL;
+  return caller.call({ method, request: { ID: id }, kind: 'read', to: 'leader' }, options);
 }
 
 /** Makes the request for a new lease. Throws `invalid-argument`. */
@@ -150,6 +174,11 @@ export function toLeaseRequest({ ttlSeconds, id = 0n }: LeaseOptions): { ID: big
   return { ID: id, TTL: integer('ttlSeconds', ttlSeconds, 1) };
 }
 
-function unreachableTooLong(): QuorateError {
-  return new QuorateError('lease-lost', 'the cluster could not be reached for as long as the lease lasted');
+function notRenewed(cause: Error | null): QuorateError {
+  const start = 'the lease was not renewed in time';
+  if (cause === null) return new QuorateError('lease-lost', `${start}: this process was paused or too busy`);
+  const isDenied = cause instanceof QuorateError && cause.code === 'permission-denied';
+  const hint =
+    'Stop what relied on the lease. To renew a lease, a user needs permission to write all its keys.';
+  return new QuorateError('lease-lost', `${start}: ${cause.message}`, { cause, ...(isDenied && { hint }) });
 }

@@ -141,6 +141,22 @@ test('if the place in the queue is lost, the client takes a new one, unless the 
   assert.equal(cluster.store.leases, 3);
 });
 
+test('a wait reads the queue again after a restore', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = impatient(cluster);
+  const { watches } = cluster.member(0);
+  await client.put('job/0', 'other');
+  const waiting = client.lock('job', { ttlSeconds: 3_600 });
+  await until('it waits', () => watches[0]?.requests.length === 1);
+  await client.delete('job/0');
+  for (const watch of watches) {
+    watch.clusterId = 0xc2n;
+    watch.respond(1, { created: true });
+  }
+  await using lock = await waiting;
+  assert.ok(lock.fencingToken > 0);
+});
+
 test('an invalid waitMs is refused', async () => {
   await using cluster = await FakeCluster.start(1);
   await using client = impatient(cluster);

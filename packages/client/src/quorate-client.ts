@@ -404,7 +404,7 @@ export class QuorateClient implements AsyncDisposable {
   /** Renews a lease once. Resolves to its TTL in seconds, which starts again, or to 0 if there is no such lease. */
   async renewLease(id: bigint, options: CallOptions = {}): Promise<number> {
     callOptions.check('renewLease', options, arguments[2]);
-    return renewLease(this.#caller, id, options);
+    return (await renewLease(this.#caller, id, options)).TTL;
   }
 
   /** Ends a lease and deletes its keys. Rejects with `lease-not-found`. */

@@ -22,7 +22,7 @@ export const errorCodes = {
   'lease-not-found': { meaning: 'The lease does not exist or has expired.' },
   'lease-exists': { meaning: 'There is a lease with this id already.' },
   'lease-lost': {
-    meaning: 'The lease has ended or may have ended, because the cluster could not be reached.',
+    meaning: 'The lease has ended or may have ended. The message says why.',
     hint: 'Stop what relied on the lease, and grant a new one.',
   },
   'not-owner': { meaning: 'The lock or the leadership has been lost.' },
