@@ -81,10 +81,8 @@ export class KeySpace {
     );
   }
 
-  async has(name: string, revision?: number): Promise<boolean> {
-    return (
-      (await this.#client.count({ key: this.#prefix + name }, revision === undefined ? {} : { revision })) > 0
-    );
+  async has(name: string): Promise<boolean> {
+    return (await this.#client.count({ key: this.#prefix + name })) > 0;
   }
 
   async count(): Promise<number> {
@@ -168,13 +166,15 @@ export class KeySpace {
     return deleted;
   }
 
-  /** The items whose names begin with `start`: the rest of each name, and the value as text. */
-  async *texts(start = '', revision?: number): AsyncGenerator<[string, string], void> {
-    for await (const entry of this.#client.range(
-      this.range(start),
-      revision === undefined ? {} : { revision },
-    )) {
-      yield [this.nameOf(entry).slice(start.length), entry.text()];
+  /** The name of each item, and its value as text. */
+  async *texts(): AsyncGenerator<[string, string], void> {
+    for await (const entry of this.entries()) yield [this.nameOf(entry), entry.text()];
+  }
+
+  /** The items whose names begin with `start` at a revision, in order, each with the rest of its name. */
+  async *below(start: string, revision: number): AsyncGenerator<[string, KeyValue], undefined> {
+    for await (const entry of this.#client.range(this.range(start), { revision })) {
+      yield [this.nameOf(entry).slice(start.length), entry];
     }
   }
 

@@ -11,8 +11,10 @@ const namesMax = 1_000;
  * Both parts are encoded and so have no colon or slash: no other namespace, also of Keyv 5, begins like this.
  *
  * The old layout is `STORE/NAMESPACE::KEY`, or `STORE/KEY` without a namespace. An old entry is read until a write or
- * a deletion of its key removes it. An old name with `::` may belong to a namespace or to the cache without one. That
- * cache reads it by its key, but does not list it, and `clear` only leaves a mark that ends the reading.
+ * a deletion of its key removes it. A process with the old adapter may write it again: then the later entry counts.
+ *
+ * An old name with `::` may belong to a namespace or to the cache without one. That cache reads it by its key if it has
+ * no entry of its own, but does not list it, and `clear` only leaves a mark that ends the reading.
  */
 export class Keyv6Space {
   readonly #root: KeySpace;
@@ -38,12 +40,10 @@ export class Keyv6Space {
     const names = keys.flatMap(namesOf);
     const entries = await this.#root.getMany(names);
     const found = new Map(names.map((name, index) => [name, entries[index]]));
-    return keys.map(
-      (key) =>
-        namesOf(key)
-          .map((name) => found.get(name))
-          .find(Boolean) ?? null,
-    );
+    return keys.map((key) => {
+      const [entry = null, old = null] = namesOf(key).map((name) => found.get(name));
+      return entry === null || old === null ? (entry ?? old) : this.#choose(key, entry, old);
+    });
   }
 
   async put(item: Item): Promise<void> {
@@ -75,10 +75,23 @@ export class Keyv6Space {
   /** Keys and values, as they are at the beginning of the loop. */
   async *texts(): AsyncGenerator<[string, string], void> {
     const revision = await this.#root.revision();
-    yield* this.#root.texts(this.#start, revision);
-    for await (const [key, text] of this.#root.texts(this.#oldStart, revision)) {
-      if (!this.#isAmbiguous(key) && !(await this.#root.has(this.#start + key, revision))) yield [key, text];
+    // Both layouts are in the order of the keys' bytes, so they can be merged.
+    const entries = this.#root.below(this.#start, revision);
+    let next = (await entries.next()).value;
+    for await (const [key, old] of this.#root.below(this.#oldStart, revision)) {
+      while (next !== undefined && Buffer.compare(Buffer.from(next[0]), Buffer.from(key)) < 0) {
+        yield [next[0], next[1].text()];
+        next = (await entries.next()).value;
+      }
+      if (next?.[0] === key) next = [key, this.#choose(key, next[1], old)];
+      else if (!this.#isAmbiguous(key)) yield [key, old.text()];
     }
+    for (; next !== undefined; next = (await entries.next()).value) yield [next[0], next[1].text()];
+  }
+
+  /** The entry that counts if a key has one in each layout. */
+  #choose(key: string, entry: KeyValue, old: KeyValue): KeyValue {
+    return old.modRevision > entry.modRevision && !this.#isAmbiguous(key) ? old : entry;
   }
 
   async #clearOldWithoutNamespace(mark: string): Promise<void> {

@@ -116,6 +116,30 @@ describe('the namespaces of Keyv 6', () => {
     assert.equal(await open('old/', 'users', { namespace: 'tenant' }).get('a'), 7);
   });
 
+  it('have what a process with the old adapter writes later', async () => {
+    const users = open('mixed/', 'users');
+    // The last two have another order in UTF-16 than in UTF-8.
+    const keys = ['a', 'b', 'c', 'd', '\uff5e', '\u{1f600}'];
+    await users.setMany(['a', 'c', 'd', '\uff5e', '\u{1f600}'].map((key) => ({ key, value: 1 })));
+    for (const key of ['b', 'c', 'd', '\u{1f600}']) await putOld(`mixed//users::${key}`, 2);
+    // This is the state in the middle of `setMany`.
+    await putOld('mixed/:users/d', 3);
+    const values = [1, 2, 2, 3, 1, 2];
+    assert.deepEqual(await users.getMany(keys), values);
+    assert.deepEqual(
+      await list(users),
+      keys.map((key, index) => [key, values[index]]),
+    );
+  });
+
+  it('do not take a later old entry that may belong to another namespace', async () => {
+    const keyv = open('foreign/');
+    await keyv.set('users::ada', 1);
+    await putOld('foreign//users::ada', 2);
+    assert.equal(await keyv.get('users::ada'), 1);
+    assert.deepEqual(await list(keyv), [['users::ada', 1]]);
+  });
+
   it('keep their old entries when the cache without a namespace is cleared', async () => {
     for (const key of ['plain', '::1', 'users::ada']) await putOld(`none//${key}`, 1);
     const keyv = open('none/');
