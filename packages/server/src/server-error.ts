@@ -4,7 +4,7 @@ import type { StorageErrorCode } from '@quorate/storage';
 /**
  * Why a member could not start. An invalid configuration is a `ConfigurationError` instead.
  *
- * - `port-in-use`: another process listens there.
+ * - `port-in-use`: another process listens there, or the member has the port in two options.
  * - `address-unavailable`: this machine has no such address.
  * - `port-not-permitted`: only a privileged user may listen there.
  * - `listen-failed`: the system refused for another reason.

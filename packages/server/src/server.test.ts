@@ -259,6 +259,19 @@ describe('members that are found by DNS', () => {
 });
 
 describe('a failed start leaves nothing behind', () => {
+  test('one port in two options', async () => {
+    const directory = await newDirectory();
+    for (const [option, url] of [
+      ['listen-peer-urls', `http://127.0.0.1:${await freePort()}`],
+      ['listen-metrics-urls', `unix://${directory}/s`],
+    ] as const) {
+      await assert.rejects(start(alone(directory, { 'listen-client-urls': url, [option]: url })), {
+        code: 'port-in-use',
+        message: `cannot listen on ${url} (${option}): listen-client-urls has ${url}; give each of the two options a port of its own`,
+      });
+    }
+  });
+
   test('a port in use', async () => {
     const holder = createServer().listen(0, '127.0.0.1');
     await once(holder, 'listening');

@@ -151,13 +151,15 @@ async function takePorts(
 ): Promise<Ports> {
   const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls, listenPeerUrls, memcachedUrl } =
     configuration;
+  const siblings: Listener[] = [];
   const listen = async (
     urls: readonly string[],
     option: string,
     connectionsMax: number,
     tls = security.acceptClients(),
   ): Promise<Listener> => {
-    const listener = await Listener.open({ urls, option, connectionsMax, tls, clock });
+    const listener = await Listener.open({ urls, option, siblings, connectionsMax, tls, clock });
+    siblings.push(listener);
     return parts.adopt(listener, async () => listener.close(clock, closeGraceMs));
   };
   const otherUrls = listenClientHttpUrls.filter((url) => !listenClientUrls.includes(url));

@@ -13,6 +13,8 @@ export type ListenerOptions = {
   readonly urls: readonly string[];
   /** The option that names the URLs, for error messages. */
   readonly option: string;
+  /** The member's listeners that are open already. An error names the one that has a port. Default: none. */
+  readonly siblings?: readonly Listener[];
   /** The most connections at a time for each port. The system closes further ones. */
   readonly connectionsMax: number;
   /** Makes TLS connections at `https://` and `unixs://` URLs. Default: there are none. */
@@ -31,6 +33,7 @@ const silenceMaxMs = 10_000;
  */
 export class Listener {
   readonly #ports: readonly Port[];
+  readonly #option: string;
   readonly #tls: TlsAcceptor | null;
   readonly #clock: Clock;
   readonly #sockets = new Set<Socket>();
@@ -52,13 +55,17 @@ export class Listener {
       ...binding,
       server: createServer({ noDelay: true }),
     }));
-    const listener = new Listener(ports, options.tls ?? null, clock);
+    const listener = new Listener(ports, options);
     for (const port of ports) {
       port.server.maxConnections = options.connectionsMax;
       port.server.on('connection', (socket) => listener.#take(socket, port));
     }
     try {
-      for (const { server, own } of ports) await listen(server, own, options.option);
+      for (const { server, own } of ports) {
+        await listen(server, own, options.option).catch((error: unknown) => {
+          throw Listener.#withSibling(error, own, options);
+        });
+      }
     } catch (error) {
       await listener.close(clock, 0);
       throw error;
@@ -66,7 +73,20 @@ export class Listener {
     return listener;
   }
 
-  private constructor(ports: readonly Port[], tls: TlsAcceptor | null, clock: Clock) {
+  /** Corrects the error about a port in use if the member itself uses it. Returns any other error unchanged. */
+  static #withSibling(error: unknown, wanted: Endpoint, { option, siblings = [] }: ListenerOptions): unknown {
+    if (!(error instanceof ServerError) || error.code !== 'port-in-use') return error;
+    for (const sibling of siblings) {
+      const taken = sibling.#ports.find(({ own }) => bindingsOf([own, wanted]).length === 1);
+      if (taken === undefined) continue;
+      const message = `cannot listen on ${wanted.url} (${option}): ${sibling.#option} has ${taken.own.url}; give each of the two options a port of its own`;
+      return new ServerError(error.code, message, error.cause);
+    }
+    return error;
+  }
+
+  private constructor(ports: readonly Port[], { option, tls = null, clock }: ListenerOptions) {
+    this.#option = option;
     this.#clock = clock;
     this.#ports = ports;
     this.#tls = tls;
