@@ -113,6 +113,20 @@ describe('a data directory that does not fit', () => {
     assert.match(await refusal(member, ['--initial-cluster-token=other']), /belongs to/);
   });
 
+  test('starts its member although initial-cluster names only others', async () => {
+    const args = withFlags(member.plan.args, [
+      `--initial-cluster=other=${cluster.security.scheme}://127.0.0.1:${(await freePorts(1))[0]}`,
+    ]);
+    const stale = new MemberProcess({ ...member.plan, args });
+    stale.start();
+    try {
+      assert.equal((await cluster.client.get('first'))?.text(), 'a value that is easy to find');
+      assert.match(stale.output(), /initial-cluster is ignored: it has no member/);
+    } finally {
+      await stale.stop();
+    }
+  });
+
   test('has a newer format', async () => {
     const file = join(member.plan.dataDirectory, 'identity.json');
     const identity = await readFile(file, 'utf8');

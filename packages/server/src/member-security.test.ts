@@ -98,6 +98,11 @@ test('the name in a certificate is that of the user, for gRPC and with client-ce
   assert.equal(await nameByGrpc(await tellNames(context)), 'null');
 });
 
+test('only clients with an allowed common name are served', async (context) => {
+  assert.equal(await nameByHttp(await tellNames(context, '--client-cert-allowed-cn=bob,alice')), 'null');
+  await assert.rejects(nameByHttp(await tellNames(context, '--client-cert-allowed-cn=bob')));
+});
+
 test('a member without a certificate makes one for its hosts', async (context) => {
   const { clock, logger } = await TestCredentials.create(context);
   const urls = ['https://127.0.0.1:0'];

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createLogger, etcdVersion, type RunningServer, ServerError, startServer } from '@quorate/server';
 import {
@@ -168,6 +168,7 @@ function configure(flags: readonly string[], context: Context): ParsedConfigurat
       flags,
       environment: memberEnvironment(context),
       readFile: (path) => readFileSync(resolve(context.directory, path)),
+      hasData: (dataDir) => existsSync(resolve(dataDir, 'identity.json')),
     });
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error;

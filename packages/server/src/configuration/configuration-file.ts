@@ -1,9 +1,11 @@
 import type { ConfigurationProblem } from './configuration-error.ts';
 import { unknownName } from './command-line.ts';
+import { notUtf8 } from './editor-traces.ts';
 import { etcdFileSections, type SectionKey } from './etcd-file-sections.ts';
 import { findEtcdFlag } from './etcd-flags.ts';
 import { nearestName } from './nearest-name.ts';
 import { fileBoolean } from './spellings.ts';
+import { isUnsafeToIgnore } from './unknown-key.ts';
 import { anyText } from './value-type.ts';
 import { YamlEntries, type YamlEntry } from './yaml-entries.ts';
 
@@ -21,55 +23,74 @@ export type ConfigurationFile = {
 export const configurationFileMaxBytes = 1024 * 1024;
 
 /**
- * Reads YAML or JSON. `path` is for messages only. `names` are the known keys. An unknown key is a problem, because a
- * misspelt option that is ignored is noticed too late.
+ * Reads YAML or JSON. `path` is for messages only. `names` are the known keys. `isLossy` says that U+FFFD in `content`
+ * stands for bytes that could not be decoded, which is harmless only in comments.
  */
 export function readConfigurationFile(
   path: string,
   content: string,
   names: readonly string[],
+  isLossy: boolean,
 ): ConfigurationFile {
   const values = new Map<string, { source: string; value: unknown }>();
   const yaml = new YamlEntries(path, content);
   const problems = [...yaml.problems];
   const warnings = [...yaml.warnings];
   const file = { values, problems, warnings };
-  if (problems.length > 0 || yaml.valueOf(yaml.root) === null) return file;
+  if (problems.length > 0) return file;
+  if (yaml.valueOf(yaml.root) === null) return { ...file, warnings: [...warnings, `${path} has no options`] };
   const entries = yaml.entriesOf(yaml.root);
   if (entries === null) {
     problems.push({ source: path, message: 'must be a map from option to value, such as "name: n1"' });
     return file;
   }
-  const read = (
-    { key, place, node }: YamlEntry,
-    meaning: SectionKey | undefined,
-    known: readonly string[],
-  ): void => {
-    if (meaning === undefined) {
-      problems.push({
-        source: place,
-        message: unknownName(key, nearestName(key, known), ({ name }) => name),
-      });
-      return;
+  const unknown = ({ key, place, node }: YamlEntry, known: readonly string[], section: string): void => {
+    const nearest = nearestName(key, known);
+    const message = unknownName(key, nearest, ({ name }) => name);
+    const below = yaml.entriesOf(node)?.map((entry) => entry.key) ?? [];
+    // A key that defines a value for aliases has its effect where they are.
+    const words = key !== '<<' && yaml.isAliased(node) ? [section] : [section, key, ...below];
+    if (isUnsafeToIgnore(nearest, words) && (below.length > 0 || saysSomething(yaml.valueOf(node)))) {
+      problems.push({ source: place, message });
+    } else {
+      warnings.push(`${place} is ignored: ${message}`);
     }
+  };
+  const read = ({ key, place, node }: YamlEntry, meaning: SectionKey): void => {
     const source = `${place}, ${key}`;
     const value = yaml.valueOf(node);
-    if (value instanceof Map && value.size !== yaml.entriesOf(node)?.length) {
+    if (isLossy && anyText.parseFileValue(value).includes('\ufffd')) {
+      problems.push({ source, message: notUtf8 });
+    } else if (value instanceof Map && value.size !== yaml.entriesOf(node)?.length) {
       problems.push({ source, message: 'has a name twice; give each name once' });
     } else if (typeof meaning === 'string') {
       if (value !== null) values.set(meaning, { source, value });
     } else if (saysSomething(value)) {
-      if ('unused' in meaning) warnings.push(`${source} changes nothing: ${meaning.unused}`);
-      else problems.push({ source, message: `is not supported: ${meaning.refused}` });
+      warnings.push(`${source} changes nothing: ${meaning.unused}`);
     }
   };
+  const take = (
+    entry: YamlEntry,
+    meaning: SectionKey | undefined,
+    known: readonly string[],
+    section = '',
+  ) => {
+    if (meaning !== undefined) read(entry, meaning);
+    else if (isLossy && entry.key.includes('\ufffd'))
+      problems.push({ source: entry.place, message: notUtf8 });
+    else unknown(entry, known, section);
+  };
+  const topNames = [...names, ...etcdFileSections.keys()];
   for (const [key, entry] of byKey(entries, warnings)) {
     const section = etcdFileSections.get(key);
     const inner = yaml.entriesOf(entry.node);
-    if (section !== undefined && inner !== null) {
-      for (const [name, each] of byKey(inner, warnings)) read(each, section.get(name), [...section.keys()]);
-    } else if (section === undefined || yaml.valueOf(entry.node) !== null) {
-      read(entry, names.includes(key) ? key : findEtcdFlag(key)?.name, names);
+    if (section === undefined) {
+      take(entry, names.includes(key) ? key : findEtcdFlag(key)?.name, topNames);
+    } else if (inner !== null) {
+      for (const [name, each] of byKey(inner, warnings))
+        take(each, section.get(name), [...section.keys()], key);
+    } else if (yaml.valueOf(entry.node) !== null) {
+      problems.push({ source: `${entry.place}, ${entry.key}`, message: 'must be a map from key to value' });
     }
   }
   return file;

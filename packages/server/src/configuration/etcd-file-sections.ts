@@ -10,7 +10,7 @@ const sections = {
     'crl-file': 'client-crl-file',
     'allowed-hostname': 'client-cert-allowed-hostname',
     'ca-file': 'ca-file',
-    'allowed-cn': { refused: 'the common names of clients are not checked; state allowed-hostname' },
+    'allowed-cn': 'client-cert-allowed-cn',
     'skip-client-san-verification': {
       unused: 'the certificate of a client is never compared with its address',
     },
@@ -38,8 +38,8 @@ const sections = {
   'discovery-config': { client: 'discovery-endpoints', token: 'discovery-token' },
 };
 
-/** The equivalent flag of a key in a section, or else the reason why its value is not used, or refused. */
-export type SectionKey = string | { readonly unused: string } | { readonly refused: string };
+/** The equivalent flag of a key in a section, or else the reason why its value is not used. */
+export type SectionKey = string | { readonly unused: string };
 
 /** The sections of etcd's configuration file, with their keys. */
 export const etcdFileSections: ReadonlyMap<string, ReadonlyMap<string, SectionKey>> = new Map(

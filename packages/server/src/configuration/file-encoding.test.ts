@@ -18,6 +18,55 @@ test('a configuration file means the same however an editor saves it', () => {
   }
 });
 
+test('a value or a key in Latin-1 is refused with its file, its line and the cause', () => {
+  for (const [text, source] of [
+    ['# Größe\nname: n1\ndata-dir: /größe\n', 'line 3, data-dir'],
+    ['{\n"backup-dir": "/größe"\n}', 'line 2, backup-dir'],
+    ['peer-transport-security:\n  allowed-cn: [a, Jörg]', 'line 2, allowed-cn'],
+    ['name: n1\nengine\u00a0: memory', 'line 2'],
+  ] as const) {
+    assert.throws(() => configurationOf(Buffer.from(text, 'latin1')), {
+      message: `member.yaml, ${source}: has bytes that are not UTF-8, as in a file that was saved as Latin-1; save the whole file as UTF-8`,
+    });
+  }
+  assert.equal(configurationOf(Buffer.from('data-dir: /\ufffd')).dataDir, '/\ufffd');
+});
+
+test('what an editor has left in a file of variables is named', () => {
+  const parse = (environment: Record<string, string>) =>
+    parseConfiguration({ flags: [], environment, readFile: () => assert.fail('no file is named') });
+  for (const environment of [{ ETCD_NAME: 'n1\r' }, { ETCD_WAL_DIR: '/w\r' }]) {
+    assert.throws(() => parse(environment), /ETCD_\w+: ends with a carriage return; save its file with LF/);
+  }
+  assert.match(
+    parse({ ETCD_DATA_DIR: '/d\r' }).warnings.join(),
+    /^ETCD_DATA_DIR ends with a carriage return/,
+  );
+  assert.match(
+    parse({ ETCD_DATA_DIR: '/\ufffd' }).warnings.join(),
+    /^ETCD_DATA_DIR has bytes that are not UTF-8/,
+  );
+  assert.match(
+    parse({ '\ufeffETCD_NAME': 'n1' }).warnings.join(),
+    /^ETCD_NAME is ignored, because a byte order/,
+  );
+});
+
+test('a file that is not YAML because of an invisible character says so', () => {
+  for (const [text, cause] of [
+    ['socket-options:\n  reuse-port: true\n\treuse-address: true\n', /line 3 is indented with a tab/],
+    ['name:\u00a0n1\nengine: memory\n', /line 1 has a no-break space/],
+  ] as const) {
+    assert.throws(() => configurationOf(Buffer.from(text)), cause);
+  }
+});
+
+test('an empty file causes a warning', () => {
+  const flags = ['--config-file=f'];
+  const { warnings } = parseConfiguration({ flags, environment: {}, readFile: () => Buffer.of() });
+  assert.deepEqual(warnings, ['f has no options']);
+});
+
 test('a comment may be in another character set, but UTF-16 must not follow UTF-8', () => {
   const start = Buffer.from(`# ${'Größe '.repeat(12)}\nname: n1\n`, 'latin1');
   assert.equal(configurationOf(start).name, 'n1');

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import type { ConfigurationProblem } from './configuration-error.ts';
 import { bestUrlFirst } from './founding-members.ts';
 import { formatUrl, isWildcard, parseUrl } from './network-address.ts';
-import type { StatedOptions } from './options.ts';
+import { options, type StatedOptions } from './options.ts';
 
 export type OwnPeerUrl = {
   /** The one URL at which the other members call this one. */
@@ -41,6 +41,17 @@ export function ownPeerUrl(
     `initial-advertise-peer-urls is ${advertised.join()}, but initial-cluster gives ${name} the URL ${listed.join()}; they must be the same`,
   );
   return { url, alias: null };
+}
+
+/** Why `initial-cluster` does not describe this member. Null if it does, or need not. */
+export function misfitOfInitialCluster(stated: StatedOptions): string | null {
+  const { name = options.name.default, initialCluster, initialClusterState } = stated;
+  if (initialCluster === undefined || initialClusterState === 'auto') return null;
+  if (!initialCluster.some((member) => member.name === name)) return `it has no member ${name}`;
+  if (stated.initialAdvertisePeerUrls === undefined) return null;
+  const problems: ConfigurationProblem[] = [];
+  ownPeerUrl(stated, name, [], problems);
+  return problems.length === 0 ? null : `it gives ${name} other URLs than initial-advertise-peer-urls`;
 }
 
 function listening([url = '']: readonly string[], report: (message: string) => void): string {

@@ -183,7 +183,7 @@ const badInput: readonly [string, Given, string][] = [
   ],
   [
     'a demand for certificates that nobody can check',
-    { flags: ['--client-cert-auth'] },
+    { flags: ['--client-cert-auth', '--auto-tls', '--listen-client-urls=https://127.0.0.1:1'] },
     'client-cert-auth needs certificates of callers; state trusted-ca-file as well',
   ],
   [
@@ -283,14 +283,14 @@ const badInput: readonly [string, Given, string][] = [
     'election-timeout (1000 ms) must be at least 5 times heartbeat-interval (300 ms); set it to 1500 or more',
   ],
   [
-    'an unknown key',
+    'a misspelt key that guards the member',
     { file: 'name: n1\n\nlisten-peer-url: x\n' },
     'quorate.yaml, line 3: listen-peer-url is no option; did you mean listen-peer-urls?',
   ],
   [
     'a section that is none',
     { file: 'client-transport-security: yes\n' },
-    'quorate.yaml, line 1: client-transport-security is no option; see quorate serve --help for those that exist',
+    'quorate.yaml, line 1, client-transport-security: must be a map from key to value',
   ],
   [
     'an unknown key in a section',
@@ -329,8 +329,11 @@ const badInput: readonly [string, Given, string][] = [
   ],
   [
     'a limit on clients that would not hold',
-    { file: 'client-transport-security: { allowed-cn: [a] }\n' },
-    'quorate.yaml, line 1, allowed-cn: is not supported: the common names of clients are not checked; state allowed-hostname',
+    {
+      flags: ['--auto-tls', '--listen-client-urls=https://127.0.0.1:1'],
+      file: 'client-transport-security: { allowed-cn: [a] }\n',
+    },
+    'client-cert-allowed-cn needs certificates of callers; state trusted-ca-file as well (client-cert-allowed-cn is from quorate.yaml, line 1, allowed-cn)',
   ],
   [
     'a conflict between a variable and a file',

@@ -7,6 +7,7 @@ import {
   readConfigurationFile,
   type ConfigurationFile,
 } from './configuration-file.ts';
+import { editorTraceIn, markedVariables } from './editor-traces.ts';
 import { etcdFlags, findEtcdFlag } from './etcd-flags.ts';
 import { asInEtcd, isEtcdDefault } from './etcd-values.ts';
 import {
@@ -17,12 +18,14 @@ import {
   isEmpty,
   readValue,
 } from './given-values.ts';
+import { guessedClientUrls } from './guessed-client-urls.ts';
 import { nearestName } from './nearest-name.ts';
 import { environmentVariableOf, type Option } from './option.ts';
 import { configFileOption, options, type OptionKey, type StatedOptions } from './options.ts';
 import { type Origins, withOrigins } from './origins.ts';
+import { misfitOfInitialCluster } from './own-peer-url.ts';
 import { riskyValues } from './risky-values.ts';
-import { completeConfiguration, type ServerConfiguration } from './server-configuration.ts';
+import { completeConfiguration, dataDirOf, type ServerConfiguration } from './server-configuration.ts';
 import { anyText } from './value-type.ts';
 
 /** The sources of a configuration. */
@@ -33,6 +36,8 @@ export type ConfigurationSources = {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Reads the file that `config-file` names. */
   readonly readFile: (path: string) => Buffer;
+  /** Whether a member has run in this data directory. `initial-cluster` need not fit such a member. Default: no. */
+  readonly hasData?: (dataDir: string) => boolean;
 };
 
 export type ParsedConfiguration = {
@@ -63,7 +68,12 @@ export function parseConfiguration(sources: ConfigurationSources): ParsedConfigu
   const file = hasFile ? readFile(readValue(path, anyText), sources.readFile) : emptyFile;
   const findings: Findings = {
     problems: [...commandLine.problems, ...file.problems],
-    warnings: [...misspeltVariables(environment), ...commandLine.warnings, ...(file.warnings ?? [])],
+    warnings: [
+      ...markedVariables(Object.keys(environment)),
+      ...misspeltVariables(environment),
+      ...commandLine.warnings,
+      ...(file.warnings ?? []),
+    ],
   };
   const given = { flags, environment, file };
   const stated: Partial<Record<OptionKey, unknown>> = {};
@@ -80,9 +90,38 @@ export function parseConfiguration(sources: ConfigurationSources): ParsedConfigu
   }
   checkEtcdFlags(given, findings);
   if (findings.problems.length > 0) throw new ConfigurationError(findings.problems);
-  const configuration = complete(stated as StatedOptions, origins);
-  const risks = riskyValues(configuration, stated as StatedOptions).map((risk) => withOrigins(risk, origins));
+  const notes: string[] = [];
+  let used = withoutStaleCluster(stated as StatedOptions, sources, notes);
+  // With flags or variables, etcd demands advertise-client-urls too.
+  if (findValue(options.listenClientUrls.name, given)?.kind === 'file') used = withClientUrls(used, notes);
+  const configuration = complete(used, origins);
+  const risks = [...notes, ...riskyValues(configuration, used)].map((risk) => withOrigins(risk, origins));
   return { configuration, warnings: [...findings.warnings, ...risks] };
+}
+
+/** Like in etcd, a member with data starts although `initial-cluster` does not fit it. Its log has the members. */
+function withoutStaleCluster(
+  stated: StatedOptions,
+  { hasData }: ConfigurationSources,
+  warnings: string[],
+): StatedOptions {
+  const misfit = misfitOfInitialCluster(stated);
+  if (misfit === null || hasData?.(dataDirOf(stated)) !== true) return stated;
+  warnings.push(
+    `initial-cluster is ignored: ${misfit}, and the data directory has the members; correct it, or leave it out`,
+  );
+  const { initialCluster: _, ...rest } = stated;
+  return rest;
+}
+
+function withClientUrls(stated: StatedOptions, warnings: string[]): StatedOptions {
+  if (stated.advertiseClientUrls !== undefined) return stated;
+  const advertiseClientUrls = guessedClientUrls(stated.listenClientUrls ?? []);
+  if (advertiseClientUrls === null) return stated;
+  warnings.push(
+    `clients are told to connect to ${advertiseClientUrls.join(', ')}, which is a guess; state advertise-client-urls`,
+  );
+  return { ...stated, advertiseClientUrls };
 }
 
 type AnyOption = (typeof options)[OptionKey];
@@ -96,11 +135,15 @@ function readOption(option: AnyOption, found: GivenValue, { problems, warnings }
   const flag = findEtcdFlag(option.name);
   const warn = (difference: string): void => void warnings.push(`${found.source} ${difference}`);
   const meant = flag === null ? found : asInEtcd(flag, found, warn);
+  const trace = found.kind === 'file' ? null : editorTraceIn(found.written);
   try {
-    return meant === null ? undefined : readValue<unknown>(meant, option.type);
+    const value = meant === null ? undefined : readValue<unknown>(meant, option.type);
+    // The value stays as it is, because a directory may have that name by now.
+    if (trace !== null) warn(trace);
+    return value;
   } catch (error) {
     if (!(error instanceof MalformedValue)) throw error;
-    problems.push({ source: found.source, message: error.message });
+    problems.push({ source: found.source, message: trace ?? error.message });
     return undefined;
   }
 }
@@ -149,7 +192,8 @@ function checkEtcdFlags(given: GivenValues, { problems, warnings }: Findings): v
       warnings.push(`${found.source} changes nothing: ${flag.note}`);
     } else {
       const only = flag.default === '' ? 'leave it out' : `it can only be ${flag.default}`;
-      problems.push({ source: found.source, message: `is not supported: ${flag.note}; ${only}` });
+      const trace = found.kind === 'file' ? null : editorTraceIn(found.written);
+      problems.push({ source: found.source, message: trace ?? `is not supported: ${flag.note}; ${only}` });
     }
   }
 }
@@ -169,11 +213,10 @@ function readFile(path: string, read: (path: string) => Buffer): ConfigurationFi
     return { values: new Map(), problems: [{ source: path, message }] };
   }
   const { text, problem } = decodeTextFile(content);
-  // A comment in another character set does no harm.
   if (problem !== null && text.includes('\0')) {
     return { ...emptyFile, problems: [{ source: path, message: problem }] };
   }
-  return readConfigurationFile(path, text, [...optionNames, ...etcdOnly]);
+  return readConfigurationFile(path, text, [...optionNames, ...etcdOnly], problem !== null);
 }
 
 /**

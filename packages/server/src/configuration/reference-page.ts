@@ -29,7 +29,8 @@ const introduction = `# Configure a member
 
 Each option of \`quorate serve\` is a flag, an environment variable and a key in the configuration file: \`--data-dir\`,
 \`QUORATE_DATA_DIR\` and \`data-dir\`. A flag overrides the variable, and the variable overrides the file. If an option
-is wrong, the member says what to do and does not start. \`quorate serve --help\` explains when to change each option.
+is wrong, the member says what to do and does not start. An unknown key in the file only causes a warning, unless ignoring
+it is [unsafe](etcd-flags.md). \`quorate serve --help\` explains when to change each option.
 
 Start all founding members with the same \`initial-cluster\`. This is the configuration file of the first:
 

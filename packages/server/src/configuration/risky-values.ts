@@ -1,6 +1,7 @@
 import { isWildcard, parseUrl } from './network-address.ts';
 import { options, type OptionKey, quotaWarnBytes, type StatedOptions } from './options.ts';
 import type { ServerConfiguration } from './server-configuration.ts';
+import { checksOfCallers, clientSide, peerSide } from './transport-security.ts';
 
 /** Warnings about values that are allowed, but probably mistakes. */
 export function riskyValues(configuration: ServerConfiguration, stated: StatedOptions): readonly string[] {
@@ -13,10 +14,8 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
       `${nameOf('quotaBackendBytes')} is above 8GiB: the index of all keys is in memory, and starting and joining read everything`,
     );
   }
-  if (
-    configuration.clientSecurity !== null &&
-    ![...listenClientUrls, ...listenClientHttpUrls, ...listenMetricsUrls, ...memcachedUrl].some(isSecure)
-  ) {
+  const clientUrls = [...listenClientUrls, ...listenClientHttpUrls, ...listenMetricsUrls, ...memcachedUrl];
+  if (configuration.clientSecurity !== null && !clientUrls.some(isSecure)) {
     warnings.push(unused('certFile', 'listenClientUrls'));
   }
   if (stated.autoCompactionMode === 'revision' && stated.autoCompactionRetention?.kind === 'time') {
@@ -35,6 +34,8 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
   }
   return [
     ...warnings,
+    ...uncheckedCallers(checksOfCallers(clientSide, stated), 'listenClientUrls', listenClientUrls),
+    ...uncheckedCallers(checksOfCallers(peerSide, stated), 'listenPeerUrls', listenPeerUrls),
     ...unusedPeerUrls(configuration, stated),
     ...advertisedInVain('advertiseClientUrls', configuration.advertiseClientUrls ?? [], listenClientUrls),
     ...advertisedInVain(
@@ -43,6 +44,19 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
       configuration.listenPeerUrls,
     ),
   ];
+}
+
+/** Like in etcd, options about the certificates of callers do not apply to URLs without TLS. */
+function uncheckedCallers(
+  checks: readonly OptionKey[],
+  option: OptionKey,
+  urls: readonly string[],
+): readonly string[] {
+  if (urls.some(isSecure)) return [];
+  return checks.map(
+    (check) =>
+      `${nameOf(check)} does not protect ${nameOf(option)}, which has no URL that begins with https://: callers need no certificate there`,
+  );
 }
 
 /** A member has one peer URL, also where etcd would use several. */

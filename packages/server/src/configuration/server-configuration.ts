@@ -79,7 +79,7 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
   const initialCluster = withOneUrlEach(stated.initialCluster ?? [{ name, peerUrl }]);
   const complete = {
     name,
-    dataDir: stated.dataDir ?? `${name}.quorate`,
+    dataDir: dataDirOf(stated),
     listenClientUrls,
     advertiseClientUrls: stated.advertiseClientUrls ?? null,
     listenMetricsUrls: stated.listenMetricsUrls ?? [],
@@ -134,6 +134,10 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
   checkDistinct(identity.members, problems);
   if (problems.length > 0 || own === undefined) throw new ConfigurationError(problems);
   return { ...complete, memberId: own.id, clusterId: identity.clusterId, members: identity.members };
+}
+
+export function dataDirOf({ dataDir, name = options.name.default }: StatedOptions): string {
+  return dataDir ?? `${name}.quorate`;
 }
 
 function completeSecurity(

@@ -6,7 +6,7 @@ import { choice, text, trueOrFalse, wholeNumber } from './value-type.ts';
 const none = 'none';
 const reloaded = 'A new file is noticed while the member runs.';
 
-/** The options for TLS. They have the names of etcd's flags, except `allow-plaintext`. */
+/** The options for TLS. They have the names of etcd's flags, except `allow-plaintext` and `client-cert-allowed-cn`. */
 export const tlsOptions = {
   allowPlaintext: option({
     name: 'allow-plaintext',
@@ -45,6 +45,13 @@ export const tlsOptions = {
     summary:
       'Takes the common name of the certificate of a gRPC or memcached client as the name of its user.',
     reason: 'It needs trusted-ca-file, which demands certificates also without this option.',
+  }),
+  clientCertAllowedCn: derivedOption({
+    name: 'client-cert-allowed-cn',
+    type: commonNameList,
+    derivedDefault: 'all',
+    summary: 'Only clients may connect whose certificate has one of these common names.',
+    reason: 'Use it if the CA also makes certificates for others.',
   }),
   clientCertAllowedHostname: option({
     name: 'client-cert-allowed-hostname',

@@ -51,7 +51,7 @@ type Side = {
   readonly demand: 'clientCertAuth' | 'peerClientCertAuth';
   readonly revocations: FileKey;
   readonly allowedHosts: 'clientCertAllowedHostname' | 'peerCertAllowedHostname';
-  readonly allowedNames: 'peerCertAllowedCn' | null;
+  readonly allowedNames: 'clientCertAllowedCn' | 'peerCertAllowedCn';
 };
 
 export const clientSide: Side = {
@@ -62,7 +62,7 @@ export const clientSide: Side = {
   demand: 'clientCertAuth',
   revocations: 'clientCrlFile',
   allowedHosts: 'clientCertAllowedHostname',
-  allowedNames: null,
+  allowedNames: 'clientCertAllowedCn',
 };
 
 export const peerSide: Side = {
@@ -112,9 +112,11 @@ export function transportSecurity(
     );
   }
   const authorities = stated[side.authorities] ?? null;
-  for (const option of [side.demand, side.revocations, side.allowedHosts, side.allowedNames]) {
-    if (option === null || authorities !== null || isUnset(stated[option])) continue;
-    report(`${nameOf(option)} needs certificates of callers; state ${nameOf(side.authorities)} as well`);
+  // etcd trusts the system's CAs then, which sign for anybody. Without TLS, `riskyValues` warns instead.
+  if (secure !== undefined && authorities === null) {
+    for (const option of checksOfCallers(side, stated)) {
+      report(`${nameOf(option)} needs certificates of callers; state ${nameOf(side.authorities)} as well`);
+    }
   }
   if (own === null && stated.peerAutoTls === true && authorities !== null && side === peerSide) {
     report(
@@ -129,8 +131,15 @@ export function transportSecurity(
     authorities,
     revocations: stated[side.revocations] ?? null,
     allowedHosts: stated[side.allowedHosts] ?? options[side.allowedHosts].default,
-    allowedNames: (side.allowedNames === null ? null : stated[side.allowedNames]) ?? null,
+    allowedNames: stated[side.allowedNames] ?? null,
   };
+}
+
+/** The stated options that demand something of the certificate of a caller. */
+export function checksOfCallers(side: Side, stated: StatedOptions): readonly OptionKey[] {
+  return [side.demand, side.revocations, side.allowedHosts, side.allowedNames].filter(
+    (option) => !isUnset(stated[option]),
+  );
 }
 
 export function tlsParameters(stated: StatedOptions, problems: ConfigurationProblem[]): TlsParameters {

@@ -39,6 +39,8 @@ export class YamlEntries {
         this.warnings.push(`${source} begins a second document, which is not read`);
       }
     }
+    const invisible = this.problems.length > 0 ? invisibleCause(content) : null;
+    if (invisible !== null) this.problems.push({ source: path, message: invisible });
     this.#resolveAliases();
   }
 
@@ -82,6 +84,11 @@ export class YamlEntries {
       : new Map(entries.map(({ key, node: inner }) => [key, flatValue(inner)]));
   }
 
+  /** Whether an alias refers to the node. */
+  isAliased(node: unknown): boolean {
+    return [...this.#aliased.values()].includes(node);
+  }
+
   #resolveAliases(): void {
     visit(this.#document, {
       Alias: (_, alias) => {
@@ -113,6 +120,16 @@ export class YamlEntries {
   #place(offset = 0): string {
     return `${this.#path}, line ${this.#lines.linePos(offset).line}`;
   }
+}
+
+/** A character that looks like a space, but is none to YAML. The parser's error does not name it. */
+function invisibleCause(content: string): string | null {
+  for (const [index, line] of content.split('\n').entries()) {
+    // JSON may be indented with tabs.
+    if (/^ *\t[ \t]*[\w-]/.test(line)) return `line ${index + 1} is indented with a tab; use spaces`;
+    if (/^[^#]*\u00a0/.test(line)) return `line ${index + 1} has a no-break space; use an ordinary one`;
+  }
+  return null;
 }
 
 function flatValue(node: unknown): unknown {

@@ -1,0 +1,25 @@
+import { options } from './options.ts';
+import { tlsOptions } from './tls-options.ts';
+
+/** The options whose default may expose the data, or start the member without its data or its cluster. */
+const guarding: ReadonlySet<string> = new Set(
+  [
+    ...Object.values(tlsOptions),
+    ...[options.listenClientUrls, options.listenPeerUrls, options.hostWhitelist],
+    ...[options.authToken, options.authTokenTtl, options.auditLog, options.auditLogCalls],
+    ...[options.dataDir, options.backupDir, options.discoverySrv, options.discoverySrvName],
+    ...[options.initialCluster, options.initialClusterState, options.initialClusterToken],
+  ].map(({ name }) => name),
+);
+
+const securityWords = /tls|ssl|cert|auth|secur|cipher|crl|trust|allow|passw|(?<![a-z])(ca|key)(?![a-z])/i;
+
+/**
+ * Whether a member could be less safe than its file asks for if an unknown key were ignored. `nearest` is the known name
+ * that the key resembles. `words` are the key, its section and the keys below it.
+ */
+export function isUnsafeToIgnore(nearest: string | null, words: readonly string[]): boolean {
+  if (nearest !== null && (guarding.has(nearest) || securityWords.test(nearest))) return true;
+  // These two stand for other keys, which could be any.
+  return words.some((word) => securityWords.test(word) || word === '<<' || word === 'config-file');
+}
