@@ -63,6 +63,11 @@ describe('users and roles', () => {
     assert.equal(await run('user add bob --no-password'), 'bob is added\n');
     const inShell = await run('shell', { stdin: 'user passwd bob\nget a\n' });
     assert.match(inShell, /^2 quorate: line 1: .* cannot ask for a new password\. Give --new-password-file/);
+    const latin = await runCommand(['user', 'passwd', 'bob', '--timeout=5m'], {
+      stdin: Buffer.from('Größe\n', 'latin1'),
+      environment: { QUORATE_ENDPOINTS: member.clientUrls[0] ?? '' },
+    });
+    assert.match(latin.stderr, /warning: the new password is not valid UTF-8 in line 1/);
     const typed = { isTerminal: true, stdin: 'hidden\nhidden\n' };
     assert.equal(await run('user passwd bob', typed), 'bob has a new password\n');
     const different = await run('user passwd bob', { isTerminal: true, stdin: 'hidden\nother\n' });

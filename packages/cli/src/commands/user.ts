@@ -116,7 +116,9 @@ async function newPassword(name: string, options: PasswordOptions, context: Cont
   if (context.stdin.isTTY === true) {
     return askPassword([`New password of ${name}: `, 'Type it again: '], context);
   }
-  const [line = ''] = decodeTextFile(await readAll(context.stdin)).text.split('\n', 1);
+  const { text, problem } = decodeTextFile(await readAll(context.stdin));
+  if (problem !== null) context.stderr.write(`quorate: warning: the new password ${problem}\n`);
+  const [line = ''] = text.split('\n', 1);
   if (line !== '') return line;
   throw usageError('no new password given', 'Write it to standard input, or give --new-password-file FILE.');
 }
