@@ -24,6 +24,7 @@ import { createHttpApi } from './http/http-api.ts';
 import { HttpServer } from './http/http-server.ts';
 import { WebAccess, type WebAccessOptions } from './http/web-access.ts';
 import { ClientConnections } from './listen/client-connections.ts';
+import { HandshakeGate } from './listen/handshake-gate.ts';
 import { MemcachedServer } from './memcached/memcached-server.ts';
 import type { MetricsText } from './metrics/member-registry.ts';
 import type { ClusterReports } from './reports/cluster-reports.ts';
@@ -170,7 +171,7 @@ export class ClientInterface {
     this.#connections = new ClientConnections({
       clock,
       http1: this.#http,
-      http2: this.#grpc,
+      http2: new HandshakeGate(this.#gate, this.#grpc),
       silenceMaxMs,
       connectionsMax: clientConnectionsMax,
     });

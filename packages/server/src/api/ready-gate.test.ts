@@ -154,6 +154,29 @@ test('an isolated member refuses at once, and a stopping one ends the waits', as
   assert.deepEqual(states(...waiting, refused), [stopped, stopped, 'data-loss: etcdserver: corrupt cluster']);
 });
 
+test('a stream waits for a minute at most', async () => {
+  await using api = await setUp('starts');
+  const watch = api.watch({});
+  await api.clock.advance(59_000);
+  assert.equal(watch.state, 'waits');
+  await api.clock.advance(2_000);
+  assert.equal(watch.state, notReady);
+});
+
+test('waits end when the member becomes isolated, and new ones begin when the alarm is cleared', async () => {
+  await using api = await setUp('joins');
+  const waiting = [api.put({}, 60_000), api.watch({}), api.status({})];
+  await api.clock.advance(5_000);
+  Object.assign(api.member, { isIsolated: true, votes: true });
+  await api.clock.advance(1_000);
+  const corrupt = 'data-loss: etcdserver: corrupt cluster';
+  assert.deepEqual(states(...waiting), [corrupt, corrupt, 'ok']);
+  api.member.isIsolated = false;
+  const later = api.watch({});
+  await api.clock.advance(1_000);
+  assert.equal(later.state, 'waits');
+});
+
 test('only so many wait, and a client that gives up makes room', async () => {
   await using api = await setUp('starts');
   const { clock, member } = api;

@@ -6,7 +6,7 @@ import {
   reportsService,
 } from '@quorate/protocol';
 import { isVoter } from '@quorate/raft';
-import type { Clock, Replica } from '@quorate/replica';
+import type { Clock, Replica, Timer } from '@quorate/replica';
 import { ApiError } from './api-error.ts';
 import type { CallContext, IncomingCall } from './call-context.ts';
 import { replicaFailure } from './error-table.ts';
@@ -16,17 +16,24 @@ import type { StreamContext } from './stream-context.ts';
 export type ReadyGateOptions = {
   readonly member: Pick<Replica, 'status' | 'isIsolated'>;
   readonly clock: Clock;
-  /** The most calls and streams that wait, shared by all clients. */
+  /** The most calls, streams and connections that wait, shared by all clients. */
   readonly waitingMax: number;
 };
 
-type Caller = Pick<IncomingCall, 'signal' | 'connection' | 'metadata'>;
+type Waiter = Pick<IncomingCall, 'signal' | 'connection'>;
+type Caller = Pick<IncomingCall, 'metadata'>;
 
 /** Ends a wait, with an error unless it is null. */
 type EndWait = (failure: ApiError | null) => void;
 
 /** Far less than the shortest lease, whose keep-alives must reach another member. Without any wait, clients would spin. */
 const leaderStreamWaitMs = 100;
+
+/** For other streams, and for connections. Longer than the 20 seconds after which gRPC gives up connecting to etcd. */
+const waitMaxMs = 60_000;
+
+/** How often the gate checks whether the member has become isolated, while something waits. */
+const isolationCheckMs = 250;
 
 /** The user agent of Quorate's client. */
 const ownClient = 'quorate-client';
@@ -55,6 +62,7 @@ export class ReadyGate {
   readonly #clock: Clock;
   readonly #shares: FairPool;
   readonly #waiting = new Set<EndWait>();
+  #isolationTimer: Timer | null = null;
   #isOpen = false;
 
   constructor({ member, clock, waitingMax }: ReadyGateOptions) {
@@ -63,11 +71,14 @@ export class ReadyGate {
     this.#shares = new FairPool({ size: waitingMax, connectionParts: 16 });
   }
 
+  /** An isolated member lets nothing wait: it cannot get ready before an operator has cleared the alarm. */
+  get isClosed(): boolean {
+    return !this.#isOpen && !this.#member.isIsolated;
+  }
+
   /** Whether a call or a stream must wait now. */
-  holds(path: string, caller: Pick<Caller, 'metadata'>): boolean {
-    if (this.#isOpen || diagnoses.has(path) || caller.metadata('user-agent') === ownClient) return false;
-    // It cannot get ready before an operator has cleared the alarm.
-    if (this.#member.isIsolated) return false;
+  holds(path: string, caller: Caller): boolean {
+    if (!this.isClosed || diagnoses.has(path) || caller.metadata('user-agent') === ownClient) return false;
     if (!inquiries.has(path) || requiresLeader(caller)) return true;
     const { leader, configuration, memberId } = this.#member.status();
     return leader !== null || !isVoter(configuration, memberId);
@@ -79,49 +90,64 @@ export class ReadyGate {
    */
   async passCall(context: CallContext): Promise<void> {
     const untilMs = Number.isFinite(context.clientDeadlineMs) ? context.clientDeadlineMs : context.deadlineMs;
-    await this.#wait(context, untilMs, () =>
+    await this.#wait(context, untilMs - this.#clock.monotonicMs(), () =>
       this.#member.status().leader === null ? replicaFailure('no-leader') : notReady(),
     );
     context.resume(this.#clock.monotonicMs());
   }
 
   /**
-   * Waits for as long as the client does. A client that requires a leader would rather try another member, so its stream
-   * is ended after a moment, with an error after which it opens the stream again.
+   * Waits for a minute at most, or only for a moment if the client requires a leader and so would rather try another
+   * member. Rejects with an ApiError after which clients open the stream again.
    */
   async passStream(context: StreamContext): Promise<void> {
-    const waitMs = requiresLeader(context) ? leaderStreamWaitMs : Infinity;
-    await this.#wait(context, this.#clock.monotonicMs() + waitMs, notReady);
+    await this.#wait(context, requiresLeader(context) ? leaderStreamWaitMs : waitMaxMs, notReady);
+  }
+
+  /** Waits for a minute at most. Rejects with an ApiError. */
+  async passConnection(waiter: Waiter): Promise<void> {
+    await this.#wait(waiter, waitMaxMs, notReady);
   }
 
   /** Lets everything pass from now on, in the order of arrival. */
   open(): void {
+    this.#isOpen = true;
     this.#endAll(null);
   }
 
   /** Refuses everything that waits. Later calls pass, and the guards of a stopping server refuse them. */
   stop(): void {
+    this.#isOpen = true;
     this.#endAll(replicaFailure('stopped'));
   }
 
   #endAll(failure: ApiError | null): void {
-    this.#isOpen = true;
+    this.#isolationTimer?.cancel();
+    this.#isolationTimer = null;
     for (const end of this.#waiting) end(failure);
   }
 
-  async #wait({ signal, connection }: Caller, untilMs: number, late: () => ApiError): Promise<void> {
+  #watchIsolation(): void {
+    this.#isolationTimer ??= this.#clock.setTimer(isolationCheckMs, () => {
+      this.#isolationTimer = null;
+      if (this.#member.isIsolated) this.#endAll(null);
+      else if (this.#waiting.size > 0) this.#watchIsolation();
+    });
+  }
+
+  async #wait({ signal, connection }: Waiter, waitMs: number, late: () => ApiError): Promise<void> {
     if (signal.aborted) throw replicaFailure('cancelled');
     if (!this.#shares.take(connection)) throw notReady();
     const { promise, resolve: end } = Promise.withResolvers<ApiError | null>();
     const cancel = (): void => end(replicaFailure('cancelled'));
-    const leftMs = Math.max(0, untilMs - this.#clock.monotonicMs());
-    const timer = leftMs > timerMaxMs ? null : this.#clock.setTimer(leftMs, () => end(late()));
+    const timer = this.#clock.setTimer(Math.min(Math.max(0, waitMs), timerMaxMs), () => end(late()));
     signal.addEventListener('abort', cancel, { once: true });
     this.#waiting.add(end);
+    this.#watchIsolation();
     const failure = await promise;
     this.#waiting.delete(end);
     signal.removeEventListener('abort', cancel);
-    timer?.cancel();
+    timer.cancel();
     this.#shares.giveBack(connection);
     if (failure !== null) throw failure;
   }
@@ -130,7 +156,7 @@ export class ReadyGate {
 /** Node.js fires a longer timer at once. */
 const timerMaxMs = 2 ** 31 - 1;
 
-function requiresLeader(caller: Pick<Caller, 'metadata'>): boolean {
+function requiresLeader(caller: Caller): boolean {
   return caller.metadata('hasleader') === 'true';
 }
 
