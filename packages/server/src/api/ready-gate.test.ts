@@ -177,6 +177,22 @@ test('waits end when the member becomes isolated, and new ones begin when the al
   assert.equal(later.state, 'waits');
 });
 
+test('a new watch outlasts a short election at a member that is ready, but not a long one', async () => {
+  await using api = await setUp('starts');
+  await api.getReady();
+  api.member.leader = null;
+  const early = [api.watch(hasleader), api.watch({ ...own, ...hasleader }), api.watch({})];
+  await api.clock.advance(500);
+  assert.deepEqual(states(...early), ['waits', noLeader, 'ok']);
+  api.member.leader = api.member.id;
+  await api.clock.advance(200);
+  assert.equal(early[0]?.state, 'ok');
+  api.member.leader = null;
+  const late = api.watch(hasleader);
+  await api.clock.advance(1_200);
+  assert.equal(late.state, noLeader);
+});
+
 test('only so many wait, and a client that gives up makes room', async () => {
   await using api = await setUp('starts');
   const { clock, member } = api;

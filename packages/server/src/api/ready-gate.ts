@@ -4,6 +4,7 @@ import {
   healthService,
   maintenanceService,
   reportsService,
+  watchService,
 } from '@quorate/protocol';
 import { isVoter } from '@quorate/raft';
 import type { Clock, Replica, Timer } from '@quorate/replica';
@@ -35,8 +36,8 @@ const waitMaxMs = 60_000;
 /** How often the gate checks whether the member has become isolated, while something waits. */
 const isolationCheckMs = 250;
 
-/** The user agent of Quorate's client. */
-const ownClient = 'quorate-client';
+/** A new watch waits so many times `leaderStreamWaitMs` for an election to end. A leadership transfer takes far less. */
+const electionWaitsMax = 10;
 
 /** These tell why a member is not ready. */
 const diagnoses: ReadonlySet<string> = new Set(
@@ -56,6 +57,9 @@ const inquiries: ReadonlySet<string> = new Set([
  * etcd serves nobody before that, so its clients take answers for final that only mean "not yet": they cancel a watch
  * after "no leader", and do not retry what a learner refuses. Quorate's client does not wait here. It retries both, and
  * the immediate answer lets it try another member.
+ *
+ * Later only a new watch that requires a leader waits, during an election. In a rolling restart, watchers return to one
+ * member just when the next one transfers its leadership.
  */
 export class ReadyGate {
   readonly #member: ReadyGateOptions['member'];
@@ -78,7 +82,11 @@ export class ReadyGate {
 
   /** Whether a call or a stream must wait now. */
   holds(path: string, caller: Caller): boolean {
-    if (!this.isClosed || diagnoses.has(path) || caller.metadata('user-agent') === ownClient) return false;
+    if (!this.isClosed) {
+      const needsLeader = path === watchService.methods.watch.path && requiresLeader(caller);
+      return needsLeader && !isOwnClient(caller) && this.#member.status().leader === null;
+    }
+    if (diagnoses.has(path) || isOwnClient(caller)) return false;
     if (!inquiries.has(path) || requiresLeader(caller)) return true;
     const { leader, configuration, memberId } = this.#member.status();
     return leader !== null || !isVoter(configuration, memberId);
@@ -98,10 +106,17 @@ export class ReadyGate {
 
   /**
    * Waits for a minute at most, or only for a moment if the client requires a leader and so would rather try another
-   * member. Rejects with an ApiError after which clients open the stream again.
+   * member. Rejects with an ApiError after which clients open the stream again. At a member that is ready, it waits
+   * a second at most for a leader, and then lets the stream pass.
    */
   async passStream(context: StreamContext): Promise<void> {
-    await this.#wait(context, requiresLeader(context) ? leaderStreamWaitMs : waitMaxMs, notReady);
+    if (this.isClosed) {
+      await this.#wait(context, requiresLeader(context) ? leaderStreamWaitMs : waitMaxMs, notReady);
+      return;
+    }
+    for (let waits = 0; waits < electionWaitsMax && this.#member.status().leader === null; waits += 1) {
+      await this.#wait(context, leaderStreamWaitMs, () => null);
+    }
   }
 
   /** Waits for a minute at most. Rejects with an ApiError. */
@@ -135,7 +150,7 @@ export class ReadyGate {
     });
   }
 
-  async #wait({ signal, connection }: Waiter, waitMs: number, late: () => ApiError): Promise<void> {
+  async #wait({ signal, connection }: Waiter, waitMs: number, late: () => ApiError | null): Promise<void> {
     if (signal.aborted) throw replicaFailure('cancelled');
     if (!this.#shares.take(connection)) throw notReady();
     const { promise, resolve: end } = Promise.withResolvers<ApiError | null>();
@@ -155,6 +170,10 @@ export class ReadyGate {
 
 /** Node.js fires a longer timer at once. */
 const timerMaxMs = 2 ** 31 - 1;
+
+function isOwnClient(caller: Caller): boolean {
+  return caller.metadata('user-agent') === 'quorate-client';
+}
 
 function requiresLeader(caller: Caller): boolean {
   return caller.metadata('hasleader') === 'true';

@@ -6,6 +6,7 @@ import {
   DeleteRangeRequest,
   PutRequest,
   WatchCreateRequest_FilterType as FilterType,
+  watchService,
 } from '@quorate/protocol';
 import { ManualClock } from '@quorate/replica/testing';
 import { TestFrontend } from '../../testing/test-frontend.ts';
@@ -166,7 +167,11 @@ test('a client that requires a leader is refused without one, and its stream end
   await clock.advance(1_000);
   const end = await wanting.status;
   assert.deepEqual([end.code, end.details], [status.UNAVAILABLE, 'etcdserver: no leader']);
-  const turnedAway = await new WatchTester(frontend.client, { metadata }).status;
+  const late = new WatchTester(frontend.client, { metadata });
+  const count = frontend.statistics.of(watchService.methods.watch);
+  await until('the third stream has arrived', () => count.started === 3);
+  await clock.advance(1_200);
+  const turnedAway = await late.status;
   assert.deepEqual([turnedAway.code, turnedAway.details], [status.UNAVAILABLE, 'etcdserver: no leader']);
   patient.requestProgress();
   assert.deepEqual(await patient.next(1), ['-1@1']);
