@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
-import { rename } from 'node:fs/promises';
+import { mkdir, rename, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { CertificateDirectory } from '@quorate/certificates';
 import { QuorateClient } from '@quorate/client';
 import { BackgroundWriter } from '../system/harness/background-writer.ts';
 import { eventually } from '../system/harness/eventually.ts';
+import { Guide } from '../system/harness/guide.ts';
 import { requestTimeoutMs } from '../system/harness/test-cluster.ts';
-import { ControlPlane, missingKubernetes } from './harness/control-plane.ts';
+import { ControlPlane, missingKubernetes, programs } from './harness/control-plane.ts';
 import { NodeAgent } from './harness/node-agent.ts';
 import { missingNetworks, PodNetwork } from './harness/pod-network.ts';
 
@@ -56,6 +57,42 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
       const options = ['--dry-run=server', '--validate=strict', '--server-side'];
       await plane.kubectl('apply', ...options, '-k', join(manifests, overlay));
     }
+  });
+
+  // The node runs only pods of the default namespace, so the objects of the guides stay idle.
+  test('the commands and manifests of the guides are accepted', async () => {
+    const shop = join(plane.directory, 'shop');
+    await mkdir(join(shop, 'somewhere/safe'), { recursive: true });
+    await symlink(join(manifests, '../..'), join(plane.directory, 'quorate'));
+    const setUp = `export PATH=${programs}:$PATH KUBECONFIG=${join(plane.directory, 'config')}\n`;
+
+    const readme = new Guide('deploy/kubernetes/README.md', shop);
+    await writeFile(join(shop, 'kustomization.yaml'), readme.block('kind: Kustomization'));
+    const commands = readme.blocks('kubectl apply', 'certs create', 'create secret', 'kubectl scale');
+    await readme.succeeds(`${setUp}${commands.join('')}`);
+    const image = '-o=jsonpath={.spec.replicas} {.spec.template.spec.containers[0].image}';
+    assert.equal(
+      await plane.kubectl('get', '--namespace=shop', 'statefulset/quorate', image),
+      '5 registry.example.com/quorate:1.0',
+    );
+
+    const nodejs = new Guide('docs/nodejs.md', shop);
+    await writeFile(join(shop, 'web.yaml'), nodejs.block('kind: StatefulSet'));
+    await nodejs.succeeds(
+      `${setUp}${nodejs.block('certs create')}kubectl apply --dry-run=server --validate=strict -f web.yaml`,
+    );
+    const secret = await plane.kubectl('get', 'secret/web-certs', '-o=jsonpath={.data}');
+    assert.match(Object.keys(JSON.parse(secret)).join(), /^ca\.crt,(web-\d\.crt,web-\d\.key,?){3}$/);
+
+    const store = new Guide('docs/kubernetes.md', shop);
+    await writeFile(join(shop, 'kubeadm.yaml'), store.block('kind: ClusterConfiguration'));
+    // Without a version, kubeadm would ask the internet for the newest one.
+    const pin = 'echo "kubernetesVersion: $(kubeadm version -o short)" >> kubeadm.yaml';
+    await store.succeeds(`${setUp}${pin}\nkubeadm config validate --config kubeadm.yaml`);
+    // It parses the flags, and prints its version.
+    await store.succeeds(
+      `${setUp}kube-apiserver ${store.block('--etcd-servers').replaceAll('\n', ' ')} --version`,
+    );
   });
 
   test('founds a cluster of three members', async () => {

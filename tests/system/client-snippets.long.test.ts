@@ -1,60 +1,137 @@
 /** Runs the snippets about the client against a member. What they leave to the reader, such as `storage`, is given to them. */
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
-import { runInThisContext } from 'node:vm';
+import { after, test } from 'node:test';
+import { CertificateDirectory } from '@quorate/certificates';
 import * as quorate from 'quorate';
+import { withTestCluster } from 'quorate/testing';
 import { freePorts } from './harness/free-ports.ts';
+import { Guide } from './harness/guide.ts';
+import { runSnippet } from './harness/snippet.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
-/** The first snippet of a page that has this text, without its imports. */
-async function snippet(page: string, text: string): Promise<string> {
-  const content = await readFile(join(import.meta.dirname, '../..', page), 'utf8');
-  const found = [...content.matchAll(/^```ts\n(.*?)^```$/gms)].find(([block]) => block.includes(text))?.[1];
-  assert.ok(found !== undefined, `${page} has no snippet with ${text}`);
-  return found.replaceAll(/^import .*$/gm, '');
-}
+const directory = await TemporaryDirectory.create();
+const [port = 0, tlsPort = 0] = await freePorts(2);
+const endpoints = `127.0.0.1:${port}`;
+const certs = new CertificateDirectory(join(directory.path, 'certs'));
+await certs.createAuthority();
+await certs.issue([
+  { kind: 'member', name: 'n1', peerUrl: `https://127.0.0.1:${tlsPort}` },
+  { kind: 'client', name: 'root' },
+]);
+const inCerts = (name: string): string => join(directory.path, 'certs', name);
+const member = await quorate.openMember({
+  dataDir: join(directory.path, 'data'),
+  listenClientUrls: [`http://${endpoints}`, `https://127.0.0.1:${tlsPort}`],
+  settings: {
+    'cert-file': inCerts('n1.crt'),
+    'key-file': inCerts('n1.key'),
+    'trusted-ca-file': inCerts('ca.crt'),
+  },
+});
+const { client } = member;
+after(async () => {
+  await member.close();
+  await directory[Symbol.asyncDispose]();
+});
 
-/** Runs code in which the exports of `quorate` and `given` are variables. */
+/** Runs code in which the exports of `quorate`, the client and `given` are variables. */
 async function run(code: string, given: object = {}): Promise<unknown> {
-  const scope = { ...quorate, console: { log: () => undefined }, ...given };
-  const source = `async ({ ${Object.keys(scope).join()} }) => {\n${code}\n}`;
-  return (runInThisContext(source) as (scope: object) => Promise<unknown>)(scope);
+  return runSnippet(code, { ...quorate, client, ...given });
 }
 
-test('the snippets about the client work', async (context) => {
-  await using directory = await TemporaryDirectory.create();
-  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-  await using member = await quorate.openMember({
-    dataDir: directory.path,
-    listenClientUrls: [`http://${address}`],
-  });
-  const { client } = member;
+/** Runs a snippet that ends in an endless loop, and resolves to the arguments of its first `console.log` or `apply`. */
+async function firstRound(code: string, given: object = {}): Promise<unknown[]> {
+  const enough = new Error('enough');
+  let seen: unknown[] = [];
+  const stop = (...values: unknown[]): never => {
+    seen = values;
+    throw enough;
+  };
+  await assert.rejects(run(code, { ...given, console: { log: stop }, apply: stop }), enough);
+  return seen;
+}
 
-  await context.test('keys and a transaction', async () => {
-    const code = await snippet('packages/client/README.md', 'putMany');
-    await run(code.replace(/endpoints: \[.*\]/, `endpoints: '${address}'`));
-    assert.equal((await client.get('lock'))?.text(), 'mine');
-  });
+test('a lock with its fencing token', async () => {
+  const [take, check, write] = new Guide('docs/locks.md').blocks(
+    'client.lock(',
+    'greatestToken',
+    'lock.held',
+  );
+  const file = { greatestToken: 0 };
+  const fileServer = {
+    write: (_name: string, _contents: string, token: object) => run(check, { file, ...token }),
+  };
+  await run(`${take}${write}`, { fileServer, contents: '' });
+  assert.equal((await client.get('reports/last'))?.text(), 'today');
+  await assert.rejects(fileServer.write('', '', { fencingToken: file.greatestToken - 1 }), /another owner/);
+});
 
-  await context.test('a lock with its fencing token', async () => {
-    const [take, check, write] = await Promise.all(
-      ['client.lock(', 'greatestToken', 'lock.held'].map((text) => snippet('docs/locks.md', text)),
-    );
-    const file = { greatestToken: 0 };
-    const fileServer = {
-      write: (_name: string, _contents: string, token: object) => run(`${check}`, { file, ...token }),
-    };
-    await run(`${take}${write}`, { client, fileServer, contents: '' });
-    assert.equal((await client.get('reports/last'))?.text(), 'today');
-    await assert.rejects(fileServer.write('', '', { fencingToken: file.greatestToken - 1 }), /another owner/);
-  });
+test('a job', async () => {
+  const code = new Guide('docs/jobs.md').block('client.schedule(');
+  const { promise: made, resolve: makeReport } = Promise.withResolvers<Date>();
+  await run(`${code}await client.jobs.runNow('nightly'); await made;`, { makeReport, made });
+  assert.ok((await made) instanceof Date);
+});
 
-  await context.test('a job', async () => {
-    const code = await snippet('docs/jobs.md', 'client.schedule(');
-    const { promise: made, resolve: makeReport } = Promise.withResolvers<Date>();
-    await run(`${code}await client.jobs.runNow('nightly'); await made;`, { client, makeReport, made });
-    assert.ok((await made) instanceof Date);
+test('a service starts in each process of a test cluster', async () => {
+  const code = new Guide('docs/testing-your-code.md').block('startService');
+  await withTestCluster({ members: 3 }, async (cluster) => {
+    const started = new Set<unknown>();
+    await runSnippet(code, { cluster, startService: (own: unknown) => started.add(own) });
+    await cluster.until(() => started.size === 3);
   });
+});
+
+const readme = new Guide('packages/client/README.md', directory.path, { 2379: tlsPort });
+
+test('keys and a transaction', async () => {
+  await run(readme.block('putMany').replace(/endpoints: \[.*\]/, `endpoints: '${endpoints}'`));
+  assert.equal((await client.get('lock'))?.text(), 'mine');
+});
+
+test('a watch of a prefix', async () => {
+  const round = { isOver: false };
+  const seen = firstRound(readme.block('event.keyText()')).finally(() => (round.isOver = true));
+  // The watch begins at a moment that the snippet does not tell.
+  while (!round.isOver) await client.put('users/2', 'Bob');
+  assert.deepEqual((await seen).slice(0, 3), ['put', 'users/2', 'Bob']);
+});
+
+test('a watch from an earlier revision', async () => {
+  while ((await client.put('other', '')).revision < 7);
+  const { revision } = await client.put('config', 'new');
+  assert.equal((await firstRound(readme.block('batches()')))[0], revision);
+});
+
+test('a lease, a lock and an election', async () => {
+  const given = { storage: { write: () => undefined }, report: '', stopWorking: () => undefined };
+  assert.equal((await firstRound(readme.block('grantLease'), given))[0], 'host-1');
+  assert.equal(await client.get('workers/7'), null);
+});
+
+test('a job that is run at once', async () => {
+  const { promise: written, resolve: write } = Promise.withResolvers<string>();
+  const given = { storage: { write }, makeReport: () => 'report', written };
+  assert.equal(await run(`${readme.block('runNow')}return await written;`, given), 'report');
+});
+
+test('TLS', async () => {
+  const code = readme.block('tls:').replace('10.0.0.1', '127.0.0.1').replaceAll('certs/', inCerts('/'));
+  await using secure = (await run(`${code}return client;`)) as quorate.QuorateClient;
+  await secure.put('secret', 'safe');
+});
+
+// This comes last, because it switches authentication on.
+test('users', async () => {
+  for (const name of ['root', 'ada']) {
+    await client.users.add(name, { password: 'secret' });
+    await client.users.grantRole(name, 'root');
+  }
+  const given = { endpoints, password: 'other', readPassword: () => 'secret' };
+  await using ada = (await run(`${readme.block('grantRole')}return client;`, given)) as quorate.QuorateClient;
+  await using bob = new quorate.QuorateClient({ endpoints, user: { name: 'bob', password: 'other' } });
+  await bob.put('app/color', 'blue');
+  assert.equal((await ada.get('app/color'))?.text(), 'blue');
+  await assert.rejects(bob.put('color', 'blue'), { code: 'permission-denied' });
 });

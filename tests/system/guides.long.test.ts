@@ -22,8 +22,13 @@ test('from etcd to Quorate', { skip: missingForEtcd }, async () => {
   await using etcd = await EtcdProcess.start();
   const base = await freePortRange(6);
   const ports = { 2379: Number(etcd.endpoint.split(':')[1]), 12379: base };
-  const guide = await Guide.open('docs/from-etcd.md', directory.path, ports);
-  const [up, mirror, compare, deleteLeased] = guide.commands;
+  const guide = new Guide('docs/from-etcd.md', directory.path, ports);
+  const [up, mirror, compare, deleteLeased] = guide.blocks(
+    'quorate up',
+    'make-mirror',
+    'etcd.txt',
+    'deletion',
+  );
   const atEtcd = `etcdctl --endpoints=${etcd.endpoint}`;
   await guide.succeeds(`${atEtcd} put color blue`);
   await guide.succeeds(
@@ -54,8 +59,8 @@ test('from etcd to Quorate', { skip: missingForEtcd }, async () => {
 test('two clusters that do not answer do not count as equal', async () => {
   await using directory = await TemporaryDirectory.create();
   const [etcd = 0, quorate = 0] = await freePorts(2);
-  const guide = await Guide.open('docs/from-etcd.md', directory.path, { 2379: etcd, 12379: quorate });
-  const { code, stdout } = await guide.run(guide.commands[2]);
+  const guide = new Guide('docs/from-etcd.md', directory.path, { 2379: etcd, 12379: quorate });
+  const { code, stdout } = await guide.run(guide.block('etcd.txt'));
   assert.notEqual(code, 0);
   assert.equal(stdout, '');
 });
@@ -63,10 +68,16 @@ test('two clusters that do not answer do not count as equal', async () => {
 test('ten minutes with Quorate', async () => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(6);
-  const guide = await Guide.open('docs/tour.md', directory.path, { 2379: base });
+  const guide = new Guide('docs/tour.md', directory.path, { 2379: base });
   await using cluster = guide.start(`quorate up --base-port ${base}`);
   await cluster.prints(/Ready: /);
-  const [keys, watch, together, care, curl] = guide.commands;
+  const [keys, watch, together, care, curl] = guide.blocks(
+    '--ttl 60',
+    'watch --all',
+    'lock nightly',
+    'doctor',
+    'curl',
+  );
   assert.match(await guide.succeeds(keys), /greenblue/);
   await using changes = guide.start(watch);
   await changes.prints(/blue[^]*green/);
@@ -76,12 +87,32 @@ test('ten minutes with Quorate', async () => {
   assert.match(await guide.succeeds(curl), /"kvs"/);
 });
 
+test('ten minutes with Quorate: keep others out', async () => {
+  await using directory = await TemporaryDirectory.create();
+  const guide = new Guide('docs/tour.md', directory.path);
+  const [up, rules] = guide.blocks('up --tls', 'auth enable');
+  await using cluster = guide.start(`${up.trim()} --members 1 --base-port ${await freePortRange(2)}`);
+  await cluster.prints(/Ready: /);
+  await cluster.prints(/export QUORATE_CACERT=.*\n/);
+  // Without a terminal, the password comes from standard input and from a variable.
+  const exports = `${cluster.output.match(/export QUORATE_.*\n/g)?.join('')}export QUORATE_PASSWORD=secret\n`;
+  await guide.succeeds(`${exports}{\n${rules}} <<< secret`);
+  assert.equal(await guide.succeeds(`${exports}quorate get app/color`), 'blue');
+  assert.match((await guide.run(`${exports}quorate put color red --user ada`)).stderr, /permission/);
+});
+
 test('rehearse the worst hour', async () => {
   await using directory = await TemporaryDirectory.create();
   const [base, [client = 0, peer = 0]] = [await freePortRange(6), await freePorts(2)];
-  const guide = await Guide.open('docs/running.md', directory.path, { 12379: client, 12380: peer });
-  const [up, mistake, restore, serve, get] = guide.commands;
-  await using cluster = guide.start(`${up?.trim()} --base-port ${base}`);
+  const guide = new Guide('docs/running.md', directory.path, { 12379: client, 12380: peer });
+  const [up, mistake, restore, serve, get] = guide.blocks(
+    'quorate up',
+    'del color',
+    'snapshot restore',
+    'quorate serve',
+    'get color',
+  );
+  await using cluster = guide.start(`${up.trim()} --base-port ${base}`);
   await cluster.prints(/Ready: /);
   guide.useEndpoint(`127.0.0.1:${base}`);
   await guide.succeeds(mistake);
@@ -98,15 +129,25 @@ test('learn Raft', async () => {
   await using directory = await TemporaryDirectory.create();
   await cp(join(root, 'packages/raft'), join(directory.path, 'packages/raft'), { recursive: true });
   await symlink(join(root, 'node_modules'), join(directory.path, 'node_modules'));
-  const copy = await Guide.open('docs/learn-raft.md', directory.path, {});
-  const [takeRuleAway, putBack, simulate, modelCheck] = copy.commands;
+  const copy = new Guide('docs/learn-raft.md', directory.path);
+  const [takeRuleAway, putBack, simulate, modelCheck] = copy.blocks(
+    'sed -i',
+    'mv packages',
+    'run simulate',
+    'run model-check',
+  );
   const { code, stdout } = await copy.run(takeRuleAway);
   assert.equal(code, 1);
   assert.match(stdout, /n5 leads term 5 without the committed entry 2/);
   await copy.succeeds(putBack);
-  await copy.succeeds(takeRuleAway?.split('\n')[1]);
+  await copy.succeeds(takeRuleAway.replace(/^sed .*/, ''));
 
-  const checkout = await Guide.open('docs/learn-raft.md', root, {});
+  const checkout = new Guide('docs/learn-raft.md', root);
   assert.match(await checkout.succeeds(simulate), /^seed 7: /m);
   assert.match(await checkout.succeeds(modelCheck), /no violation/);
+});
+
+test('the commands of the simulator, with one seed each', async () => {
+  const guide = new Guide('packages/simulator/README.md');
+  await guide.succeeds(guide.block('run simulate').replaceAll(/^(npm [^#\n]*).*$/gm, '$1 --seeds 1'));
 });

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { compileFunction } from 'node:vm';
 import * as quorate from 'quorate';
 import { eventually } from './harness/eventually.ts';
 import { freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
+import { runSnippet } from './harness/snippet.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 type Member = quorate.EmbeddedMember;
@@ -39,7 +39,7 @@ async function setUp(context: TestContext) {
     await directory[Symbol.asyncDispose]();
   });
   return {
-    guide: await Guide.open('docs/nodejs.md', directory.path, ports),
+    guide: new Guide('docs/nodejs.md', directory.path, ports),
     members: { a: at(7001), b: at(7002), c: at(7003) },
     moved: { a: at(7011), b: at(7012), c: at(7013) },
     openMember,
@@ -48,15 +48,13 @@ async function setUp(context: TestContext) {
     open: async (name: string, members: Record<string, string>, joins = false) =>
       openMember({ dataDir: `data/${name}`, name, members, joins }),
     /** Runs a snippet in this process, where the `given` variables exist. Resolves to its `member`. */
-    run: async (
-      snippet: string | undefined,
-      given: Readonly<Record<string, unknown>> = {},
-    ): Promise<Member> => {
-      assert.ok(snippet !== undefined, 'the section has fewer snippets');
-      const code = snippet.replace(/^import (\{.*\}) from 'quorate';$/m, 'const $1 = quorate;');
-      const variables = { member: null, ...given, quorate: { ...quorate, openMember } };
-      const body = `return (async () => {\n${code}\nreturn member;\n})();`;
-      return compileFunction(body, Object.keys(variables))(...Object.values(variables)) as Promise<Member>;
+    run: async (snippet: string, given: object = {}): Promise<Member> => {
+      const importModule = () => ({ ...quorate, openMember });
+      return (await runSnippet(`${snippet}return member;`, {
+        member: null,
+        ...given,
+        importModule,
+      })) as Member;
     },
   };
 }
@@ -87,7 +85,7 @@ test('grow from one member to three', async (context) => {
   const alone = await openMember({ dataDir: './data' });
   await alone.client.put('greeting', 'hello', patient);
   await alone.close();
-  const [once, always] = guide.scriptsUnder('Grow from one member to three');
+  const [once, always] = guide.blocks('members: { default:', 'const dataDir =');
   await run(once);
   for (const _start of ['the first', 'a later one']) {
     await expectWhole(await Promise.all(['default', 'b', 'c'].map(async (name) => run(always, { name }))));
@@ -98,7 +96,7 @@ test('grow from one member to three', async (context) => {
 test('replace a lost directory, after a refused start, and once more', async (context) => {
   const project = await setUp(context);
   const { guide, run, open, closeLast, members } = project;
-  const [replace, rejoin] = guide.scriptsUnder('Replace a lost directory');
+  const [replace, rejoin] = guide.blocks('removeMember', 'data/c');
   const [a, b, c] = await found(project);
   // Both know that c has run.
   await expectWhole([a, b]);
@@ -126,7 +124,7 @@ test('replace a lost directory, after a refused start, and once more', async (co
 test('change the address of one member, and then of all', async (context) => {
   const project = await setUp(context);
   const { guide, run, open, closeAll, members, moved } = project;
-  const [moveOne, moveAll] = guide.scriptsUnder('Change addresses');
+  const [moveOne, moveAll] = guide.blocks('updateMember', 'force-new-cluster');
   const [a, b, c] = await found(project);
   await c.close();
   await run(moveOne, { member: a });
@@ -141,7 +139,7 @@ test('change the address of one member, and then of all', async (context) => {
 test('back up and restore', async (context) => {
   const project = await setUp(context);
   const { guide, run, open, closeAll, moved } = project;
-  const [save, restore] = guide.scriptsUnder('Back up and restore');
+  const [save, restore] = guide.blocks('saveBackup', 'restoreMember');
   const [a] = await found(project);
   await run(save, { member: a });
   const later = await a.client.put('greeting', 'too late', patient);
@@ -155,7 +153,7 @@ test('back up and restore', async (context) => {
 
 test('workers of node:cluster share one store, which the app for PM2 opens, too', async (context) => {
   const { guide } = await setUp(context);
-  const [cluster = '', store = ''] = guide.scriptsUnder('node:cluster and PM2');
+  const [cluster, store] = guide.blocks('cluster.fork', 'member.failed');
   await writeFile('cluster.mjs', cluster);
   await writeFile('store.mjs', store);
   {
@@ -171,7 +169,7 @@ test('workers of node:cluster share one store, which the app for PM2 opens, too'
 
 test('a job survives the death of its process', async (context) => {
   const { guide } = await setUp(context);
-  const [job = ''] = guide.scriptsUnder('Five minutes: a job that survives the death of its process');
+  const job = guide.block('makes the report');
   await writeFile('job.mjs', job);
   const processes = names.map((name) => guide.start(`node --conditions=quorate-source job.mjs ${name}`));
   try {
@@ -189,4 +187,21 @@ test('a job survives the death of its process', async (context) => {
   } finally {
     await Promise.all(processes.map((each) => each[Symbol.asyncDispose]()));
   }
+});
+
+test('the members of a StatefulSet talk by TLS', async (context) => {
+  const { guide, run, members } = await setUp(context);
+  const addresses = Object.values(members);
+  const onLoopback = (text: string): string =>
+    text.replaceAll(/web-(\d)\.web:2380/g, (_, ordinal: string) => `${addresses[Number(ordinal)]}`);
+  const [certificates, open] = guide.blocks('certs create', 'process.env.NAME');
+  await guide.succeeds(onLoopback(certificates).replace(/^kubectl .*/m, ''));
+  const pods = await Promise.all(
+    addresses.map(async (address, ordinal) => {
+      const code = onLoopback(open).replace('0.0.0.0:2380', address).replace('/data', `data/${ordinal}`);
+      return run(code.replaceAll('/certs/', 'certs/'), { process: { env: { NAME: `web-${ordinal}` } } });
+    }),
+  );
+  await pods[0]?.client.put('greeting', 'hello', patient);
+  await expectWhole(pods);
 });

@@ -17,8 +17,8 @@ import { UpProcess } from './harness/up-process.ts';
 const root = join(import.meta.dirname, '../..');
 const directory = await TemporaryDirectory.create();
 const at = (...path: string[]): string => join(directory.path, ...path);
-const readme = await Guide.open('README.md', directory.path, {});
-const [example = ''] = readme.programs;
+const readme = new Guide('README.md', directory.path);
+const example = readme.block('import { openMember }');
 let file: string;
 let gitUrl: string;
 let packed: InstalledPackage;
@@ -59,7 +59,8 @@ async function followReadme({ project, command }: InstalledPackage, name: Runtim
   await using up = new UpProcess(join(here, 'quorate-data'), await freePortRange(6), 3, [node, command]);
   const [, leader] = await up.says(/Ready: (m\d) leads/);
   const [, pid = ''] = await up.says(new RegExp(`^  ${leader} .* (\\d+)$`, 'm'));
-  const script = (readme.commands[1] ?? '')
+  const script = readme
+    .block('kill -9 PID')
     .replace('PID', pid)
     .replaceAll('npx quorate', '$& --timeout=120s');
   const environment = { PATH: [dirname(node), process.env['PATH']].join(delimiter) };

@@ -1,19 +1,14 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { stripTypeScriptTypes } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { freePorts } from './harness/free-ports.ts';
+import { Guide } from './harness/guide.ts';
 
 const root = join(import.meta.dirname, '../..');
-
-/** The examples on a page that begin with an import. */
-async function examplesOf(page: string): Promise<readonly string[]> {
-  const text = await readFile(join(root, page), 'utf8');
-  return [...text.matchAll(/```ts\n(import .*?)```/gs)].map(([, example]) => example ?? '');
-}
 
 /** Runs an example, and returns what it prints. It finds the packages as in a project that has installed them. */
 async function run(example: string): Promise<string> {
@@ -31,25 +26,30 @@ async function run(example: string): Promise<string> {
 }
 
 test('the example in the README works', async () => {
-  const example = (await examplesOf('README.md')).find((each) => each.startsWith('import { openMember }'));
-  assert.ok(example !== undefined);
+  const example = new Guide('README.md').block('import { openMember }');
   assert.equal(await run(example), 'hello\n');
 });
 
 test("the client and the server in gRPC's README talk to each other", async () => {
   const [port] = await freePorts(1);
-  const [client = '', server = ''] = await examplesOf('packages/grpc/README.md');
+  const [client, server] = new Guide('packages/grpc/README.md').blocks('grpc/client', 'grpc/server');
   const both = `${server.replace('8080', String(port))}${client.replaceAll('2379', String(port))}process.exit();`;
   assert.equal(await run(both), '<Buffer >\n');
 });
 
 test('the example for tests passes', async () => {
-  const [example = ''] = await examplesOf('docs/testing-your-code.md');
+  const example = new Guide('docs/testing-your-code.md').block('withTestCluster');
   assert.match(await run(example), /pass 1\n/);
 });
 
 test('the examples for the adapters work', async () => {
-  const examples = await examplesOf('packages/adapters/README.md');
+  const examples = new Guide('packages/adapters/README.md').blocks(
+    'openMember',
+    'quorate/keyv',
+    'quorate/unstorage',
+    'quorate/express-session',
+    'quorate/node-cron',
+  );
   const program = [
     "const [app, secret, makeReport] = [{ use: () => undefined }, 'secret', () => undefined];",
     ...examples,

@@ -11,7 +11,7 @@ import { freePorts } from '../../system/harness/free-ports.ts';
 import { TestCluster } from '../../system/harness/test-cluster.ts';
 
 /** `.ci/run` installs Kubernetes here. */
-const programs = join(import.meta.dirname, '../../../node_modules/.cache/kubernetes/bin');
+export const programs = join(import.meta.dirname, '../../../node_modules/.cache/kubernetes/bin');
 
 /** A value for `skip` of tests that need Kubernetes: false if it is installed, else a reason. */
 export const missingKubernetes: string | false = existsSync(join(programs, 'kube-apiserver'))

@@ -1,47 +1,39 @@
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { RunningCommand } from '../../compatibility/harness/running-command.ts';
+import { codeBlockWith } from './code-blocks.ts';
 import { type CommandResult, runCommand } from './command.ts';
 
 const root = join(import.meta.dirname, '../../..');
 
-/** A guide that a test follows: its blocks marked `sh` are what readers type. */
+/**
+ * A guide that a test follows. `every-block.test.ts` reads from the tests which blocks they take, so give `block` and
+ * `blocks` plain literals, and name the page before them.
+ */
 export class Guide {
-  /** In the order of the page. */
-  readonly commands: readonly string[];
-  /** The programs of the page, which begin with an import. */
-  readonly programs: readonly string[];
-  readonly #text: string;
+  readonly #page: string;
   readonly #directory: string;
+  readonly #ports: Readonly<Record<string, number>>;
   readonly #environment = {
     PATH: [join(root, 'node_modules/.bin'), process.env['PATH']].join(delimiter),
     QUORATE_ENDPOINTS: '',
   };
 
-  private constructor(text: string, directory: string) {
-    this.commands = blocksOf(text, 'sh');
-    this.programs = blocksOf(text, 'ts').filter((block) => block.startsWith('import '));
-    this.#text = text;
-    this.#directory = directory;
-  }
-
   /** `ports` replaces those of the page, which may be in use. The commands run in `directory`. */
-  static async open(
-    page: string,
-    directory: string,
-    ports: Readonly<Record<string, number>>,
-  ): Promise<Guide> {
-    const text = await readFile(join(root, page), 'utf8');
-    const withFreePorts = text.replace(/\b\d{4,5}\b/g, (number) => String(ports[number] ?? number));
-    return new Guide(withFreePorts, directory);
+  constructor(page: string, directory = root, ports: Readonly<Record<string, number>> = {}) {
+    this.#page = page;
+    this.#directory = directory;
+    this.#ports = ports;
   }
 
-  /** The blocks marked `js` between a heading and the next one. */
-  scriptsUnder(heading: string): readonly string[] {
-    const section = this.#text.split(/^#{2,} /m).find((each) => each.startsWith(`${heading}\n`));
-    assert.ok(section !== undefined, `the page has no heading "${heading}"`);
-    return blocksOf(section, 'js');
+  /** The code of the one block that contains `text`. */
+  block(text: string): string {
+    const { code } = codeBlockWith(this.#page, text);
+    return code.replace(/\b\d{4,5}\b/g, (number) => String(this.#ports[number] ?? number));
+  }
+
+  blocks<Texts extends readonly string[]>(...texts: Texts): { [Index in keyof Texts]: string } {
+    return texts.map((text) => this.block(text)) as { [Index in keyof Texts]: string };
   }
 
   /** Where `quorate` looks for members if a command does not say it. */
@@ -50,8 +42,7 @@ export class Guide {
   }
 
   /** Runs a command that ends by itself. */
-  async run(command: string | undefined): Promise<CommandResult> {
-    assert.ok(command !== undefined, 'the page has fewer commands');
+  async run(command: string): Promise<CommandResult> {
     const options = { directory: this.#directory, environment: this.#environment };
     // With this variable, Node.js would run no tests.
     const script = `unset NODE_TEST_CONTEXT\n${command}`;
@@ -59,24 +50,18 @@ export class Guide {
   }
 
   /** Runs a command that must succeed, and returns its output. */
-  async succeeds(command: string | undefined): Promise<string> {
+  async succeeds(command: string): Promise<string> {
     const { code, stdout, stderr } = await this.run(command);
     assert.equal(code, 0, `${command}\n${stdout}${stderr}`);
     return stdout;
   }
 
   /** Starts a command that goes on until the result is disposed of. */
-  start(command: string | undefined): RunningCommand {
-    assert.ok(command !== undefined, 'the page has fewer commands');
+  start(command: string): RunningCommand {
     return new RunningCommand(
       'bash',
       ['-c', `cd '${this.#directory}' && exec ${command}`],
       this.#environment,
     );
   }
-}
-
-function blocksOf(text: string, language: string): string[] {
-  const blocks = text.matchAll(new RegExp(`^ *\`\`\`${language}\\n(.*?)^ *\`\`\`$`, 'gms'));
-  return [...blocks].map(([, block = '']) => block);
 }

@@ -1,0 +1,44 @@
+/** Every code block of the guides is run by a test, or is named with the reason why it cannot be. */
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { blocksNotRun } from './harness/blocks-not-run.ts';
+import { codeBlocksOf, codeBlockWith } from './harness/code-blocks.ts';
+
+const root = join(import.meta.dirname, '../..');
+const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+const guides = globSync(['README.md', 'docs/*.md', '{packages,deploy}/*/README.md', 'examples/README.md'], {
+  cwd: root,
+});
+
+/** The blocks that tests take with `Guide`, as PAGE:LINE. A call belongs to the last page that its file has named. */
+function takenByTests(): string[] {
+  const taken: string[] = [];
+  for (const file of globSync('tests/{system,deploy}/*.test.ts', { cwd: root })) {
+    let page = '';
+    for (const [, named, texts = ''] of read(file).matchAll(
+      /'([\w/-]+\.md)'|\.blocks?\(((?:\s*'[^']*',?)+)\s*\)/g,
+    )) {
+      page = named ?? page;
+      for (const [, text = ''] of texts.matchAll(/'([^']*)'/g))
+        taken.push(`${page}:${codeBlockWith(page, text).line}`);
+    }
+  }
+  return taken;
+}
+
+test('every block of the guides is run by a test, or named with a reason', () => {
+  const named = blocksNotRun.map(([page, text]) => `${page}:${codeBlockWith(page, text).line}`);
+  const known = new Set([...takenByTests(), ...named]);
+  const forgotten = guides
+    .flatMap((page) =>
+      codeBlocksOf(page)
+        .filter(({ language }) => language !== 'text')
+        .map(({ line }) => `${page}:${line}`),
+    )
+    .filter((block) => !known.has(block));
+  const remedy =
+    'take it in a test with Guide.block, mark it as text if it is output, or name it in harness/blocks-not-run.ts';
+  assert.deepEqual(forgotten, [], `no test runs ${forgotten.join(', ')}: ${remedy}`);
+});

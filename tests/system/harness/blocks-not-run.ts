@@ -1,0 +1,19 @@
+const needsDocker = 'needs a Docker engine; npm run test:containers takes the same steps';
+const needsRoot = 'needs root; installation.long.test.ts takes the same steps on a private host';
+
+/** The blocks of the guides that no test can run: the page, a text in the block, and the reason. */
+export const blocksNotRun = [
+  ['README.md', 'npm install', 'one-package.long.test.ts takes the same steps with its own paths and ports'],
+  ['deploy/kubernetes/README.md', 'kubectl exec', 'needs a node with a kubelet'],
+  ['docs/containers.md', 'compose down', needsDocker],
+  ['docs/containers.md', 'compose kill', needsDocker],
+  ['docs/containers.md', '--profile five', needsDocker],
+  ['docs/install.md', 'apt install', needsRoot],
+  ['docs/nodejs.md', 'pm2 start', 'needs PM2; nodejs-guide.long.test.ts runs store.mjs without it'],
+  ['docs/operations.md', 'systemctl restart', needsRoot],
+  ['docs/operations.md', 'proxy_pass', 'needs nginx'],
+  ['examples/README.md', 'failover', 'runs until Ctrl-C; example-demos.test.ts runs it with --demo'],
+  ['packages/console/README.md', 'api.call', 'is a part of a page in the browser'],
+  ['packages/playground/README.md', 'npm run playground', 'serves at fixed ports until Ctrl-C'],
+  ['packages/replica/README.md', 'openMember', 'leaves the options to the reader'],
+] as const;
