@@ -164,7 +164,7 @@ export class ClientInterface {
       bodyTimeoutMs,
       memoryMaxBytes: jsonMemoryMaxBytes,
     });
-    const served = { metrics, counts: statistics.health, member, clock, timeoutMaxMs: times.timeoutMaxMs };
+    const served = { ...times, metrics, counts: statistics.health, member, clock, gate: this.#gate };
     const webAccess = new WebAccess(options.webAccess);
     this.#http = new HttpServer(createHttpApi({ ...served, gateway, console, webAccess }), { clock, logger });
     this.#probes = new HttpServer(createHttpApi(served), { clock, logger });

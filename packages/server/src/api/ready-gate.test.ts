@@ -193,6 +193,21 @@ test('a new watch outlasts a short election at a member that is ready, but not a
   assert.equal(late.state, noLeader);
 });
 
+test('a probe does not wait long for a member that is not ready', async () => {
+  const clock = new ManualClock();
+  await using frontend = await TestFrontend.starting(clock);
+  const timeoutsMs: number[] = [];
+  const linearize = frontend.member.linearize.bind(frontend.member);
+  frontend.member.linearize = async (call) => {
+    timeoutsMs.push(call.deadlineMs - clock.monotonicMs());
+    return linearize(call);
+  };
+  await (await fetch(`${frontend.url}/readyz`)).text();
+  frontend.clients.caughtUp();
+  await (await fetch(`${frontend.url}/readyz`)).text();
+  assert.deepEqual(timeoutsMs, [250, 7_000]);
+});
+
 test('only so many wait, and a client that gives up makes room', async () => {
   await using api = await setUp('starts');
   const { clock, member } = api;

@@ -5,15 +5,20 @@ import type { Clock } from '@quorate/replica';
 import { alarmName } from '../api/alarm-name.ts';
 import type { HealthCounts } from '../api/health-counts.ts';
 import type { Member } from '../api/member.ts';
+import type { ReadyGate } from '../api/ready-gate.ts';
 import { type Answer, json, plainText } from './answer.ts';
 
 export type HealthOptions = {
   readonly member: Member;
   readonly clock: Clock;
   readonly counts: HealthCounts;
+  readonly gate: Pick<ReadyGate, 'isClosed'>;
   /** The time that a check waits for a leader, in milliseconds. */
   readonly timeoutMaxMs: number;
 };
+
+/** The time for a linearizable read at a member that is not ready. It may lack a leader for long, and probes are brief. */
+const startingTimeoutMs = 250;
 
 /** Rejects with the problem. */
 type Check = (options: HealthOptions) => Promise<void>;
@@ -99,8 +104,9 @@ async function serializableRead({ member }: HealthOptions): Promise<void> {
 }
 
 async function linearizableRead(options: HealthOptions): Promise<void> {
-  const { member, clock, timeoutMaxMs } = options;
-  await member.linearize({ deadlineMs: clock.monotonicMs() + timeoutMaxMs });
+  const { member, clock, gate, timeoutMaxMs } = options;
+  const timeoutMs = gate.isClosed ? startingTimeoutMs : timeoutMaxMs;
+  await member.linearize({ deadlineMs: clock.monotonicMs() + timeoutMs });
   await serializableRead(options);
 }
 
