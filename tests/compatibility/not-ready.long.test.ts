@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { missingCommand } from '../system/harness/command.ts';
+import { missingCommand, quorateArguments } from '../system/harness/command.ts';
 import { TestCluster } from '../system/harness/test-cluster.ts';
 import { patience } from './harness/etcdctl.ts';
 import { RunningCommand } from './harness/running-command.ts';
@@ -30,6 +30,9 @@ test("etcdctl skips or awaits a starting member, and Quorate's client is told at
   }
   const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
   assert.doesNotMatch(metrics, /^grpc_server_started_total.*grpc_method="(Put|Watch)"/m);
+  const flags = [`--endpoints=${member.endpoint}`, '--timeout=60m'];
+  await using doctor = new RunningCommand(process.execPath, [...quorateArguments, 'doctor', ...flags]);
+  await doctor.prints(/no member leads/);
   await using client = cluster.connect({ endpoints: [member.endpoint] });
   await assert.rejects(client.watch('color', { patienceMs: 0 }).batches().next(), { code: 'no-leader' });
 

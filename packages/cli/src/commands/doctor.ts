@@ -30,7 +30,9 @@ export function addDoctor(program: Command, { context, clients }: CommandParts):
     const { members, alarms } = await clients.use(options, context, async (client) => {
       const located = await locateMembers(client, { signal: context.signal });
       const examined = await Promise.all(located.map((member) => examine(member, call, open)));
-      return { members: examined, alarms: await findAlarms(client, context) };
+      // Listing the alarms needs a leader, and would wait for one until the timeout.
+      const isLeaderless = examined.every(({ status }) => status === null || status.leader === 0n);
+      return { members: examined, alarms: isLeaderless ? null : await findAlarms(client, context) };
     });
     const nameOf = (id: bigint): string =>
       members.find(({ member }) => member.id === id)?.name ?? formatId(id);
