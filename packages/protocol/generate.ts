@@ -19,7 +19,8 @@ export function generate(): ReadonlyMap<string, string> {
   return new Map(files.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-function readDescriptors(): DescriptorSet {
+/** What the .proto files declare. Throws if buf fails. */
+export function readDescriptors(): DescriptorSet {
   const buf = path.join(packageDirectory, '../../node_modules/.bin/buf');
   const parameters = ['build', '--as-file-descriptor-set', '--output', '-#format=json'];
   const run = spawnSync(buf, parameters, {

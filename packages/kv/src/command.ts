@@ -12,6 +12,7 @@ import {
   type SessionStamp,
   type TxnResponse,
 } from '@quorate/protocol';
+import { clusterVersionMax } from './cluster-version.ts';
 import { thisMember } from './this-member.ts';
 import type { StoreError } from './store-error.ts';
 
@@ -39,6 +40,7 @@ export type CommandResponse =
   | { readonly $case: 'closeSession' }
   | { readonly $case: 'advanceSessionClock' }
   | { readonly $case: 'authChange' }
+  | { readonly $case: 'raiseVersion' }
   /** The outcomes of the writes, in their order. */
   | { readonly $case: 'writeBatch'; readonly outcomes: readonly CommandOutcome[] }
   | { readonly $case: 'putMany'; readonly outcomes: readonly PutOutcome[] }
@@ -99,6 +101,11 @@ export function decodeCommand(data: Uint8Array): DecodedCommand {
   const { requestId, body, session, author = null, byMember } = Command.decode(data);
   if (body === undefined) {
     throw new Error('the log holds a command of a kind that this release does not know');
+  }
+  if (body.$case === 'raiseVersion' && body.raiseVersion.version > clusterVersionMax) {
+    throw new Error(
+      `the cluster has version ${body.raiseVersion.version}, and this release understands up to ${clusterVersionMax}: upgrade this member`,
+    );
   }
   return {
     requestId: requestId ?? null,

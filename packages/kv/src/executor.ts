@@ -21,6 +21,7 @@ import { keptAnswerMaxBytes, type SessionTable } from './sessions/session-table.
 import { StoreError } from './store-error.ts';
 import { executeTransaction } from './transaction.ts';
 import { takesSpace, validateCommand } from './validation.ts';
+import type { VersionTable } from './version-table.ts';
 import type { VersionedMap } from './versioned-map.ts';
 import type { WatchHub } from './watch/watch-hub.ts';
 import { checkPut, executeDeleteRange, executePut } from './write.ts';
@@ -32,6 +33,7 @@ export type StoreTables = {
   readonly alarms: AlarmTable;
   readonly sessions: SessionTable;
   readonly auth: AuthTable;
+  readonly versions: VersionTable;
   readonly watches: WatchHub;
 };
 
@@ -62,7 +64,9 @@ export class Executor {
     if (this.#tables.alarms.isRaised(AlarmType.NOSPACE) && takesSpace(body)) throw new StoreError('no-space');
   }
 
-  execute({ body, session, author }: DecodedCommand, execution: Execution): CommandOutcome {
+  execute(command: DecodedCommand, execution: Execution): CommandOutcome {
+    const { body, session, author } = command;
+    this.#tables.versions.note(command);
     if (body.$case === 'putMany') {
       const outcomes = this.#refusesNone(body, author)
         ? this.#putAll(body.putMany)
@@ -164,7 +168,7 @@ export class Executor {
   }
 
   #run(body: CommandBody, term: number, answer: CommandAnswer): CommandResponse {
-    const { map, members, alarms, sessions, auth } = this.#tables;
+    const { map, members, alarms, sessions, auth, versions } = this.#tables;
     switch (body.$case) {
       case 'put':
         checkPut(map, body.put);
@@ -204,6 +208,9 @@ export class Executor {
       case 'authChange':
         if (body.authChange.change !== undefined) executeAuthChange(auth, body.authChange.change);
         return { $case: 'authChange' };
+      case 'raiseVersion':
+        versions.raise(body.raiseVersion.version);
+        return { $case: 'raiseVersion' };
       case 'writeBatch':
       case 'putMany':
         throw new RangeError('a batch contains no other batch');

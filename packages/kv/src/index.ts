@@ -2,6 +2,7 @@ export type { CheckpointOptions } from './checkpoint/index-checkpointer.ts';
 export { thisMember } from './this-member.ts';
 export type { Rights } from './auth/rights.ts';
 export type { Permissions, User } from './auth/user.ts';
+export { clusterVersionMax, firstRaisedVersion, versionOfCommand, versionOfKind } from './cluster-version.ts';
 export * from './command.ts';
 export type { AnswerReceiver } from './command-answer.ts';
 export * from './engine/engine.ts';

@@ -1,15 +1,11 @@
+import { clusterVersionMax } from './cluster-version.ts';
 import type { Fact, PositionedRecord } from './engine/engine.ts';
-import {
-  chunkKinds,
-  factPrefixBytes,
-  recordPrefixBytes,
-  snapshotContentVersion,
-} from './snapshot-encoder.ts';
+import { chunkKinds, factPrefixBytes, recordPrefixBytes } from './snapshot-encoder.ts';
 import { SnapshotError } from './snapshot-error.ts';
 
 /** The content of a chunk. Its bytes are views of the chunk. */
 export type SnapshotPart =
-  | { readonly kind: 'start' }
+  | { readonly kind: 'start'; readonly formatVersion: number }
   | { readonly kind: 'facts'; readonly facts: readonly Fact[] }
   | { readonly kind: 'records'; readonly records: readonly PositionedRecord[] }
   | { readonly kind: 'end' };
@@ -36,9 +32,8 @@ export class SnapshotDecoder {
     switch (input.kind) {
       case chunkKinds.start:
         this.#enter('start', ['start']);
-        checkVersion(input);
         this.#stage = 'facts';
-        return { kind: 'start' };
+        return { kind: 'start', formatVersion: readVersion(input) };
       case chunkKinds.facts: {
         this.#enter('facts', ['facts']);
         const facts = input.all(() => readFact(input));
@@ -89,16 +84,17 @@ export class SnapshotDecoder {
   }
 }
 
-function checkVersion(input: ChunkReader): void {
+function readVersion(input: ChunkReader): number {
   const version = input.view.getUint32(input.take(4), true);
-  if (version > snapshotContentVersion) {
+  if (version > clusterVersionMax) {
     throw new SnapshotError(
       'newer-format',
-      `the snapshot's content has format ${version}, this release knows ${snapshotContentVersion}: upgrade this member first`,
+      `the snapshot's content has format ${version}, this release knows up to ${clusterVersionMax}: upgrade this member first`,
     );
   }
-  if (version !== snapshotContentVersion) throw damaged('it has no valid version');
+  if (version === 0) throw damaged('it has no valid version');
   input.expectEnd();
+  return version;
 }
 
 function readFact(input: ChunkReader): Fact {

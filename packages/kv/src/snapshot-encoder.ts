@@ -1,8 +1,5 @@
 import type { Fact, PositionedRecord } from './engine/engine.ts';
 
-/** The version of a snapshot's content (DESIGN.md, "Snapshots"). */
-export const snapshotContentVersion = 1;
-
 /** The kinds of chunks, which their first byte contains. */
 export const chunkKinds = { start: 1, facts: 2, records: 3, end: 4 } as const;
 
@@ -19,11 +16,12 @@ const chunkTargetBytes = 64 * 1024;
  * same content gives the same chunks. Each step of the iteration encodes one.
  */
 export function* encodeSnapshot(
+  formatVersion: number,
   facts: Iterable<Fact>,
   records: Iterable<PositionedRecord>,
 ): Iterable<Uint8Array> {
   const counts = { facts: 0, records: 0 };
-  yield startChunk();
+  yield startChunk(formatVersion);
   yield* factChunks(facts, counts);
   yield* recordChunks(records, counts);
   yield endChunk(counts);
@@ -69,10 +67,11 @@ export function* recordChunks(
   if (!chunk.isEmpty) yield chunk.take();
 }
 
-export function startChunk(): Uint8Array {
+/** `formatVersion` is that of the state, so that a release that is too old refuses the snapshot before it changes anything. */
+export function startChunk(formatVersion: number): Uint8Array {
   const bytes = new Uint8Array(5);
   bytes[0] = chunkKinds.start;
-  new DataView(bytes.buffer).setUint32(1, snapshotContentVersion, true);
+  new DataView(bytes.buffer).setUint32(1, formatVersion, true);
   return bytes;
 }
 

@@ -45,6 +45,7 @@ test('a summary has the numbers of keys, records and leases, and the position in
     appliedTerm: 1,
     revision,
     compactedRevision: 0,
+    formatVersion: 1,
     keys: 16,
     records: 66,
     leases: 1,

@@ -8,7 +8,7 @@ import { decodeState, encodeState, type StoreState } from './store-state.ts';
 /** The figures of a snapshot's content. */
 export type SnapshotSummary = Pick<
   StoreState,
-  'appliedIndex' | 'appliedTerm' | 'revision' | 'compactedRevision'
+  'formatVersion' | 'appliedIndex' | 'appliedTerm' | 'revision' | 'compactedRevision'
 > & {
   /** The number of keys at its revision. */
   readonly keys: number;
@@ -40,9 +40,10 @@ export async function summarizeSnapshot(content: AsyncIterable<Uint8Array>): Pro
       live.note(found);
     },
   });
-  const { appliedIndex, appliedTerm, revision, compactedRevision } = decodeState(facts);
+  const { formatVersion, appliedIndex, appliedTerm, revision, compactedRevision } = decodeState(facts);
   const leases = facts.filter(({ name }) => name.startsWith('lease/')).length;
-  return { appliedIndex, appliedTerm, revision, compactedRevision, keys: live.count, records, leases };
+  const keys = live.count;
+  return { formatVersion, appliedIndex, appliedTerm, revision, compactedRevision, keys, records, leases };
 }
 
 /**
@@ -56,10 +57,11 @@ export async function* restoredContent(
   const kept = restoration.markCompacted ? await findLiveKeys(open()) : null;
   const counts: EncodedCounts = { facts: 0, records: 0 };
   const decoder = new SnapshotDecoder();
-  yield startChunk();
   for await (const chunk of open()) {
     const part = decoder.decode(chunk);
-    if (part.kind === 'facts') {
+    if (part.kind === 'start') {
+      yield startChunk(part.formatVersion);
+    } else if (part.kind === 'facts') {
       yield* factChunks(restoredFacts(part.facts, restoration), counts);
     } else if (part.kind === 'records') {
       yield* recordChunks(kept === null ? part.records : kept.filter(part.records), counts);

@@ -68,7 +68,7 @@ export class StoreSnapshot {
    * Pause between steps to let other work run. Each call returns the same chunks.
    */
   chunks(): Iterable<Uint8Array> {
-    return encodeSnapshot(this.#facts(), this.#records());
+    return encodeSnapshot(this.#state.formatVersion, this.#facts(), this.#records());
   }
 
   /**
@@ -87,7 +87,7 @@ export class StoreSnapshot {
   async *#stream(facts: readonly Fact[]): AsyncGenerator<Uint8Array, void> {
     if (this.isComplete) this.#startThread();
     const counts: EncodedCounts = { facts: 0, records: 0 };
-    yield startChunk();
+    yield startChunk(this.#state.formatVersion);
     yield* factChunks(facts, counts);
     let next = 1;
     if (this.#thread !== null) {

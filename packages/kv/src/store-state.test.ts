@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { clusterVersionMax } from './cluster-version.ts';
 import { EngineError } from './engine/engine-error.ts';
 import { decodeState, encodeState, initialState, type StoreState } from './store-state.ts';
 
 const state: StoreState = {
+  formatVersion: clusterVersionMax,
   appliedIndex: Number.MAX_SAFE_INTEGER,
   appliedTerm: 2,
   revision: 3,
@@ -25,7 +27,7 @@ test('a state that is invalid or has a later format causes a clear error', () =>
   };
   const hasCode = (code: string) => (error: unknown) => error instanceof EngineError && error.code === code;
   assert.throws(
-    changed((view) => view.setUint32(0, 2, true)),
+    changed((view) => view.setUint32(0, clusterVersionMax + 1, true)),
     hasCode('newer-format'),
   );
   assert.throws(

@@ -1,8 +1,11 @@
+import { clusterVersionMax } from './cluster-version.ts';
 import type { Fact } from './engine/engine.ts';
 import { EngineError } from './engine/engine-error.ts';
 
 /** The counters of a store, which are committed with every batch. */
 export type StoreState = {
+  /** The cluster version if that was raised, and `firstFormatVersion` before. */
+  readonly formatVersion: number;
   /** The log index of the last applied entry. */
   readonly appliedIndex: number;
   readonly appliedTerm: number;
@@ -14,7 +17,11 @@ export type StoreState = {
   readonly nextPosition: number;
 };
 
+/** The format that every release reads. */
+export const firstFormatVersion: number = 1;
+
 export const initialState: StoreState = {
+  formatVersion: firstFormatVersion,
   appliedIndex: 0,
   appliedTerm: 0,
   revision: 1,
@@ -25,14 +32,13 @@ export const initialState: StoreState = {
 
 /** The fact that holds the state. A store without it is empty. */
 export const stateFactName = 'state';
-const formatVersion = 1;
 const contentBytes = 4 + 6 * 8;
 
 /** Encodes the state as a fact: the format version (32 bits), then six counters as doubles, all little-endian. */
 export function encodeState(state: StoreState): Fact {
   const content = new Uint8Array(contentBytes);
   const view = new DataView(content.buffer);
-  view.setUint32(0, formatVersion, true);
+  view.setUint32(0, state.formatVersion, true);
   view.setFloat64(4, state.appliedIndex, true);
   view.setFloat64(12, state.appliedTerm, true);
   view.setFloat64(20, state.revision, true);
@@ -50,13 +56,13 @@ export function decodeState(facts: readonly Fact[]): StoreState {
   }
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
   const version = content.length >= 4 ? view.getUint32(0, true) : 0;
-  if (version > formatVersion) {
+  if (version > clusterVersionMax) {
     throw new EngineError(
       'newer-format',
-      `the store has format ${version}, this release knows ${formatVersion}`,
+      `the store has format ${version}, this release knows up to ${clusterVersionMax}: start the member with the release that wrote it, or a newer one`,
     );
   }
-  if (version !== formatVersion || content.length !== contentBytes) {
+  if (version < firstFormatVersion || content.length !== contentBytes) {
     throw new EngineError('damaged', 'the state of the store is invalid');
   }
   const counter = (offset: number): number => {
@@ -67,6 +73,7 @@ export function decodeState(facts: readonly Fact[]): StoreState {
     return value;
   };
   return {
+    formatVersion: version,
     appliedIndex: counter(4),
     appliedTerm: counter(12),
     revision: counter(20),

@@ -31,6 +31,7 @@ import type { ApplyResult, StoreEntry } from './store-entry.ts';
 import { defaultStoreOptions, type StoreOptions } from './store-options.ts';
 import { decodeState, encodeState, initialState } from './store-state.ts';
 import { limitOperations } from './validation.ts';
+import { VersionTable } from './version-table.ts';
 import { VersionedMap } from './versioned-map.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 import type { WatchStream } from './watch/watch-stream.ts';
@@ -62,6 +63,7 @@ export class Store {
   #members = new MemberAttributesTable();
   readonly #alarmTable = new AlarmTable();
   readonly #authTable = new AuthTable();
+  readonly #versions = new VersionTable();
   #compactor: Compactor;
   #historyMeter: HistoryMeter | null = null;
   #checkpointer: IndexCheckpointer;
@@ -133,6 +135,7 @@ export class Store {
     this.#members = new MemberAttributesTable();
     this.#members.restore(facts);
     this.#alarmTable.restore(facts);
+    this.#versions.restore(facts);
     this.#sessionTable = new SessionTable();
     this.#sessionTable.restore(facts);
     // While a snapshot is installed, the present users and permissions stay in force.
@@ -151,6 +154,7 @@ export class Store {
       alarms: this.#alarmTable,
       sessions: this.#sessionTable,
       auth: this.#authTable,
+      versions: this.#versions,
       watches: this.#watchHub,
     });
   }
@@ -289,6 +293,11 @@ export class Store {
   /** The users, the roles and what they may do, which change with later entries. */
   get auth(): StoreAuth {
     return this.#authTable;
+  }
+
+  /** The cluster version, and the format that follows from it. */
+  get versions(): Pick<VersionTable, 'clusterVersion' | 'formatVersion'> {
+    return this.#versions;
   }
 
   /** The attributes of the members, by id. */
@@ -527,6 +536,7 @@ export class Store {
 
   #commit(): void {
     const state = encodeState({
+      formatVersion: this.#versions.formatVersion,
       appliedIndex: this.#applied.index,
       appliedTerm: this.#applied.term,
       revision: this.#map.revision,
@@ -534,29 +544,15 @@ export class Store {
       removedRevision: this.#compactor.removedRevision,
       nextPosition: this.#map.nextPosition,
     });
-    const leases = this.#map.leases.takeFacts();
-    const sessions = this.#sessionTable.takeFacts();
-    const auth = this.#authTable.takeFacts();
     this.#checkpointer.removingDeletion(this.#compactor.lastRemovedDeletion);
-    const checkpoint = this.#checkpointer.takeFacts(this.#map, this.#applied.index);
+    const changes = [this.#map.leases, this.#sessionTable, this.#authTable].map((table) => table.takeFacts());
+    changes.push(this.#checkpointer.takeFacts(this.#map, this.#applied.index));
+    const facts = changes.flatMap((change) => change.facts);
     this.#engine.commit({
       records: this.#map.takeRecords(),
       removedPositions: this.#removedPositions,
-      facts: [
-        ...this.#members.takeFacts(),
-        ...this.#alarmTable.takeFacts(),
-        ...leases.facts,
-        ...sessions.facts,
-        ...auth.facts,
-        ...checkpoint.facts,
-        state,
-      ],
-      removedFacts: [
-        ...leases.removedFacts,
-        ...sessions.removedFacts,
-        ...auth.removedFacts,
-        ...checkpoint.removedFacts,
-      ],
+      facts: [...this.#members.takeFacts(), ...this.#alarmTable.takeFacts(), ...facts, state],
+      removedFacts: changes.flatMap((change) => change.removedFacts),
     });
     this.#removedPositions = [];
     this.#uncommittedEntries = 0;

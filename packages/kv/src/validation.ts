@@ -52,6 +52,7 @@ export function validateCommand(body: CommandBody): void {
     case 'closeSession':
     case 'advanceSessionClock':
     case 'authChange':
+    case 'raiseVersion':
     // The writes of a batch are refused one by one.
     case 'writeBatch':
       return;
@@ -77,6 +78,7 @@ export function takesSpace(body: CommandBody): boolean {
     case 'closeSession':
     case 'advanceSessionClock':
     case 'authChange':
+    case 'raiseVersion':
     case 'writeBatch':
     case 'alarm':
       return false;

@@ -37,6 +37,8 @@ export { FastWrites, type Recording } from './nilext/fast-writes.ts';
 export { isStateDamage, type MemberData } from './member-data.ts';
 export { type MemberOptions, openMember } from './open-member.ts';
 export { type SessionDriver, SessionService } from './sessions/session-service.ts';
+export { defaultVersionPolicy, type VersionPolicy } from './options/version-policy.ts';
+export type { MemberVersion } from './version/member-versions.ts';
 export type { Replica } from './replica.ts';
 export { foundLog } from './opening/restore-core.ts';
 export { logHolds } from './opening/load-snapshot.ts';

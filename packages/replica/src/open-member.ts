@@ -11,6 +11,7 @@ export type MemberOptions = MemberDataOptions &
   Pick<
     ReplicaOptions,
     | 'version'
+    | 'versionPolicy'
     | 'raft'
     | 'tickMs'
     | 'clock'

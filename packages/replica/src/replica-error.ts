@@ -18,6 +18,8 @@
  * - `not-a-learner`, `learner-not-in-sync`: the member cannot be promoted, or not yet.
  * - `too-many-learners`, `too-many-members`: the cluster has reached its limit.
  * - `not-enough-started-members`, `unhealthy-cluster`: after the change no majority of the voters would run.
+ * - `cluster-version-too-low`: the command needs a higher cluster version. It has no effect.
+ * - `cannot-raise-version`: a member is too old for a higher cluster version, or does not answer.
  * - `learner`: a learner does not serve this request.
  * - `removed`: the member was removed from its cluster and must not run.
  * - `data-lost`: the member has run before, and its data is gone. It must not run with the same id.
@@ -44,6 +46,8 @@ export const replicaErrorCodes = [
   'too-many-members',
   'not-enough-started-members',
   'unhealthy-cluster',
+  'cluster-version-too-low',
+  'cannot-raise-version',
   'learner',
   'removed',
   'data-lost',

@@ -24,6 +24,7 @@ import type { ReadTurns } from './reads/read-turns.ts';
 import { Reports, type ReportSource } from './reports/reports.ts';
 import { SessionService } from './sessions/session-service.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
+import { ClusterVersion } from './version/cluster-version.ts';
 
 /** One member of a cluster. It combines the driver with the features. */
 export class Replica {
@@ -42,6 +43,8 @@ export class Replica {
   readonly directory: DataDirectory;
   /** One-round-trip writes. */
   readonly fastWrites: FastWrites;
+  /** Which commands the log may have. */
+  readonly clusterVersion: ClusterVersion;
   readonly #driver: Driver;
   readonly #membership: Membership;
   readonly #leadership: Leadership;
@@ -89,6 +92,7 @@ export class Replica {
     this.leases = new LeaseService(driver);
     this.sessions = new SessionService(driver);
     this.fastWrites = new FastWrites(driver, durabilityLog);
+    this.clusterVersion = new ClusterVersion(driver);
     driver.add(snapshots);
     driver.add(this.#leadership);
     const compaction = options.limits.compactsAtQuota === false ? null : new QuotaCompaction(driver);
@@ -100,6 +104,7 @@ export class Replica {
     driver.add(this.sessions);
     driver.add(this.fastWrites);
     driver.add(this.#reports);
+    driver.add(this.clusterVersion);
   }
 
   /** See `Driver.propose`. */

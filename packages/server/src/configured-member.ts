@@ -1,5 +1,5 @@
 import { totalmem } from 'node:os';
-import { Store } from '@quorate/kv';
+import { firstRaisedVersion, Store } from '@quorate/kv';
 import { type Configuration, productionRaftOptions, toMemberId } from '@quorate/raft';
 import {
   type Clock,
@@ -147,6 +147,10 @@ function connect(
       self: directory.identity.memberId,
       peerUrl: initialAdvertisePeerUrls[0] ?? '',
       isUnpublished: () => directory.identity.unpublished === true,
+      requiredVersion: () => {
+        const version = Math.max(store.versions.formatVersion, directory.formatVersion);
+        return version >= firstRaisedVersion ? version : 0;
+      },
     },
     links,
     events,

@@ -197,7 +197,10 @@ function publish(
     clock,
     logger,
     timeoutMs: requestTimeoutMs(configuration),
-    beforePublishing: async (call) => markPublished(replica.directory, replica, call),
+    beforePublishing: async (call) => {
+      await replica.clusterVersion.raiseIfNew(call);
+      await markPublished(replica.directory, replica, call);
+    },
     ready: () => {
       clients.caughtUp();
       announceReady(listening, logger);

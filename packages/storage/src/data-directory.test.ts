@@ -99,6 +99,7 @@ describe('a data directory', () => {
     assert.equal(first.stateDirectory, `${dataPath}/state`);
     assert.deepEqual(JSON.parse(new TextDecoder().decode(disk.peek(`${dataPath}/identity.json`))), {
       formatVersion: 2,
+      createdWith: 3,
       clusterId: 'c1',
       memberId: 'a1',
       name: 'alpha',
@@ -226,12 +227,23 @@ describe('a data directory', () => {
 
   test('of a newer format is refused', async () => {
     const disk = await usedDisk(0);
-    const newer = JSON.stringify({ formatVersion: 3, anything: [] });
+    const newer = JSON.stringify({ formatVersion: 4, anything: [] });
     disk.truncate(`${dataPath}/identity.json`, 0);
     disk.poke(`${dataPath}/identity.json`, 0, new TextEncoder().encode(newer));
     const error = await refusal(disk);
     assert.equal(error.code, 'newer-format');
-    assert.match(error.message, /format version 3, and this version of Quorate reads up to 2/);
+    assert.match(error.message, /format version 4, and this version of Quorate reads up to 3/);
+  });
+
+  test('keeps a raised format and a changed identity that are written at the same time', async () => {
+    const disk = await usedDisk(0);
+    const directory = await openOn(disk);
+    const changed = { ...identity, token: 'other' };
+    await Promise.all([directory.raiseFormat(3), directory.changeIdentity(changed)]);
+    await directory.close();
+    const again = await openOn(disk);
+    assert.deepEqual([again.formatVersion, again.createdWith, again.identity], [3, 3, changed]);
+    await again.close();
   });
 
   test('of the previous format is opened and marked with the current format, despite a crash at any point', async () => {

@@ -1,5 +1,14 @@
+import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
-import { type Identity, identityPath, readIdentity, writeIdentity } from './identity-file.ts';
+import {
+  commonFormatVersion,
+  formatVersionMax,
+  type Identity,
+  type IdentityFile,
+  identityPath,
+  readIdentity,
+  writeIdentity,
+} from './identity-file.ts';
 import type { FileLock, FileSystem } from './file-system.ts';
 import { parseSegmentName, removeIfPresent } from './segment.ts';
 import { damaged, diskErrorCode, StorageError, toStorageError } from './storage-error.ts';
@@ -43,18 +52,20 @@ export class DataDirectory {
   readonly isNew: boolean;
   readonly #fileSystem: FileSystem;
   readonly #lock: FileLock;
-  #identity: Identity;
+  #file: IdentityFile;
+  /** Settles when the identity file is not being written. */
+  #writing: Promise<unknown> = Promise.resolve();
 
   private constructor(
     fileSystem: FileSystem,
     path: string,
-    identity: Identity,
+    file: IdentityFile,
     isNew: boolean,
     lock: FileLock,
   ) {
     this.#fileSystem = fileSystem;
     this.path = path;
-    this.#identity = identity;
+    this.#file = file;
     this.isNew = isNew;
     this.#lock = lock;
   }
@@ -84,18 +95,18 @@ export class DataDirectory {
           : options.identity;
       if (found === null) {
         await initialise({ ...options, path, identity });
-        return new DataDirectory(fileSystem, path, identity, true, lock);
+        return new DataDirectory(fileSystem, path, newFile(identity), true, lock);
       }
       checkIdentity(found.identity, identity, path);
       await checkLogExists(fileSystem, path);
-      // From now on this release may write files that an older release cannot read, so the older release must refuse
-      // the directory.
-      if (found.isOlderFormat) await writeIdentity(fileSystem, path, found.identity);
+      // This release writes files that format 1 does not have.
+      const file = { ...found, formatVersion: Math.max(found.formatVersion, commonFormatVersion) };
+      if (file.formatVersion !== found.formatVersion) await writeIdentity(fileSystem, path, file);
       // The process that wrote the identity may have crashed before the file's name was durable.
       await fileSystem.syncDirectory(path).catch((error: unknown) => {
         throw toStorageError(error, 'opening', path);
       });
-      return new DataDirectory(fileSystem, path, found.identity, false, lock);
+      return new DataDirectory(fileSystem, path, file, false, lock);
     } catch (error) {
       await lock.release();
       throw error;
@@ -103,15 +114,16 @@ export class DataDirectory {
   }
 
   /**
-   * Creates a directory with content. `fill` writes the log and the snapshots. The identity is written after that, so
-   * that no member starts on an incomplete directory. The directory must be missing or empty.
+   * Creates a directory with content. `fill` writes the log and the snapshots, and may resolve with the format version
+   * that they need. The identity is written after that, so that no member starts on an incomplete directory. The
+   * directory must be missing or empty.
    *
    * Rejects with `not-empty`, with the error of `fill`, or as `open` does. It then tries to remove all files, so that
    * the caller may try again.
    */
   static async create(
     options: Pick<DataDirectoryOptions, 'fileSystem' | 'path'> & { readonly identity: Identity },
-    fill: (parts: NewDirectory) => Promise<void>,
+    fill: (parts: NewDirectory) => Promise<number | void>,
   ): Promise<void> {
     const { fileSystem, identity } = options;
     const path = withoutLastSlashes(options.path);
@@ -124,8 +136,8 @@ export class DataDirectory {
       for (const directory of directories) await createDirectories(fileSystem, directory);
       await syncWithParents(fileSystem, path);
       try {
-        await fill(parts);
-        await writeIdentity(fileSystem, path, identity);
+        const formatVersion = Math.max((await fill(parts)) ?? 0, commonFormatVersion);
+        await writeIdentity(fileSystem, path, { ...newFile(identity), formatVersion });
       } catch (error) {
         for (const directory of directories) await removeFiles(fileSystem, directory);
         throw error;
@@ -151,7 +163,17 @@ export class DataDirectory {
 
   /** The member that owns the directory, with the name that it had when the directory was created. */
   get identity(): Identity {
-    return this.#identity;
+    return this.#file.identity;
+  }
+
+  /** Releases that know only lower formats refuse the directory. */
+  get formatVersion(): number {
+    return this.#file.formatVersion;
+  }
+
+  /** The newest format that the release which created the directory knew. Null if that was lower than 3. */
+  get createdWith(): number | null {
+    return this.#file.createdWith;
   }
 
   get logDirectory(): string {
@@ -189,14 +211,34 @@ export class DataDirectory {
 
   /** Replaces the identity. It is durable when the promise resolves. */
   async changeIdentity(identity: Identity): Promise<void> {
-    await writeIdentity(this.#fileSystem, this.path, identity);
-    this.#identity = identity;
+    return this.#change({ identity });
+  }
+
+  /** Closes the way back to releases that do not know this format. It is durable when the promise resolves. */
+  async raiseFormat(formatVersion: number): Promise<void> {
+    assert(formatVersion >= this.formatVersion && formatVersion <= formatVersionMax, 'a format only rises');
+    return this.#change({ formatVersion });
+  }
+
+  /** Changes take turns, because they share a temporary file, and each must keep those before it. */
+  async #change(change: Partial<IdentityFile>): Promise<void> {
+    const written = this.#writing.then(async () => {
+      const file = { ...this.#file, ...change };
+      await writeIdentity(this.#fileSystem, this.path, file);
+      this.#file = file;
+    });
+    this.#writing = Promise.allSettled([written]);
+    return written;
   }
 
   /** Releases the lock. Close everything in the directory first. */
   async close(): Promise<void> {
     await this.#lock.release();
   }
+}
+
+function newFile(identity: Identity): IdentityFile {
+  return { identity, formatVersion: commonFormatVersion, createdWith: formatVersionMax };
 }
 
 /** The slash of a root stays: `C:` is not `C:/`, but the current directory on that drive. */
@@ -365,7 +407,7 @@ async function initialise(options: DataDirectoryOptions & { readonly identity: I
   if (log.recovered.lastIndex !== 0 || log.recovered.hardState.term !== 0) {
     throw damaged(identityPath(path), null, 'the file is missing, though the log has entries');
   }
-  await writeIdentity(fileSystem, path, identity);
+  await writeIdentity(fileSystem, path, newFile(identity));
 }
 
 function checkIdentity(found: Identity, expected: Identity, path: string): void {

@@ -25,13 +25,19 @@ export type Identity = {
 
 type JoinedPeer = { readonly id: MemberId; readonly urls: readonly string[] };
 
-/** The format version of the whole data directory. docs/upgrades.md lists the changes. */
-const formatVersion = 2;
+/** The newest format of a data directory. This release opens it and every earlier one. docs/upgrades.md lists them. */
+export const formatVersionMax = 3;
 
-/** The oldest version that this release opens. */
-const oldestFormatVersion = 1;
+/** The format of a directory until its cluster's version is raised. Every release reads it. */
+export const commonFormatVersion = 2;
 
-type FoundIdentity = { readonly identity: Identity; readonly isOlderFormat: boolean };
+/** The content of the identity file. */
+export type IdentityFile = {
+  readonly identity: Identity;
+  readonly formatVersion: number;
+  /** The `formatVersionMax` of the release that created the directory. Null if that was lower than 3. */
+  readonly createdWith: number | null;
+};
 
 /** Every identity file is smaller than this. */
 const fileMaxBytes = 1024 * 1024;
@@ -40,13 +46,14 @@ const fileMaxBytes = 1024 * 1024;
 export async function writeIdentity(
   fileSystem: FileSystem,
   directory: string,
-  identity: Identity,
+  { identity, formatVersion, createdWith }: IdentityFile,
 ): Promise<void> {
   const path = identityPath(directory);
   const temporary = `${path}.tmp`;
   const text = JSON.stringify(
     {
       formatVersion,
+      ...(createdWith === null ? {} : { createdWith }),
       clusterId: identity.clusterId.toString(16),
       memberId: identity.memberId.toString(16),
       name: identity.name,
@@ -77,7 +84,7 @@ export async function writeIdentity(
 }
 
 /** Reads the identity, or resolves to null if there is none. Rejects with `damaged` or `newer-format`. */
-export async function readIdentity(fileSystem: FileSystem, directory: string): Promise<FoundIdentity | null> {
+export async function readIdentity(fileSystem: FileSystem, directory: string): Promise<IdentityFile | null> {
   const path = identityPath(directory);
   const text = await readText(fileSystem, path);
   return text === null ? null : parseIdentity(text, path);
@@ -103,16 +110,19 @@ async function readText(fileSystem: FileSystem, path: string): Promise<string | 
   }
 }
 
-function parseIdentity(text: string, path: string): FoundIdentity {
+function parseIdentity(text: string, path: string): IdentityFile {
   const fields = parseFields(text, path);
   const version = fields['formatVersion'];
-  if (typeof version === 'number' && version > formatVersion) {
-    throw newerFormat(path, version, formatVersion);
+  if (typeof version === 'number' && version > formatVersionMax) {
+    throw newerFormat(path, version, formatVersionMax);
   }
-  if (typeof version !== 'number' || version < oldestFormatVersion || !Number.isInteger(version)) {
+  if (typeof version !== 'number' || version < 1 || !Number.isInteger(version)) {
     throw damaged(path, null, 'it has no valid formatVersion');
   }
-  const { name, token, joinedAt, joinedPeers, unpublished } = fields;
+  const { name, token, joinedAt, joinedPeers, unpublished, createdWith = null } = fields;
+  if (createdWith !== null && typeof createdWith !== 'number') {
+    throw damaged(path, null, 'its createdWith is no number');
+  }
   if (typeof name !== 'string') throw damaged(path, null, 'it has no name');
   if (token !== undefined && typeof token !== 'string') throw damaged(path, null, 'its token is no string');
   const identity = {
@@ -124,7 +134,7 @@ function parseIdentity(text: string, path: string): FoundIdentity {
     ...(joinedPeers === undefined ? {} : { joinedPeers: parsePeers(joinedPeers, path) }),
     ...(unpublished === true ? ({ unpublished } as const) : {}),
   };
-  return { identity, isOlderFormat: version < formatVersion };
+  return { identity, formatVersion: version, createdWith };
 }
 
 function parseIndex(value: unknown, path: string): LogIndex {

@@ -2,7 +2,7 @@ export type { LogWrite } from './append-rules.ts';
 export { DataDirectory, type DataDirectoryOptions, type NewDirectory } from './data-directory.ts';
 export type { ConfigurationEntry, TermRun } from './entry-map.ts';
 export type { File, FileLock, FileSystem, LockResult, OpenMode } from './file-system.ts';
-export type { Identity } from './identity-file.ts';
+export { formatVersionMax, type Identity } from './identity-file.ts';
 export { type InspectLogOptions, inspectLog, type LogLine } from './inspect-log.ts';
 export type { TornTail } from './recovery.ts';
 export type { IncomingSnapshot, SnapshotOffer } from './incoming-snapshot.ts';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { crc32 } from 'node:zlib';
+import { clusterVersionMax } from '@quorate/kv';
 import * as wire from '@quorate/protocol/peer';
 import { eventually } from './eventually.ts';
 
@@ -68,6 +69,7 @@ export class FakePeer implements AsyncDisposable {
             to: member.id,
             configurationIndex: 1,
             peerUrl: '',
+            clusterVersionMax,
           }).finish(),
         ),
       );
@@ -122,6 +124,7 @@ export class FakePeer implements AsyncDisposable {
             memberId,
             configurationIndex: 1,
             callerHasRun: false,
+            clusterVersionMax,
           };
           socket.write(encodeFrame('helloReply', wire.HelloReply.encode(reply).finish()));
           this.#greeted += 1;

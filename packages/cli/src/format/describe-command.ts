@@ -52,6 +52,8 @@ export function describeCommand(command: Command | null): string {
       return `${body.writeBatch.writes.length} writes: ${describeWrites(body.writeBatch.writes)}`;
     case 'putMany':
       return `${body.putMany.keys.length} writes: ${describeWrites(batchedWritesOf(body.putMany))}`;
+    case 'raiseVersion':
+      return `raise the cluster version to ${body.raiseVersion.version}`;
     case 'alarm':
       return describeAlarm(body.alarm);
     case undefined:

@@ -65,6 +65,7 @@ function permitsCommand(rights: Rights, leases: Leases, body: CommandBody): bool
     case 'publishMember':
     case 'leaseCheckpoint':
     case 'advanceSessionClock':
+    case 'raiseVersion':
       return rights.mayAdminister;
     // Every user may have leases and sessions. The writes of a batch are checked one by one.
     case 'leaseGrant':

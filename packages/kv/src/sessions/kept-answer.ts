@@ -67,6 +67,7 @@ function toWire(outcome: CommandOutcome): WireOutcome | undefined {
     case 'openSession':
     case 'closeSession':
     case 'advanceSessionClock':
+    case 'raiseVersion':
     case 'writeBatch':
     case 'putMany':
       return undefined;

@@ -60,6 +60,8 @@ export class Driver {
   readonly #features: Feature[] = [];
   /** Those that may have to settle something before a read. */
   readonly #settling: Feature[] = [];
+  /** Those that may have to prepare something before a write. */
+  readonly #preparing: Feature[] = [];
   /** Those that may hold a write. */
   readonly #holding: Feature[] = [];
   readonly #requests: ClientRequests;
@@ -138,6 +140,7 @@ export class Driver {
   add(feature: Feature): void {
     this.#features.push(feature);
     if (feature.settles !== undefined) this.#settling.push(feature);
+    if (feature.prepares !== undefined) this.#preparing.push(feature);
     if (feature.holds !== undefined) this.#holding.push(feature);
   }
 
@@ -329,6 +332,10 @@ export class Driver {
     isUpToDate = false,
   ): Promise<CommandResponse> {
     try {
+      for (const feature of this.#preparing) {
+        const prepared = feature.prepares?.(body, call) ?? null;
+        if (prepared !== null) return prepared.then(() => this.#submit(body, call, repeats, isUpToDate));
+      }
       this.#validate(body, call);
       const weighing = this.store.reads.weigh(body);
       if (weighing === null) return this.#write(body, call, repeats, 0);
@@ -387,9 +394,6 @@ export class Driver {
     // The peer does not send its deadline, and gives up by itself.
     const call = { deadlineMs: this.clock.monotonicMs() + 5 * this.electionTimeoutMs };
     this.checkCall(call);
-    if (request.type === 'ping') {
-      return { type: 'ping', wallMs: Math.floor(this.clock.wallMs()), version: this.options.version };
-    }
     for (const { answers } of this.#features) {
       const answer = answers?.[request.type] as
         | ((request: Request, from: MemberId, call: Call) => Promise<PeerResponse>)

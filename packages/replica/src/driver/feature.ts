@@ -8,12 +8,14 @@ export type ReadKeys = (() => readonly KeyRange[]) | 'everything';
 
 /**
  * A part of a member that the driver does not know. It is created with the driver, added to it, and implements the
- * hooks that it needs. All hooks except `close` are synchronous. All except `admit`, `holds`, `stop` and `close` are
+ * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `admit`, `holds`, `stop` and `close` are
  * called within a turn.
  */
 export interface Feature {
   /** The handlers of peers' requests, by type. A rejection becomes a refusal with the error's code. */
   readonly answers?: PeerAnswers;
+  /** Something that must happen before this command is proposed, or null. Rejects if it must not be proposed. */
+  prepares?(body: CommandBody, call: Call): Promise<void> | null;
   /** Throws if a client's command of this size must not be proposed now. */
   admit?(body: CommandBody, bytes: number): void;
   /** Whether a write of this size must wait. The feature then releases or refuses it in `Driver.writes`. */

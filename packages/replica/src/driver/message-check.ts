@@ -54,6 +54,7 @@ export class MessageCheck {
         for (const { data } of message.proposals) {
           const { requestId, body } = decodeCommand(data);
           if (requestId?.member !== message.from) return 'it has a command with the id of another member';
+          if (body.$case === 'raiseVersion') return 'it raises the cluster version, which only a leader may';
           validateCommand(body);
         }
       }

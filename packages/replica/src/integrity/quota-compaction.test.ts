@@ -30,7 +30,9 @@ class World implements AsyncDisposable {
   static async start(options: Partial<ReplicaClusterOptions> = {}): Promise<World> {
     const ownLimits = { ...limits, ...options.limits };
     const cluster = await ReplicaCluster.start({ members: 3, ...options, limits: ownLimits });
-    await cluster.awaitLeader();
+    const leader = await cluster.awaitLeader();
+    await cluster.clock.finish(leader.clusterVersion.raise({ deadlineMs: Infinity }));
+    await cluster.clock.advance(10);
     return new World(cluster, ownLimits);
   }
 

@@ -7,6 +7,7 @@ import type { MembershipLimits } from '../peers/membership-change.ts';
 import type { Peer, PeerEvents, PeerTransport } from '../peers/peer-transport.ts';
 import type { Clock, Logger, Random } from '../ports.ts';
 import type { SnapshotOptions } from './snapshot-options.ts';
+import type { VersionPolicy } from './version-policy.ts';
 
 /** The parts of a member. `openMember` assembles them. */
 export type ReplicaOptions = {
@@ -16,6 +17,8 @@ export type ReplicaOptions = {
   readonly clusterId: bigint;
   /** The version of this release. Peers can ask for it. */
   readonly version: string;
+  /** Default: `defaultVersionPolicy`. */
+  readonly versionPolicy?: VersionPolicy;
   /** The settings of the core, except those that the replica provides. */
   readonly raft: Omit<RaftOptions, 'id' | 'random' | 'electionTimeoutMs'>;
   /** Milliseconds between ticks. */

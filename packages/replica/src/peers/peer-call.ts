@@ -6,7 +6,7 @@ import type { MembershipChange, MembershipOutcome } from './membership-change.ts
 /**
  * Requests between members that are not part of the consensus protocol.
  *
- * - `ping`: asks for the peer's time and release.
+ * - `ping`: asks for the peer's time, its release, and the cluster version that it understands.
  * - `snapshot-open`: asks the peer to keep a snapshot of this entry or a later one. It may have to write one first.
  *   With `takesDraft` it offers the part that is written so far.
  * - `snapshot-read`: reads a chunk of an opened snapshot. The response has exactly `maxBytes` bytes, unless the file
@@ -14,6 +14,7 @@ import type { MembershipChange, MembershipOutcome } from './membership-change.ts
  * - `digest`: asks for the checksum of the records at these positions, if the store is compacted at this revision.
  * - `change-membership`: asks the leader for a change. Any other member refuses with `not-leader`, without effect.
  * - `transfer-leadership`: asks the leader to hand leadership over to a voter. Any other member refuses with `not-leader`.
+ * - `raise-version`: asks the leader to raise the cluster version. Any other member refuses with `not-leader`.
  * - `renew-lease`: asks the leader to renew a lease. Can be repeated without harm.
  * - `lease-remaining`: asks the leader for the remaining time of a lease.
  * - `lease-times`: the same for several leases. See `LeaseQuestion`.
@@ -41,6 +42,7 @@ export type PeerRequest =
     }
   | { readonly type: 'change-membership'; readonly changes: readonly MembershipChange[] }
   | { readonly type: 'transfer-leadership'; readonly to: MemberId }
+  | { readonly type: 'raise-version'; readonly onlyIfNew: boolean }
   | { readonly type: 'renew-lease'; readonly id: bigint }
   | { readonly type: 'lease-remaining'; readonly id: bigint }
   | ({ readonly type: 'lease-times' } & LeaseQuestion)
@@ -75,6 +77,10 @@ export type PeerResponse =
       /** Milliseconds since 1970 on the peer's clock. */
       readonly wallMs: number;
       readonly version: string;
+      /** The highest cluster version that the peer understands. Absent if its release announces none. */
+      readonly clusterVersionMax?: number | undefined;
+      /** Whether the peer forbids the leader to raise the cluster version by itself. */
+      readonly holdsClusterVersion?: boolean | undefined;
     }
   | ({ readonly type: 'snapshot-open' } & SnapshotOffer)
   | { readonly type: 'snapshot-read'; readonly bytes: Uint8Array }
@@ -85,6 +91,7 @@ export type PeerResponse =
     }
   | { readonly type: 'change-membership'; readonly outcome: MembershipOutcome }
   | { readonly type: 'transfer-leadership' }
+  | { readonly type: 'raise-version' }
   /** The lease's TTL, which starts now. 0 if there is no such lease. */
   | { readonly type: 'renew-lease'; readonly ttlSeconds: number }
   /** Null if there is no such lease. 0 if it has expired and will end soon. */

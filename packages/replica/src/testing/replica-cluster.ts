@@ -26,6 +26,7 @@ import {
   defaultTransferLimits,
   type TransferLimits,
 } from '../options/snapshot-options.ts';
+import { defaultVersionPolicy, type VersionPolicy } from '../options/version-policy.ts';
 import { ManualClock } from './manual-clock.ts';
 import { silentLogger } from './silent-logger.ts';
 
@@ -40,6 +41,8 @@ export type ReplicaClusterOptions = {
   readonly corruptionCheckIntervalMs?: number;
   readonly compaction?: Partial<CompactionPolicy>;
   readonly transfer?: Partial<TransferLimits>;
+  /** By the number of the member. Read at each start. */
+  readonly versionPolicy?: (member: number) => Partial<VersionPolicy>;
 };
 
 const tickMs = 10;
@@ -110,6 +113,7 @@ export class ReplicaCluster implements AsyncDisposable {
       },
       segmentMaxBytes: 65_536,
       version: 'test',
+      versionPolicy: { ...defaultVersionPolicy, ...this.#options.versionPolicy?.(Number(id)) },
       raft: { ...defaults, replication: replicationPreset(replication), ...raft },
       nilext: replication === 'nilext',
       tickMs,

@@ -79,6 +79,8 @@ too-many-learners | failed-precondition | etcdserver: too many learner members i
 too-many-members | failed-precondition | etcdserver: too many members in cluster | none
 not-enough-started-members | failed-precondition | etcdserver: re-configuration failed due to not enough started members | none
 unhealthy-cluster | unavailable | etcdserver: unhealthy cluster | none
+cluster-version-too-low | unimplemented | quorate: the cluster version is too low for this; upgrade all members, then run "quorate cluster-version raise" | none
+cannot-raise-version | failed-precondition | quorate: the cluster version stays, because a member is too old or does not answer | none
 learner | failed-precondition | etcdserver: rpc not supported for learner | none
 removed | unavailable | etcdserver: server stopped | none
 data-lost | unavailable | etcdserver: server stopped | none

@@ -120,6 +120,15 @@ export const replicaErrors: Readonly<Record<ReplicaErrorCode, WireError>> = {
     'etcdserver: re-configuration failed due to not enough started members',
   ),
   'unhealthy-cluster': refused('unavailable', 'etcdserver: unhealthy cluster'),
+  // Clients fall back after this status, as they do with etcd and with earlier releases.
+  'cluster-version-too-low': refused(
+    'unimplemented',
+    'quorate: the cluster version is too low for this; upgrade all members, then run "quorate cluster-version raise"',
+  ),
+  'cannot-raise-version': refused(
+    'failed-precondition',
+    'quorate: the cluster version stays, because a member is too old or does not answer',
+  ),
   learner: refused('failed-precondition', 'etcdserver: rpc not supported for learner'),
   removed: refused('unavailable', 'etcdserver: server stopped'),
   'data-lost': refused('unavailable', 'etcdserver: server stopped'),

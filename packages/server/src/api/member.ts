@@ -19,6 +19,10 @@ export type Member = Pick<
   | 'isIsolated'
   | 'spaceQuotaBytes'
 > & {
+  readonly clusterVersion: Pick<
+    Replica['clusterVersion'],
+    'current' | 'policy' | 'allows' | 'members' | 'raise'
+  >;
   readonly fastWrites: Pick<FastWrites, 'isOffered' | 'record'>;
   readonly store: Pick<
     Store,

@@ -63,6 +63,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredBa
       } finally {
         await log.close();
       }
+      return summary.formatVersion;
     });
     if (summary === null) throw new TypeError('the directory was made without a snapshot');
     return { ...(summary as SnapshotSummary), clusterId };

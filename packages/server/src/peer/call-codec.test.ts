@@ -23,6 +23,7 @@ const requests: readonly PeerRequest[] = [
     ],
   },
   { type: 'transfer-leadership', to: n2 },
+  { type: 'raise-version', onlyIfNew: true },
   { type: 'renew-lease', id: -7n },
   { type: 'lease-remaining', id: 2n ** 63n - 1n },
   { type: 'lease-times', ids: [-7n, 2n ** 63n - 1n], soonest: 100 },
@@ -33,7 +34,16 @@ const requests: readonly PeerRequest[] = [
 ];
 const answers: readonly PeerAnswer[] = [
   { ok: false, refusal: { code: 'not-leader', message: 'ask another member' } },
-  { ok: true, response: { type: 'ping', wallMs: 1_767_225_600_123, version: '1.2.3' } },
+  {
+    ok: true,
+    response: {
+      type: 'ping',
+      wallMs: 1_767_225_600_123,
+      version: '1.2.3',
+      clusterVersionMax: 3,
+      holdsClusterVersion: true,
+    },
+  },
   { ok: true, response: { type: 'digest', digest: { crc: 0xffff_ffff, records: 1024, tailCrc: 0 } } },
   { ok: true, response: { type: 'digest', digest: { crc: 1, records: 1, tailCrc: undefined } } },
   { ok: true, response: { type: 'digest', digest: null } },
@@ -57,6 +67,7 @@ const answers: readonly PeerAnswer[] = [
     },
   },
   { ok: true, response: { type: 'transfer-leadership' } },
+  { ok: true, response: { type: 'raise-version' } },
   { ok: true, response: { type: 'renew-lease', ttlSeconds: 60 } },
   { ok: true, response: { type: 'lease-remaining', remainingMs: null } },
   { ok: true, response: { type: 'lease-remaining', remainingMs: 1500 } },

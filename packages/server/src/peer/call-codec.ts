@@ -53,6 +53,8 @@ function requestToWire(request: PeerRequest): wire.Call['request'] {
       };
     case 'transfer-leadership':
       return { $case: 'transferLeadership', transferLeadership: { to: request.to } };
+    case 'raise-version':
+      return { $case: 'raiseVersion', raiseVersion: { onlyIfNew: request.onlyIfNew } };
     case 'renew-lease':
       return { $case: 'renewLease', renewLease: { id: request.id } };
     case 'lease-remaining':
@@ -85,6 +87,8 @@ function requestFromWire(request: wire.Call['request']): PeerRequest | null {
       return { type: 'change-membership', changes: request.changeMembership.changes.map(changeFromWire) };
     case 'transferLeadership':
       return { type: 'transfer-leadership', to: toMemberId(request.transferLeadership.to) };
+    case 'raiseVersion':
+      return { type: 'raise-version', onlyIfNew: request.raiseVersion.onlyIfNew };
     case 'renewLease':
       return { type: 'renew-lease', id: request.renewLease.id };
     case 'leaseRemaining':
@@ -106,8 +110,10 @@ function requestFromWire(request: wire.Call['request']): PeerRequest | null {
 
 function responseToWire(response: PeerResponse): wire.Answer['response'] {
   switch (response.type) {
-    case 'ping':
-      return { $case: 'ping', ping: { wallMs: response.wallMs, version: response.version } };
+    case 'ping': {
+      const { wallMs, version, clusterVersionMax, holdsClusterVersion } = response;
+      return { $case: 'ping', ping: { wallMs, version, clusterVersionMax, holdsClusterVersion } };
+    }
     case 'digest':
       return { $case: 'digest', digest: { digest: response.digest ?? undefined } };
     case 'change-membership': {
@@ -119,6 +125,8 @@ function responseToWire(response: PeerResponse): wire.Answer['response'] {
     }
     case 'transfer-leadership':
       return { $case: 'transferLeadership', transferLeadership: {} };
+    case 'raise-version':
+      return { $case: 'raiseVersion', raiseVersion: {} };
     case 'renew-lease':
       return { $case: 'renewLease', renewLease: { ttl: response.ttlSeconds } };
     case 'lease-remaining': {
@@ -151,8 +159,11 @@ function answerFromWire(response: wire.Answer['response']): PeerAnswer {
   switch (response?.$case) {
     case 'refusal':
       return { ok: false, refusal: response.refusal };
-    case 'ping':
-      return { ok: true, response: { type: 'ping', ...response.ping } };
+    case 'ping': {
+      const { wallMs, version, clusterVersionMax } = response.ping;
+      const ping = clusterVersionMax === undefined ? { wallMs, version } : response.ping;
+      return { ok: true, response: { type: 'ping', ...ping } };
+    }
     case 'digest':
       return { ok: true, response: { type: 'digest', digest: response.digest.digest ?? null } };
     case 'changeMembership': {
@@ -168,6 +179,8 @@ function answerFromWire(response: wire.Answer['response']): PeerAnswer {
     }
     case 'transferLeadership':
       return { ok: true, response: { type: 'transfer-leadership' } };
+    case 'raiseVersion':
+      return { ok: true, response: { type: 'raise-version' } };
     case 'renewLease':
       return { ok: true, response: { type: 'renew-lease', ttlSeconds: response.renewLease.ttl } };
     case 'leaseRemaining': {

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { clusterVersionMax } from '@quorate/kv';
 import * as wire from '@quorate/protocol/peer';
 import { formatMemberId, type LogIndex, type MemberId, toLogIndex } from '@quorate/raft';
 import { decodePayload } from './frame.ts';
@@ -19,6 +20,8 @@ export type MemberIntroduction = {
    * before, that was with another directory. Read it when the reply has arrived, because it may have become false.
    */
   readonly isUnpublished: () => boolean;
+  /** The cluster version that a peer must understand. 0 while it was never raised. */
+  readonly requiredVersion: () => number;
 };
 
 /** The caller's id and its last configuration, from its Hello. */
@@ -29,6 +32,8 @@ export type Refusal =
   | 'wrong-cluster'
   | 'wrong-member'
   | 'unsupported-version'
+  /** The caller does not understand the cluster version. */
+  | 'too-old'
   | 'unknown-sender'
   /** Another process with the caller's id is running. */
   | 'already-connected'
@@ -61,6 +66,7 @@ export function encodeHello(own: MemberIntroduction, to: MemberId, greeting: big
     peerUrl,
     configurationIndex,
     greeting,
+    clusterVersionMax,
   }).finish();
 }
 
@@ -84,6 +90,9 @@ export function checkHello(
   if (hello.clusterId !== own.clusterId) {
     const explanation = `it belongs to cluster ${hello.clusterId.toString(16)}, this member to ${own.clusterId.toString(16)}; compare initial-cluster and initial-cluster-token of both`;
     return { accepted: false, refusal: 'wrong-cluster', explanation };
+  }
+  if ((hello.clusterVersionMax ?? 0) < own.requiredVersion()) {
+    return { accepted: false, refusal: 'too-old', explanation: explainOldPeer(own.requiredVersion()) };
   }
   if (hello.to !== own.self) {
     const explanation = `it took this member for ${hello.to.toString(16)}, but this is ${formatMemberId(own.self)}; a peer URL in initial-cluster belongs to the wrong member`;
@@ -110,13 +119,16 @@ export function encodeHelloReply(
 ): Uint8Array {
   const status = refusal === null ? wire.HelloReply_Status.OK : statusOfRefusal[refusal];
   const { clusterId, self: memberId, asOf: configurationIndex } = own;
+  const requiredVersion = own.requiredVersion();
   return wire.HelloReply.encode({
     status,
-    protocolVersion: peerProtocolVersion,
+    protocolVersion: refusal === 'too-old' ? requiredVersion : peerProtocolVersion,
     clusterId,
     memberId,
     configurationIndex,
     callerHasRun,
+    clusterVersionMax,
+    requiredVersion,
   }).finish();
 }
 
@@ -158,15 +170,21 @@ export function checkHelloReply(
 }
 
 function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected: MemberId): string | null {
+  const { requiredVersion = 0 } = reply;
   switch (reply.status) {
     case wire.HelloReply_Status.OK:
-      if (reply.memberId === expected && reply.clusterId === own.clusterId) return null;
+      if (reply.memberId === expected && reply.clusterId === own.clusterId) {
+        return (reply.clusterVersionMax ?? 0) < own.requiredVersion()
+          ? explainOldPeer(own.requiredVersion())
+          : null;
+      }
       return `it answered as member ${reply.memberId.toString(16)} of cluster ${reply.clusterId.toString(16)}, which is another member than expected`;
     case wire.HelloReply_Status.WRONG_CLUSTER:
       return `it belongs to another cluster (${reply.clusterId.toString(16)}, this one is ${own.clusterId.toString(16)}); compare initial-cluster and initial-cluster-token of both members`;
     case wire.HelloReply_Status.WRONG_MEMBER:
       return `it is another member (${reply.memberId.toString(16)}, expected was ${formatMemberId(expected)}); correct the peer URLs in initial-cluster`;
     case wire.HelloReply_Status.UNSUPPORTED_VERSION:
+      if (requiredVersion > clusterVersionMax) return explainOldSelf(requiredVersion);
       return `it speaks version ${reply.protocolVersion} of the peer protocol, this member speaks version ${peerProtocolVersion}; run the same release`;
     case wire.HelloReply_Status.UNKNOWN_SENDER:
       return 'it does not know this member; it was removed from the cluster, or initial-cluster differs';
@@ -181,6 +199,14 @@ function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected:
   }
 }
 
+function explainOldPeer(requiredVersion: number): string {
+  return `its release is too old for this cluster, which has version ${requiredVersion}; upgrade it`;
+}
+
+export function explainOldSelf(requiredVersion: number): string {
+  return `its cluster has version ${requiredVersion}, and this release understands up to ${clusterVersionMax}; upgrade this member`;
+}
+
 export const explainForeignCertificate =
   'it knows no member for which the certificate of this one is: the certificate must name the peer URL that "quorate member list" has, or its host; or this member was removed, or not added yet';
 
@@ -188,6 +214,7 @@ const statusOfRefusal: Readonly<Record<Refusal, wire.HelloReply_Status>> = {
   'wrong-cluster': wire.HelloReply_Status.WRONG_CLUSTER,
   'wrong-member': wire.HelloReply_Status.WRONG_MEMBER,
   'unsupported-version': wire.HelloReply_Status.UNSUPPORTED_VERSION,
+  'too-old': wire.HelloReply_Status.UNSUPPORTED_VERSION,
   'unknown-sender': wire.HelloReply_Status.UNKNOWN_SENDER,
   'already-connected': wire.HelloReply_Status.ALREADY_CONNECTED,
   unconfirmed: wire.HelloReply_Status.UNCONFIRMED,

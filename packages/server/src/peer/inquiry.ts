@@ -1,9 +1,10 @@
+import { clusterVersionMax } from '@quorate/kv';
 import * as wire from '@quorate/protocol/peer';
 import { type LoggedConfiguration, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
 import { decodePayload, MalformedFrame } from './frame.ts';
 import { FramedSocket } from './framed-socket.ts';
-import { explainForeignCertificate, peerProtocolVersion } from './greeting.ts';
+import { explainForeignCertificate, explainOldSelf, peerProtocolVersion } from './greeting.ts';
 import { configurationFromWire, configurationToWire } from './message-codec.ts';
 import { type PeerLinks, whenConnected } from './peer-links.ts';
 
@@ -35,15 +36,35 @@ const descriptionMaxBytes = 256 * 1024;
 export type GreetingQuestion = { readonly from: MemberId; readonly greeting: bigint };
 
 function encodeInquiry(question: GreetingQuestion | null): Uint8Array {
-  return wire.Inquiry.encode({ protocolVersion: peerProtocolVersion, ...question }).finish();
+  return wire.Inquiry.encode({
+    protocolVersion: peerProtocolVersion,
+    clusterVersionMax,
+    ...question,
+  }).finish();
 }
 
-/** The question in an inquiry, or null if it only asks for the cluster. Throws `MalformedFrame`. */
-export function decodeInquiry(payload: Uint8Array): GreetingQuestion | null {
+type Inquiry = {
+  /** Null if it only asks for the cluster. */
+  readonly question: GreetingQuestion | null;
+  /** The highest cluster version that the asking member understands. 0 if it announces none. */
+  readonly versionMax: number;
+};
+
+/** Throws `MalformedFrame`. */
+export function decodeInquiry(payload: Uint8Array): Inquiry {
   return decodePayload('inquiry', payload, (bytes) => {
-    const { from, greeting } = wire.Inquiry.decode(bytes);
-    return from === undefined || greeting === undefined ? null : { from: toMemberId(from), greeting };
+    const { from, greeting, clusterVersionMax: versionMax = 0 } = wire.Inquiry.decode(bytes);
+    const question =
+      from === undefined || greeting === undefined ? null : { from: toMemberId(from), greeting };
+    return { question, versionMax };
   });
+}
+
+/** The reply to a member that is too old for the cluster. Every release fails on it with a message about versions. */
+export function encodeTooOld(requiredVersion: number): Uint8Array {
+  return wire.InquiryReply.encode(
+    wire.InquiryReply.create({ protocolVersion: requiredVersion, requiredVersion }),
+  ).finish();
 }
 
 export function encodeDescription(description: ClusterDescription): Uint8Array {
@@ -64,6 +85,8 @@ export function encodeDescription(description: ClusterDescription): Uint8Array {
 function decodeDescription(payload: Uint8Array): ClusterDescription {
   return decodePayload('inquiry-reply', payload, (bytes) => {
     const reply = wire.InquiryReply.decode(bytes);
+    const { requiredVersion = 0 } = reply;
+    if (requiredVersion > clusterVersionMax) throw new MalformedFrame(explainOldSelf(requiredVersion));
     if (reply.protocolVersion !== peerProtocolVersion) {
       throw new MalformedFrame(
         `it speaks version ${reply.protocolVersion} of the peer protocol, this member speaks version ${peerProtocolVersion}; run the same release`,

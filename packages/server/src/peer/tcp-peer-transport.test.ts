@@ -68,6 +68,15 @@ async function playedConversation(host: PeerHost): Promise<RawPeer> {
   return caller;
 }
 
+test('a member that wants to join learns that it is too old for the cluster', async () => {
+  const host = await open(1n);
+  const options = { links: new PlainLinks(false), clock: new ManualClock(), timeoutMs: 1, signal: undefined };
+  host.requiredVersion = 3;
+  assert.equal((await inquire(host.url, options)).memberId, n1);
+  host.requiredVersion = 4;
+  await assert.rejects(inquire(host.url, options), /its cluster has version 4, .*; upgrade this member/);
+});
+
 test("members receive their peers' messages in order", async () => {
   const [first, second] = await connectedPair();
   const messages = Array.from({ length: 200 }, (_, index) => append(n1, n2, index, 300));

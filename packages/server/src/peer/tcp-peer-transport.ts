@@ -27,7 +27,7 @@ import { PeerInquiries } from './peer-inquiries.ts';
 import { encodeFrame } from './frame.ts';
 import { type Caller, encodeHelloReply, type MemberIntroduction } from './greeting.ts';
 import { type AdmissionRefusal, InboundConnection } from './inbound-connection.ts';
-import { decodeInquiry, encodeDescription } from './inquiry.ts';
+import { decodeInquiry, encodeDescription, encodeTooOld } from './inquiry.ts';
 import { PeerChannel } from './peer-channel.ts';
 import { KnownPeers } from './known-peers.ts';
 import type { PeerLinks } from './peer-links.ts';
@@ -193,7 +193,8 @@ export class TcpPeerTransport implements PeerTransport {
         links.foreignCertificate(socket, this.#channels.get(from)?.peer.urls ?? []),
       hasRun: (member) => this.#options.startedMembers().includes(member),
       describeCluster: (inquiry) => {
-        const question = decodeInquiry(inquiry);
+        const { question, versionMax } = decodeInquiry(inquiry);
+        if (versionMax < own.requiredVersion()) return encodeTooOld(own.requiredVersion());
         return encodeDescription({
           clusterId: own.clusterId,
           memberId: own.self,

@@ -1,5 +1,6 @@
 import {
   type ApplyResult,
+  clusterVersionMax,
   type CommandBody,
   type CommandResponse,
   encodeCommand,
@@ -11,6 +12,7 @@ import { type Entry, type MemberId, toLogIndex, toMemberId, toTerm } from '@quor
 import {
   type Call,
   type Clock,
+  defaultVersionPolicy,
   type LeaseDriver,
   LeaseService,
   type MembershipChange,
@@ -41,6 +43,16 @@ export class SoloMember implements Member {
   readonly recorded: DurableWrite[] = [];
   takesFastWrites = false;
   readonly fastWrites: Member['fastWrites'];
+  /** Like a new cluster, it has the highest version. */
+  clusterVersion: Member['clusterVersion'] = {
+    current: clusterVersionMax,
+    policy: defaultVersionPolicy,
+    allows: () => true,
+    members: async () => [
+      { id: this.id, announced: { release: 'test', versionMax: clusterVersionMax, isHolding: false } },
+    ],
+    raise: async () => clusterVersionMax,
+  };
   readonly readTurns: ReadTurns;
   readonly peer = toMemberId(0xdefn);
   /** The calls that were let through, in order. */

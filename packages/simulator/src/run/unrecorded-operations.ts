@@ -50,6 +50,7 @@ export function unrecordedOperation(
     case 'openSession':
     case 'closeSession':
     case 'advanceSessionClock':
+    case 'raiseVersion':
     case 'authChange':
     case 'writeBatch':
     case 'putMany':

@@ -53,6 +53,8 @@ export function describeCall(call: Call): string {
       return `advance the clock of the sessions to ${body.advanceSessionClock.toMs} ms`;
     case 'authChange':
       return `change of users: ${body.authChange.change?.$case}`;
+    case 'raiseVersion':
+      return `raise the cluster version to ${body.raiseVersion.version}`;
     case 'writeBatch':
       return `${body.writeBatch.writes.length} writes`;
     case 'putMany':
@@ -101,6 +103,8 @@ function responseText(response: CommandResponse): string {
       return 'advanced';
     case 'authChange':
       return 'changed';
+    case 'raiseVersion':
+      return 'raised';
     case 'writeBatch':
       return `${response.outcomes.filter(({ ok }) => ok).length} of ${response.outcomes.length} done`;
     case 'putMany':

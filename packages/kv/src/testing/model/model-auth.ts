@@ -188,6 +188,7 @@ const rootCommands: ReadonlySet<string> = new Set([
   'compaction',
   'alarm',
   'authChange',
+  'raiseVersion',
 ]);
 
 function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]): readonly Need[] {
@@ -230,6 +231,7 @@ function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]
     case 'openSession':
     case 'closeSession':
     case 'advanceSessionClock':
+    case 'raiseVersion':
     case 'authChange':
     case 'writeBatch':
     case 'putMany':

@@ -38,6 +38,7 @@ function toModelReply(response: CommandResponse): ModelReply {
     case 'openSession':
     case 'closeSession':
     case 'advanceSessionClock':
+    case 'raiseVersion':
     case 'authChange':
     case 'alarm':
       return response;

@@ -128,6 +128,8 @@ export class ModelStore {
       case 'authChange':
         if (body.authChange.change !== undefined) this.auth.change(body.authChange.change);
         return { $case: 'authChange' };
+      case 'raiseVersion':
+        return { $case: 'raiseVersion' };
       case 'writeBatch':
       case 'putMany':
         throw new RangeError('a batch contains no other batch');

@@ -84,6 +84,7 @@ export class OperationExecutor {
     const reads: Read[] = [];
     const lightWrites: LightWrite[] = [];
     const running: Promise<void>[] = [];
+    const hasBatches = this.#member.clusterVersion.allows('writeBatch');
     let roomForPuts = operationsMax;
     for (const operation of batch.operations) {
       const { id } = operation;
@@ -105,7 +106,7 @@ export class OperationExecutor {
           running.push(this.#settlePuts(id, execute(this.#member, request, call)));
         } else if (isRead(request)) {
           reads.push({ id, request });
-        } else if (isLight(request) && this.#isPermitted(request, call)) {
+        } else if (hasBatches && isLight(request) && this.#isPermitted(request, call)) {
           lightWrites.push({
             id,
             write: { operation: request, session, author: call.author },

@@ -52,6 +52,7 @@ export class PeerHost implements PeerEvents {
   readonly knownBeforeBy: MemberId[] = [];
   /** Whether no peer can know yet that it runs. */
   isUnpublished = false;
+  requiredVersion = 0;
   /** The peers that sent requests, in order. */
   readonly asking: MemberId[] = [];
   /** The response to requests of peers. */
@@ -85,6 +86,7 @@ export class PeerHost implements PeerEvents {
         self: id,
         peerUrl: this.url,
         isUnpublished: () => this.isUnpublished,
+        requiredVersion: () => this.requiredVersion,
       },
       links: tls?.links ?? new PlainLinks(false),
       events: this,

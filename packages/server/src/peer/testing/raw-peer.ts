@@ -60,7 +60,14 @@ export class RawPeer {
 }
 
 function introduce(self: MemberId): MemberIntroduction {
-  return { clusterId, self, peerUrl: '', asOf: noIndex, isUnpublished: () => false };
+  return {
+    clusterId,
+    self,
+    peerUrl: '',
+    asOf: noIndex,
+    isUnpublished: () => false,
+    requiredVersion: () => 0,
+  };
 }
 
 function ownGreetingOf(memberId: MemberId): Uint8Array {

@@ -29,6 +29,7 @@ export type Command = {
     | { $case: 'authChange'; authChange: AuthChange }
     /** Means the same as a WriteBatch of these puts, each with the author of the command. */
     | { $case: 'putMany'; putMany: PutManyRequest }
+    | { $case: 'raiseVersion'; raiseVersion: RaiseVersion }
     | { $case: 'alarm'; alarm: AlarmRequest }
     | undefined;
   /** Absent if the client has no session. Never set for a batch or `put_many`, whose writes have their own. */
@@ -87,6 +88,9 @@ export const Command: MessageCodec<Command> = {
         break;
       case 'putMany':
         PutManyRequest.encode(message.body.putMany, writer.uint32(130).fork()).join();
+        break;
+      case 'raiseVersion':
+        RaiseVersion.encode(message.body.raiseVersion, writer.uint32(138).fork()).join();
         break;
       case 'alarm':
         AlarmRequest.encode(message.body.alarm, writer.uint32(162).fork()).join();
@@ -151,6 +155,9 @@ export const Command: MessageCodec<Command> = {
           break;
         case 130:
           message.body = { $case: 'putMany', putMany: PutManyRequest.decode(reader, reader.uint32()) };
+          break;
+        case 138:
+          message.body = { $case: 'raiseVersion', raiseVersion: RaiseVersion.decode(reader, reader.uint32()) };
           break;
         case 162:
           message.body = { $case: 'alarm', alarm: AlarmRequest.decode(reader, reader.uint32()) };
@@ -424,6 +431,40 @@ export const PublishMember: MessageCodec<PublishMember> = {
       memberId: base.memberId ?? 0n,
       name: base.name ?? '',
       clientUrls: base.clientUrls ?? [],
+    };
+  },
+};
+
+/** Raises the cluster version. The leader proposes it when every member understands that version. */
+export type RaiseVersion = {
+  version: number;
+};
+
+export const RaiseVersion: MessageCodec<RaiseVersion> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.version !== 0) writer.uint32(8).uint32(message.version);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: RaiseVersion = { version: 0 };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.version = reader.uint32();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      version: base.version ?? 0,
     };
   },
 };

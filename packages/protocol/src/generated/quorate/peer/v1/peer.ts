@@ -32,6 +32,8 @@ export type Hello = {
    * this greeting. Absent in earlier releases.
    */
   greeting?: bigint | undefined;
+  /** The highest cluster version that the caller understands. Absent in releases that announce none. */
+  clusterVersionMax?: number | undefined;
 };
 
 export const Hello: MessageCodec<Hello> = {
@@ -43,12 +45,13 @@ export const Hello: MessageCodec<Hello> = {
     if (message.configurationIndex !== 0) writer.uint32(40).uint64(message.configurationIndex);
     if (message.peerUrl !== '') writer.uint32(50).string(message.peerUrl);
     if (message.greeting !== undefined) writer.uint32(65).fixed64(message.greeting);
+    if (message.clusterVersionMax !== undefined) writer.uint32(72).uint32(message.clusterVersionMax);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Hello = { protocolVersion: 0, clusterId: 0n, from: 0n, to: 0n, configurationIndex: 0, peerUrl: '', greeting: undefined };
+    const message: Hello = { protocolVersion: 0, clusterId: 0n, from: 0n, to: 0n, configurationIndex: 0, peerUrl: '', greeting: undefined, clusterVersionMax: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -73,6 +76,9 @@ export const Hello: MessageCodec<Hello> = {
         case 65:
           message.greeting = reader.fixed64();
           break;
+        case 72:
+          message.clusterVersionMax = reader.uint32();
+          break;
         default:
           reader.skip(tag);
       }
@@ -89,6 +95,7 @@ export const Hello: MessageCodec<Hello> = {
       configurationIndex: base.configurationIndex ?? 0,
       peerUrl: base.peerUrl ?? '',
       greeting: base.greeting,
+      clusterVersionMax: base.clusterVersionMax,
     };
   },
 };
@@ -98,6 +105,10 @@ export const HelloReply_Status = {
   OK: 1,
   WRONG_CLUSTER: 2,
   WRONG_MEMBER: 3,
+  /**
+   * The protocols differ, or the caller is too old for the cluster. Then `protocol_version` is the cluster version,
+   * because releases that announce none print only that.
+   */
   UNSUPPORTED_VERSION: 4,
   /** The caller is not a member of the cluster. */
   UNKNOWN_SENDER: 5,
@@ -123,6 +134,10 @@ export type HelloReply = {
   configurationIndex: number;
   /** The caller has run before, because the cluster knows its name and its client URLs. */
   callerHasRun: boolean;
+  /** As in the Hello. */
+  clusterVersionMax?: number | undefined;
+  /** The cluster version that a member must understand. Absent or 0 if it was never raised. */
+  requiredVersion?: number | undefined;
 };
 
 export const HelloReply: MessageCodec<HelloReply> = {
@@ -133,12 +148,14 @@ export const HelloReply: MessageCodec<HelloReply> = {
     if (message.memberId !== 0n) writer.uint32(33).fixed64(message.memberId);
     if (message.configurationIndex !== 0) writer.uint32(40).uint64(message.configurationIndex);
     if (message.callerHasRun) writer.uint32(48).bool(message.callerHasRun);
+    if (message.clusterVersionMax !== undefined) writer.uint32(56).uint32(message.clusterVersionMax);
+    if (message.requiredVersion !== undefined) writer.uint32(64).uint32(message.requiredVersion);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: HelloReply = { status: 0, protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, callerHasRun: false };
+    const message: HelloReply = { status: 0, protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, callerHasRun: false, clusterVersionMax: undefined, requiredVersion: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -160,6 +177,12 @@ export const HelloReply: MessageCodec<HelloReply> = {
         case 48:
           message.callerHasRun = reader.bool();
           break;
+        case 56:
+          message.clusterVersionMax = reader.uint32();
+          break;
+        case 64:
+          message.requiredVersion = reader.uint32();
+          break;
         default:
           reader.skip(tag);
       }
@@ -175,6 +198,8 @@ export const HelloReply: MessageCodec<HelloReply> = {
       memberId: base.memberId ?? 0n,
       configurationIndex: base.configurationIndex ?? 0,
       callerHasRun: base.callerHasRun ?? false,
+      clusterVersionMax: base.clusterVersionMax,
+      requiredVersion: base.requiredVersion,
     };
   },
 };
@@ -188,6 +213,8 @@ export type Inquiry = {
   /** The asking member and the greeting that it has received, if it confirms a greeting. Otherwise both are absent. */
   from?: bigint | undefined;
   greeting?: bigint | undefined;
+  /** As in the Hello. */
+  clusterVersionMax?: number | undefined;
 };
 
 export const Inquiry: MessageCodec<Inquiry> = {
@@ -195,12 +222,13 @@ export const Inquiry: MessageCodec<Inquiry> = {
     if (message.protocolVersion !== 0) writer.uint32(8).uint32(message.protocolVersion);
     if (message.from !== undefined) writer.uint32(25).fixed64(message.from);
     if (message.greeting !== undefined) writer.uint32(65).fixed64(message.greeting);
+    if (message.clusterVersionMax !== undefined) writer.uint32(72).uint32(message.clusterVersionMax);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Inquiry = { protocolVersion: 0, from: undefined, greeting: undefined };
+    const message: Inquiry = { protocolVersion: 0, from: undefined, greeting: undefined, clusterVersionMax: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -212,6 +240,9 @@ export const Inquiry: MessageCodec<Inquiry> = {
           break;
         case 65:
           message.greeting = reader.fixed64();
+          break;
+        case 72:
+          message.clusterVersionMax = reader.uint32();
           break;
         default:
           reader.skip(tag);
@@ -225,11 +256,13 @@ export const Inquiry: MessageCodec<Inquiry> = {
       protocolVersion: base.protocolVersion ?? 0,
       from: base.from,
       greeting: base.greeting,
+      clusterVersionMax: base.clusterVersionMax,
     };
   },
 };
 
 export type InquiryReply = {
+  /** The cluster version instead, if the asking member is too old for it: see HelloReply. */
   protocolVersion: number;
   clusterId: bigint;
   memberId: bigint;
@@ -245,6 +278,8 @@ export type InquiryReply = {
    * or has none.
    */
   incomplete: boolean;
+  /** The cluster version, if the asking member is too old for it. The reply says nothing else then. */
+  requiredVersion?: number | undefined;
 };
 
 export const InquiryReply: MessageCodec<InquiryReply> = {
@@ -261,12 +296,13 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
     }
     if (message.ownGreeting !== undefined) writer.uint32(56).bool(message.ownGreeting);
     if (message.incomplete) writer.uint32(64).bool(message.incomplete);
+    if (message.requiredVersion !== undefined) writer.uint32(72).uint32(message.requiredVersion);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: InquiryReply = { protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, configuration: undefined, started: [], ownGreeting: undefined, incomplete: false };
+    const message: InquiryReply = { protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, configuration: undefined, started: [], ownGreeting: undefined, incomplete: false, requiredVersion: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -297,6 +333,9 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
         case 64:
           message.incomplete = reader.bool();
           break;
+        case 72:
+          message.requiredVersion = reader.uint32();
+          break;
         default:
           reader.skip(tag);
       }
@@ -314,6 +353,7 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
       started: base.started ?? [],
       ownGreeting: base.ownGreeting,
       incomplete: base.incomplete ?? false,
+      requiredVersion: base.requiredVersion,
     };
   },
 };
@@ -329,6 +369,7 @@ export type Call = {
     | { $case: 'digest'; digest: DigestRequest }
     | { $case: 'changeMembership'; changeMembership: ChangeMembershipRequest }
     | { $case: 'transferLeadership'; transferLeadership: TransferLeadershipRequest }
+    | { $case: 'raiseVersion'; raiseVersion: RaiseVersionRequest }
     | { $case: 'renewLease'; renewLease: RenewLeaseRequest }
     | { $case: 'leaseRemaining'; leaseRemaining: LeaseRemainingRequest }
     | { $case: 'leaseTimes'; leaseTimes: LeaseTimesRequest }
@@ -358,6 +399,9 @@ export const Call: MessageCodec<Call> = {
         break;
       case 'transferLeadership':
         TransferLeadershipRequest.encode(message.request.transferLeadership, writer.uint32(170).fork()).join();
+        break;
+      case 'raiseVersion':
+        RaiseVersionRequest.encode(message.request.raiseVersion, writer.uint32(178).fork()).join();
         break;
       case 'renewLease':
         RenewLeaseRequest.encode(message.request.renewLease, writer.uint32(242).fork()).join();
@@ -405,6 +449,9 @@ export const Call: MessageCodec<Call> = {
         case 170:
           message.request = { $case: 'transferLeadership', transferLeadership: TransferLeadershipRequest.decode(reader, reader.uint32()) };
           break;
+        case 178:
+          message.request = { $case: 'raiseVersion', raiseVersion: RaiseVersionRequest.decode(reader, reader.uint32()) };
+          break;
         case 242:
           message.request = { $case: 'renewLease', renewLease: RenewLeaseRequest.decode(reader, reader.uint32()) };
           break;
@@ -445,6 +492,7 @@ export type Answer = {
     | { $case: 'digest'; digest: DigestResponse }
     | { $case: 'changeMembership'; changeMembership: ChangeMembershipResponse }
     | { $case: 'transferLeadership'; transferLeadership: TransferLeadershipResponse }
+    | { $case: 'raiseVersion'; raiseVersion: RaiseVersionResponse }
     | { $case: 'renewLease'; renewLease: RenewLeaseResponse }
     | { $case: 'leaseRemaining'; leaseRemaining: LeaseRemainingResponse }
     | { $case: 'leaseTimes'; leaseTimes: LeaseTimesResponse }
@@ -477,6 +525,9 @@ export const Answer: MessageCodec<Answer> = {
         break;
       case 'transferLeadership':
         TransferLeadershipResponse.encode(message.response.transferLeadership, writer.uint32(170).fork()).join();
+        break;
+      case 'raiseVersion':
+        RaiseVersionResponse.encode(message.response.raiseVersion, writer.uint32(178).fork()).join();
         break;
       case 'renewLease':
         RenewLeaseResponse.encode(message.response.renewLease, writer.uint32(242).fork()).join();
@@ -526,6 +577,9 @@ export const Answer: MessageCodec<Answer> = {
           break;
         case 170:
           message.response = { $case: 'transferLeadership', transferLeadership: TransferLeadershipResponse.decode(reader, reader.uint32()) };
+          break;
+        case 178:
+          message.response = { $case: 'raiseVersion', raiseVersion: RaiseVersionResponse.decode(reader, reader.uint32()) };
           break;
         case 242:
           message.response = { $case: 'renewLease', renewLease: RenewLeaseResponse.decode(reader, reader.uint32()) };
@@ -910,22 +964,90 @@ export const TransferLeadershipResponse: MessageCodec<TransferLeadershipResponse
   },
 };
 
+/** Asks the leader to raise the cluster version. It answers when it has applied that. */
+export type RaiseVersionRequest = {
+  /** The leader does nothing, and does not refuse, unless the cluster is new and no member holds the version back. */
+  onlyIfNew: boolean;
+};
+
+export const RaiseVersionRequest: MessageCodec<RaiseVersionRequest> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.onlyIfNew) writer.uint32(8).bool(message.onlyIfNew);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: RaiseVersionRequest = { onlyIfNew: false };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.onlyIfNew = reader.bool();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      onlyIfNew: base.onlyIfNew ?? false,
+    };
+  },
+};
+
+export type RaiseVersionResponse = {
+};
+
+export const RaiseVersionResponse: MessageCodec<RaiseVersionResponse> = {
+  encode(_message, writer = new BinaryWriter()) {
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: RaiseVersionResponse = {  };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create() {
+    return {
+    };
+  },
+};
+
 export type PingResponse = {
   /** Milliseconds since 1970. */
   wallMs: number;
   version: string;
+  /** As in the Hello. */
+  clusterVersionMax?: number | undefined;
+  /** Whether the member's configuration forbids the leader to raise the cluster version by itself. */
+  holdsClusterVersion?: boolean | undefined;
 };
 
 export const PingResponse: MessageCodec<PingResponse> = {
   encode(message, writer = new BinaryWriter()) {
     if (message.wallMs !== 0) writer.uint32(8).uint64(message.wallMs);
     if (message.version !== '') writer.uint32(18).string(message.version);
+    if (message.clusterVersionMax !== undefined) writer.uint32(24).uint32(message.clusterVersionMax);
+    if (message.holdsClusterVersion !== undefined) writer.uint32(32).bool(message.holdsClusterVersion);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: PingResponse = { wallMs: 0, version: '' };
+    const message: PingResponse = { wallMs: 0, version: '', clusterVersionMax: undefined, holdsClusterVersion: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -934,6 +1056,12 @@ export const PingResponse: MessageCodec<PingResponse> = {
           break;
         case 18:
           message.version = reader.string();
+          break;
+        case 24:
+          message.clusterVersionMax = reader.uint32();
+          break;
+        case 32:
+          message.holdsClusterVersion = reader.bool();
           break;
         default:
           reader.skip(tag);
@@ -946,6 +1074,8 @@ export const PingResponse: MessageCodec<PingResponse> = {
     return {
       wallMs: base.wallMs ?? 0,
       version: base.version ?? '',
+      clusterVersionMax: base.clusterVersionMax,
+      holdsClusterVersion: base.holdsClusterVersion,
     };
   },
 };

@@ -1,0 +1,54 @@
+import type { Author, Command, SessionStamp } from '@quorate/protocol';
+import { thisMember } from './this-member.ts';
+
+type CommandBody = NonNullable<Command['body']>;
+
+/**
+ * The cluster version says which commands the log may have. docs/upgrades.md lists the versions with their releases. This
+ * is the highest one that this release understands.
+ */
+export const clusterVersionMax = 3;
+
+/**
+ * The first version that a cluster gets by a command. Releases of lower versions announce nothing, and their clusters have
+ * the version that their state uses. From this one on, the cluster version is also the format version of the data.
+ */
+export const firstRaisedVersion = 3;
+
+/** The cluster version from which on each kind of command may be proposed. */
+export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
+  put: 1,
+  deleteRange: 1,
+  txn: 1,
+  compaction: 1,
+  publishMember: 1,
+  leaseGrant: 1,
+  leaseRevoke: 1,
+  leaseCheckpoint: 1,
+  putWithTtl: 1,
+  alarm: 1,
+  openSession: 2,
+  closeSession: 2,
+  advanceSessionClock: 2,
+  writeBatch: 2,
+  authChange: 2,
+  putMany: 2,
+  raiseVersion: firstRaisedVersion,
+};
+
+/** What the version of a command depends on besides its body. */
+export type CommandEnvelope = {
+  readonly session?: SessionStamp | null | undefined;
+  readonly author?: Author | null | undefined;
+};
+
+/**
+ * The lowest cluster version whose members all execute the command alike. An older release stops at a kind that it does not
+ * know. It skips a field that it does not know, and would then differ from the others. `thisMember` needs no version,
+ * because it means nothing without users.
+ */
+export function versionOfCommand(body: CommandBody, { session, author }: CommandEnvelope): number {
+  const hasSession = session !== undefined && session !== null;
+  const hasUser = author !== undefined && author !== null && author !== thisMember;
+  return Math.max(versionOfKind[body.$case], hasSession || hasUser ? 2 : 1);
+}

@@ -1,0 +1,219 @@
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { type CommandBody, clusterVersionMax, encodeCommand } from '@quorate/kv';
+import { PutRequest } from '@quorate/protocol';
+import { toMemberId } from '@quorate/raft';
+import { formatVersionMax } from '@quorate/storage';
+import type { VersionPolicy } from '../options/version-policy.ts';
+import type { Replica } from '../replica.ts';
+import { ReplicaCluster } from '../testing/replica-cluster.ts';
+
+const put: CommandBody = { $case: 'put', put: PutRequest.create({ key: new Uint8Array([1]) }) };
+const delayMs = 2_000;
+
+/** Three members whose releases a test changes. */
+class Releases implements AsyncDisposable {
+  readonly policies: Partial<VersionPolicy>[];
+  readonly cluster: ReplicaCluster;
+
+  constructor(policies: Partial<VersionPolicy>[]) {
+    this.policies = policies;
+    const versionPolicy = (number: number) => ({ delayMs, ...policies[number - 1] });
+    this.cluster = new ReplicaCluster({ members: 3, versionPolicy });
+  }
+
+  static async start(...policies: Partial<VersionPolicy>[]): Promise<Releases> {
+    const releases = new Releases(policies);
+    for (const id of releases.cluster.ids) await releases.cluster.open(id);
+    await releases.cluster.awaitLeader();
+    return releases;
+  }
+
+  /** A cluster that has served with the oldest release, after its members have got these. */
+  static async upgraded(...policies: Partial<VersionPolicy>[]): Promise<Releases> {
+    const releases = await Releases.start({ max: 1 }, { max: 1 }, { max: 1 });
+    const publishMember = { memberId: 1n, name: 'm1', clientUrls: [] };
+    await releases.finish(
+      releases.member(1).propose({ $case: 'publishMember', publishMember }, releases.call),
+    );
+    for (const [index, policy] of policies.entries()) await releases.run(index + 1, policy);
+    return releases;
+  }
+
+  get call() {
+    return { deadlineMs: this.cluster.clock.monotonicMs() + 5_000 };
+  }
+
+  get versions(): number[] {
+    return [1, 2, 3].map((number) => this.member(number).clusterVersion.current);
+  }
+
+  get formats(): number[] {
+    return [1, 2, 3].map((number) => this.member(number).directory.formatVersion);
+  }
+
+  member(number: number): Replica {
+    return this.cluster.member(number);
+  }
+
+  async run(number: number, policy: Partial<VersionPolicy>): Promise<void> {
+    await this.cluster.stop(toMemberId(BigInt(number)));
+    this.policies[number - 1] = policy;
+    await this.cluster.open(toMemberId(BigInt(number)));
+    await this.cluster.awaitLeader();
+  }
+
+  async finish<Result>(work: Promise<Result>): Promise<Result> {
+    return this.cluster.clock.finish(work);
+  }
+
+  async wait(ms: number): Promise<void> {
+    await this.cluster.clock.advance(ms);
+  }
+
+  async raiseAt(number: number): Promise<number> {
+    return this.finish(this.member(number).clusterVersion.raise(this.call));
+  }
+
+  async openSessionAt(number: number): Promise<unknown> {
+    return this.finish(this.member(number).sessions.open(0, this.call));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.cluster[Symbol.asyncDispose]();
+  }
+}
+
+test('the newest format is that of the highest cluster version', () => {
+  assert.equal(formatVersionMax, clusterVersionMax);
+});
+
+describe('a new cluster', () => {
+  test('has the highest version at once, by one entry, also if a founder has not come yet', async () => {
+    await using all = await Releases.start();
+    await all.cluster.stop(toMemberId(3n));
+    const leader = await all.cluster.awaitLeader();
+    await all.wait(50);
+    const before = leader.status().lastIndex;
+    await all.finish(
+      Promise.all([1, 2].map(async (each) => all.member(each).clusterVersion.raiseIfNew(all.call))),
+    );
+    assert.equal(leader.clusterVersion.current, 3);
+    assert.equal(leader.status().lastIndex, before + 1);
+  });
+
+  for (const [why, policy] of [
+    ['is old', { max: 1 }],
+    ['holds it back', { isHeld: true }],
+  ] as const) {
+    test(`keeps the lowest version if a founder ${why}`, async () => {
+      await using all = await Releases.start({}, {}, policy);
+      await assert.rejects(all.openSessionAt(1), { code: 'cluster-version-too-low' });
+      assert.deepEqual(all.versions, [1, 1, 1]);
+    });
+  }
+});
+
+describe('a cluster with an old member', () => {
+  test('keeps newer commands out of the log, and takes the others', async () => {
+    await using all = await Releases.upgraded({}, {});
+    await all.wait(3 * delayMs);
+    const leader = await all.cluster.awaitLeader();
+    const before = leader.status().lastIndex;
+    const session = { session: 5n, sequence: 1, firstIncomplete: 1, nonce: 0 };
+    const author = { user: 'ada', revision: 1 };
+    await assert.rejects(all.openSessionAt(1), { code: 'cluster-version-too-low' });
+    await assert.rejects(all.finish(all.member(1).propose(put, { ...all.call, session })), {
+      code: 'session-expired',
+    });
+    await assert.rejects(all.finish(all.member(1).propose(put, { ...all.call, author })), {
+      code: 'cluster-version-too-low',
+    });
+    assert.equal(leader.status().lastIndex, before);
+    await all.finish(all.member(1).propose(put, all.call));
+    assert.deepEqual(all.formats, [2, 2, 2]);
+  });
+
+  test('refuses a raise, and names the member', async () => {
+    await using all = await Releases.upgraded({}, {});
+    await assert.rejects(all.raiseAt(1), { code: 'cannot-raise-version', message: /m3 runs .*upgrade it/ });
+  });
+
+  test('counts a learner', async () => {
+    await using all = await Releases.upgraded({ isHeld: true }, {}, {});
+    const add = { kind: 'add', name: 'm4', peerUrls: ['http://127.0.0.1:1'], becomesVoter: false } as const;
+    await all.finish(all.member(1).changeMembership([add], all.call));
+    await assert.rejects(all.raiseAt(2), { code: 'cannot-raise-version', message: /m4 does not answer/ });
+  });
+
+  test('has version 2 without a raise once a member of that release has used it', async () => {
+    await using all = await Releases.upgraded({}, {}, { max: 2 });
+    await all.openSessionAt(3);
+    await all.openSessionAt(1);
+    await all.wait(3 * delayMs);
+    assert.deepEqual(all.versions, [2, 2, 2]);
+    assert.deepEqual(all.formats, [2, 2, 2]);
+  });
+});
+
+describe('an upgraded cluster', () => {
+  test('raises its version after the delay, and marks every directory', async () => {
+    await using all = await Releases.upgraded({}, {}, {});
+    await all.wait(delayMs - 100);
+    assert.deepEqual(all.versions, [1, 1, 1]);
+    await all.wait(2 * delayMs);
+    assert.deepEqual(all.versions, [3, 3, 3]);
+    assert.deepEqual(all.formats, [3, 3, 3]);
+    await all.run(2, {});
+    assert.equal(all.member(2).directory.formatVersion, 3);
+  });
+
+  test('forgets the announcement of a member that goes back', async () => {
+    await using all = await Releases.upgraded({}, {}, {});
+    await all.wait(delayMs - 100);
+    const { memberId } = (await all.cluster.awaitLeader()).status();
+    await all.run((Number(memberId) % 3) + 1, { max: 1 });
+    await all.wait(3 * delayMs);
+    assert.deepEqual(all.versions, [1, 1, 1]);
+  });
+
+  for (const holder of [0, 1, 2]) {
+    test(`waits for a request if member ${holder + 1} holds the version back`, async () => {
+      await using all = await Releases.upgraded(...[0, 1, 2].map((each) => ({ isHeld: each === holder })));
+      await all.wait(3 * delayMs);
+      assert.deepEqual(all.versions, [1, 1, 1]);
+      assert.equal(await all.raiseAt(1), 3);
+      assert.equal(await all.raiseAt(2), 3);
+    });
+  }
+
+  test('does not refuse a command because a member is behind', async () => {
+    await using all = await Releases.upgraded({ isHeld: true }, {}, {});
+    const leader = Number((await all.cluster.awaitLeader()).status().memberId);
+    const behind = (leader % 3) + 1;
+    // It has answered the ping, and misses the entry.
+    const raised = all.member(leader).clusterVersion.raise(all.call);
+    const before = all.member(leader).status().lastIndex;
+    const events = all.cluster.eventsOf(toMemberId(BigInt(behind)));
+    const receive = events.receive.bind(events);
+    events.receive = (message) => {
+      if (all.member(leader).status().lastIndex === before) receive(message);
+    };
+    await all.finish(raised);
+    assert.equal(all.member(behind).clusterVersion.current, 1);
+    const opened = all.openSessionAt(behind);
+    events.receive = receive;
+    await opened;
+  });
+
+  test('takes no raise that another member forwards', async () => {
+    await using all = await Releases.upgraded({}, {}, { max: 1 });
+    const { memberId: to, term, lastIndex } = (await all.cluster.awaitLeader()).status();
+    const from = toMemberId((to % 3n) + 1n);
+    const body: CommandBody = { $case: 'raiseVersion', raiseVersion: { version: 3 } };
+    const proposals = [{ id: 1, data: encodeCommand({ requestId: { member: from, sequence: 1 }, body }) }];
+    all.cluster.eventsOf(to).receive({ type: 'forwarded-proposals', from, to, term, proposals });
+    await all.wait(100);
+    assert.equal(all.member(Number(to)).status().lastIndex, lastIndex);
+  });
+});

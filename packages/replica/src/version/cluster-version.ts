@@ -1,0 +1,174 @@
+import { type CommandBody, StoreError, versionOfCommand, versionOfKind } from '@quorate/kv';
+import type { MonotonicMs } from '@quorate/raft';
+import type { Call } from '../call.ts';
+import type { Driver } from '../driver/driver.ts';
+import type { Feature, PeerAnswers } from '../driver/feature.ts';
+import { leaderFailure } from '../membership/leader-failure.ts';
+import type { ReplicaOptions } from '../options/replica-options.ts';
+import { defaultVersionPolicy, type VersionPolicy } from '../options/version-policy.ts';
+import { Pauses } from '../pauses.ts';
+import { PeerCallError } from '../peers/peer-call.ts';
+import { ReplicaError } from '../replica-error.ts';
+import { askMemberVersions, type MemberVersion, pingAnswer } from './member-versions.ts';
+import { VersionRaiser } from './version-raiser.ts';
+
+/**
+ * The version of the cluster (DESIGN.md, "The cluster version"). It keeps commands of a higher version out of the log, has
+ * the leader raise the version, and then marks the data directory.
+ */
+export class ClusterVersion implements Feature {
+  readonly answers: PeerAnswers = {
+    ping: async () => pingAnswer(this.#driver),
+    'raise-version': async ({ onlyIfNew }, _from, call) => {
+      await this.#raiser.raise(onlyIfNew ? 'new-cluster' : 'request', call);
+      return { type: 'raise-version' };
+    },
+  };
+  readonly policy: VersionPolicy;
+  readonly #driver: Driver;
+  readonly #raiser: VersionRaiser;
+  readonly #pauses: Pauses;
+  readonly #lowest: number;
+  /** The write of a new format to the data directory, while it runs. */
+  #marking: Promise<void> | null = null;
+
+  constructor(driver: Driver) {
+    this.#driver = driver;
+    this.policy = driver.options.versionPolicy ?? defaultVersionPolicy;
+    this.#raiser = new VersionRaiser(driver, this.policy);
+    this.#pauses = new Pauses(driver.clock);
+    this.#lowest = this.policy.max === 2 || hasRunVersion2(driver.options) ? 2 : 1;
+  }
+
+  /** The cluster version, as far as this member has applied the log. */
+  get current(): number {
+    return Math.max(this.#driver.store.versions.clusterVersion, this.#lowest);
+  }
+
+  /** Whether this member knows that commands of this kind may be proposed. */
+  allows(kind: CommandBody['$case']): boolean {
+    return versionOfKind[kind] <= this.current;
+  }
+
+  /** See `askMemberVersions`. */
+  async members(call: Call): Promise<readonly MemberVersion[]> {
+    return askMemberVersions(this.#driver, call);
+  }
+
+  /**
+   * Has the leader raise the version to the highest that all members understand, even if some hold it back. Resolves with
+   * the version when this member has it. Can be retried. Rejects with `cannot-raise-version`, whose message names the
+   * members in the way, or with another ReplicaError.
+   */
+  async raise(call: Call): Promise<number> {
+    const { store } = this.#driver;
+    const before = store.versions.formatVersion;
+    if (!this.#raiser.isDone) await this.#askLeader(false, call);
+    await this.#driver.linearize(call, () => []);
+    if (this.#raiser.isDone || store.versions.formatVersion > before) return this.current;
+    const { leader } = this.#driver.core;
+    const name = leader === null ? 'the leader' : this.#driver.nameOf(leader);
+    throw new ReplicaError(
+      'cannot-raise-version',
+      `the cluster version stays: ${name} runs an earlier release, so upgrade it`,
+    );
+  }
+
+  /**
+   * Has the leader raise the version if the cluster is new. Call it before this member publishes itself, which ends that.
+   * Rejects with a ReplicaError.
+   */
+  async raiseIfNew(call: Call): Promise<void> {
+    const mayBeNew = !this.#raiser.isDone && this.#driver.store.memberAttributes().size === 0;
+    if (mayBeNew) await this.#askLeader(true, call);
+  }
+
+  prepares(body: CommandBody, call: Call): Promise<void> | null {
+    return versionOfCommand(body, call) <= this.current ? null : this.#catchUp(body, call);
+  }
+
+  turn(): void {
+    const { store, options } = this.#driver;
+    const { formatVersion } = store.versions;
+    if (formatVersion > options.data.directory.formatVersion) this.#marking ??= this.#mark(formatVersion);
+  }
+
+  applied(): void {
+    this.#raiser.progressed();
+  }
+
+  ticked(nowMs: MonotonicMs): void {
+    this.#raiser.ticked(nowMs);
+  }
+
+  stop(): void {
+    this.#raiser.progressed();
+    this.#pauses.stop();
+  }
+
+  async close(): Promise<void> {
+    await this.#marking;
+  }
+
+  /** This member may not have applied the raise yet. So it catches up before it refuses a command. */
+  async #catchUp(body: CommandBody, call: Call): Promise<void> {
+    await this.raiseIfNew(call);
+    await this.#driver.linearize(call, () => []);
+    const needed = versionOfCommand(body, call);
+    if (needed <= this.current) return;
+    // A cluster that cannot have sessions does not have this one.
+    if (call.session !== undefined && this.current === 1) throw new StoreError('session-expired');
+    throw new ReplicaError(
+      'cluster-version-too-low',
+      `this needs the cluster version ${needed}, and the cluster has ${this.current}`,
+    );
+  }
+
+  async #askLeader(onlyIfNew: boolean, call: Call): Promise<void> {
+    const { core, memberId, options } = this.#driver;
+    for (;;) {
+      this.#driver.checkCall(call);
+      const { leader } = core;
+      try {
+        if (leader === memberId) return await this.#raiser.raise(onlyIfNew ? 'new-cluster' : 'request', call);
+        if (leader !== null) {
+          await this.#driver.callPeer(leader, { type: 'raise-version', onlyIfNew }, call);
+          return;
+        }
+      } catch (error) {
+        // A leader of an earlier release raises nothing.
+        if (error instanceof PeerCallError && error.refusal?.code === 'unsupported-request') return;
+        const failure = error instanceof PeerCallError ? leaderFailure(error) : error;
+        // A second raise does no harm.
+        if (!(failure instanceof ReplicaError && retriedCodes.has(failure.code))) throw failure;
+      }
+      await this.#pauses.pause(options.tickMs, call);
+    }
+  }
+
+  /**
+   * Nothing has to wait for this. Until it is durable, an earlier release still meets the raise in the log, or the new
+   * format in the state machine or its snapshot, and stops there.
+   */
+  async #mark(formatVersion: number): Promise<void> {
+    const { options, logger } = this.#driver;
+    try {
+      await options.data.directory.raiseFormat(formatVersion);
+      logger.info({ version: formatVersion }, `the cluster has version ${formatVersion}`);
+      this.#marking = null;
+    } catch (error) {
+      this.#driver.fail(error);
+    }
+  }
+}
+
+const retriedCodes: ReadonlySet<string> = new Set(['not-leader', 'change-running', 'unknown-outcome']);
+
+/**
+ * Whether the cluster has version 2 even if its state does not show it. Releases of version 1 have no mode `nilext`. They
+ * write neither a token nor peers into a new directory, and releases after version 2 also write `createdWith`.
+ */
+function hasRunVersion2({ nilext, data: { directory } }: ReplicaOptions): boolean {
+  const { token, joinedPeers } = directory.identity;
+  return nilext === true || (directory.createdWith === null && (token ?? joinedPeers) !== undefined);
+}

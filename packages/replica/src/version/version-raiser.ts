@@ -1,0 +1,163 @@
+import { encodeCommand, firstRaisedVersion, thisMember } from '@quorate/kv';
+import type { MonotonicMs, Term } from '@quorate/raft';
+import type { Call } from '../call.ts';
+import type { Driver } from '../driver/driver.ts';
+import type { VersionPolicy } from '../options/version-policy.ts';
+import { ReplicaError } from '../replica-error.ts';
+import { askMemberVersions, type MemberVersion } from './member-versions.ts';
+
+/**
+ * Why the leader looks at the version.
+ *
+ * - `request`: somebody asks for the raise. That overrides members that hold the version back.
+ * - `new-cluster`: a cluster in which no member has published itself has never served, so it needs no way back. Founders that
+ *   do not answer do not count: if they come later and are too old, they are refused.
+ * - `time`: the leader looks by itself, and raises the version if nothing has stood against it for the delay.
+ */
+export type RaiseReason = 'request' | 'new-cluster' | 'time';
+
+/** The longest time between two looks of a leader whose release understands a higher version, in milliseconds. */
+const lookIntervalMaxMs = 10_000;
+
+/** The leader's part: it raises the cluster version when every member understands a higher one. */
+export class VersionRaiser {
+  readonly #driver: Driver;
+  readonly #policy: VersionPolicy;
+  /** Since when this leader has seen nothing that stands against a raise. */
+  #possibleSince: { readonly term: Term; readonly ms: MonotonicMs } | null = null;
+  #nextLookMs: MonotonicMs;
+  /** The last raise that this member has appended, so that members which ask together share it. */
+  #proposed: { readonly term: Term; readonly version: number } | null = null;
+  /** Resolved by the next tick or applied batch, if somebody waits. */
+  #progress: PromiseWithResolvers<void> | null = null;
+
+  constructor(driver: Driver, policy: VersionPolicy) {
+    this.#driver = driver;
+    this.#policy = policy;
+    this.#nextLookMs = driver.clock.monotonicMs() + this.#lookIntervalMs;
+  }
+
+  /** Whether the cluster has the highest version to which this release can raise it. */
+  get isDone(): boolean {
+    return this.#next > this.#policy.max;
+  }
+
+  /**
+   * Raises the version if the reason suffices, and resolves when that is applied here. Rejects with `not-leader`, after
+   * which the next leader may be asked, or with another ReplicaError. A `request` rejects with `cannot-raise-version`.
+   */
+  async raise(reason: RaiseReason, call: Call): Promise<void> {
+    const { core, store } = this.#driver;
+    const { term } = core;
+    this.#checkLeads(term);
+    await this.#driver.linearize(call, () => []);
+    if (this.isDone || (reason === 'new-cluster' && store.memberAttributes().size > 0)) return;
+    const configuration = core.configurations.at(-1);
+    const asked = await askMemberVersions(this.#driver, call);
+    this.#driver.checkCall(call);
+    this.#checkLeads(term);
+    if (this.isDone) return;
+    if (core.configurations.at(-1) !== configuration) {
+      throw new ReplicaError(
+        'change-running',
+        'the members changed while they were asked for their versions',
+      );
+    }
+    const members = reason === 'new-cluster' ? asked.filter(({ announced }) => announced !== null) : asked;
+    const obstacles = members.flatMap((member) => this.#obstacle(member, reason) ?? []);
+    if (obstacles.length > 0) {
+      this.#possibleSince = null;
+      if (reason !== 'request') return;
+      throw new ReplicaError('cannot-raise-version', `the cluster version stays: ${obstacles.join('; ')}`);
+    }
+    const version = Math.min(...members.map(({ announced }) => announced?.versionMax ?? 1));
+    if (reason === 'time' && !this.#hasWaited(term, version)) return;
+    if (this.#proposed?.term !== term || this.#proposed.version < version) this.#propose(version, term);
+    await this.#awaitApplied(version, term, call);
+  }
+
+  ticked(nowMs: MonotonicMs): void {
+    this.progressed();
+    if (this.isDone || this.#policy.isHeld || this.#driver.core.role !== 'leader') return;
+    if (nowMs >= this.#nextLookMs) void this.#look(nowMs);
+  }
+
+  /** Called when entries were applied, and when the member stops. */
+  progressed(): void {
+    this.#progress?.resolve();
+    this.#progress = null;
+  }
+
+  /** The lowest version to which the cluster can be raised. */
+  get #next(): number {
+    return Math.max(this.#driver.store.versions.formatVersion + 1, firstRaisedVersion);
+  }
+
+  get #lookIntervalMs(): number {
+    return Math.min(this.#policy.delayMs, lookIntervalMaxMs);
+  }
+
+  async #look(nowMs: MonotonicMs): Promise<void> {
+    this.#nextLookMs = Infinity;
+    try {
+      await this.raise('time', { deadlineMs: nowMs + 5 * this.#driver.electionTimeoutMs });
+    } catch (error) {
+      if (!(error instanceof ReplicaError)) this.#driver.fail(error);
+      this.#driver.logger.debug({ err: error }, 'could not raise the cluster version yet');
+    }
+    this.#nextLookMs = nowMs + this.#lookIntervalMs;
+  }
+
+  #obstacle({ id, announced }: MemberVersion, reason: RaiseReason): string | null {
+    const name = this.#driver.nameOf(id);
+    if (announced === null) return `${name} does not answer, so start or remove it`;
+    if (announced.versionMax < this.#next) return `${name} runs release ${announced.release}, so upgrade it`;
+    return announced.isHolding && reason !== 'request' ? `${name} holds it back` : null;
+  }
+
+  #hasWaited(term: Term, version: number): boolean {
+    const { delayMs } = this.#policy;
+    const nowMs = this.#driver.clock.monotonicMs();
+    if (this.#possibleSince?.term !== term) {
+      this.#possibleSince = { term, ms: nowMs };
+      this.#driver.logger.info(
+        { version, delayMs },
+        `all members understand the cluster version ${version}: it is raised in ${Math.ceil(delayMs / 1000)} s, and earlier releases cannot run afterwards`,
+      );
+    }
+    return nowMs - this.#possibleSince.ms >= delayMs;
+  }
+
+  /** Appends the command at once. `Driver.propose` might forward it to a later leader, whose members nobody has asked. */
+  #propose(version: number, term: Term): void {
+    const { core } = this.#driver;
+    const body = { $case: 'raiseVersion', raiseVersion: { version } } as const;
+    const data = encodeCommand({ requestId: undefined, body, author: thisMember });
+    const { lastIndex } = core.status();
+    this.#driver.stepNow({ type: 'propose', proposals: [{ id: this.#driver.nextProposalId(), data }] });
+    if (core.status().lastIndex === lastIndex)
+      throw new ReplicaError('not-leader', 'the log takes no entry now');
+    this.#proposed = { term, version };
+  }
+
+  async #awaitApplied(version: number, term: Term, call: Call): Promise<void> {
+    const { store, clock } = this.#driver;
+    while (store.versions.formatVersion < version) {
+      this.#driver.checkCall(call);
+      this.#checkLeads(term);
+      if (clock.monotonicMs() >= call.deadlineMs) {
+        throw new ReplicaError(
+          'unknown-outcome',
+          'the raise of the cluster version was not committed in time',
+        );
+      }
+      await (this.#progress ??= Promise.withResolvers()).promise;
+    }
+  }
+
+  #checkLeads(term: Term): void {
+    const { core } = this.#driver;
+    if (core.role !== 'leader' || core.term !== term)
+      throw new ReplicaError('not-leader', 'this member does not lead');
+  }
+}
