@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Manifest, releaseManifest } from './release-manifest.ts';
+import { checkReleaseNumber, readHistory } from './release-number.ts';
 
 /** Brings all packages into the state in which they are published. Running it again changes nothing. */
 
@@ -20,10 +21,7 @@ function writeManifest(directory: string, manifest: Manifest): void {
 
 function main([version = '']: readonly string[]): void {
   if (!/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version)) throw new Error(usage);
-  const changes = readFileSync(join(root, 'CHANGELOG.md'), 'utf8');
-  if (!changes.split('\n').includes(`## ${version}`)) {
-    throw new Error(`CHANGELOG.md has no section "## ${version}": write what this release contains`);
-  }
+  checkReleaseNumber(version, readHistory(root));
   const rootManifest = readManifest<RootManifest>('.');
   const { workspaces, repository } = rootManifest;
   const manifests = new Map(workspaces.map((directory) => [directory, readManifest(directory)]));
