@@ -211,7 +211,7 @@ function messageOf(
   if (code === 'unavailable' || connectionCode !== undefined) return `${endpoint} is not available: ${text}`;
   if (text === 'user name is empty') return 'the cluster requires a login';
   if (code === 'deadline-exceeded') return `no answer from ${endpoint} in time`;
-  return codeOfMessage.has(text) ? text.replace(/^quorate: /, '') : text;
+  return text.replace(/^quorate: /, '');
 }
 
 function codeOf(failure: TransportFailure, text: string, responseMaxBytes: number): QuorateErrorCode {

@@ -7,6 +7,7 @@ import {
   maintenanceService,
   type PutRequest,
   sessionsService,
+  versionsService,
 } from '@quorate/protocol';
 import { backoffDelayMs } from './backoff.ts';
 import { type CallFailure, judgeFailure, saysNothingOfEarlierAttempts } from './call-failure.ts';
@@ -56,6 +57,7 @@ const sameForAllUsers: ReadonlySet<string> = new Set([
   maintenanceService.methods.status.path,
   diagnosticsService.methods.diagnose.path,
   diagnosticsService.methods.release.path,
+  versionsService.methods.get.path,
 ]);
 /** How long to wait for the end of a session. Otherwise it ends when it has been idle for long enough. */
 const farewellMs = 250;

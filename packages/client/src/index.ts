@@ -17,6 +17,7 @@ export {
 } from './connection.ts';
 export type { Clock, Random } from './clock.ts';
 export type { AddedMember, ClusterMember, Health, MemberStatus } from './cluster.ts';
+export type { ClusterVersion, MemberVersion } from './cluster-version.ts';
 export {
   compare,
   type CompareOperands,

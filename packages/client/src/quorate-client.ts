@@ -9,6 +9,7 @@ import {
   kvService,
   leaseService,
   maintenanceService,
+  versionsService,
 } from '@quorate/protocol';
 import { recognizeAcrossCopies } from '@quorate/protocol/internal';
 import { type Alarm, fromAlarm, toAlarm } from './alarm.ts';
@@ -26,6 +27,7 @@ import {
   toMembers,
   toMemberStatus,
 } from './cluster.ts';
+import { type ClusterVersion, toClusterVersion } from './cluster-version.ts';
 import { type MemberDiagnosis, toMemberDiagnosis } from './diagnosis.ts';
 import { parseEndpoint } from './endpoint.ts';
 import type { Route } from './endpoint-set.ts';
@@ -340,6 +342,30 @@ export class QuorateClient implements AsyncDisposable {
       if (error instanceof QuorateError && error.code === 'unimplemented') return null;
       throw error;
     }
+  }
+
+  /**
+   * Reads the cluster version, and the release of each member. With `serializable`, a member answers even without a leader.
+   * Rejects with `unimplemented` if the endpoints run etcd or Quorate 0.1.
+   */
+  async clusterVersion(
+    options: CallOptions & { readonly serializable?: boolean } = {},
+  ): Promise<ClusterVersion> {
+    optionsOf.members.check('clusterVersion', options, arguments[1]);
+    const request = { linearizable: options.serializable !== true };
+    const method = versionsService.methods.get;
+    return this.#caller.callFor({ method, request, kind: 'read', to: 'leader' }, options, toClusterVersion);
+  }
+
+  /**
+   * Raises the cluster version to the highest that all members understand, and resolves to it. Earlier releases cannot run
+   * afterwards. Rejects with `failed-precondition` if a member is too old or does not answer; the message names it.
+   */
+  async raiseClusterVersion(options: CallOptions = {}): Promise<number> {
+    callOptions.check('raiseClusterVersion', options, arguments[1]);
+    // A second raise changes nothing, so it is retried like a read.
+    const call = { method: versionsService.methods.raise, request: {}, kind: 'read', to: 'leader' } as const;
+    return (await this.#caller.call(call, options)).clusterVersion;
   }
 
   /** Lists the active alarms. */

@@ -19,6 +19,7 @@ export * from './generated/quorate/v1/leadership.ts';
 export * from './generated/quorate/v1/operations.ts';
 export * from './generated/quorate/v1/reports.ts';
 export * from './generated/quorate/v1/sessions.ts';
+export * from './generated/quorate/v1/versions.ts';
 export * from './generated/v3electionpb/v3election.ts';
 export * from './generated/v3lockpb/v3lock.ts';
 export * as auth from './generated/authpb/auth.ts';

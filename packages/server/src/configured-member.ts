@@ -4,6 +4,7 @@ import { type Configuration, productionRaftOptions, toMemberId } from '@quorate/
 import {
   type Clock,
   defaultTransferLimits,
+  defaultVersionPolicy,
   type Logger,
   type MemberData,
   openMember,
@@ -63,6 +64,11 @@ export async function openConfiguredMember(
       founding: async (identity) => foundingOf(identity, founders),
       openStore: async (directory) => openStore(configuration, directory, host),
       version,
+      versionPolicy: {
+        ...defaultVersionPolicy,
+        isHeld: configuration.holdClusterVersion,
+        delayMs: configuration.clusterVersionDelay,
+      },
       raft: raftOptions(configuration),
       nilext: configuration.replication === 'nilext',
       tickMs: configuration.heartbeatInterval,

@@ -28,6 +28,7 @@ export const clientCommands: CommandTable = {
   role: async () => (await import('./role.ts')).addRole,
   auth: async () => (await import('./auth.ts')).addAuth,
   alarm: async () => (await import('./alarm.ts')).addAlarm,
+  'cluster-version': async () => (await import('./cluster-version.ts')).addClusterVersion,
   doctor: async () => (await import('./doctor.ts')).addDoctor,
 };
 

@@ -613,6 +613,26 @@ export const messageShapes: MessageShapes = {
     {"name":"answers","property":"answers","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
     {"name":"answer_bytes","property":"answerBytes","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
   ],
+  "quorate.v1.GetVersionsRequest": [
+    {"name":"linearizable","property":"linearizable","isRepeated":false,"oneof":null,"type":"bool"},
+  ],
+  "quorate.v1.GetVersionsResponse": [
+    {"name":"cluster_version","property":"clusterVersion","isRepeated":false,"oneof":null,"type":"uint32"},
+    {"name":"members","property":"members","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.MemberVersions"},
+    {"name":"delay_ms","property":"delayMs","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+  ],
+  "quorate.v1.MemberVersions": [
+    {"name":"id","property":"id","isRepeated":false,"oneof":null,"type":"uint64","js":"bigint"},
+    {"name":"name","property":"name","isRepeated":false,"oneof":null,"type":"string"},
+    {"name":"release","property":"release","isRepeated":false,"oneof":null,"type":"string"},
+    {"name":"version_max","property":"versionMax","isRepeated":false,"oneof":null,"type":"uint32"},
+    {"name":"is_holding","property":"isHolding","isRepeated":false,"oneof":null,"type":"bool"},
+  ],
+  "quorate.v1.RaiseVersionRequest": [
+  ],
+  "quorate.v1.RaiseVersionResponse": [
+    {"name":"cluster_version","property":"clusterVersion","isRepeated":false,"oneof":null,"type":"uint32"},
+  ],
   "v3electionpb.CampaignRequest": [
     {"name":"name","property":"name","isRepeated":false,"oneof":null,"type":"bytes"},
     {"name":"lease","property":"lease","isRepeated":false,"oneof":null,"type":"int64","js":"bigint"},
@@ -718,6 +738,8 @@ export const methodShapes: Readonly<Record<string, MethodShape>> = {
   "/quorate.v1.Sessions/Open": {"request":"quorate.v1.OpenSessionRequest","response":"quorate.v1.OpenSessionResponse"},
   "/quorate.v1.Sessions/Close": {"request":"quorate.v1.CloseSessionRequest","response":"quorate.v1.CloseSessionResponse"},
   "/quorate.v1.Sessions/List": {"request":"quorate.v1.ListSessionsRequest","response":"quorate.v1.ListSessionsResponse"},
+  "/quorate.v1.Versions/Get": {"request":"quorate.v1.GetVersionsRequest","response":"quorate.v1.GetVersionsResponse"},
+  "/quorate.v1.Versions/Raise": {"request":"quorate.v1.RaiseVersionRequest","response":"quorate.v1.RaiseVersionResponse"},
   "/v3electionpb.Election/Campaign": {"request":"v3electionpb.CampaignRequest","response":"v3electionpb.CampaignResponse"},
   "/v3electionpb.Election/Proclaim": {"request":"v3electionpb.ProclaimRequest","response":"v3electionpb.ProclaimResponse"},
   "/v3electionpb.Election/Leader": {"request":"v3electionpb.LeaderRequest","response":"v3electionpb.LeaderResponse"},

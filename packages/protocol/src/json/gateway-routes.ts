@@ -65,4 +65,6 @@ export const gatewayRoutes: Readonly<Record<string, string>> = {
   '/v3/quorate/sessions/open': '/quorate.v1.Sessions/Open',
   '/v3/quorate/sessions/close': '/quorate.v1.Sessions/Close',
   '/v3/quorate/sessions/list': '/quorate.v1.Sessions/List',
+  '/v3/quorate/versions/get': '/quorate.v1.Versions/Get',
+  '/v3/quorate/versions/raise': '/quorate.v1.Versions/Raise',
 };

@@ -17,6 +17,7 @@ import {
   operationsService,
   reportsService,
   sessionsService,
+  versionsService,
   watchService,
 } from '@quorate/protocol';
 import type { Authentication } from '../authentication/authentication.ts';
@@ -43,6 +44,7 @@ import type { ClusterReports } from '../reports/cluster-reports.ts';
 import { sessionMethods } from './session-methods.ts';
 import { snapshotMethods } from './snapshot-methods.ts';
 import type { Member } from './member.ts';
+import { versionMethods } from './version-methods.ts';
 import { watchMethods } from './watch/watch-methods.ts';
 import type { WatchSettings } from './watch/watch-session.ts';
 
@@ -77,6 +79,7 @@ const services = [
   reportsService,
   browseService,
   leadershipService,
+  versionsService,
   healthService,
 ];
 
@@ -109,6 +112,7 @@ export function createApi(options: ApiOptions): readonly ApiMethod[] {
     ...reportMethods(options.reports),
     ...browseMethods(options.member),
     ...leadershipMethods(options.member),
+    ...versionMethods(options.member),
     ...options.health.methods(),
   ];
   return methods.map((method) => bindMethod(method, options));

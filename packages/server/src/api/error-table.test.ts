@@ -80,7 +80,7 @@ too-many-members | failed-precondition | etcdserver: too many members in cluster
 not-enough-started-members | failed-precondition | etcdserver: re-configuration failed due to not enough started members | none
 unhealthy-cluster | unavailable | etcdserver: unhealthy cluster | none
 cluster-version-too-low | unimplemented | quorate: the cluster version is too low for this; upgrade all members, then run "quorate cluster-version raise" | none
-cannot-raise-version | failed-precondition | quorate: the cluster version stays, because a member is too old or does not answer | none
+cannot-raise-version | failed-precondition | quorate: the words of the cause | none
 learner | failed-precondition | etcdserver: rpc not supported for learner | none
 removed | unavailable | etcdserver: server stopped | none
 data-lost | unavailable | etcdserver: server stopped | none
@@ -110,7 +110,7 @@ test('clients get the same errors as from etcd', () => {
   const authCodes = Object.keys(authErrors) as AuthErrorCode[];
   const errors = [
     ...storeCodes.map((code) => new StoreError(code)),
-    ...replicaCodes.map((code) => new ReplicaError(code, 'internal words that clients do not see')),
+    ...replicaCodes.map((code) => new ReplicaError(code, 'the words of the cause')),
   ];
   const table = [
     ...errors.map((error) => line(error.code, toApiError(error) ?? assert.fail(error.code))),

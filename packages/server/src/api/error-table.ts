@@ -197,7 +197,12 @@ export const streamErrors: Readonly<Record<StreamErrorCode, WireError>> = {
 export function toApiError(error: unknown): ApiError | null {
   if (error instanceof ApiError) return error;
   if (error instanceof StoreError) return fromTable(storeErrors[error.code], error);
-  if (error instanceof ReplicaError) return fromTable(replicaErrors[error.code], error);
+  if (error instanceof ReplicaError) {
+    const entry = replicaErrors[error.code];
+    // This message names the members in the way, and no client compares it.
+    const keepsMessage = error.code === 'cannot-raise-version';
+    return fromTable(keepsMessage ? { ...entry, message: `quorate: ${error.message}` } : entry, error);
+  }
   if (error instanceof AuthenticationError) {
     return new ApiError(authenticationStatuses[error.code], `quorate: ${error.message}`, 'none', error);
   }

@@ -6,6 +6,7 @@ import {
   leadershipService,
   maintenanceService,
   reportsService,
+  versionsService,
 } from '@quorate/protocol';
 import type { Replica } from '@quorate/replica';
 import { replicaFailure } from './error-table.ts';
@@ -20,6 +21,7 @@ const operatorServices: readonly string[] = [
   leadershipService,
   maintenanceService,
   reportsService,
+  versionsService,
 ].map(({ serviceName }) => `/${serviceName}/`);
 
 /** Refuses calls while the member's data is known to be wrong. Services for operators still work. */

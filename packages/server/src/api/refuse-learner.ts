@@ -6,6 +6,7 @@ import {
   operationsService,
   type RangeRequest,
   reportsService,
+  versionsService,
 } from '@quorate/protocol';
 import { isVoter } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
@@ -19,6 +20,7 @@ const always: ReadonlySet<string> = new Set(
     ...Object.values(reportsService.methods),
     maintenanceService.methods.status,
     maintenanceService.methods.snapshot,
+    versionsService.methods.get,
     // Its operations are checked one by one.
     operationsService.methods.execute,
   ].map(({ path }) => path),
@@ -27,7 +29,7 @@ const rangePath = kvService.methods.range.path;
 
 /**
  * Like etcd, refuses most calls on a learner, because it may lag for long. A learner still serves its status, its
- * health, diagnostics, reports, snapshots and serializable reads.
+ * health, diagnostics, reports, versions, snapshots and serializable reads.
  */
 export function refuseLearner(member: Pick<Replica, 'status'>): Guard {
   return (call) => {

@@ -44,6 +44,7 @@ export const readMethods: ReadonlySet<string> = new Set([
   '/quorate.v1.Leases/List',
   '/quorate.v1.Leases/Queues',
   '/quorate.v1.Sessions/List',
+  '/quorate.v1.Versions/Get',
   '/grpc.health.v1.Health/Check',
   '/grpc.health.v1.Health/Watch',
 ]);

@@ -278,6 +278,22 @@ export const options = {
     reason:
       'A slice has up to 1,024 records and costs each member a few milliseconds. A million records take about a quarter of an hour.',
   }),
+  holdClusterVersion: option({
+    name: 'hold-cluster-version',
+    type: trueOrFalse,
+    default: false,
+    summary: 'Keeps the cluster version from rising by itself after an upgrade.',
+    reason:
+      'Members can go back to the earlier release until `quorate cluster-version raise`. One member with this option is enough. A new cluster with it starts at version 1, without users and client sessions.',
+  }),
+  clusterVersionDelay: option({
+    name: 'cluster-version-delay',
+    type: duration({ minMs: 0, maxMs: 365 * 24 * 3_600_000 }),
+    default: 3_600_000,
+    summary: 'Sets how long after the upgrade of the last member the cluster version rises.',
+    reason:
+      "Earlier releases cannot run afterwards. The leader's value counts, and the time starts again when the leader changes or a member does not answer.",
+  }),
   autoCompactionMode: option({
     name: 'auto-compaction-mode',
     type: choice(['periodic', 'revision']),

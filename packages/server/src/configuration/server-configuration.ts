@@ -107,6 +107,8 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     quotaBackendBytes: stated.quotaBackendBytes ?? options.quotaBackendBytes.default,
     quotaCompaction: stated.quotaCompaction ?? options.quotaCompaction.default,
     corruptionCheckInterval: stated.corruptionCheckInterval ?? options.corruptionCheckInterval.default,
+    holdClusterVersion: stated.holdClusterVersion ?? options.holdClusterVersion.default,
+    clusterVersionDelay: stated.clusterVersionDelay ?? options.clusterVersionDelay.default,
     autoCompaction: autoCompactionOf(stated),
     maxTxnOps: stated.maxTxnOps ?? options.maxTxnOps.default,
     watchProgressNotifyInterval:

@@ -16,6 +16,7 @@ import {
   operationsService,
   reportsService,
   sessionsService,
+  versionsService,
   watchService,
 } from '@quorate/protocol';
 
@@ -139,6 +140,7 @@ export const accessRules: ReadonlyMap<string, AccessRule> = new Map([
   ...rulesFor(reportsService, { cluster: userAnytime }),
   ...rulesFor(browseService, { list: keys, versions: keys, deleted: keys }),
   ...rulesFor(leadershipService, { transfer: root }),
+  ...rulesFor(versionsService, { get: userAnytime, raise: root }),
   ...rulesFor(diagnosticsService, { diagnose: rootAnytime, release: userAnytime }),
   ...rulesFor(healthService, { check: anybody, watch: anybody }),
 ]);
