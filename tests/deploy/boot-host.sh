@@ -39,4 +39,4 @@ cd "$root"
 mkdir run/before
 pivot_root . run/before
 umount --lazy run/before
-container=test exec /lib/systemd/systemd --unit=basic.target --log-target=journal
+container='test' exec /lib/systemd/systemd --unit=basic.target --log-target=journal

@@ -6,12 +6,11 @@ import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { TestCluster } from './harness/test-cluster.ts';
 
 const quotaBytes = 16 * 1024 * 1024;
-const writes = 60_000;
-/** `.ci/run` has time only for a short version. */
-const isShort = process.env['QUORATE_TEST_SHORT'] !== undefined;
+/** `.ci/run` has fewer writes, which still exceed the quota. */
+const writes = process.env['QUORATE_TEST_SHORT'] === undefined ? 60_000 : 25_000;
 
-describe('60,000 writes of 1 kB to 100 keys under a quota of 16 MiB all succeed', () => {
-  for (const writers of isShort ? [256] : [256, 1]) {
+describe(`${writes} writes of 1 kB to 100 keys under a quota of 16 MiB all succeed`, () => {
+  for (const writers of [256, 1]) {
     test(`in an embedded member, with ${writers} at a time`, async () => {
       await using directory = await TemporaryDirectory.create();
       const settings = { 'quota-backend-bytes': quotaBytes };
@@ -26,7 +25,7 @@ describe('60,000 writes of 1 kB to 100 keys under a quota of 16 MiB all succeed'
     ['pipelined', 'putMany'],
     ['vanilla', 'put'],
   ] as const;
-  for (const [mode, call] of isShort ? modes.slice(0, 1) : modes) {
+  for (const [mode, call] of modes) {
     test(`at three servers, in ${mode} with ${call}`, async () => {
       const flags = [`--quota-backend-bytes=${quotaBytes}`, `--replication=${mode}`];
       await using cluster = await TestCluster.start({ flags });
