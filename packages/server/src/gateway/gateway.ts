@@ -44,7 +44,7 @@ type JsonMethod = {
 const contentTypes = /^application\/(json|x-www-form-urlencoded) *(;|$)/i;
 
 /** The path of etcd's gateway, and its path before etcd 3.4. */
-const prefixes = /^\/v3(beta)?\//;
+export const prefixes = /^\/v3(beta)?\//;
 
 /**
  * Serves the API as JSON over HTTP/1.1, like etcd's gateway. A request is a POST, the response is one object, and a

@@ -17,6 +17,8 @@ const contentSecurityPolicy = [
   "form-action 'none'",
 ].join('; ');
 
+export const consolePath = '/console/';
+
 /**
  * Serves the console at `/console/`. Its files are the same for everybody and contain no data, so they need no login:
  * the pages get all data from the JSON gateway.
@@ -26,14 +28,14 @@ export class ConsolePages {
   async answer(request: IncomingMessage, path: string): Promise<Answer | null> {
     // Relative to the path, because a proxy may serve the member under another one.
     if (path === '/console' || (path === '/' && isFromBrowser(request))) return redirect('console/');
-    if (!path.startsWith('/console/')) return null;
+    if (!path.startsWith(consolePath)) return null;
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       const message = 'the console answers GET only';
       return { ...json(405, { error: 'method not allowed', message, code: 12 }), headers: { allow: 'GET' } };
     }
     // Most members never serve the console, so it is loaded at the first request.
     const { consoleFiles } = await import('@quorate/console');
-    const file = (await consoleFiles()).get(path.slice('/console/'.length) || 'index.html');
+    const file = (await consoleFiles()).get(path.slice(consolePath.length) || 'index.html');
     if (file === undefined) {
       return json(404, { error: 'not found', message: `the console has no file ${path}`, code: 5 });
     }

@@ -24,7 +24,7 @@ const startingTimeoutMs = 250;
 type Check = (options: HealthOptions) => Promise<void>;
 
 /** etcd's probes with their checks. `/livez` checks whether the process works, `/readyz` whether it can serve. */
-const probes: Readonly<Record<string, readonly (readonly [string, Check])[]>> = {
+export const probes: Readonly<Record<string, readonly (readonly [string, Check])[]>> = {
   '/livez': [['serializable_read', serializableRead]],
   '/readyz': [
     ['data_corruption', noCorruption],

@@ -17,6 +17,9 @@ export type HttpApiOptions = HealthOptions & {
   readonly webAccess?: WebAccess;
 };
 
+/** The paths that are neither the gateway's, the console's nor probes. */
+export const plainPaths: readonly string[] = ['/version', '/health', '/metrics'];
+
 /**
  * Handles HTTP/1.1 requests like etcd: the JSON gateway, `/metrics`, `/version`, `/health`, and the probes `/livez` and
  * `/readyz`. Browsers also get the console.
@@ -60,7 +63,7 @@ async function answer(
   query: URLSearchParams,
   options: HttpApiOptions,
 ): Promise<Answer> {
-  const isServed = ['/version', '/health', '/metrics'].includes(path) || isProbe(path);
+  const isServed = plainPaths.includes(path) || isProbe(path);
   if (!isServed) {
     return json(404, { error: 'not found', message: `nothing is served at ${path}`, code: 5 });
   }
