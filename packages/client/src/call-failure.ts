@@ -39,6 +39,7 @@ export const saysNothingOfEarlierAttempts: ReadonlySet<QuorateErrorCode> = new S
   'answer-too-large',
   'reads-too-much',
   'unimplemented',
+  'cluster-version-too-low',
   'unauthenticated',
   'wrong-password',
   'permission-denied',
@@ -128,6 +129,9 @@ const codeOfMessage: ReadonlyMap<string, QuorateErrorCode> = new Map([
 /** The message of a server that refused a request because of overload, before the request had any effect. */
 const overloadedMessage = 'etcdserver: too many requests';
 
+/** The rest of this message is advice, which the error has as its hint. */
+const versionTooLow = 'quorate: the cluster version is too low';
+
 const codeOfStatus: ReadonlyMap<number, QuorateErrorCode> = new Map<number, QuorateErrorCode>([
   [grpcStatus.invalidArgument, 'invalid-argument'],
   [grpcStatus.outOfRange, 'invalid-argument'],
@@ -210,6 +214,7 @@ function messageOf(
 ): string {
   if (code === 'unavailable' || connectionCode !== undefined) return `${endpoint} is not available: ${text}`;
   if (text === 'user name is empty') return 'the cluster requires a login';
+  if (code === 'cluster-version-too-low') return 'the cluster version is too low for this request';
   if (code === 'deadline-exceeded') return `no answer from ${endpoint} in time`;
   return text.replace(/^quorate: /, '');
 }
@@ -229,6 +234,7 @@ function codeOf(failure: TransportFailure, text: string, responseMaxBytes: numbe
       return 'request-too-large';
     if (/^(grpc: )?trying to send message larger than max/.test(text)) return 'answer-too-large';
   }
+  if (text.startsWith(versionTooLow)) return 'cluster-version-too-low';
   return codeOfMessage.get(text) ?? codeOfStatus.get(failure.grpcCode) ?? 'server-error';
 }
 

@@ -24,6 +24,7 @@ import { PreparedCall, type TimeLimit, type UnaryCall } from './prepared-call.ts
 import { type EndedAttempt, PutBatcher, type PutCaller } from './put-batcher.ts';
 import { QuorateError, rejected } from './quorate-error.ts';
 import { moreUseful, noRoutes, Round } from './round.ts';
+import { type SessionCaller, SessionOpener } from './session-opener.ts';
 import type { TransportFailure } from './transport-failure.ts';
 import { type WritePlace, WriteSessions } from './write-sessions.ts';
 
@@ -69,7 +70,7 @@ const farewellMs = 250;
  * other write is repeated only if it certainly had no effect: there was no connection to send it on, or the server
  * answered that it did not propose it.
  */
-export class Caller implements PutCaller {
+export class Caller implements PutCaller, SessionCaller {
   readonly endpoints: EndpointSet;
   readonly #settings: Settings;
   readonly #limiter: CallLimiter;
@@ -78,10 +79,7 @@ export class Caller implements PutCaller {
   readonly #pauses: Pauses;
   readonly #sessions: WriteSessions;
   readonly #puts: PutBatcher;
-  /** False if the servers have no sessions, like etcd. */
-  #hasSessions = true;
-  /** Aborted when the attempt to open a session has ended. Null if there is none. */
-  #opening: AbortController | null = null;
+  readonly #opener: SessionOpener;
   readonly #farewells = new Set<Promise<void>>();
   #closed = false;
 
@@ -93,6 +91,13 @@ export class Caller implements PutCaller {
     this.#leader = new LeaderTracker(this.endpoints, settings);
     this.#fastWriter = new FastWriter(this.endpoints, settings);
     this.#sessions = new WriteSessions(settings.random, (session) => this.#endSession(session));
+    this.#opener = new SessionOpener({
+      caller: this,
+      endpoints: this.endpoints,
+      pauses: this.#pauses,
+      sessions: this.#sessions,
+      settings,
+    });
     this.#puts = new PutBatcher({
       caller: this,
       endpoints: this.endpoints,
@@ -167,7 +172,7 @@ export class Caller implements PutCaller {
     if (wait !== null) await wait;
     try {
       this.#puts.dissolve();
-      prepared.place = this.#sessions.next() ?? (await this.#enterSession(prepared));
+      prepared.place = this.#sessions.next() ?? (await this.#opener.enter(prepared));
       const writing = prepared.place && this.#fastWriter.write(prepared.place, operation, prepared);
       const outcome = writing === null ? 'refused' : await writing;
       if (outcome === 'complete') return;
@@ -205,7 +210,7 @@ export class Caller implements PutCaller {
     if (call.kind !== 'read') this.#puts.dissolve();
     if (call.wantsSession) {
       call.place ??= this.#sessions.next();
-      if (call.place === null && this.#hasSessions) return this.#complete(call, null).then(toResult);
+      if (call.place === null && this.#opener.mayOpen) return this.#complete(call, null).then(toResult);
     }
     const route = this.#pick(call, noRoutes);
     if (!login.isReady || !route.connection.isReady) {
@@ -232,7 +237,7 @@ export class Caller implements PutCaller {
     first: Attempted | Promise<Attempted> | null,
   ): Promise<Response> {
     try {
-      if (first === null) call.place = await this.#enterSession(call);
+      if (first === null) call.place = await this.#opener.enter(call);
       return await this.#tryUntilDone(call, await first);
     } finally {
       this.#end(call);
@@ -328,49 +333,8 @@ export class Caller implements PutCaller {
     await Promise.all([settled, this.#leader.close()]);
   }
 
-  /** Opens a session, and gives the call its place there. Returns null if the servers have no sessions. */
-  async #enterSession(call: PreparedCall): Promise<WritePlace | null> {
-    while (this.#hasSessions) {
-      if (this.#opening === null) {
-        const session = await this.#openSession(call);
-        if (session === null) return null;
-        this.#sessions.opened(session);
-      } else {
-        const { signal } = this.#opening;
-        const ended = call.signal === undefined ? signal : AbortSignal.any([signal, call.signal]);
-        const { clock } = this.#settings;
-        await this.#pauses.wait(call.deadlineMs - clock.nowMs(), ended);
-        const error = this.endpoints.waitedTooLong('no session could be opened in time');
-        this.#throwIfEnded(call, error);
-        if (signal.reason instanceof QuorateError) throw signal.reason;
-        if (clock.nowMs() >= call.deadlineMs) throw error;
-      }
-      const place = this.#sessions.next();
-      if (place !== null) return place;
-    }
-    return null;
-  }
-
-  async #openSession({ deadlineMs, signal }: PreparedCall): Promise<bigint | null> {
-    const method = sessionsService.methods.open;
-    // It does no harm to open two: a session ends when it is idle.
-    const call = { method, request: { idleMs: 0 }, kind: 'read', to: 'leader' } as const;
-    const { clock, requestMaxBytes } = this.#settings;
-    const limit = { deadlineMs, timeoutMs: deadlineMs - clock.nowMs() };
-    this.#opening = new AbortController();
-    try {
-      return (await this.#tryUntilDone(new PreparedCall(call, limit, signal, requestMaxBytes))).session;
-    } catch (error) {
-      if (!(error instanceof QuorateError)) throw error;
-      // The writes that wait for this session fail, too.
-      if (error.code === 'too-many-sessions') this.#opening.abort(error);
-      if (error.code !== 'unimplemented') throw error;
-      this.#hasSessions = false;
-      return null;
-    } finally {
-      this.#opening.abort();
-      this.#opening = null;
-    }
+  callUnlimited<Response extends object>(call: PreparedCall<object, Response>): Promise<Response> {
+    return this.#tryUntilDone(call);
   }
 
   /** Gives a write a place in a new session, because the cluster does not know the old one any more. */
@@ -378,7 +342,7 @@ export class Caller implements PutCaller {
     if (call.place === null) return;
     call.place.release();
     call.place = null;
-    call.place = this.#sessions.next() ?? (await this.#enterSession(call));
+    call.place = this.#sessions.next() ?? (await this.#opener.enter(call));
   }
 
   #endSession(session: bigint): void {
@@ -408,10 +372,12 @@ export class Caller implements PutCaller {
       const { route, token, answer, failure } =
         made ?? (await this.#try(call, this.#pick(call, round.tried), logins > 0));
       if (failure === null) return this.#decode(call, answer, route);
-      const { error, advice } = failure;
+      const { error } = failure;
+      const advice =
+        error.code === 'unimplemented' && call.differsByRelease ? 'next-endpoint' : failure.advice;
       if (error.outcome === 'unknown') call.uncertain = error;
       const { uncertain } = call;
-      this.#throwIfEnded(call, uncertain ?? error);
+      this.throwIfEnded(call, uncertain ?? error);
       if (logins < loginsMax && this.#canLogIn(failure, token)) {
         logins += 1;
         continue;
@@ -429,12 +395,14 @@ export class Caller implements PutCaller {
       mostUseful = uncertain ?? moreUseful(mostUseful, round.summary(error));
       if (clock.nowMs() + call.retryMinMs >= call.deadlineMs) throw mostUseful;
       if (advice === 'next-endpoint' && round.tried.size < this.endpoints.routes.length) continue;
+      // Every endpoint lacks the method or is down.
+      if (advice === 'next-endpoint' && mostUseful.code === 'unimplemented') throw mostUseful;
       retries += 1;
       const pauseMs = backoffDelayMs(retries, backoff, random);
       if (retries > retriesMax || clock.nowMs() + pauseMs + call.retryMinMs >= call.deadlineMs)
         throw mostUseful;
       await this.#pauses.wait(pauseMs, call.signal);
-      this.#throwIfEnded(call, mostUseful);
+      this.throwIfEnded(call, mostUseful);
       round.restart();
     }
   }
@@ -467,13 +435,14 @@ export class Caller implements PutCaller {
     return token === null && error.code === 'permission-denied' && login.refused(token);
   }
 
-  /** Exchanges a password for a token. Resolves to null if authentication is off. */
+  /** Exchanges a password for a token. Resolves to null if authentication is off, or the members have none. */
   async #authenticate(name: string, password: string): Promise<string | null> {
     const call = { method: authenticate, request: { name, password }, kind: 'read', to: 'leader' } as const;
     try {
       return (await this.#tryUntilDone(this.#prepare(call, {}))).token;
     } catch (error) {
-      if (error instanceof QuorateError && error.code === 'authentication-off') return null;
+      const code = error instanceof QuorateError ? error.code : null;
+      if (code === 'authentication-off' || code === 'unimplemented') return null;
       throw error;
     }
   }
@@ -557,11 +526,12 @@ export class Caller implements PutCaller {
   ): Response {
     const response = call.decodeResponse(answer, route.endpoint.address);
     this.#leader.observe(route, response);
+    this.#opener.noteAnswer();
     return response;
   }
 
   /** Throws `cancelled` or `client-closed` instead of the transport's error if the signal or `close` ended the call. */
-  #throwIfEnded(call: PreparedCall, error: QuorateError): void {
+  throwIfEnded(call: PreparedCall, error: QuorateError): void {
     if (call.signal?.aborted === true) throw cancelled(call.signal, error.outcome);
     if (this.#closed) {
       throw new QuorateError('client-closed', 'the client was closed during the call', {

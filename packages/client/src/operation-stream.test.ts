@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
-import { OperationBatch, OperationMethod, ResultBatch } from '@quorate/protocol';
+import { kvService, OperationBatch, OperationMethod, PutRequest, ResultBatch } from '@quorate/protocol';
 import { judgeFailure } from './call-failure.ts';
 import { systemClock } from './clock.ts';
 import { failedStream, type MessageStream } from './connection.ts';
-import { OperationStream } from './operation-stream.ts';
+import { OperationStream, streamRetryMs } from './operation-stream.ts';
 import { Operations } from './operations.ts';
+import { PreparedCall } from './prepared-call.ts';
 import { toFailure } from './transport-failure.ts';
 
 const put = {
@@ -163,4 +164,38 @@ test('a time limit that has passed ends the request, without a warning from Node
   });
   assert.equal(result.ok || result.failure.grpcCode, grpcStatus.deadlineExceeded);
   assert.deepEqual(warnings, []);
+});
+
+test('a server without the stream is asked for it again after a while', async (context) => {
+  let nowMs = 0;
+  context.mock.method(performance, 'now', () => nowMs);
+  const body = new Uint8Array();
+  const openOperations = context.mock.fn(() =>
+    failedStream(toFailure(localStatus(grpcStatus.unimplemented, 'unknown service'))),
+  );
+  const operations = new Operations({
+    responseMaxBytes: 0,
+    openOperations,
+    askAlone: async () => ({ ok: true, body }),
+  });
+  for (const [atMs, opened] of [
+    [0, 1],
+    [streamRetryMs - 1, 1],
+    [streamRetryMs, 2],
+  ] as const) {
+    nowMs = atMs;
+    assert.deepEqual(await operations.ask({ ...put, body }, null), { ok: true, body });
+    assert.equal(openOperations.mock.callCount(), opened);
+  }
+});
+
+test('a write without a session is a call of its own, whose outcome is known when its member stops', () => {
+  const call = {
+    method: kvService.methods.put,
+    request: PutRequest.create(),
+    kind: 'session-write',
+    to: 'leader',
+  } as const;
+  const prepared = new PreparedCall(call, { deadlineMs: 1_000, timeoutMs: 1_000 }, undefined, 1_000);
+  assert.equal(prepared.attempt(0, 3).operation, null);
 });

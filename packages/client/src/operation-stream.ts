@@ -8,6 +8,9 @@ import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 
 const { methods } = kvService;
 
+/** For how long requests go alone to a server without the stream. A connection to a proxy can outlive an upgrade. */
+export const streamRetryMs = 60_000;
+
 /**
  * The method by which a request can travel with others in a message. Null for a call of its own. That is better for the
  * read of a range, because others would wait behind its long answer.
@@ -40,7 +43,8 @@ export class OperationStream {
   /** The token of the user whose requests these are, or null. */
   readonly token: string | null;
   #isFinished = false;
-  #isSupported = true;
+  /** When to try the stream again after the server lacked it, by `performance.now()`. */
+  #retryAtMs: number | null = null;
   #stream: MessageStream | null = null;
   readonly #waiting = new WaitingOperations();
   #unsent: number[] = [];
@@ -61,9 +65,10 @@ export class OperationStream {
     if (this.#waiting.size === 0) this.#stream?.cancel();
   }
 
-  /** False if the server has no such service, like etcd. The requests so far were then sent again, each alone. */
+  /** False for a while if the server has no such service, like etcd. The requests so far were then sent again, each alone. */
   get isSupported(): boolean {
-    return this.#isSupported;
+    if (this.#retryAtMs !== null && performance.now() >= this.#retryAtMs) this.#retryAtMs = null;
+    return this.#retryAtMs === null;
   }
 
   ask(attempt: OperationAttempt): Promise<UnaryResult> {
@@ -187,7 +192,7 @@ export class OperationStream {
   /** Ends all operations, because the stream has ended. Some may have been executed, whatever the server says. */
   #fail(ended: TransportFailure): void {
     const isUnknownService = ended.grpcCode === grpcStatus.unimplemented;
-    if (isUnknownService) this.#isSupported = false;
+    if (isUnknownService) this.#retryAtMs = performance.now() + streamRetryMs;
     // A member that refuses the user has looked at no request. It ends streams that it has served as unavailable.
     const isUnseen = isForUser(ended.details) && ended.grpcCode !== grpcStatus.unavailable;
     const failure: TransportFailure =

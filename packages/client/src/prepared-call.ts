@@ -1,4 +1,11 @@
-import { type Codec, type OperationMethod, type SessionStamp, WireError } from '@quorate/protocol';
+import {
+  authService,
+  type Codec,
+  type OperationMethod,
+  type SessionStamp,
+  versionsService,
+  WireError,
+} from '@quorate/protocol';
 import { answerMarginMs } from './answer-margin.ts';
 import type { CallKind } from './call-failure.ts';
 import type { UnaryAnswer, UnaryAttempt } from './connection.ts';
@@ -29,6 +36,9 @@ export type TimeLimit = { readonly deadlineMs: number; readonly timeoutMs: numbe
  * If there are several endpoints, a read waits for one of them for half of its remaining time, and at least this long.
  */
 const attemptMinMs = 1_000;
+
+/** During an upgrade, some members of a cluster have these services and others do not. */
+const newerServices = [authService, versionsService].map(({ serviceName }) => `/${serviceName}/`);
 
 /**
  * A call with its request and its limits, for all its attempts.
@@ -82,6 +92,11 @@ export class PreparedCall<Request extends object = object, Response extends obje
     return this.#kind === 'session-write';
   }
 
+  /** Whether another member may have the method if one does not. */
+  get differsByRelease(): boolean {
+    return newerServices.some((service) => this.path.startsWith(service));
+  }
+
   /** Without a session, a write must not be repeated. */
   get kind(): CallKind {
     return this.wantsSession && this.place === null ? 'write' : this.#kind;
@@ -112,7 +127,8 @@ export class PreparedCall<Request extends object = object, Response extends obje
   attempt(nowMs: number, endpoints: number): UnaryAttempt {
     const isLast = typeof this.to !== 'string' || endpoints === 1 || this.kind === 'write';
     const timeoutMs = attemptTimeoutMs(this.deadlineMs - nowMs, isLast);
-    return new Attempt(this, this.#request, timeoutMs, this.#operation);
+    // When a member stops, the writes on its stream have an unknown outcome. A call of its own is finished or refused.
+    return new Attempt(this, this.#request, timeoutMs, this.kind === 'write' ? null : this.#operation);
   }
 }
 

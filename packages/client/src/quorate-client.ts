@@ -339,8 +339,9 @@ export class QuorateClient implements AsyncDisposable {
       const { version } = await this.#caller.call({ method, request: {}, kind: 'read', to }, options);
       return version;
     } catch (error) {
-      if (error instanceof QuorateError && error.code === 'unimplemented') return null;
-      throw error;
+      if (!(error instanceof QuorateError) || error.code !== 'unimplemented') throw error;
+      // The first release lacks the method, and says so in other words than etcd.
+      return error.message === `there is no method ${method.path}` ? '0.1.0' : null;
     }
   }
 
@@ -359,7 +360,8 @@ export class QuorateClient implements AsyncDisposable {
 
   /**
    * Raises the cluster version to the highest that all members understand, and resolves to it. Earlier releases cannot run
-   * afterwards. Rejects with `failed-precondition` if a member is too old or does not answer; the message names it.
+   * afterwards. Rejects with `failed-precondition` if a member is too old or does not answer; the message names it. After a
+   * timeout the version may still rise.
    */
   async raiseClusterVersion(options: CallOptions = {}): Promise<number> {
     callOptions.check('raiseClusterVersion', options, arguments[1]);

@@ -186,7 +186,14 @@ export const errorCodes = {
     hint: 'First start the other members again, or remove those that are lost for good.',
   },
   'not-leader': { meaning: 'Only the leader serves this request, and this member does not lead.' },
-  unimplemented: { meaning: 'The server does not support this request.' },
+  unimplemented: {
+    meaning: 'The server does not support this request.',
+    hint: 'It may be etcd, or an earlier release of Quorate: "quorate status" shows which.',
+  },
+  'cluster-version-too-low': {
+    meaning: 'The request needs a higher cluster version, as users and roles do during an upgrade.',
+    hint: 'Upgrade all members, then run "quorate cluster-version raise".',
+  },
   unauthenticated: {
     meaning: 'The cluster requires a login, or has ended it.',
     hint: 'Give a user and a password.',

@@ -19,8 +19,8 @@ type Session = {
 };
 
 /**
- * Numbers the writes of a client in its session, by which the cluster recognizes repetitions. `Caller` opens and closes
- * the sessions.
+ * Numbers the writes of a client in its session, by which the cluster recognizes repetitions. `SessionOpener` opens the
+ * sessions, and `Caller` closes them.
  */
 export class WriteSessions {
   readonly #random: Random;
