@@ -6,16 +6,18 @@ import type { Context } from '../context.ts';
 import { checkCluster } from '../doctor/cluster-checks.ts';
 import type { ExaminedMember, Finding } from '../doctor/examination.ts';
 import { checkMember } from '../doctor/member-checks.ts';
+import { checkClusterVersion } from '../doctor/version-check.ts';
 import { formatTable } from '../format/table.ts';
 import { counted, formatId, parseDuration } from '../format/units.ts';
 import { type LocatedMember, locateMembers } from '../located-member.ts';
 import { styled, write, writeJson } from '../output.ts';
+import { readClusterVersion } from '../read-cluster-version.ts';
 
 type DoctorOptions = ConnectionOptions & { readonly json?: boolean };
 
 const description = `Checks a cluster and prints how to repair what is wrong.
 
-The command checks the leader, the quorum, the versions and the alarms. For each member it checks the free space, the time of a disk flush, the connections to the other members, and the offset of the clocks. Each member examines its own host. The exit code is 1 if a check has failed, and 0 if there are only warnings.`;
+The command checks the leader, the quorum, the releases, the cluster version and the alarms. For each member it checks the free space, the time of a disk flush, the connections to the other members, and the offset of the clocks. Each member examines its own host. The exit code is 1 if a check has failed, and 0 if there are only warnings.`;
 
 /** `quorate doctor` */
 export function addDoctor(program: Command, { context, clients }: CommandParts): void {
@@ -36,8 +38,11 @@ export function addDoctor(program: Command, { context, clients }: CommandParts):
     });
     const nameOf = (id: bigint): string =>
       members.find(({ member }) => member.id === id)?.name ?? formatId(id);
+    const answering = members.flatMap(({ endpoint, status }) => (status === null ? [] : (endpoint ?? [])));
+    const version = await readClusterVersion(answering, open, call);
     const findings = [
       ...checkCluster(members, alarms),
+      ...checkClusterVersion(version),
       ...members.flatMap((member) => checkMember(member, nameOf)),
     ];
     if (options.json === true) await writeJson(context.stdout, { findings });
@@ -47,7 +52,7 @@ export function addDoctor(program: Command, { context, clients }: CommandParts):
   });
 }
 
-/** Opens a client for one endpoint. */
+/** Opens a client for these endpoints. */
 type OpenClient = (endpoint: string) => Promise<QuorateClient>;
 
 async function examine(located: LocatedMember, call: CallOptions, open: OpenClient): Promise<ExaminedMember> {

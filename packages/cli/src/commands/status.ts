@@ -12,8 +12,10 @@ import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-code.ts';
 import { formatTable } from '../format/table.ts';
 import { formatBytes, formatId, parseDuration } from '../format/units.ts';
+import { stageOf } from '../format/upgrade.ts';
 import { type LocatedMember, locateMembers } from '../located-member.ts';
 import { styled, write, writeJson } from '../output.ts';
+import { readClusterVersion, type ReadVersion } from '../read-cluster-version.ts';
 
 type StatusOptions = ConnectionOptions & { readonly json?: boolean };
 
@@ -32,7 +34,7 @@ type Report = {
 
 const description = `Shows the role, the log position and the data size of every member.
 
-The command gets the list of members from the given endpoints, and then asks each member. VERSION is the member's release of Quorate. With --json, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 4 if no member leads.`;
+The command gets the list of members from the given endpoints, and then asks each member. VERSION is the member's release of Quorate, and a line below the table has the cluster version. With --json, "clusterVersion" has that version, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 4 if no member leads.`;
 
 /** `quorate status` */
 export function addStatus(program: Command, { context, clients }: CommandParts): void {
@@ -45,13 +47,17 @@ export function addStatus(program: Command, { context, clients }: CommandParts):
     // A short timeout: one member that does not answer must not delay the table for long.
     const call = { timeoutMs: parseDuration(options.timeout ?? '3s'), signal: context.signal };
     const members = await clients.use(options, context, (client) => locateMembers(client, call));
-    const reports = await Promise.all(
-      members.map((member) =>
-        ask(member, call, (url) => clients.open({ ...options, endpoints: url }, context)),
-      ),
+    const open = (endpoints: string): Promise<QuorateClient> =>
+      clients.open({ ...options, endpoints }, context);
+    const reports = await Promise.all(members.map((member) => ask(member, call, open)));
+    const urls = members.flatMap(({ endpoint }, at) =>
+      reports[at]?.release === null ? [] : (endpoint ?? []),
     );
-    if (options.json === true) await writeJson(context.stdout, { members: reports.map(toJson) });
-    else await write(context.stdout, toTable(reports, context));
+    const version = await readClusterVersion(urls, open, call);
+    const clusterVersion = version.found?.version ?? null;
+    if (options.json === true)
+      await writeJson(context.stdout, { members: reports.map(toJson), clusterVersion });
+    else await write(context.stdout, toTable(reports, context) + versionLine(version));
     if (reports.some((report) => report.status?.isLeader === true)) return;
     throw new CliError('no member leads', {
       exitCode: exitCodes.unavailable.code,
@@ -123,6 +129,12 @@ function toTable(reports: readonly Report[], { stdout }: Context): string {
     ...(status?.errors ?? []).map((each) => `${name}: ${each}\n`),
   ]);
   return formatTable(headings, rows) + remarks.join('');
+}
+
+function versionLine({ found, problem }: ReadVersion): string {
+  if (found === null) return problem === null ? '' : `cluster version unknown: ${problem}\n`;
+  const { stage, text } = stageOf(found);
+  return `cluster version ${stage === 'complete' ? found.version : text}\n`;
 }
 
 function toJson({ id, name, endpoint, status, release, problem }: Report): Record<string, unknown> {

@@ -96,12 +96,12 @@ function checkVersions(members: readonly ExaminedMember[]): Finding {
     ([version, group]) => `${group.map(({ name }) => name).join(', ')}: ${version}`,
   );
   const advice =
-    'Complete the upgrade: restart the members one by one with the newest version, and the leader last.';
+    'Complete the upgrade: restart the members one by one with the newest release, and the leader last.';
   return finding(
     'warning',
     'versions',
     null,
-    `members run different versions (${parties.join('; ')})`,
+    `members run different releases (${parties.join('; ')})`,
     advice,
   );
 }

@@ -14,6 +14,7 @@ import type { Sample, SampledMetric } from './metric.ts';
 /** The sources of the values. Only counters exist for metrics alone. */
 export type MetricSources = {
   readonly replica: Pick<Replica, 'status' | 'measures' | 'isIsolated' | 'spaceQuotaBytes'> & {
+    readonly clusterVersion: Pick<Replica['clusterVersion'], 'current'>;
     readonly store: Pick<
       Store,
       'revision' | 'compactedRevision' | 'sizeBytes' | 'sizeInUseBytes' | 'sizes' | 'operations' | 'alarms'
@@ -340,6 +341,11 @@ export const memberMetrics: readonly Metric[] = [
     'When the certificate in a file expires, or the last one if it has several authorities, in seconds since 1970.',
     ({ certificates }) =>
       certificates().map(({ file, untilMs }) => ({ labels: { file }, value: untilMs / 1000 })),
+  ),
+  gauge(
+    'quorate_cluster_version',
+    'The cluster version, as far as the member has applied the log.',
+    ({ replica }) => replica.clusterVersion.current,
   ),
   labelled(
     'quorate_version_info',

@@ -20,6 +20,7 @@ export function ClusterPage({ api }: PageProps) {
   const facts = [
     counted(voters, 'voter'),
     ...(learners === 0 ? [] : [counted(learners, 'learner')]),
+    `cluster version ${view.versions.clusterVersion}`,
     `term ${latestTermOf(report.members)}`,
     `revision ${formatCount(Math.max(0, ...report.members.map(({ state }) => state?.revision ?? 0)))}`,
   ];

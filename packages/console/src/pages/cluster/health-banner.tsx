@@ -4,7 +4,7 @@ import { ApiError } from '../../api/api-error.ts';
 import type { ClusterReport } from '../../api/cluster-report.ts';
 import { formatSpan, formatTime } from '../../components/units.ts';
 import { useNow } from '../../components/use-now.ts';
-import { type Health, healthOf, remarksOn } from './health.ts';
+import { type Health, healthOf, remarksOn, remarksOnVersion } from './health.ts';
 import { nameOf } from './quorum.ts';
 import type { ClusterView } from './use-cluster.ts';
 
@@ -18,7 +18,7 @@ type HealthBannerProps = {
 const freshMs = 8_000;
 
 /** Says how the cluster is, or since when that is not known. */
-export function HealthBanner({ view: { report, receivedMs }, error }: HealthBannerProps) {
+export function HealthBanner({ view: { report, versions, receivedMs }, error }: HealthBannerProps) {
   const nowMs = useNow();
   const isFresh = error === null && nowMs - receivedMs < freshMs;
   if (!isFresh) {
@@ -31,7 +31,7 @@ export function HealthBanner({ view: { report, receivedMs }, error }: HealthBann
   return (
     <Banner {...healthOf(report)}>
       <ul>
-        {remarksOn(report, receivedMs).map(({ level, text, advice }) => (
+        {[...remarksOn(report, receivedMs), ...remarksOnVersion(versions)].map(({ level, text, advice }) => (
           <li key={text} class={level}>
             {text} <span class="muted">{advice}</span>
           </li>

@@ -1,5 +1,6 @@
-import { type Level, levelOf, limits } from '../../advice/index.ts';
+import { type Level, levelOf, limits, upgradeStage } from '../../advice/index.ts';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
+import type { Versions } from '../../api/versions.ts';
 import { counted, formatBytes, formatSpan } from '../../components/units.ts';
 import { hasStarted, isAnswering, leaderOf, nameOf, type Quorum, quorumOf, spareOf } from './quorum.ts';
 
@@ -86,6 +87,12 @@ export function remarksOn(report: ClusterReport, nowMs: number): readonly Remark
   return remarks.toSorted(
     (one, other) => Number(other.level === 'failure') - Number(one.level === 'failure'),
   );
+}
+
+/** Says what an upgrade waits for, if one is under way. */
+export function remarksOnVersion({ clusterVersion, members, delayMs }: Versions): readonly Remark[] {
+  const { text, advice } = upgradeStage(clusterVersion, members, formatSpan(delayMs));
+  return advice === null ? [] : [{ level: 'warning', text: `The cluster version is ${text}.`, advice }];
 }
 
 function remarksOnMember(member: MemberReport, nowMs: number): readonly Remark[] {

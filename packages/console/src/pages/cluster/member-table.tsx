@@ -22,7 +22,7 @@ export function MemberTable({ api, view }: MemberTableProps) {
   );
 }
 
-function columnsFor(api: Api, { report, course }: ClusterView): readonly Column<MemberReport>[] {
+function columnsFor(api: Api, { report, versions, course }: ClusterView): readonly Column<MemberReport>[] {
   const leader = leaderOf(report);
   const figures = (draw: (state: MemberState) => ComponentChild) => (member: MemberReport) =>
     member.state === null ? <span class="muted">–</span> : draw(member.state);
@@ -66,12 +66,15 @@ function columnsFor(api: Api, { report, course }: ClusterView): readonly Column<
     { title: 'Memory', cell: figures(({ memoryBytes }) => formatBytes(memoryBytes)) },
     {
       title: 'Release',
-      cell: figures(({ version, uptimeMs }) => (
+      // A release without reports still announces its number.
+      cell: ({ id, state }) => (
         <>
-          {version}
-          <small>up {formatSpan(uptimeMs)}</small>
+          {state?.version ?? versions.members.find((each) => each.id === id)?.release ?? (
+            <span class="muted">–</span>
+          )}
+          {state !== null && <small>up {formatSpan(state.uptimeMs)}</small>}
         </>
-      )),
+      ),
     },
     {
       title: 'Clients connect to',

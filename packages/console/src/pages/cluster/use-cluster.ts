@@ -2,11 +2,13 @@ import { useRef } from 'preact/hooks';
 import type { Api } from '../../api/api.ts';
 import { type ClusterReport, readClusterReport } from '../../api/cluster-report.ts';
 import { type Polled, usePolled } from '../../api/use-polled.ts';
+import { readVersions, type Versions } from '../../api/versions.ts';
 import { ClusterCourse, sampleMs } from './cluster-course.ts';
 
 /** The latest report, and the course of the last ten minutes. */
 export type ClusterView = {
   readonly report: ClusterReport;
+  readonly versions: Versions;
   readonly course: ClusterCourse;
   /** When the report came. */
   readonly receivedMs: number;
@@ -17,10 +19,13 @@ export function useCluster(api: Api): Polled<ClusterView> {
   const latest = useRef(ClusterCourse.empty);
   return usePolled(async (signal) => {
     const asked = latest.current.samplesWanted(Date.now());
-    const report = await readClusterReport(api, asked, signal);
+    const [report, versions] = await Promise.all([
+      readClusterReport(api, asked, signal),
+      readVersions(api, signal),
+    ]);
     const receivedMs = Date.now();
     const course = latest.current.with(report, asked, receivedMs);
     latest.current = course;
-    return { report, course, receivedMs };
+    return { report, versions, course, receivedMs };
   }, sampleMs);
 }
