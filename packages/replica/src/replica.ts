@@ -92,7 +92,7 @@ export class Replica {
     this.leases = new LeaseService(driver);
     this.sessions = new SessionService(driver);
     this.fastWrites = new FastWrites(driver, durabilityLog);
-    this.clusterVersion = new ClusterVersion(driver);
+    this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0);
     driver.add(snapshots);
     driver.add(this.#leadership);
     const compaction = options.limits.compactsAtQuota === false ? null : new QuotaCompaction(driver);

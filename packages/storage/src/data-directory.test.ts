@@ -99,7 +99,6 @@ describe('a data directory', () => {
     assert.equal(first.stateDirectory, `${dataPath}/state`);
     assert.deepEqual(JSON.parse(new TextDecoder().decode(disk.peek(`${dataPath}/identity.json`))), {
       formatVersion: 2,
-      createdWith: 3,
       clusterId: 'c1',
       memberId: 'a1',
       name: 'alpha',
@@ -242,7 +241,7 @@ describe('a data directory', () => {
     await Promise.all([directory.raiseFormat(3), directory.changeIdentity(changed)]);
     await directory.close();
     const again = await openOn(disk);
-    assert.deepEqual([again.formatVersion, again.createdWith, again.identity], [3, 3, changed]);
+    assert.deepEqual([again.formatVersion, again.identity], [3, changed]);
     await again.close();
   });
 

@@ -137,7 +137,7 @@ export class DataDirectory {
       await syncWithParents(fileSystem, path);
       try {
         const formatVersion = Math.max((await fill(parts)) ?? 0, commonFormatVersion);
-        await writeIdentity(fileSystem, path, { ...newFile(identity), formatVersion });
+        await writeIdentity(fileSystem, path, { identity, formatVersion });
       } catch (error) {
         for (const directory of directories) await removeFiles(fileSystem, directory);
         throw error;
@@ -169,11 +169,6 @@ export class DataDirectory {
   /** Releases that know only lower formats refuse the directory. */
   get formatVersion(): number {
     return this.#file.formatVersion;
-  }
-
-  /** The newest format that the release which created the directory knew. Null if that was lower than 3. */
-  get createdWith(): number | null {
-    return this.#file.createdWith;
   }
 
   get logDirectory(): string {
@@ -238,7 +233,7 @@ export class DataDirectory {
 }
 
 function newFile(identity: Identity): IdentityFile {
-  return { identity, formatVersion: commonFormatVersion, createdWith: formatVersionMax };
+  return { identity, formatVersion: commonFormatVersion };
 }
 
 /** The slash of a root stays: `C:` is not `C:/`, but the current directory on that drive. */

@@ -35,8 +35,6 @@ export const commonFormatVersion = 2;
 export type IdentityFile = {
   readonly identity: Identity;
   readonly formatVersion: number;
-  /** The `formatVersionMax` of the release that created the directory. Null if that was lower than 3. */
-  readonly createdWith: number | null;
 };
 
 /** Every identity file is smaller than this. */
@@ -46,14 +44,13 @@ const fileMaxBytes = 1024 * 1024;
 export async function writeIdentity(
   fileSystem: FileSystem,
   directory: string,
-  { identity, formatVersion, createdWith }: IdentityFile,
+  { identity, formatVersion }: IdentityFile,
 ): Promise<void> {
   const path = identityPath(directory);
   const temporary = `${path}.tmp`;
   const text = JSON.stringify(
     {
       formatVersion,
-      ...(createdWith === null ? {} : { createdWith }),
       clusterId: identity.clusterId.toString(16),
       memberId: identity.memberId.toString(16),
       name: identity.name,
@@ -119,10 +116,7 @@ function parseIdentity(text: string, path: string): IdentityFile {
   if (typeof version !== 'number' || version < 1 || !Number.isInteger(version)) {
     throw damaged(path, null, 'it has no valid formatVersion');
   }
-  const { name, token, joinedAt, joinedPeers, unpublished, createdWith = null } = fields;
-  if (createdWith !== null && typeof createdWith !== 'number') {
-    throw damaged(path, null, 'its createdWith is no number');
-  }
+  const { name, token, joinedAt, joinedPeers, unpublished } = fields;
   if (typeof name !== 'string') throw damaged(path, null, 'it has no name');
   if (token !== undefined && typeof token !== 'string') throw damaged(path, null, 'its token is no string');
   const identity = {
@@ -134,7 +128,7 @@ function parseIdentity(text: string, path: string): IdentityFile {
     ...(joinedPeers === undefined ? {} : { joinedPeers: parsePeers(joinedPeers, path) }),
     ...(unpublished === true ? ({ unpublished } as const) : {}),
   };
-  return { identity, formatVersion: version, createdWith };
+  return { identity, formatVersion: version };
 }
 
 function parseIndex(value: unknown, path: string): LogIndex {

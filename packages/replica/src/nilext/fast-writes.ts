@@ -1,4 +1,4 @@
-import { encodeCommand, sessionWritesOf, isAuthChange, StoreError } from '@quorate/kv';
+import { encodeCommand, sessionWritesOf, isAuthChange, StoreError, versionOfKind } from '@quorate/kv';
 import type { DurableWrite } from '@quorate/protocol';
 import { type Input, type LogIndex, type MemberId, type Output, type Term, toTerm } from '@quorate/raft';
 import type { Call } from '../call.ts';
@@ -108,7 +108,7 @@ export class FastWrites implements Feature {
     if (this.#driver.isStopped) throw new ReplicaError('stopped', 'the member is stopping');
     const { term } = core;
     const nothing = { term, leads: false, acknowledged: [], mayHaveOthers: false };
-    if (this.#log === null || !this.#isNormal || !this.#areVoters(voters)) return nothing;
+    if (this.#log === null || !this.#isNormal || !this.#areVoters(voters) || this.#isTooNew) return nothing;
     const acknowledged: number[] = [];
     const durable: Promise<void>[] = [];
     const added: DurableWrite[] = [];
@@ -348,7 +348,13 @@ export class FastWrites implements Feature {
     return true;
   }
 
+  /** Whether the cluster may have members that cannot execute these writes. Then no member has taken any. */
+  get #isTooNew(): boolean {
+    return this.#driver.store.versions.clusterVersion < versionOfKind.writeBatch;
+  }
+
   #append(writes: readonly DurableWrite[]): boolean {
+    if (writes.length === 0 && this.#isTooNew) return true;
     const writeBatch = { writes: writes.flatMap(({ write }) => write ?? []), isAcknowledged: true };
     const data = encodeCommand({ requestId: undefined, body: { $case: 'writeBatch', writeBatch } });
     const id = this.#driver.nextProposalId();

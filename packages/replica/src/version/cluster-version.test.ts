@@ -8,7 +8,7 @@ import type { VersionPolicy } from '../options/version-policy.ts';
 import type { Replica } from '../replica.ts';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
 
-const put: CommandBody = { $case: 'put', put: PutRequest.create({ key: new Uint8Array([1]) }) };
+const put = { $case: 'put', put: PutRequest.create({ key: new Uint8Array([1]) }) } as const;
 const delayMs = 2_000;
 
 /** Three members whose releases a test changes. */
@@ -132,6 +132,19 @@ describe('a cluster with an old member', () => {
     assert.equal(leader.status().lastIndex, before);
     await all.finish(all.member(1).propose(put, all.call));
     assert.deepEqual(all.formats, [2, 2, 2]);
+  });
+
+  test('gets no batch from members that are upgraded with the mode nilext', async () => {
+    const versionPolicy = (member: number) => ({ max: member === 3 ? 1 : 3 });
+    await using cluster = await ReplicaCluster.start({ members: 3, replication: 'nilext', versionPolicy });
+    const leader = await cluster.awaitLeader();
+    await cluster.clock.finish(leader.propose(put, { deadlineMs: Infinity }));
+    const session = { session: 5n, sequence: 1, firstIncomplete: 1, nonce: 0 };
+    const write = { timestamp: 1, write: { session, operation: put, author: undefined } };
+    const { acknowledged } = await cluster.clock.finish(leader.fastWrites.record(cluster.ids, [write]));
+    await cluster.clock.advance(100);
+    assert.deepEqual(acknowledged, []);
+    assert.equal(leader.store.versions.clusterVersion, 1, 'the log has no command of version 2');
   });
 
   test('refuses a raise, and names the member', async () => {

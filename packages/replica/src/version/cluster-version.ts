@@ -4,7 +4,6 @@ import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature, PeerAnswers } from '../driver/feature.ts';
 import { leaderFailure } from '../membership/leader-failure.ts';
-import type { ReplicaOptions } from '../options/replica-options.ts';
 import { defaultVersionPolicy, type VersionPolicy } from '../options/version-policy.ts';
 import { Pauses } from '../pauses.ts';
 import { PeerCallError } from '../peers/peer-call.ts';
@@ -32,12 +31,13 @@ export class ClusterVersion implements Feature {
   /** The write of a new format to the data directory, while it runs. */
   #marking: Promise<void> | null = null;
 
-  constructor(driver: Driver) {
+  /** `hasNilextWrites`: whether the durability log has writes, which only a cluster of version 2 or higher takes. */
+  constructor(driver: Driver, hasNilextWrites: boolean) {
     this.#driver = driver;
     this.policy = driver.options.versionPolicy ?? defaultVersionPolicy;
     this.#raiser = new VersionRaiser(driver, this.policy);
     this.#pauses = new Pauses(driver.clock);
-    this.#lowest = this.policy.max === 2 || hasRunVersion2(driver.options) ? 2 : 1;
+    this.#lowest = this.policy.max === 2 || hasNilextWrites ? 2 : 1;
   }
 
   /** The cluster version, as far as this member has applied the log. */
@@ -163,12 +163,3 @@ export class ClusterVersion implements Feature {
 }
 
 const retriedCodes: ReadonlySet<string> = new Set(['not-leader', 'change-running', 'unknown-outcome']);
-
-/**
- * Whether the cluster has version 2 even if its state does not show it. Releases of version 1 have no mode `nilext`. They
- * write neither a token nor peers into a new directory, and releases after version 2 also write `createdWith`.
- */
-function hasRunVersion2({ nilext, data: { directory } }: ReplicaOptions): boolean {
-  const { token, joinedPeers } = directory.identity;
-  return nilext === true || (directory.createdWith === null && (token ?? joinedPeers) !== undefined);
-}

@@ -48,6 +48,9 @@ test('an unknown key is refused if the member could be less safe without it', ()
     'listen-client-url: https://127.0.0.1:1',
     'host-whitelsit: a',
     'datadir: /data',
+    'data-directory: /data',
+    'nmae: n1',
+    'etcd: { name: n1 }',
     'inital-cluster: a=http://a:1',
   ]) {
     assert.throws(() => parse({ file }), /f, line 1: \S+ is no option; /, file);

@@ -7,12 +7,13 @@ const guarding: ReadonlySet<string> = new Set(
     ...Object.values(tlsOptions),
     ...[options.listenClientUrls, options.listenPeerUrls, options.hostWhitelist],
     ...[options.authToken, options.authTokenTtl, options.auditLog, options.auditLogCalls],
-    ...[options.dataDir, options.backupDir, options.discoverySrv, options.discoverySrvName],
+    ...[options.name, options.dataDir, options.backupDir, options.discoverySrv, options.discoverySrvName],
     ...[options.initialCluster, options.initialClusterState, options.initialClusterToken],
   ].map(({ name }) => name),
 );
 
 const securityWords = /tls|ssl|cert|auth|secur|cipher|crl|trust|allow|passw|(?<![a-z])(ca|key)(?![a-z])/i;
+const placeWords = /data|cluster|discovery/i;
 
 /**
  * Whether a member could be less safe than its file asks for if an unknown key were ignored. `nearest` is the known name
@@ -20,6 +21,7 @@ const securityWords = /tls|ssl|cert|auth|secur|cipher|crl|trust|allow|passw|(?<!
  */
 export function isUnsafeToIgnore(nearest: string | null, words: readonly string[]): boolean {
   if (nearest !== null && (guarding.has(nearest) || securityWords.test(nearest))) return true;
-  // These two stand for other keys, which could be any.
-  return words.some((word) => securityWords.test(word) || word === '<<' || word === 'config-file');
+  // `<<` and `config-file` stand for other keys, which could be any.
+  const isGuarded = (word: string): boolean => guarding.has(word) || word === '<<' || word === 'config-file';
+  return words.some((word) => isGuarded(word) || securityWords.test(word) || placeWords.test(word));
 }
