@@ -25,6 +25,11 @@ type Kind = {
 const inFile = { message: 4, enum: 5, service: 6 };
 const inMessage = { field: 2, nested: 3, enum: 4 };
 
+/** The services of which earlier releases exported a definition. */
+const definedServices: ReadonlySet<string> = new Set(
+  'Auth Cluster Diagnostics Election Expiring Health KV Lease Lock Maintenance Watch'.split(' '),
+);
+
 /** Returns the path and the text of each module, with the types, codecs and services of one file. */
 export function writeCodecs({ file: files }: DescriptorSet): readonly (readonly [string, string])[] {
   const modules = new Map<string, string>();
@@ -79,17 +84,21 @@ class FileWriter {
     ];
     const wire = posix.relative(posix.dirname(moduleOf(name)), '../wire');
     const isUsed = (text: string): boolean => body.some((part) => part.includes(text));
+    const support = ['type MessageCodec', ...['createCase', 'ifPresent', 'noBytes'].filter(isUsed)];
     const imports = [
       ...(isUsed('MessageCodec<') ? [`import { BinaryReader } from '${wire}/binary-reader.ts';`] : []),
       ...(isUsed('MessageCodec<') ? [`import { BinaryWriter } from '${wire}/binary-writer.ts';`] : []),
       ...(isUsed('MessageCodec<')
-        ? [`import { type MessageCodec, noBytes } from '${wire}/message-codec.ts';`]
+        ? [`import { ${support.join(', ')} } from '${wire}/message-codec.ts';`]
+        : []),
+      ...(isUsed('definitionOf(')
+        ? [`import { definitionOf } from '${posix.dirname(wire)}/deprecated.ts';`]
         : []),
       ...[...this.#imports].map(([module, names]) => {
         const path = posix.relative(posix.dirname(moduleOf(name)), module);
         return `import { ${[...names].sort().join(', ')} } from '${path.startsWith('.') ? path : `./${path}`}';`;
       }),
-    ].map((line) => (isUsed('noBytes') ? line : line.replace(', noBytes', '')));
+    ];
     return [
       `// Code generated from ${name} by generate.ts. DO NOT EDIT.`,
       ...imports,
@@ -109,6 +118,9 @@ class FileWriter {
       ),
       '} as const;',
       `export type ${type} = (typeof ${type})[keyof typeof ${type}];`,
+      `export declare namespace ${type} {`,
+      ...value.map((each) => `  export type ${each.name} = ${each.number};`),
+      '}',
     ].join('\n');
   }
 
@@ -152,6 +164,7 @@ class FileWriter {
         ...members.map((member) => `      ${member.property}: ${this.#copy(member)},`),
         '    };',
         '  },',
+        `  fromPartial: (base) => ${type}.create(base),`,
         '};',
       ].join('\n'),
     ];
@@ -236,13 +249,20 @@ class FileWriter {
   /** Returns an expression for a member of a new message: its value in `base`, or the default. */
   #copy(member: Member): string {
     const value = `base.${member.property}`;
-    if (member.kind === 'oneof') return value;
-    const { initial, type } = this.#kind(member.field);
-    const isMessage = initial === null;
+    if (member.kind === 'oneof') {
+      const completions = member.fields.flatMap((field) => {
+        const complete = completionOf(this.#kind(field));
+        return complete === null ? [] : [`${camelCase(field.name)}: ${complete}`];
+      });
+      return `createCase(${value}, { ${completions.join(', ')} })`;
+    }
+    const kind = this.#kind(member.field);
+    const complete = completionOf(kind);
     if (member.kind === 'repeated')
-      return isMessage ? `${value}?.map((each) => ${type}.create(each)) ?? []` : `${value} ?? []`;
-    if (isMessage) return `${value} === undefined ? undefined : ${type}.create(${value})`;
-    return member.kind === 'optional' ? value : `${value} ?? ${initial}`;
+      return `${value}?.${complete === null ? 'slice()' : `map(${complete})`} ?? []`;
+    const given = complete === null ? value : `ifPresent(${value}, ${complete})`;
+    if (member.kind === 'single' && kind.initial !== null) return `${given} ?? ${kind.initial}`;
+    return complete === null ? `${given} ?? undefined` : given;
   }
 
   #kind({ type, typeName = '', options }: FieldDescriptor): Kind {
@@ -327,6 +347,15 @@ class FileWriter {
       ]),
       '  },',
       '};',
+      ...(definedServices.has(name)
+        ? [
+            '',
+            `/** @deprecated Use \`${variable}Service\`. */`,
+            `export const ${name}Definition = /* @__PURE__ */ definitionOf(${variable}Service);`,
+            `/** @deprecated Use \`typeof ${variable}Service\`. */`,
+            `export type ${name}Definition = typeof ${name}Definition;`,
+          ]
+        : []),
     ].join('\n');
   }
 
@@ -339,6 +368,12 @@ class FileWriter {
     if (lines.length === 1) return [`${indent}/** ${lines[0]} */`];
     return [`${indent}/**`, ...lines.map((line) => `${indent} * ${line}`.trimEnd()), `${indent} */`];
   }
+}
+
+/** The function that turns what `create` takes for a field into its value. Null if they are the same. */
+function completionOf({ initial, type }: Kind): string | null {
+  if (initial === null) return `${type}.create`;
+  return type === 'bigint' ? 'BigInt' : null;
 }
 
 function writes(method: string): Kind['write'] {

@@ -13,7 +13,7 @@ export function exportLines(project: CompiledProject): string[] {
       const symbol = each.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(each) : each;
       const path = prefix + each.name;
       assert(!checker.isUnknownSymbol(symbol), `the compiler does not find ${path}: run npm install`);
-      return symbol.flags & SymbolFlags.Module ? exportsOf(symbol, `${path}.`) : [{ path, symbol }];
+      return symbol.flags & SymbolFlags.ValueModule ? exportsOf(symbol, `${path}.`) : [{ path, symbol }];
     });
   const exports = entryPoints.flatMap(({ name, file }) => {
     const source = program.getSourceFile(file);

@@ -9,6 +9,8 @@ export type Endpoint = {
   readonly port: number;
   /** Whether to connect by TLS. */
   readonly isSecure: boolean;
+  /** @deprecated The address for gRPC's resolvers, `dns:///host:port`. Use `address`. */
+  readonly target: string;
 };
 
 const pattern = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(\[[0-9a-f:.]+\]|[^\s/:@[\]?#]+):(\d{1,5})\/?$/i;
@@ -31,7 +33,13 @@ export function parseEndpoint(text: string, isSecure = false): Endpoint {
     throw new QuorateError('invalid-argument', `neither an http nor an https endpoint: ${text}`);
   }
   const address = `${host}:${port}`;
-  return { address, host: host.replace(/^\[|\]$/g, ''), port, isSecure: protocol === 'https' };
+  return {
+    address,
+    host: host.replace(/^\[|\]$/g, ''),
+    port,
+    isSecure: protocol === 'https',
+    target: `dns:///${address}`,
+  };
 }
 
 /**

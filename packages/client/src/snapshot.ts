@@ -9,6 +9,8 @@ export type SnapshotPart = {
   readonly bytes: Uint8Array;
   /** About how many bytes follow. 0 in the last part. */
   readonly remainingBytes: number;
+  /** The revision of the snapshot. 0 if the server does not say it, like etcd. */
+  readonly revision: number;
 };
 
 /**
@@ -46,10 +48,10 @@ export async function* readSnapshot(
         if (!isComplete) throw cutShort(route);
         return;
       }
-      const { blob, remainingBytes } = decode(next.value, route);
+      const { blob, remainingBytes, header } = decode(next.value, route);
       hasBegun = true;
       isComplete = remainingBytes === 0;
-      yield { bytes: blob, remainingBytes };
+      yield { bytes: blob, remainingBytes, revision: header?.revision ?? 0 };
     }
   } finally {
     signal.removeEventListener('abort', cancel);

@@ -44,3 +44,4 @@ export type { WatchNotice, WatchRefusal } from './watch/watch-notice.ts';
 export type { WatchStream } from './watch/watch-stream.ts';
 export { Watcher } from './watch/watcher.ts';
 export type { HistoryMeter } from './history-meter.ts';
+export * from './deprecated.ts';

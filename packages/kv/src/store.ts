@@ -1,5 +1,12 @@
 import assert from 'node:assert/strict';
-import type { AlarmMember, Author, RangeRequest, RangeResponse } from '@quorate/protocol';
+import type {
+  AlarmMember,
+  Author,
+  RangeRequest,
+  RangeResponse,
+  TxnRequest,
+  TxnResponse,
+} from '@quorate/protocol';
 import { AlarmTable } from './alarm-table.ts';
 import { AuthTable, type StoreAuth } from './auth/auth-table.ts';
 import { checkAuthor } from './auth/command-rights.ts';
@@ -93,7 +100,7 @@ export class Store {
     const view = engine.openView();
     try {
       const store = new Store(engine, options);
-      const restored = restoreIndex(view, engine.indexFile);
+      const restored = restoreIndex(view, engine.indexFile ?? null);
       store.#restore({ facts: view.facts(), ...restored });
       store.#isIndexFileDamaged = restored.isFileDamaged;
       store.#watchHub.resume(store.#map);
@@ -144,7 +151,7 @@ export class Store {
   }
 
   #createCheckpointer(valid: Checkpoint | null): IndexCheckpointer {
-    return new IndexCheckpointer(this.#engine.indexFile, this.#options.checkpoint, valid);
+    return new IndexCheckpointer(this.#engine.indexFile ?? null, this.#options.checkpoint, valid);
   }
 
   #createExecutor(): Executor {
@@ -229,6 +236,11 @@ export class Store {
   /** Reads keys without pauses, for short ranges. Use `reads` for long ones. Throws a StoreError. */
   range(request: RangeRequest, author?: Author): RangeResponse {
     return readAtOnce(this.reads.range(request, author));
+  }
+
+  /** @deprecated Use `reads.transaction`. */
+  readTransaction(request: TxnRequest): TxnResponse {
+    return readAtOnce(this.reads.transaction(request));
   }
 
   /**

@@ -32,3 +32,6 @@ export { healthService } from './generated/grpc/health/v1/health.ts';
 export { BinaryReader } from './wire/binary-reader.ts';
 export { BinaryWriter } from './wire/binary-writer.ts';
 export * from './wire/wire-error.ts';
+export { describeService, type ServiceDescription } from './deprecated.ts';
+/** @deprecated Import `@quorate/protocol/peer`. */
+export * as peer from './generated/quorate/peer/v1/peer.ts';

@@ -39,7 +39,7 @@ export { type MemberOptions, openMember } from './open-member.ts';
 export { type SessionDriver, SessionService } from './sessions/session-service.ts';
 export { defaultVersionPolicy, type VersionPolicy } from './options/version-policy.ts';
 export type { MemberVersion } from './version/member-versions.ts';
-export type { Replica } from './replica.ts';
+export { Replica } from './replica.ts';
 export { foundLog } from './opening/restore-core.ts';
 export { logHolds } from './opening/load-snapshot.ts';
 export {
@@ -57,3 +57,4 @@ export type {
   ReplicaOptions,
   ReplicaStatus,
 } from './options/replica-options.ts';
+export * from './deprecated.ts';

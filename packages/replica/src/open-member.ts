@@ -47,7 +47,7 @@ export async function openMember(options: MemberOptions): Promise<Replica> {
   const data = await MemberData.open(options);
   const { directory, log, store, snapshots } = data;
   const { clusterId, memberId, joinedAt, joinedPeers } = directory.identity;
-  observer?.opened(log, store);
+  observer?.opened?.(log, store);
   let founding: Configuration | null = null;
   try {
     const isBeginner = joinedAt === undefined && log.recovered.lastIndex === 0;

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { CommandBody, CommandResponse, Store } from '@quorate/kv';
 import { type MemberId, type RaftCore, toLogIndex } from '@quorate/raft';
 import type { DataDirectory } from '@quorate/storage';
@@ -39,8 +40,6 @@ export class Replica {
   readonly sessions: SessionService;
   /** Resolves if the member has stopped because its disk failed or an invariant is broken. Never rejects. */
   readonly failed: Promise<Error>;
-  /** The member's data directory, which is open while the member runs. */
-  readonly directory: DataDirectory;
   /** One-round-trip writes. */
   readonly fastWrites: FastWrites;
   /** Which commands the log may have. */
@@ -71,7 +70,7 @@ export class Replica {
       await transport.close();
       if (replica === null) await durabilityLog?.close();
       else await replica.#driver.close();
-      await options.data.abandon(error);
+      await (options.data?.abandon(error) ?? closeParts(options));
       throw error;
     }
   }
@@ -84,7 +83,6 @@ export class Replica {
     this.logger = driver.logger;
     this.readTurns = driver.readTurns;
     this.failed = driver.failed;
-    this.directory = options.data.directory;
 
     const snapshots = new Snapshots(driver);
     this.#membership = new Membership(driver);
@@ -105,6 +103,13 @@ export class Replica {
     driver.add(this.fastWrites);
     driver.add(this.#reports);
     driver.add(this.clusterVersion);
+  }
+
+  /** The member's data directory, which is open while the member runs. */
+  get directory(): DataDirectory {
+    const { data } = this.#driver.options;
+    assert(data !== undefined, 'the replica was opened without a data directory: use openMember');
+    return data.directory;
   }
 
   /** See `Driver.propose`. */
@@ -202,7 +207,8 @@ export class Replica {
 
   async #close(): Promise<void> {
     await this.#driver.close();
-    await this.#driver.options.data.close(this.#driver.failure);
+    const { options, failure } = this.#driver;
+    await (options.data?.close(failure) ?? closeParts(options));
   }
 
   #start(): void {
@@ -210,5 +216,13 @@ export class Replica {
     if (removal !== null) throw removal;
     this.#driver.start(this.#membership);
     this.#membership.updatePeers();
+  }
+}
+
+async function closeParts({ log, store }: ReplicaOptions): Promise<void> {
+  try {
+    await log.close();
+  } finally {
+    await store.close();
   }
 }

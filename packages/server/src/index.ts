@@ -13,3 +13,4 @@ export { type StartOptions, startServer } from './server.ts';
 export { forceNewCluster, type ForcedCluster, type LostQuorum } from './recovery/force-new-cluster.ts';
 export { ServerError, type ServerErrorCode } from './server-error.ts';
 export type { Logger } from '@quorate/replica';
+export * from './deprecated.ts';

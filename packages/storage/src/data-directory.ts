@@ -188,15 +188,25 @@ export class DataDirectory {
    * Renames the state machine's directory, which is kept but never used again, and creates an empty one. Nothing in it
    * may be open. Resolves to the new path, or to null if there was no such directory. The change is durable then.
    */
-  async setAsideState(): Promise<string | null> {
+  setAsideState(): Promise<string | null>;
+  /** @deprecated Call it without options. This form can set the snapshots aside too, and resolves to all new paths. */
+  setAsideState(options: { readonly snapshots: boolean }): Promise<readonly string[]>;
+  async setAsideState(options?: { readonly snapshots: boolean }): Promise<string | null | readonly string[]> {
+    const state = await this.#setAside(this.stateDirectory);
+    if (options === undefined) return state;
+    const snapshots = options.snapshots ? await this.#setAside(this.snapshotDirectory) : null;
+    return [state, snapshots].filter((path) => path !== null);
+  }
+
+  async #setAside(directory: string): Promise<string | null> {
     try {
       const names = new Set(await this.#fileSystem.list(this.path));
-      const name = this.stateDirectory.slice(this.path.length + 1);
+      const name = directory.slice(this.path.length + 1);
       if (!names.has(name)) return null;
       let aside = `${name}.damaged`;
       for (let count = 2; names.has(aside); count += 1) aside = `${name}.damaged-${count}`;
-      await this.#fileSystem.rename(this.stateDirectory, `${this.path}/${aside}`);
-      await this.#fileSystem.makeDirectory(this.stateDirectory);
+      await this.#fileSystem.rename(directory, `${this.path}/${aside}`);
+      await this.#fileSystem.makeDirectory(directory);
       await this.#fileSystem.syncDirectory(this.path);
       return `${this.path}/${aside}`;
     } catch (error) {

@@ -20,3 +20,4 @@ export { GrowingFile, type SnapshotWriter } from './snapshot-writer.ts';
 export { StorageError, type StorageErrorCode, toStorageError } from './storage-error.ts';
 export { collectPassedDataWith, passedOn } from './young-garbage.ts';
 export { type RecoveredLog, WriteAheadLog, type WriteAheadLogOptions } from './write-ahead-log.ts';
+export * from './deprecated.ts';

@@ -43,8 +43,8 @@ export interface Engine {
   /** Whether the data survives the end of the process. */
   readonly isPersistent: boolean;
 
-  /** A file for a copy of the store's index, or null if the engine has none. */
-  readonly indexFile: IndexFile | null;
+  /** A file for a copy of the store's index. Absent or null if the engine has none. */
+  readonly indexFile?: IndexFile | null | undefined;
 
   /**
    * Commits a batch atomically. Committed data survives the end of the process. A power failure may lose the latest

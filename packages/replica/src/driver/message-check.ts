@@ -34,7 +34,7 @@ export class MessageCheck {
   passes(message: Message): boolean {
     const fault = this.#options.core.findFault(message) ?? this.#faultInCommands(message);
     if (fault === null) return true;
-    this.#options.observer?.refused(message, fault);
+    this.#options.observer?.refused?.(message, fault);
     this.#report(message, fault);
     return false;
   }

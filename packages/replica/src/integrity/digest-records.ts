@@ -1,11 +1,15 @@
 import type { DigestRange, RecordDigest, SlicedRead, Store } from '@quorate/kv';
 import type { Call } from '../call.ts';
-import type { ReadTurns } from '../reads/read-turns.ts';
+import type { Clock } from '../ports.ts';
+import { ReadTurns } from '../reads/read-turns.ts';
 
-export type DigestParts = {
-  readonly store: Pick<Store, 'openDigest'>;
-  readonly readTurns: Pick<ReadTurns, 'run'>;
-};
+export type DigestParts = { readonly store: Pick<Store, 'openDigest'> } & (
+  | { readonly readTurns: Pick<ReadTurns, 'run'> }
+  | {
+      /** @deprecated Give `readTurns`. */
+      readonly clock: Clock;
+    }
+);
 
 /** About a millisecond of work. */
 const sliceRecords = 128;
@@ -15,12 +19,13 @@ const sliceRecords = 128;
  * meanwhile. Rejects like `ReadTurns`, or with an EngineError.
  */
 export async function digestRecords(
-  { store, readTurns }: DigestParts,
+  parts: DigestParts,
   range: DigestRange,
   maxRecords: number,
   call: Call,
 ): Promise<RecordDigest> {
-  return readTurns.run(digestInSlices(store, range, maxRecords), call);
+  const readTurns = 'readTurns' in parts ? parts.readTurns : new ReadTurns(parts.clock);
+  return readTurns.run(digestInSlices(parts.store, range, maxRecords), call);
 }
 
 function* digestInSlices(

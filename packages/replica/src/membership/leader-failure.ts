@@ -23,6 +23,7 @@ export function leaderFailure(error: PeerCallError): ReplicaError {
       return new ReplicaError('cancelled', error.message);
     // A member that has just started may know the leader before it is connected to it.
     case 'not-connected':
+    case 'unreachable':
       return new ReplicaError('not-leader', error.message);
     case 'lost':
     case 'timed-out':

@@ -188,7 +188,7 @@ export class Membership implements Feature {
    */
   refused(message: Message): void {
     const { core, options } = this.#driver;
-    const isNew = options.data.directory.identity.unpublished === true;
+    const isNew = options.data?.directory.identity.unpublished === true;
     const isMissed = message.type === 'heartbeat-request' && message.commit > core.status().lastIndex;
     if (isNew && isMissed) this.knownBefore();
   }

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { StorageError, toStorageError } from '@quorate/storage';
 import type { ReplicaOptions } from '../options/replica-options.ts';
 import { DurabilityLog } from './durability-log.ts';
@@ -10,6 +11,10 @@ export async function openDurabilityLog(
   options: Pick<ReplicaOptions, 'data' | 'fileSystem' | 'random' | 'nilext'>,
 ): Promise<DurabilityLog | null> {
   const { data, fileSystem, random, nilext = false } = options;
+  if (data === undefined || fileSystem === undefined) {
+    assert(!nilext, 'the mode nilext needs a data directory: use openMember');
+    return null;
+  }
   const { path } = data.directory;
   const directory = `${path}/durability`;
   const names = await fileSystem.list(path);

@@ -5,7 +5,7 @@ import type { WriteAheadLog } from '@quorate/storage';
 /** Observes a member's core. It must not change its arguments, and must not throw. */
 export interface CoreObserver {
   /** The data of the member is open and not changed yet. */
-  opened(log: WriteAheadLog, store: Store): void;
+  opened?(log: WriteAheadLog, store: Store): void;
   /** A snapshot will replace the whole log. The core does not exist yet. */
   replacing(snapshot: SnapshotDescription): void;
   /** The core is restored and has not taken a step yet. */
@@ -13,5 +13,5 @@ export interface CoreObserver {
   /** The core has taken a step. Its output was not processed yet. */
   stepped(core: RaftCore, input: Input, output: Output): void;
   /** An invalid message was not passed to the core. `fault` is the reason. */
-  refused(message: Message, fault: string): void;
+  refused?(message: Message, fault: string): void;
 }

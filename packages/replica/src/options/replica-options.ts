@@ -11,8 +11,11 @@ import type { VersionPolicy } from './version-policy.ts';
 
 /** The parts of a member. `openMember` assembles them. */
 export type ReplicaOptions = {
-  /** The owner of log, store and snapshots. The replica closes it. */
-  readonly data: MemberData;
+  /**
+   * The owner of log, store and snapshots. The replica closes it. Leaving it out is deprecated: the replica then closes
+   * log and store, and has no `directory`.
+   */
+  readonly data?: MemberData;
   readonly memberId: MemberId;
   readonly clusterId: bigint;
   /** The version of this release. Peers can ask for it. */
@@ -24,7 +27,8 @@ export type ReplicaOptions = {
   /** Milliseconds between ticks. */
   readonly tickMs: number;
   readonly log: WriteAheadLog;
-  readonly fileSystem: FileSystem;
+  /** The mode `nilext` needs it, and `data`. */
+  readonly fileSystem?: FileSystem;
   /** Whether the member takes one-round-trip writes. It must be the same for all members. Default false. */
   readonly nilext?: boolean;
   /**

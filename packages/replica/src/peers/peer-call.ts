@@ -134,6 +134,7 @@ export type PeerAnswer =
  * still do so. After the others it has not.
  *
  * - `not-connected`: there is no connection to the peer. The request was not sent.
+ * - `unreachable`: a deprecated name of `not-connected`, which only transports of other programs use.
  * - `lost`: the connection ended before the answer arrived.
  * - `timed-out`: no answer arrived before the deadline.
  * - `cancelled`: the caller cancelled the call.
@@ -143,6 +144,7 @@ export type PeerAnswer =
  */
 export type PeerCallErrorCode =
   | 'not-connected'
+  | 'unreachable'
   | 'lost'
   | 'timed-out'
   | 'cancelled'

@@ -14,18 +14,23 @@ import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { Call } from '../call.ts';
 
-/**
- * The limits of calls between two members, in each direction: the most unanswered calls to one peer, and the most calls
- * of one peer that are answered at a time.
- */
-export const defaultPeerCallLimits = { waitingMax: 256, answeringMax: 256 } as const;
-const { waitingMax, answeringMax } = defaultPeerCallLimits;
+/** The limits of calls between two members, in each direction. */
+export type PeerCallLimits = {
+  /** The most unanswered calls to one peer. */
+  readonly waitingMax: number;
+  /** The most calls of one peer that are answered at a time. */
+  readonly answeringMax: number;
+};
 
-/** The result of sending a call. */
-export type CallSending = 'sent' | 'not-connected' | 'overloaded' | 'too-large';
+export const defaultPeerCallLimits: PeerCallLimits = { waitingMax: 256, answeringMax: 256 };
+
+/** The result of sending a call. `unreachable` is a deprecated name of `not-connected`. */
+export type CallSending = 'sent' | 'not-connected' | 'unreachable' | 'overloaded' | 'too-large';
 
 export type PeerCallsOptions = {
   readonly clock: Clock;
+  /** Default: `defaultPeerCallLimits`. */
+  readonly limits?: PeerCallLimits;
   /** Sends a call. The answer has the same `id`. Never blocks and never throws. */
   readonly send: (peer: MemberId, id: number, request: PeerRequest) => CallSending;
   /** Handles a peer's request. */
@@ -55,6 +60,11 @@ export class PeerCalls {
     this.#options = options;
   }
 
+  /** The number of unanswered calls, to all peers. */
+  get waitingCount(): number {
+    return this.#waiting.size;
+  }
+
   /** Sends a request to a peer. Rejects with a `PeerCallError`, at the call's deadline at the latest. */
   async call<Request extends PeerRequest>(
     peer: MemberId,
@@ -67,6 +77,7 @@ export class PeerCalls {
     if (this.#closed) {
       throw new PeerCallError('not-connected', 'the transport is closed');
     }
+    const { waitingMax } = this.#options.limits ?? defaultPeerCallLimits;
     if (this.#waitingFor(peer) >= waitingMax) {
       throw new PeerCallError('overloaded', `${waitingMax} calls wait for this peer already`);
     }
@@ -102,6 +113,7 @@ export class PeerCalls {
   /** Called when a peer has sent a request. `reply` sends the answer, if the connection still exists. */
   asked(from: MemberId, request: PeerRequest, reply: (answer: PeerAnswer) => void): void {
     const answering = this.#answering.get(from) ?? 0;
+    const { answeringMax } = this.#options.limits ?? defaultPeerCallLimits;
     if (answering >= answeringMax) {
       reply(refuse('overloaded', `${answering} calls of this peer are being answered already`));
       return;
@@ -179,6 +191,7 @@ export class PeerCalls {
 
 const explanations: Readonly<Record<Exclude<CallSending, 'sent'>, string>> = {
   'not-connected': 'the peer is not connected',
+  unreachable: 'the peer is not connected',
   overloaded: 'too many bytes wait to be sent to the peer',
   'too-large': 'the request is too large for a call between members',
 };

@@ -1,5 +1,6 @@
 import { type CommandBody, StoreError, versionOfCommand, versionOfKind } from '@quorate/kv';
 import type { MonotonicMs } from '@quorate/raft';
+import type { DataDirectory } from '@quorate/storage';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature, PeerAnswers } from '../driver/feature.ts';
@@ -90,7 +91,9 @@ export class ClusterVersion implements Feature {
   turn(): void {
     const { store, options } = this.#driver;
     const { formatVersion } = store.versions;
-    if (formatVersion > options.data.directory.formatVersion) this.#marking ??= this.#mark(formatVersion);
+    const directory = options.data?.directory;
+    if (directory === undefined || formatVersion <= directory.formatVersion) return;
+    this.#marking ??= this.#mark(directory, formatVersion);
   }
 
   applied(): void {
@@ -150,10 +153,10 @@ export class ClusterVersion implements Feature {
    * Nothing has to wait for this. Until it is durable, an earlier release still meets the raise in the log, or the new
    * format in the state machine or its snapshot, and stops there.
    */
-  async #mark(formatVersion: number): Promise<void> {
-    const { options, logger } = this.#driver;
+  async #mark(directory: DataDirectory, formatVersion: number): Promise<void> {
+    const { logger } = this.#driver;
     try {
-      await options.data.directory.raiseFormat(formatVersion);
+      await directory.raiseFormat(formatVersion);
       logger.info({ version: formatVersion }, `the cluster has version ${formatVersion}`);
       this.#marking = null;
     } catch (error) {

@@ -48,7 +48,7 @@ test("a snapshot is a snapshot file, padding, and the checksum that etcd's clien
   assert.ok(responses.length > 5);
   assert.equal(responses.at(-1)?.remainingBytes, 0);
   assert.ok(responses.slice(0, -1).every(({ remainingBytes }) => remainingBytes > 0));
-  assert.ok(responses.every(({ header }) => header === undefined));
+  assert.ok(responses.every(({ header }) => header?.revision === 51));
 
   const bytes = Buffer.concat(responses.map(({ blob }) => blob));
   assert.equal(bytes.length % 512, 32);

@@ -7,7 +7,7 @@ import { ApiError } from './api-error.ts';
 import { replicaFailure } from './error-table.ts';
 import { FairPool } from './fair-pool.ts';
 import { etcdVersion } from './etcd-version.ts';
-import type { Member } from './member.ts';
+import { headerAt, type Member } from './member.ts';
 import type { StreamContext } from './stream-context.ts';
 
 /**
@@ -55,8 +55,10 @@ async function* streamSnapshot(member: Member, context: StreamContext): AsyncGen
   });
   const hash = createHash('sha256');
   let sentBytes = 0;
+  // etcd sends no header here.
+  const header = headerAt(member, backup.revision);
   const response = (blob: Uint8Array, remainingBytes: number): SnapshotResponse => {
-    return { header: undefined, remainingBytes, blob, version: etcdVersion };
+    return { header, remainingBytes, blob, version: etcdVersion };
   };
   try {
     for await (const blob of backup.bytes) {

@@ -1,7 +1,7 @@
 // Code generated from authpb/auth.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent, noBytes } from '../../wire/message-codec.ts';
 
 export type UserAddOptions = {
   /** The user cannot log in with a password, only with a certificate. */
@@ -35,6 +35,7 @@ export const UserAddOptions: MessageCodec<UserAddOptions> = {
       noPassword: base.noPassword ?? false,
     };
   },
+  fromPartial: (base) => UserAddOptions.create(base),
 };
 
 export type User = {
@@ -83,10 +84,11 @@ export const User: MessageCodec<User> = {
     return {
       name: base.name ?? noBytes,
       password: base.password ?? noBytes,
-      roles: base.roles ?? [],
-      options: base.options === undefined ? undefined : UserAddOptions.create(base.options),
+      roles: base.roles?.slice() ?? [],
+      options: ifPresent(base.options, UserAddOptions.create),
     };
   },
+  fromPartial: (base) => User.create(base),
 };
 
 export const Permission_Type = {
@@ -95,6 +97,11 @@ export const Permission_Type = {
   READWRITE: 2,
 } as const;
 export type Permission_Type = (typeof Permission_Type)[keyof typeof Permission_Type];
+export declare namespace Permission_Type {
+  export type READ = 0;
+  export type WRITE = 1;
+  export type READWRITE = 2;
+}
 
 /** A right on one key or on a range of keys. */
 export type Permission = {
@@ -141,6 +148,7 @@ export const Permission: MessageCodec<Permission> = {
       rangeEnd: base.rangeEnd ?? noBytes,
     };
   },
+  fromPartial: (base) => Permission.create(base),
 };
 
 export type Role = {
@@ -177,7 +185,8 @@ export const Role: MessageCodec<Role> = {
   create(base = {}) {
     return {
       name: base.name ?? noBytes,
-      keyPermission: base.keyPermission?.map((each) => Permission.create(each)) ?? [],
+      keyPermission: base.keyPermission?.map(Permission.create) ?? [],
     };
   },
+  fromPartial: (base) => Role.create(base),
 };

@@ -1,7 +1,8 @@
 // Code generated from etcdserverpb/auth.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent, noBytes } from '../../wire/message-codec.ts';
+import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 import { Permission, UserAddOptions } from '../authpb/auth.ts';
 
@@ -30,6 +31,7 @@ export const AuthEnableRequest: MessageCodec<AuthEnableRequest> = {
     return {
     };
   },
+  fromPartial: (base) => AuthEnableRequest.create(base),
 };
 
 export type AuthEnableResponse = {
@@ -60,9 +62,10 @@ export const AuthEnableResponse: MessageCodec<AuthEnableResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthEnableResponse.create(base),
 };
 
 export type AuthDisableRequest = {
@@ -90,6 +93,7 @@ export const AuthDisableRequest: MessageCodec<AuthDisableRequest> = {
     return {
     };
   },
+  fromPartial: (base) => AuthDisableRequest.create(base),
 };
 
 export type AuthDisableResponse = {
@@ -120,9 +124,10 @@ export const AuthDisableResponse: MessageCodec<AuthDisableResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthDisableResponse.create(base),
 };
 
 export type AuthStatusRequest = {
@@ -150,6 +155,7 @@ export const AuthStatusRequest: MessageCodec<AuthStatusRequest> = {
     return {
     };
   },
+  fromPartial: (base) => AuthStatusRequest.create(base),
 };
 
 export type AuthStatusResponse = {
@@ -191,11 +197,12 @@ export const AuthStatusResponse: MessageCodec<AuthStatusResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       enabled: base.enabled ?? false,
       authRevision: base.authRevision ?? 0,
     };
   },
+  fromPartial: (base) => AuthStatusResponse.create(base),
 };
 
 export type AuthenticateRequest = {
@@ -235,6 +242,7 @@ export const AuthenticateRequest: MessageCodec<AuthenticateRequest> = {
       password: base.password ?? '',
     };
   },
+  fromPartial: (base) => AuthenticateRequest.create(base),
 };
 
 export type AuthenticateResponse = {
@@ -271,10 +279,11 @@ export const AuthenticateResponse: MessageCodec<AuthenticateResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       token: base.token ?? '',
     };
   },
+  fromPartial: (base) => AuthenticateResponse.create(base),
 };
 
 export type AuthUserAddRequest = {
@@ -323,10 +332,11 @@ export const AuthUserAddRequest: MessageCodec<AuthUserAddRequest> = {
     return {
       name: base.name ?? '',
       password: base.password ?? '',
-      options: base.options === undefined ? undefined : UserAddOptions.create(base.options),
+      options: ifPresent(base.options, UserAddOptions.create),
       hashedPassword: base.hashedPassword ?? '',
     };
   },
+  fromPartial: (base) => AuthUserAddRequest.create(base),
 };
 
 export type AuthUserAddResponse = {
@@ -357,9 +367,10 @@ export const AuthUserAddResponse: MessageCodec<AuthUserAddResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthUserAddResponse.create(base),
 };
 
 export type AuthUserGetRequest = {
@@ -393,6 +404,7 @@ export const AuthUserGetRequest: MessageCodec<AuthUserGetRequest> = {
       name: base.name ?? '',
     };
   },
+  fromPartial: (base) => AuthUserGetRequest.create(base),
 };
 
 export type AuthUserGetResponse = {
@@ -428,10 +440,11 @@ export const AuthUserGetResponse: MessageCodec<AuthUserGetResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      roles: base.roles ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      roles: base.roles?.slice() ?? [],
     };
   },
+  fromPartial: (base) => AuthUserGetResponse.create(base),
 };
 
 export type AuthUserListRequest = {
@@ -459,6 +472,7 @@ export const AuthUserListRequest: MessageCodec<AuthUserListRequest> = {
     return {
     };
   },
+  fromPartial: (base) => AuthUserListRequest.create(base),
 };
 
 export type AuthUserListResponse = {
@@ -494,10 +508,11 @@ export const AuthUserListResponse: MessageCodec<AuthUserListResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      users: base.users ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      users: base.users?.slice() ?? [],
     };
   },
+  fromPartial: (base) => AuthUserListResponse.create(base),
 };
 
 export type AuthUserDeleteRequest = {
@@ -531,6 +546,7 @@ export const AuthUserDeleteRequest: MessageCodec<AuthUserDeleteRequest> = {
       name: base.name ?? '',
     };
   },
+  fromPartial: (base) => AuthUserDeleteRequest.create(base),
 };
 
 export type AuthUserDeleteResponse = {
@@ -561,9 +577,10 @@ export const AuthUserDeleteResponse: MessageCodec<AuthUserDeleteResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthUserDeleteResponse.create(base),
 };
 
 export type AuthUserChangePasswordRequest = {
@@ -610,6 +627,7 @@ export const AuthUserChangePasswordRequest: MessageCodec<AuthUserChangePasswordR
       hashedPassword: base.hashedPassword ?? '',
     };
   },
+  fromPartial: (base) => AuthUserChangePasswordRequest.create(base),
 };
 
 export type AuthUserChangePasswordResponse = {
@@ -640,9 +658,10 @@ export const AuthUserChangePasswordResponse: MessageCodec<AuthUserChangePassword
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthUserChangePasswordResponse.create(base),
 };
 
 export type AuthUserGrantRoleRequest = {
@@ -682,6 +701,7 @@ export const AuthUserGrantRoleRequest: MessageCodec<AuthUserGrantRoleRequest> = 
       role: base.role ?? '',
     };
   },
+  fromPartial: (base) => AuthUserGrantRoleRequest.create(base),
 };
 
 export type AuthUserGrantRoleResponse = {
@@ -712,9 +732,10 @@ export const AuthUserGrantRoleResponse: MessageCodec<AuthUserGrantRoleResponse> 
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthUserGrantRoleResponse.create(base),
 };
 
 export type AuthUserRevokeRoleRequest = {
@@ -754,6 +775,7 @@ export const AuthUserRevokeRoleRequest: MessageCodec<AuthUserRevokeRoleRequest> 
       role: base.role ?? '',
     };
   },
+  fromPartial: (base) => AuthUserRevokeRoleRequest.create(base),
 };
 
 export type AuthUserRevokeRoleResponse = {
@@ -784,9 +806,10 @@ export const AuthUserRevokeRoleResponse: MessageCodec<AuthUserRevokeRoleResponse
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthUserRevokeRoleResponse.create(base),
 };
 
 export type AuthRoleAddRequest = {
@@ -820,6 +843,7 @@ export const AuthRoleAddRequest: MessageCodec<AuthRoleAddRequest> = {
       name: base.name ?? '',
     };
   },
+  fromPartial: (base) => AuthRoleAddRequest.create(base),
 };
 
 export type AuthRoleAddResponse = {
@@ -850,9 +874,10 @@ export const AuthRoleAddResponse: MessageCodec<AuthRoleAddResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthRoleAddResponse.create(base),
 };
 
 export type AuthRoleGetRequest = {
@@ -886,6 +911,7 @@ export const AuthRoleGetRequest: MessageCodec<AuthRoleGetRequest> = {
       role: base.role ?? '',
     };
   },
+  fromPartial: (base) => AuthRoleGetRequest.create(base),
 };
 
 export type AuthRoleGetResponse = {
@@ -921,10 +947,11 @@ export const AuthRoleGetResponse: MessageCodec<AuthRoleGetResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      perm: base.perm?.map((each) => Permission.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      perm: base.perm?.map(Permission.create) ?? [],
     };
   },
+  fromPartial: (base) => AuthRoleGetResponse.create(base),
 };
 
 export type AuthRoleListRequest = {
@@ -952,6 +979,7 @@ export const AuthRoleListRequest: MessageCodec<AuthRoleListRequest> = {
     return {
     };
   },
+  fromPartial: (base) => AuthRoleListRequest.create(base),
 };
 
 export type AuthRoleListResponse = {
@@ -987,10 +1015,11 @@ export const AuthRoleListResponse: MessageCodec<AuthRoleListResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      roles: base.roles ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      roles: base.roles?.slice() ?? [],
     };
   },
+  fromPartial: (base) => AuthRoleListResponse.create(base),
 };
 
 export type AuthRoleDeleteRequest = {
@@ -1024,6 +1053,7 @@ export const AuthRoleDeleteRequest: MessageCodec<AuthRoleDeleteRequest> = {
       role: base.role ?? '',
     };
   },
+  fromPartial: (base) => AuthRoleDeleteRequest.create(base),
 };
 
 export type AuthRoleDeleteResponse = {
@@ -1054,9 +1084,10 @@ export const AuthRoleDeleteResponse: MessageCodec<AuthRoleDeleteResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthRoleDeleteResponse.create(base),
 };
 
 export type AuthRoleGrantPermissionRequest = {
@@ -1093,9 +1124,10 @@ export const AuthRoleGrantPermissionRequest: MessageCodec<AuthRoleGrantPermissio
   create(base = {}) {
     return {
       name: base.name ?? '',
-      perm: base.perm === undefined ? undefined : Permission.create(base.perm),
+      perm: ifPresent(base.perm, Permission.create),
     };
   },
+  fromPartial: (base) => AuthRoleGrantPermissionRequest.create(base),
 };
 
 export type AuthRoleGrantPermissionResponse = {
@@ -1126,9 +1158,10 @@ export const AuthRoleGrantPermissionResponse: MessageCodec<AuthRoleGrantPermissi
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthRoleGrantPermissionResponse.create(base),
 };
 
 export type AuthRoleRevokePermissionRequest = {
@@ -1174,6 +1207,7 @@ export const AuthRoleRevokePermissionRequest: MessageCodec<AuthRoleRevokePermiss
       rangeEnd: base.rangeEnd ?? noBytes,
     };
   },
+  fromPartial: (base) => AuthRoleRevokePermissionRequest.create(base),
 };
 
 export type AuthRoleRevokePermissionResponse = {
@@ -1204,9 +1238,10 @@ export const AuthRoleRevokePermissionResponse: MessageCodec<AuthRoleRevokePermis
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => AuthRoleRevokePermissionResponse.create(base),
 };
 
 export const authService = {
@@ -1334,3 +1369,8 @@ export const authService = {
     },
   },
 };
+
+/** @deprecated Use `authService`. */
+export const AuthDefinition = /* @__PURE__ */ definitionOf(authService);
+/** @deprecated Use `typeof authService`. */
+export type AuthDefinition = typeof AuthDefinition;

@@ -1,7 +1,8 @@
 // Code generated from etcdserverpb/cluster.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent } from '../../wire/message-codec.ts';
+import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 
 export type Member = {
@@ -55,13 +56,14 @@ export const Member: MessageCodec<Member> = {
   },
   create(base = {}) {
     return {
-      ID: base.ID ?? 0n,
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
       name: base.name ?? '',
-      peerURLs: base.peerURLs ?? [],
-      clientURLs: base.clientURLs ?? [],
+      peerURLs: base.peerURLs?.slice() ?? [],
+      clientURLs: base.clientURLs?.slice() ?? [],
       isLearner: base.isLearner ?? false,
     };
   },
+  fromPartial: (base) => Member.create(base),
 };
 
 export type MemberAddRequest = {
@@ -97,10 +99,11 @@ export const MemberAddRequest: MessageCodec<MemberAddRequest> = {
   },
   create(base = {}) {
     return {
-      peerURLs: base.peerURLs ?? [],
+      peerURLs: base.peerURLs?.slice() ?? [],
       isLearner: base.isLearner ?? false,
     };
   },
+  fromPartial: (base) => MemberAddRequest.create(base),
 };
 
 export type MemberAddResponse = {
@@ -142,11 +145,12 @@ export const MemberAddResponse: MessageCodec<MemberAddResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      member: base.member === undefined ? undefined : Member.create(base.member),
-      members: base.members?.map((each) => Member.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      member: ifPresent(base.member, Member.create),
+      members: base.members?.map(Member.create) ?? [],
     };
   },
+  fromPartial: (base) => MemberAddResponse.create(base),
 };
 
 export type MemberRemoveRequest = {
@@ -177,9 +181,10 @@ export const MemberRemoveRequest: MessageCodec<MemberRemoveRequest> = {
   },
   create(base = {}) {
     return {
-      ID: base.ID ?? 0n,
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => MemberRemoveRequest.create(base),
 };
 
 export type MemberRemoveResponse = {
@@ -215,10 +220,11 @@ export const MemberRemoveResponse: MessageCodec<MemberRemoveResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      members: base.members?.map((each) => Member.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      members: base.members?.map(Member.create) ?? [],
     };
   },
+  fromPartial: (base) => MemberRemoveResponse.create(base),
 };
 
 export type MemberUpdateRequest = {
@@ -254,10 +260,11 @@ export const MemberUpdateRequest: MessageCodec<MemberUpdateRequest> = {
   },
   create(base = {}) {
     return {
-      ID: base.ID ?? 0n,
-      peerURLs: base.peerURLs ?? [],
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
+      peerURLs: base.peerURLs?.slice() ?? [],
     };
   },
+  fromPartial: (base) => MemberUpdateRequest.create(base),
 };
 
 export type MemberUpdateResponse = {
@@ -293,10 +300,11 @@ export const MemberUpdateResponse: MessageCodec<MemberUpdateResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      members: base.members?.map((each) => Member.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      members: base.members?.map(Member.create) ?? [],
     };
   },
+  fromPartial: (base) => MemberUpdateResponse.create(base),
 };
 
 export type MemberListRequest = {
@@ -331,6 +339,7 @@ export const MemberListRequest: MessageCodec<MemberListRequest> = {
       linearizable: base.linearizable ?? false,
     };
   },
+  fromPartial: (base) => MemberListRequest.create(base),
 };
 
 export type MemberListResponse = {
@@ -366,10 +375,11 @@ export const MemberListResponse: MessageCodec<MemberListResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      members: base.members?.map((each) => Member.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      members: base.members?.map(Member.create) ?? [],
     };
   },
+  fromPartial: (base) => MemberListResponse.create(base),
 };
 
 export type MemberPromoteRequest = {
@@ -400,9 +410,10 @@ export const MemberPromoteRequest: MessageCodec<MemberPromoteRequest> = {
   },
   create(base = {}) {
     return {
-      ID: base.ID ?? 0n,
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => MemberPromoteRequest.create(base),
 };
 
 export type MemberPromoteResponse = {
@@ -438,10 +449,11 @@ export const MemberPromoteResponse: MessageCodec<MemberPromoteResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      members: base.members?.map((each) => Member.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      members: base.members?.map(Member.create) ?? [],
     };
   },
+  fromPartial: (base) => MemberPromoteResponse.create(base),
 };
 
 export const clusterService = {
@@ -485,3 +497,8 @@ export const clusterService = {
     },
   },
 };
+
+/** @deprecated Use `clusterService`. */
+export const ClusterDefinition = /* @__PURE__ */ definitionOf(clusterService);
+/** @deprecated Use `typeof clusterService`. */
+export type ClusterDefinition = typeof ClusterDefinition;

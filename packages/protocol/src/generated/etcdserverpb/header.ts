@@ -1,7 +1,7 @@
 // Code generated from etcdserverpb/header.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent } from '../../wire/message-codec.ts';
 
 export type ResponseHeader = {
   clusterId: bigint;
@@ -49,10 +49,11 @@ export const ResponseHeader: MessageCodec<ResponseHeader> = {
   },
   create(base = {}) {
     return {
-      clusterId: base.clusterId ?? 0n,
-      memberId: base.memberId ?? 0n,
+      clusterId: ifPresent(base.clusterId, BigInt) ?? 0n,
+      memberId: ifPresent(base.memberId, BigInt) ?? 0n,
       revision: base.revision ?? 0,
       raftTerm: base.raftTerm ?? 0,
     };
   },
+  fromPartial: (base) => ResponseHeader.create(base),
 };

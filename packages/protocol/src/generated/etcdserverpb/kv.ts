@@ -1,7 +1,8 @@
 // Code generated from etcdserverpb/kv.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../wire/message-codec.ts';
+import { type MessageCodec, createCase, ifPresent, noBytes } from '../../wire/message-codec.ts';
+import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 import { KeyValue } from '../mvccpb/kv.ts';
 
@@ -11,6 +12,11 @@ export const RangeRequest_SortOrder = {
   DESCEND: 2,
 } as const;
 export type RangeRequest_SortOrder = (typeof RangeRequest_SortOrder)[keyof typeof RangeRequest_SortOrder];
+export declare namespace RangeRequest_SortOrder {
+  export type NONE = 0;
+  export type ASCEND = 1;
+  export type DESCEND = 2;
+}
 
 export const RangeRequest_SortTarget = {
   KEY: 0,
@@ -20,6 +26,13 @@ export const RangeRequest_SortTarget = {
   VALUE: 4,
 } as const;
 export type RangeRequest_SortTarget = (typeof RangeRequest_SortTarget)[keyof typeof RangeRequest_SortTarget];
+export declare namespace RangeRequest_SortTarget {
+  export type KEY = 0;
+  export type VERSION = 1;
+  export type CREATE = 2;
+  export type MOD = 3;
+  export type VALUE = 4;
+}
 
 export type RangeRequest = {
   /** The first key, or the only one if range_end is empty. */
@@ -133,6 +146,7 @@ export const RangeRequest: MessageCodec<RangeRequest> = {
       maxCreateRevision: base.maxCreateRevision ?? 0,
     };
   },
+  fromPartial: (base) => RangeRequest.create(base),
 };
 
 export type RangeResponse = {
@@ -181,12 +195,13 @@ export const RangeResponse: MessageCodec<RangeResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      kvs: base.kvs?.map((each) => KeyValue.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      kvs: base.kvs?.map(KeyValue.create) ?? [],
       more: base.more ?? false,
       count: base.count ?? 0,
     };
   },
+  fromPartial: (base) => RangeResponse.create(base),
 };
 
 export type RangeStreamResponse = {
@@ -218,9 +233,10 @@ export const RangeStreamResponse: MessageCodec<RangeStreamResponse> = {
   },
   create(base = {}) {
     return {
-      rangeResponse: base.rangeResponse === undefined ? undefined : RangeResponse.create(base.rangeResponse),
+      rangeResponse: ifPresent(base.rangeResponse, RangeResponse.create),
     };
   },
+  fromPartial: (base) => RangeStreamResponse.create(base),
 };
 
 export type PutRequest = {
@@ -281,12 +297,13 @@ export const PutRequest: MessageCodec<PutRequest> = {
     return {
       key: base.key ?? noBytes,
       value: base.value ?? noBytes,
-      lease: base.lease ?? 0n,
+      lease: ifPresent(base.lease, BigInt) ?? 0n,
       prevKv: base.prevKv ?? false,
       ignoreValue: base.ignoreValue ?? false,
       ignoreLease: base.ignoreLease ?? false,
     };
   },
+  fromPartial: (base) => PutRequest.create(base),
 };
 
 export type PutResponse = {
@@ -322,10 +339,11 @@ export const PutResponse: MessageCodec<PutResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      prevKv: base.prevKv === undefined ? undefined : KeyValue.create(base.prevKv),
+      header: ifPresent(base.header, ResponseHeader.create),
+      prevKv: ifPresent(base.prevKv, KeyValue.create),
     };
   },
+  fromPartial: (base) => PutResponse.create(base),
 };
 
 export type DeleteRangeRequest = {
@@ -373,6 +391,7 @@ export const DeleteRangeRequest: MessageCodec<DeleteRangeRequest> = {
       prevKv: base.prevKv ?? false,
     };
   },
+  fromPartial: (base) => DeleteRangeRequest.create(base),
 };
 
 export type DeleteRangeResponse = {
@@ -413,11 +432,12 @@ export const DeleteRangeResponse: MessageCodec<DeleteRangeResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       deleted: base.deleted ?? 0,
-      prevKvs: base.prevKvs?.map((each) => KeyValue.create(each)) ?? [],
+      prevKvs: base.prevKvs?.map(KeyValue.create) ?? [],
     };
   },
+  fromPartial: (base) => DeleteRangeResponse.create(base),
 };
 
 /** One operation of a transaction. */
@@ -476,9 +496,10 @@ export const RequestOp: MessageCodec<RequestOp> = {
   },
   create(base = {}) {
     return {
-      request: base.request,
+      request: createCase(base.request, { requestRange: RangeRequest.create, requestPut: PutRequest.create, requestDeleteRange: DeleteRangeRequest.create, requestTxn: TxnRequest.create }),
     };
   },
+  fromPartial: (base) => RequestOp.create(base),
 };
 
 /** Its result, of the same kind. */
@@ -537,9 +558,10 @@ export const ResponseOp: MessageCodec<ResponseOp> = {
   },
   create(base = {}) {
     return {
-      response: base.response,
+      response: createCase(base.response, { responseRange: RangeResponse.create, responsePut: PutResponse.create, responseDeleteRange: DeleteRangeResponse.create, responseTxn: TxnResponse.create }),
     };
   },
+  fromPartial: (base) => ResponseOp.create(base),
 };
 
 /** The key's property stands on the left, the given one on the right. */
@@ -550,6 +572,12 @@ export const Compare_CompareResult = {
   NOT_EQUAL: 3,
 } as const;
 export type Compare_CompareResult = (typeof Compare_CompareResult)[keyof typeof Compare_CompareResult];
+export declare namespace Compare_CompareResult {
+  export type EQUAL = 0;
+  export type GREATER = 1;
+  export type LESS = 2;
+  export type NOT_EQUAL = 3;
+}
 
 export const Compare_CompareTarget = {
   VERSION: 0,
@@ -559,6 +587,13 @@ export const Compare_CompareTarget = {
   LEASE: 4,
 } as const;
 export type Compare_CompareTarget = (typeof Compare_CompareTarget)[keyof typeof Compare_CompareTarget];
+export declare namespace Compare_CompareTarget {
+  export type VERSION = 0;
+  export type CREATE = 1;
+  export type MOD = 2;
+  export type VALUE = 3;
+  export type LEASE = 4;
+}
 
 /** A condition on a key, or on all keys of a range. */
 export type Compare = {
@@ -648,10 +683,11 @@ export const Compare: MessageCodec<Compare> = {
       result: base.result ?? 0,
       target: base.target ?? 0,
       key: base.key ?? noBytes,
-      targetUnion: base.targetUnion,
+      targetUnion: createCase(base.targetUnion, { lease: BigInt }),
       rangeEnd: base.rangeEnd ?? noBytes,
     };
   },
+  fromPartial: (base) => Compare.create(base),
 };
 
 export type TxnRequest = {
@@ -693,11 +729,12 @@ export const TxnRequest: MessageCodec<TxnRequest> = {
   },
   create(base = {}) {
     return {
-      compare: base.compare?.map((each) => Compare.create(each)) ?? [],
-      success: base.success?.map((each) => RequestOp.create(each)) ?? [],
-      failure: base.failure?.map((each) => RequestOp.create(each)) ?? [],
+      compare: base.compare?.map(Compare.create) ?? [],
+      success: base.success?.map(RequestOp.create) ?? [],
+      failure: base.failure?.map(RequestOp.create) ?? [],
     };
   },
+  fromPartial: (base) => TxnRequest.create(base),
 };
 
 export type TxnResponse = {
@@ -740,11 +777,12 @@ export const TxnResponse: MessageCodec<TxnResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       succeeded: base.succeeded ?? false,
-      responses: base.responses?.map((each) => ResponseOp.create(each)) ?? [],
+      responses: base.responses?.map(ResponseOp.create) ?? [],
     };
   },
+  fromPartial: (base) => TxnResponse.create(base),
 };
 
 export type CompactionRequest = {
@@ -786,6 +824,7 @@ export const CompactionRequest: MessageCodec<CompactionRequest> = {
       physical: base.physical ?? false,
     };
   },
+  fromPartial: (base) => CompactionRequest.create(base),
 };
 
 export type CompactionResponse = {
@@ -816,9 +855,10 @@ export const CompactionResponse: MessageCodec<CompactionResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => CompactionResponse.create(base),
 };
 
 export const kvService = {
@@ -873,3 +913,8 @@ export const kvService = {
     },
   },
 };
+
+/** @deprecated Use `kvService`. */
+export const KVDefinition = /* @__PURE__ */ definitionOf(kvService);
+/** @deprecated Use `typeof kvService`. */
+export type KVDefinition = typeof KVDefinition;

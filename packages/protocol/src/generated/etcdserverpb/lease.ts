@@ -1,7 +1,8 @@
 // Code generated from etcdserverpb/lease.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent } from '../../wire/message-codec.ts';
+import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 
 /** A TTL (time to live) is in seconds everywhere. */
@@ -40,9 +41,10 @@ export const LeaseGrantRequest: MessageCodec<LeaseGrantRequest> = {
   create(base = {}) {
     return {
       TTL: base.TTL ?? 0,
-      ID: base.ID ?? 0n,
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => LeaseGrantRequest.create(base),
 };
 
 export type LeaseGrantResponse = {
@@ -89,12 +91,13 @@ export const LeaseGrantResponse: MessageCodec<LeaseGrantResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      ID: base.ID ?? 0n,
+      header: ifPresent(base.header, ResponseHeader.create),
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
       TTL: base.TTL ?? 0,
       error: base.error ?? '',
     };
   },
+  fromPartial: (base) => LeaseGrantResponse.create(base),
 };
 
 export type LeaseRevokeRequest = {
@@ -125,9 +128,10 @@ export const LeaseRevokeRequest: MessageCodec<LeaseRevokeRequest> = {
   },
   create(base = {}) {
     return {
-      ID: base.ID ?? 0n,
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => LeaseRevokeRequest.create(base),
 };
 
 export type LeaseRevokeResponse = {
@@ -158,9 +162,10 @@ export const LeaseRevokeResponse: MessageCodec<LeaseRevokeResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => LeaseRevokeResponse.create(base),
 };
 
 /** How much of a lease was left at some moment, so that a new leader need not start it anew. */
@@ -197,10 +202,11 @@ export const LeaseCheckpoint: MessageCodec<LeaseCheckpoint> = {
   },
   create(base = {}) {
     return {
-      ID: base.ID ?? 0n,
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
       remainingTTL: base.remainingTTL ?? 0,
     };
   },
+  fromPartial: (base) => LeaseCheckpoint.create(base),
 };
 
 export type LeaseCheckpointRequest = {
@@ -231,9 +237,10 @@ export const LeaseCheckpointRequest: MessageCodec<LeaseCheckpointRequest> = {
   },
   create(base = {}) {
     return {
-      checkpoints: base.checkpoints?.map((each) => LeaseCheckpoint.create(each)) ?? [],
+      checkpoints: base.checkpoints?.map(LeaseCheckpoint.create) ?? [],
     };
   },
+  fromPartial: (base) => LeaseCheckpointRequest.create(base),
 };
 
 export type LeaseCheckpointResponse = {
@@ -264,9 +271,10 @@ export const LeaseCheckpointResponse: MessageCodec<LeaseCheckpointResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => LeaseCheckpointResponse.create(base),
 };
 
 export type LeaseKeepAliveRequest = {
@@ -297,9 +305,10 @@ export const LeaseKeepAliveRequest: MessageCodec<LeaseKeepAliveRequest> = {
   },
   create(base = {}) {
     return {
-      ID: base.ID ?? 0n,
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => LeaseKeepAliveRequest.create(base),
 };
 
 export type LeaseKeepAliveResponse = {
@@ -341,11 +350,12 @@ export const LeaseKeepAliveResponse: MessageCodec<LeaseKeepAliveResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      ID: base.ID ?? 0n,
+      header: ifPresent(base.header, ResponseHeader.create),
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
       TTL: base.TTL ?? 0,
     };
   },
+  fromPartial: (base) => LeaseKeepAliveResponse.create(base),
 };
 
 export type LeaseTimeToLiveRequest = {
@@ -382,10 +392,11 @@ export const LeaseTimeToLiveRequest: MessageCodec<LeaseTimeToLiveRequest> = {
   },
   create(base = {}) {
     return {
-      ID: base.ID ?? 0n,
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
       keys: base.keys ?? false,
     };
   },
+  fromPartial: (base) => LeaseTimeToLiveRequest.create(base),
 };
 
 export type LeaseTimeToLiveResponse = {
@@ -437,13 +448,14 @@ export const LeaseTimeToLiveResponse: MessageCodec<LeaseTimeToLiveResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      ID: base.ID ?? 0n,
+      header: ifPresent(base.header, ResponseHeader.create),
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
       TTL: base.TTL ?? 0,
       grantedTTL: base.grantedTTL ?? 0,
-      keys: base.keys ?? [],
+      keys: base.keys?.slice() ?? [],
     };
   },
+  fromPartial: (base) => LeaseTimeToLiveResponse.create(base),
 };
 
 export type LeaseLeasesRequest = {
@@ -471,6 +483,7 @@ export const LeaseLeasesRequest: MessageCodec<LeaseLeasesRequest> = {
     return {
     };
   },
+  fromPartial: (base) => LeaseLeasesRequest.create(base),
 };
 
 export type LeaseStatus = {
@@ -501,9 +514,10 @@ export const LeaseStatus: MessageCodec<LeaseStatus> = {
   },
   create(base = {}) {
     return {
-      ID: base.ID ?? 0n,
+      ID: ifPresent(base.ID, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => LeaseStatus.create(base),
 };
 
 export type LeaseLeasesResponse = {
@@ -539,10 +553,11 @@ export const LeaseLeasesResponse: MessageCodec<LeaseLeasesResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      leases: base.leases?.map((each) => LeaseStatus.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      leases: base.leases?.map(LeaseStatus.create) ?? [],
     };
   },
+  fromPartial: (base) => LeaseLeasesResponse.create(base),
 };
 
 export const leaseService = {
@@ -586,3 +601,8 @@ export const leaseService = {
     },
   },
 };
+
+/** @deprecated Use `leaseService`. */
+export const LeaseDefinition = /* @__PURE__ */ definitionOf(leaseService);
+/** @deprecated Use `typeof leaseService`. */
+export type LeaseDefinition = typeof LeaseDefinition;

@@ -1,7 +1,8 @@
 // Code generated from etcdserverpb/maintenance.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent, noBytes } from '../../wire/message-codec.ts';
+import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 
 export const AlarmType = {
@@ -12,6 +13,11 @@ export const AlarmType = {
   CORRUPT: 2,
 } as const;
 export type AlarmType = (typeof AlarmType)[keyof typeof AlarmType];
+export declare namespace AlarmType {
+  export type NONE = 0;
+  export type NOSPACE = 1;
+  export type CORRUPT = 2;
+}
 
 export const AlarmRequest_AlarmAction = {
   GET: 0,
@@ -19,6 +25,11 @@ export const AlarmRequest_AlarmAction = {
   DEACTIVATE: 2,
 } as const;
 export type AlarmRequest_AlarmAction = (typeof AlarmRequest_AlarmAction)[keyof typeof AlarmRequest_AlarmAction];
+export declare namespace AlarmRequest_AlarmAction {
+  export type GET = 0;
+  export type ACTIVATE = 1;
+  export type DEACTIVATE = 2;
+}
 
 export type AlarmRequest = {
   action: AlarmRequest_AlarmAction;
@@ -60,10 +71,11 @@ export const AlarmRequest: MessageCodec<AlarmRequest> = {
   create(base = {}) {
     return {
       action: base.action ?? 0,
-      memberID: base.memberID ?? 0n,
+      memberID: ifPresent(base.memberID, BigInt) ?? 0n,
       alarm: base.alarm ?? 0,
     };
   },
+  fromPartial: (base) => AlarmRequest.create(base),
 };
 
 export type AlarmMember = {
@@ -99,10 +111,11 @@ export const AlarmMember: MessageCodec<AlarmMember> = {
   },
   create(base = {}) {
     return {
-      memberID: base.memberID ?? 0n,
+      memberID: ifPresent(base.memberID, BigInt) ?? 0n,
       alarm: base.alarm ?? 0,
     };
   },
+  fromPartial: (base) => AlarmMember.create(base),
 };
 
 export type AlarmResponse = {
@@ -138,10 +151,11 @@ export const AlarmResponse: MessageCodec<AlarmResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      alarms: base.alarms?.map((each) => AlarmMember.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      alarms: base.alarms?.map(AlarmMember.create) ?? [],
     };
   },
+  fromPartial: (base) => AlarmResponse.create(base),
 };
 
 export type StatusRequest = {
@@ -169,6 +183,7 @@ export const StatusRequest: MessageCodec<StatusRequest> = {
     return {
     };
   },
+  fromPartial: (base) => StatusRequest.create(base),
 };
 
 export type StatusResponse = {
@@ -265,21 +280,22 @@ export const StatusResponse: MessageCodec<StatusResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       version: base.version ?? '',
       dbSize: base.dbSize ?? 0,
-      leader: base.leader ?? 0n,
+      leader: ifPresent(base.leader, BigInt) ?? 0n,
       raftIndex: base.raftIndex ?? 0,
       raftTerm: base.raftTerm ?? 0,
       raftAppliedIndex: base.raftAppliedIndex ?? 0,
-      errors: base.errors ?? [],
+      errors: base.errors?.slice() ?? [],
       dbSizeInUse: base.dbSizeInUse ?? 0,
       isLearner: base.isLearner ?? false,
       storageVersion: base.storageVersion ?? '',
       dbSizeQuota: base.dbSizeQuota ?? 0,
-      downgradeInfo: base.downgradeInfo === undefined ? undefined : DowngradeInfo.create(base.downgradeInfo),
+      downgradeInfo: ifPresent(base.downgradeInfo, DowngradeInfo.create),
     };
   },
+  fromPartial: (base) => StatusResponse.create(base),
 };
 
 export type DowngradeInfo = {
@@ -319,6 +335,7 @@ export const DowngradeInfo: MessageCodec<DowngradeInfo> = {
       targetVersion: base.targetVersion ?? '',
     };
   },
+  fromPartial: (base) => DowngradeInfo.create(base),
 };
 
 export type DefragmentRequest = {
@@ -346,6 +363,7 @@ export const DefragmentRequest: MessageCodec<DefragmentRequest> = {
     return {
     };
   },
+  fromPartial: (base) => DefragmentRequest.create(base),
 };
 
 export type DefragmentResponse = {
@@ -376,9 +394,10 @@ export const DefragmentResponse: MessageCodec<DefragmentResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => DefragmentResponse.create(base),
 };
 
 export type HashRequest = {
@@ -406,6 +425,7 @@ export const HashRequest: MessageCodec<HashRequest> = {
     return {
     };
   },
+  fromPartial: (base) => HashRequest.create(base),
 };
 
 export type HashResponse = {
@@ -441,10 +461,11 @@ export const HashResponse: MessageCodec<HashResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       hash: base.hash ?? 0,
     };
   },
+  fromPartial: (base) => HashResponse.create(base),
 };
 
 export type HashKVRequest = {
@@ -479,6 +500,7 @@ export const HashKVRequest: MessageCodec<HashKVRequest> = {
       revision: base.revision ?? 0,
     };
   },
+  fromPartial: (base) => HashKVRequest.create(base),
 };
 
 export type HashKVResponse = {
@@ -526,12 +548,13 @@ export const HashKVResponse: MessageCodec<HashKVResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       hash: base.hash ?? 0,
       compactRevision: base.compactRevision ?? 0,
       hashRevision: base.hashRevision ?? 0,
     };
   },
+  fromPartial: (base) => HashKVResponse.create(base),
 };
 
 export type SnapshotRequest = {
@@ -559,6 +582,7 @@ export const SnapshotRequest: MessageCodec<SnapshotRequest> = {
     return {
     };
   },
+  fromPartial: (base) => SnapshotRequest.create(base),
 };
 
 export type SnapshotResponse = {
@@ -605,12 +629,13 @@ export const SnapshotResponse: MessageCodec<SnapshotResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       remainingBytes: base.remainingBytes ?? 0,
       blob: base.blob ?? noBytes,
       version: base.version ?? '',
     };
   },
+  fromPartial: (base) => SnapshotResponse.create(base),
 };
 
 export type MoveLeaderRequest = {
@@ -641,9 +666,10 @@ export const MoveLeaderRequest: MessageCodec<MoveLeaderRequest> = {
   },
   create(base = {}) {
     return {
-      targetID: base.targetID ?? 0n,
+      targetID: ifPresent(base.targetID, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => MoveLeaderRequest.create(base),
 };
 
 export type MoveLeaderResponse = {
@@ -674,9 +700,10 @@ export const MoveLeaderResponse: MessageCodec<MoveLeaderResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => MoveLeaderResponse.create(base),
 };
 
 export const DowngradeRequest_DowngradeAction = {
@@ -685,6 +712,11 @@ export const DowngradeRequest_DowngradeAction = {
   CANCEL: 2,
 } as const;
 export type DowngradeRequest_DowngradeAction = (typeof DowngradeRequest_DowngradeAction)[keyof typeof DowngradeRequest_DowngradeAction];
+export declare namespace DowngradeRequest_DowngradeAction {
+  export type VALIDATE = 0;
+  export type ENABLE = 1;
+  export type CANCEL = 2;
+}
 
 export type DowngradeRequest = {
   action: DowngradeRequest_DowngradeAction;
@@ -723,6 +755,7 @@ export const DowngradeRequest: MessageCodec<DowngradeRequest> = {
       version: base.version ?? '',
     };
   },
+  fromPartial: (base) => DowngradeRequest.create(base),
 };
 
 export type DowngradeResponse = {
@@ -758,10 +791,11 @@ export const DowngradeResponse: MessageCodec<DowngradeResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       version: base.version ?? '',
     };
   },
+  fromPartial: (base) => DowngradeResponse.create(base),
 };
 
 export const maintenanceService = {
@@ -829,3 +863,8 @@ export const maintenanceService = {
     },
   },
 };
+
+/** @deprecated Use `maintenanceService`. */
+export const MaintenanceDefinition = /* @__PURE__ */ definitionOf(maintenanceService);
+/** @deprecated Use `typeof maintenanceService`. */
+export type MaintenanceDefinition = typeof MaintenanceDefinition;

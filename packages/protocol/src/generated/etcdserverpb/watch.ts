@@ -1,7 +1,8 @@
 // Code generated from etcdserverpb/watch.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../wire/message-codec.ts';
+import { type MessageCodec, createCase, ifPresent, noBytes } from '../../wire/message-codec.ts';
+import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from './header.ts';
 import { Event } from '../mvccpb/kv.ts';
 
@@ -53,9 +54,10 @@ export const WatchRequest: MessageCodec<WatchRequest> = {
   },
   create(base = {}) {
     return {
-      requestUnion: base.requestUnion,
+      requestUnion: createCase(base.requestUnion, { createRequest: WatchCreateRequest.create, cancelRequest: WatchCancelRequest.create, progressRequest: WatchProgressRequest.create }),
     };
   },
+  fromPartial: (base) => WatchRequest.create(base),
 };
 
 export const WatchCreateRequest_FilterType = {
@@ -63,6 +65,10 @@ export const WatchCreateRequest_FilterType = {
   NODELETE: 1,
 } as const;
 export type WatchCreateRequest_FilterType = (typeof WatchCreateRequest_FilterType)[keyof typeof WatchCreateRequest_FilterType];
+export declare namespace WatchCreateRequest_FilterType {
+  export type NOPUT = 0;
+  export type NODELETE = 1;
+}
 
 export type WatchCreateRequest = {
   /** As in RangeRequest. */
@@ -144,12 +150,13 @@ export const WatchCreateRequest: MessageCodec<WatchCreateRequest> = {
       rangeEnd: base.rangeEnd ?? noBytes,
       startRevision: base.startRevision ?? 0,
       progressNotify: base.progressNotify ?? false,
-      filters: base.filters ?? [],
+      filters: base.filters?.slice() ?? [],
       prevKv: base.prevKv ?? false,
-      watchId: base.watchId ?? 0n,
+      watchId: ifPresent(base.watchId, BigInt) ?? 0n,
       fragment: base.fragment ?? false,
     };
   },
+  fromPartial: (base) => WatchCreateRequest.create(base),
 };
 
 export type WatchCancelRequest = {
@@ -180,9 +187,10 @@ export const WatchCancelRequest: MessageCodec<WatchCancelRequest> = {
   },
   create(base = {}) {
     return {
-      watchId: base.watchId ?? 0n,
+      watchId: ifPresent(base.watchId, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => WatchCancelRequest.create(base),
 };
 
 /** Asks for the stream's progress now. */
@@ -211,6 +219,7 @@ export const WatchProgressRequest: MessageCodec<WatchProgressRequest> = {
     return {
     };
   },
+  fromPartial: (base) => WatchProgressRequest.create(base),
 };
 
 export type WatchResponse = {
@@ -280,16 +289,17 @@ export const WatchResponse: MessageCodec<WatchResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      watchId: base.watchId ?? 0n,
+      header: ifPresent(base.header, ResponseHeader.create),
+      watchId: ifPresent(base.watchId, BigInt) ?? 0n,
       created: base.created ?? false,
       canceled: base.canceled ?? false,
       compactRevision: base.compactRevision ?? 0,
       cancelReason: base.cancelReason ?? '',
       fragment: base.fragment ?? false,
-      events: base.events?.map((each) => Event.create(each)) ?? [],
+      events: base.events?.map(Event.create) ?? [],
     };
   },
+  fromPartial: (base) => WatchResponse.create(base),
 };
 
 export const watchService = {
@@ -305,3 +315,8 @@ export const watchService = {
     },
   },
 };
+
+/** @deprecated Use `watchService`. */
+export const WatchDefinition = /* @__PURE__ */ definitionOf(watchService);
+/** @deprecated Use `typeof watchService`. */
+export type WatchDefinition = typeof WatchDefinition;

@@ -1,7 +1,7 @@
 // Code generated from mvccpb/kv.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent, noBytes } from '../../wire/message-codec.ts';
 
 /** One key at one revision. */
 export type KeyValue = {
@@ -66,9 +66,10 @@ export const KeyValue: MessageCodec<KeyValue> = {
       modRevision: base.modRevision ?? 0,
       version: base.version ?? 0,
       value: base.value ?? noBytes,
-      lease: base.lease ?? 0n,
+      lease: ifPresent(base.lease, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => KeyValue.create(base),
 };
 
 export const Event_EventType = {
@@ -76,6 +77,10 @@ export const Event_EventType = {
   DELETE: 1,
 } as const;
 export type Event_EventType = (typeof Event_EventType)[keyof typeof Event_EventType];
+export declare namespace Event_EventType {
+  export type PUT = 0;
+  export type DELETE = 1;
+}
 
 /** One change of one key, as a watcher sees it. */
 export type Event = {
@@ -119,8 +124,9 @@ export const Event: MessageCodec<Event> = {
   create(base = {}) {
     return {
       type: base.type ?? 0,
-      kv: base.kv === undefined ? undefined : KeyValue.create(base.kv),
-      prevKv: base.prevKv === undefined ? undefined : KeyValue.create(base.prevKv),
+      kv: ifPresent(base.kv, KeyValue.create),
+      prevKv: ifPresent(base.prevKv, KeyValue.create),
     };
   },
+  fromPartial: (base) => Event.create(base),
 };

@@ -1,7 +1,8 @@
 // Code generated from v3electionpb/v3election.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent, noBytes } from '../../wire/message-codec.ts';
+import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from '../etcdserverpb/header.ts';
 import { KeyValue } from '../mvccpb/kv.ts';
 
@@ -45,10 +46,11 @@ export const CampaignRequest: MessageCodec<CampaignRequest> = {
   create(base = {}) {
     return {
       name: base.name ?? noBytes,
-      lease: base.lease ?? 0n,
+      lease: ifPresent(base.lease, BigInt) ?? 0n,
       value: base.value ?? noBytes,
     };
   },
+  fromPartial: (base) => CampaignRequest.create(base),
 };
 
 export type CampaignResponse = {
@@ -84,10 +86,11 @@ export const CampaignResponse: MessageCodec<CampaignResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      leader: base.leader === undefined ? undefined : LeaderKey.create(base.leader),
+      header: ifPresent(base.header, ResponseHeader.create),
+      leader: ifPresent(base.leader, LeaderKey.create),
     };
   },
+  fromPartial: (base) => CampaignResponse.create(base),
 };
 
 /** The proof of leadership. */
@@ -139,9 +142,10 @@ export const LeaderKey: MessageCodec<LeaderKey> = {
       name: base.name ?? noBytes,
       key: base.key ?? noBytes,
       rev: base.rev ?? 0,
-      lease: base.lease ?? 0n,
+      lease: ifPresent(base.lease, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => LeaderKey.create(base),
 };
 
 export type LeaderRequest = {
@@ -175,6 +179,7 @@ export const LeaderRequest: MessageCodec<LeaderRequest> = {
       name: base.name ?? noBytes,
     };
   },
+  fromPartial: (base) => LeaderRequest.create(base),
 };
 
 export type LeaderResponse = {
@@ -211,10 +216,11 @@ export const LeaderResponse: MessageCodec<LeaderResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      kv: base.kv === undefined ? undefined : KeyValue.create(base.kv),
+      header: ifPresent(base.header, ResponseHeader.create),
+      kv: ifPresent(base.kv, KeyValue.create),
     };
   },
+  fromPartial: (base) => LeaderResponse.create(base),
 };
 
 export type ResignRequest = {
@@ -245,9 +251,10 @@ export const ResignRequest: MessageCodec<ResignRequest> = {
   },
   create(base = {}) {
     return {
-      leader: base.leader === undefined ? undefined : LeaderKey.create(base.leader),
+      leader: ifPresent(base.leader, LeaderKey.create),
     };
   },
+  fromPartial: (base) => ResignRequest.create(base),
 };
 
 export type ResignResponse = {
@@ -278,9 +285,10 @@ export const ResignResponse: MessageCodec<ResignResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => ResignResponse.create(base),
 };
 
 export type ProclaimRequest = {
@@ -316,10 +324,11 @@ export const ProclaimRequest: MessageCodec<ProclaimRequest> = {
   },
   create(base = {}) {
     return {
-      leader: base.leader === undefined ? undefined : LeaderKey.create(base.leader),
+      leader: ifPresent(base.leader, LeaderKey.create),
       value: base.value ?? noBytes,
     };
   },
+  fromPartial: (base) => ProclaimRequest.create(base),
 };
 
 export type ProclaimResponse = {
@@ -350,9 +359,10 @@ export const ProclaimResponse: MessageCodec<ProclaimResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => ProclaimResponse.create(base),
 };
 
 export const electionService = {
@@ -399,3 +409,8 @@ export const electionService = {
     },
   },
 };
+
+/** @deprecated Use `electionService`. */
+export const ElectionDefinition = /* @__PURE__ */ definitionOf(electionService);
+/** @deprecated Use `typeof electionService`. */
+export type ElectionDefinition = typeof ElectionDefinition;

@@ -1,7 +1,8 @@
 // Code generated from v3lockpb/v3lock.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent, noBytes } from '../../wire/message-codec.ts';
+import { definitionOf } from '../../deprecated.ts';
 import { ResponseHeader } from '../etcdserverpb/header.ts';
 
 export type LockRequest = {
@@ -39,9 +40,10 @@ export const LockRequest: MessageCodec<LockRequest> = {
   create(base = {}) {
     return {
       name: base.name ?? noBytes,
-      lease: base.lease ?? 0n,
+      lease: ifPresent(base.lease, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => LockRequest.create(base),
 };
 
 export type LockResponse = {
@@ -78,10 +80,11 @@ export const LockResponse: MessageCodec<LockResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       key: base.key ?? noBytes,
     };
   },
+  fromPartial: (base) => LockResponse.create(base),
 };
 
 export type UnlockRequest = {
@@ -115,6 +118,7 @@ export const UnlockRequest: MessageCodec<UnlockRequest> = {
       key: base.key ?? noBytes,
     };
   },
+  fromPartial: (base) => UnlockRequest.create(base),
 };
 
 export type UnlockResponse = {
@@ -145,9 +149,10 @@ export const UnlockResponse: MessageCodec<UnlockResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => UnlockResponse.create(base),
 };
 
 export const lockService = {
@@ -170,3 +175,8 @@ export const lockService = {
     },
   },
 };
+
+/** @deprecated Use `lockService`. */
+export const LockDefinition = /* @__PURE__ */ definitionOf(lockService);
+/** @deprecated Use `typeof lockService`. */
+export type LockDefinition = typeof LockDefinition;

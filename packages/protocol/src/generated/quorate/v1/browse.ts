@@ -1,7 +1,7 @@
 // Code generated from quorate/v1/browse.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent, noBytes } from '../../../wire/message-codec.ts';
 import { ResponseHeader } from '../../etcdserverpb/header.ts';
 
 export type ListRequest = {
@@ -63,6 +63,7 @@ export const ListRequest: MessageCodec<ListRequest> = {
       limit: base.limit ?? 0,
     };
   },
+  fromPartial: (base) => ListRequest.create(base),
 };
 
 export type ListResponse = {
@@ -105,11 +106,12 @@ export const ListResponse: MessageCodec<ListResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      entries: base.entries?.map((each) => ListEntry.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      entries: base.entries?.map(ListEntry.create) ?? [],
       next: base.next ?? noBytes,
     };
   },
+  fromPartial: (base) => ListResponse.create(base),
 };
 
 export type ListEntry = {
@@ -163,6 +165,7 @@ export const ListEntry: MessageCodec<ListEntry> = {
       version: base.version ?? 0,
     };
   },
+  fromPartial: (base) => ListEntry.create(base),
 };
 
 export type VersionsRequest = {
@@ -210,6 +213,7 @@ export const VersionsRequest: MessageCodec<VersionsRequest> = {
       limit: base.limit ?? 0,
     };
   },
+  fromPartial: (base) => VersionsRequest.create(base),
 };
 
 export type VersionsResponse = {
@@ -257,12 +261,13 @@ export const VersionsResponse: MessageCodec<VersionsResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      versions: base.versions?.map((each) => PastVersion.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      versions: base.versions?.map(PastVersion.create) ?? [],
       more: base.more ?? false,
       compactedRevision: base.compactedRevision ?? 0,
     };
   },
+  fromPartial: (base) => VersionsResponse.create(base),
 };
 
 /** A version of a key, or its deletion. */
@@ -317,6 +322,7 @@ export const PastVersion: MessageCodec<PastVersion> = {
       readableRevision: base.readableRevision ?? 0,
     };
   },
+  fromPartial: (base) => PastVersion.create(base),
 };
 
 export type DeletedRequest = {
@@ -364,6 +370,7 @@ export const DeletedRequest: MessageCodec<DeletedRequest> = {
       limit: base.limit ?? 0,
     };
   },
+  fromPartial: (base) => DeletedRequest.create(base),
 };
 
 export type DeletedResponse = {
@@ -406,11 +413,12 @@ export const DeletedResponse: MessageCodec<DeletedResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      keys: base.keys?.map((each) => DeletedKey.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      keys: base.keys?.map(DeletedKey.create) ?? [],
       next: base.next ?? noBytes,
     };
   },
+  fromPartial: (base) => DeletedResponse.create(base),
 };
 
 export type DeletedKey = {
@@ -451,6 +459,7 @@ export const DeletedKey: MessageCodec<DeletedKey> = {
       deletedRevision: base.deletedRevision ?? 0,
     };
   },
+  fromPartial: (base) => DeletedKey.create(base),
 };
 
 export const browseService = {

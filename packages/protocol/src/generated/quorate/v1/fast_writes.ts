@@ -1,7 +1,7 @@
 // Code generated from quorate/v1/fast_writes.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../../wire/message-codec.ts';
+import { type MessageCodec, createCase, ifPresent } from '../../../wire/message-codec.ts';
 import { DeleteRangeRequest, PutRequest } from '../../etcdserverpb/kv.ts';
 
 export type DescribeFastWritesRequest = {
@@ -29,6 +29,7 @@ export const DescribeFastWritesRequest: MessageCodec<DescribeFastWritesRequest> 
     return {
     };
   },
+  fromPartial: (base) => DescribeFastWritesRequest.create(base),
 };
 
 export type DescribeFastWritesResponse = {
@@ -73,10 +74,11 @@ export const DescribeFastWritesResponse: MessageCodec<DescribeFastWritesResponse
   create(base = {}) {
     return {
       isOffered: base.isOffered ?? false,
-      voters: base.voters?.map((each) => FastWriteVoter.create(each)) ?? [],
+      voters: base.voters?.map(FastWriteVoter.create) ?? [],
       acknowledgements: base.acknowledgements ?? 0,
     };
   },
+  fromPartial: (base) => DescribeFastWritesResponse.create(base),
 };
 
 export type FastWriteVoter = {
@@ -112,10 +114,11 @@ export const FastWriteVoter: MessageCodec<FastWriteVoter> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
-      clientUrls: base.clientUrls ?? [],
+      id: ifPresent(base.id, BigInt) ?? 0n,
+      clientUrls: base.clientUrls?.slice() ?? [],
     };
   },
+  fromPartial: (base) => FastWriteVoter.create(base),
 };
 
 export type RecordRequest = {
@@ -171,12 +174,13 @@ export const RecordRequest: MessageCodec<RecordRequest> = {
   },
   create(base = {}) {
     return {
-      voters: base.voters ?? [],
-      session: base.session ?? 0n,
+      voters: base.voters?.map(BigInt) ?? [],
+      session: ifPresent(base.session, BigInt) ?? 0n,
       firstIncomplete: base.firstIncomplete ?? 0,
-      writes: base.writes?.map((each) => FastWrite.create(each)) ?? [],
+      writes: base.writes?.map(FastWrite.create) ?? [],
     };
   },
+  fromPartial: (base) => RecordRequest.create(base),
 };
 
 export type FastWrite = {
@@ -240,9 +244,10 @@ export const FastWrite: MessageCodec<FastWrite> = {
       sequence: base.sequence ?? 0,
       nonce: base.nonce ?? 0,
       timestamp: base.timestamp ?? 0,
-      operation: base.operation,
+      operation: createCase(base.operation, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create }),
     };
   },
+  fromPartial: (base) => FastWrite.create(base),
 };
 
 export type RecordResponse = {
@@ -309,11 +314,12 @@ export const RecordResponse: MessageCodec<RecordResponse> = {
     return {
       term: base.term ?? 0,
       leads: base.leads ?? false,
-      acknowledged: base.acknowledged ?? [],
-      member: base.member ?? 0n,
+      acknowledged: base.acknowledged?.slice() ?? [],
+      member: ifPresent(base.member, BigInt) ?? 0n,
       mayHaveOthers: base.mayHaveOthers ?? false,
     };
   },
+  fromPartial: (base) => RecordResponse.create(base),
 };
 
 export const fastWritesService = {

@@ -1,7 +1,7 @@
 // Code generated from quorate/v1/leadership.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent } from '../../../wire/message-codec.ts';
 
 export type TransferLeadershipRequest = {
   /** The id of the voter. */
@@ -32,9 +32,10 @@ export const TransferLeadershipRequest: MessageCodec<TransferLeadershipRequest> 
   },
   create(base = {}) {
     return {
-      to: base.to ?? 0n,
+      to: ifPresent(base.to, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => TransferLeadershipRequest.create(base),
 };
 
 export type TransferLeadershipResponse = {
@@ -62,6 +63,7 @@ export const TransferLeadershipResponse: MessageCodec<TransferLeadershipResponse
     return {
     };
   },
+  fromPartial: (base) => TransferLeadershipResponse.create(base),
 };
 
 export const leadershipService = {

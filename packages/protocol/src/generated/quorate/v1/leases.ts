@@ -1,7 +1,7 @@
 // Code generated from quorate/v1/leases.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent, noBytes } from '../../../wire/message-codec.ts';
 import { ResponseHeader } from '../../etcdserverpb/header.ts';
 
 export type ListLeasesRequest = {
@@ -36,6 +36,7 @@ export const ListLeasesRequest: MessageCodec<ListLeasesRequest> = {
       limit: base.limit ?? 0,
     };
   },
+  fromPartial: (base) => ListLeasesRequest.create(base),
 };
 
 export type ListLeasesResponse = {
@@ -78,11 +79,12 @@ export const ListLeasesResponse: MessageCodec<ListLeasesResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       total: base.total ?? 0,
-      leases: base.leases?.map((each) => LeaseSummary.create(each)) ?? [],
+      leases: base.leases?.map(LeaseSummary.create) ?? [],
     };
   },
+  fromPartial: (base) => ListLeasesResponse.create(base),
 };
 
 export type LeaseSummary = {
@@ -137,13 +139,14 @@ export const LeaseSummary: MessageCodec<LeaseSummary> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
       grantedTtl: base.grantedTtl ?? 0,
       remainingMs: base.remainingMs ?? 0,
       keyCount: base.keyCount ?? 0,
-      keys: base.keys ?? [],
+      keys: base.keys?.slice() ?? [],
     };
   },
+  fromPartial: (base) => LeaseSummary.create(base),
 };
 
 export type ListQueuesRequest = {
@@ -178,6 +181,7 @@ export const ListQueuesRequest: MessageCodec<ListQueuesRequest> = {
       limit: base.limit ?? 0,
     };
   },
+  fromPartial: (base) => ListQueuesRequest.create(base),
 };
 
 export type ListQueuesResponse = {
@@ -220,11 +224,12 @@ export const ListQueuesResponse: MessageCodec<ListQueuesResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       total: base.total ?? 0,
-      queues: base.queues?.map((each) => Queue.create(each)) ?? [],
+      queues: base.queues?.map(Queue.create) ?? [],
     };
   },
+  fromPartial: (base) => ListQueuesResponse.create(base),
 };
 
 export type Queue = {
@@ -270,9 +275,10 @@ export const Queue: MessageCodec<Queue> = {
     return {
       name: base.name ?? noBytes,
       length: base.length ?? 0,
-      places: base.places?.map((each) => QueuePlace.create(each)) ?? [],
+      places: base.places?.map(QueuePlace.create) ?? [],
     };
   },
+  fromPartial: (base) => Queue.create(base),
 };
 
 export type QueuePlace = {
@@ -320,12 +326,13 @@ export const QueuePlace: MessageCodec<QueuePlace> = {
   },
   create(base = {}) {
     return {
-      lease: base.lease ?? 0n,
+      lease: ifPresent(base.lease, BigInt) ?? 0n,
       createRevision: base.createRevision ?? 0,
       remainingMs: base.remainingMs ?? 0,
       value: base.value ?? noBytes,
     };
   },
+  fromPartial: (base) => QueuePlace.create(base),
 };
 
 export const leasesService = {

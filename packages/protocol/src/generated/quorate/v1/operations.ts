@@ -1,7 +1,7 @@
 // Code generated from quorate/v1/operations.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent, noBytes } from '../../../wire/message-codec.ts';
 import { ResponseHeader } from '../../etcdserverpb/header.ts';
 
 /** The methods of etcd's KV service that can be batched, and one of our own. */
@@ -14,6 +14,13 @@ export const OperationMethod = {
   PUT_MANY: 4,
 } as const;
 export type OperationMethod = (typeof OperationMethod)[keyof typeof OperationMethod];
+export declare namespace OperationMethod {
+  export type RANGE = 0;
+  export type PUT = 1;
+  export type DELETE_RANGE = 2;
+  export type TXN = 3;
+  export type PUT_MANY = 4;
+}
 
 export type OperationBatch = {
   /** At most 4,096. Their PUT_MANY may have 4,096 puts together. */
@@ -70,13 +77,14 @@ export const OperationBatch: MessageCodec<OperationBatch> = {
   },
   create(base = {}) {
     return {
-      operations: base.operations?.map((each) => Operation.create(each)) ?? [],
+      operations: base.operations?.map(Operation.create) ?? [],
       timeoutMs: base.timeoutMs ?? 0,
-      session: base.session ?? 0n,
+      session: ifPresent(base.session, BigInt) ?? 0n,
       firstIncomplete: base.firstIncomplete ?? 0,
       responseMaxBytes: base.responseMaxBytes ?? 0,
     };
   },
+  fromPartial: (base) => OperationBatch.create(base),
 };
 
 export type Operation = {
@@ -137,6 +145,7 @@ export const Operation: MessageCodec<Operation> = {
       nonce: base.nonce ?? 0,
     };
   },
+  fromPartial: (base) => Operation.create(base),
 };
 
 /**
@@ -215,14 +224,15 @@ export const PutManyRequest: MessageCodec<PutManyRequest> = {
   },
   create(base = {}) {
     return {
-      session: base.session ?? 0n,
+      session: ifPresent(base.session, BigInt) ?? 0n,
       firstIncomplete: base.firstIncomplete ?? 0,
-      keys: base.keys ?? [],
-      values: base.values ?? [],
-      sequences: base.sequences ?? [],
-      nonces: base.nonces ?? [],
+      keys: base.keys?.slice() ?? [],
+      values: base.values?.slice() ?? [],
+      sequences: base.sequences?.slice() ?? [],
+      nonces: base.nonces?.slice() ?? [],
     };
   },
+  fromPartial: (base) => PutManyRequest.create(base),
 };
 
 export type PutManyResponse = {
@@ -272,11 +282,12 @@ export const PutManyResponse: MessageCodec<PutManyResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      revisions: base.revisions ?? [],
-      failures: base.failures?.map((each) => PutFailure.create(each)) ?? [],
+      header: ifPresent(base.header, ResponseHeader.create),
+      revisions: base.revisions?.slice() ?? [],
+      failures: base.failures?.map(PutFailure.create) ?? [],
     };
   },
+  fromPartial: (base) => PutManyResponse.create(base),
 };
 
 export type PutFailure = {
@@ -314,9 +325,10 @@ export const PutFailure: MessageCodec<PutFailure> = {
   create(base = {}) {
     return {
       place: base.place ?? 0,
-      failure: base.failure === undefined ? undefined : OperationFailure.create(base.failure),
+      failure: ifPresent(base.failure, OperationFailure.create),
     };
   },
+  fromPartial: (base) => PutFailure.create(base),
 };
 
 export type ResultBatch = {
@@ -347,9 +359,10 @@ export const ResultBatch: MessageCodec<ResultBatch> = {
   },
   create(base = {}) {
     return {
-      results: base.results?.map((each) => OperationResult.create(each)) ?? [],
+      results: base.results?.map(OperationResult.create) ?? [],
     };
   },
+  fromPartial: (base) => ResultBatch.create(base),
 };
 
 export type OperationResult = {
@@ -393,9 +406,10 @@ export const OperationResult: MessageCodec<OperationResult> = {
     return {
       id: base.id ?? 0,
       response: base.response ?? noBytes,
-      failure: base.failure === undefined ? undefined : OperationFailure.create(base.failure),
+      failure: ifPresent(base.failure, OperationFailure.create),
     };
   },
+  fromPartial: (base) => OperationResult.create(base),
 };
 
 export type OperationFailure = {
@@ -443,6 +457,7 @@ export const OperationFailure: MessageCodec<OperationFailure> = {
       mayHaveEffect: base.mayHaveEffect ?? false,
     };
   },
+  fromPartial: (base) => OperationFailure.create(base),
 };
 
 export const operationsService = {

@@ -1,7 +1,7 @@
 // Code generated from quorate/v1/reports.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent } from '../../../wire/message-codec.ts';
 import { AlarmType } from '../../etcdserverpb/maintenance.ts';
 
 export type ClusterReportRequest = {
@@ -36,6 +36,7 @@ export const ClusterReportRequest: MessageCodec<ClusterReportRequest> = {
       samples: base.samples ?? 0,
     };
   },
+  fromPartial: (base) => ClusterReportRequest.create(base),
 };
 
 export type ClusterReport = {
@@ -78,11 +79,12 @@ export const ClusterReport: MessageCodec<ClusterReport> = {
   },
   create(base = {}) {
     return {
-      clusterId: base.clusterId ?? 0n,
-      reporter: base.reporter ?? 0n,
-      members: base.members?.map((each) => MemberReport.create(each)) ?? [],
+      clusterId: ifPresent(base.clusterId, BigInt) ?? 0n,
+      reporter: ifPresent(base.reporter, BigInt) ?? 0n,
+      members: base.members?.map(MemberReport.create) ?? [],
     };
   },
+  fromPartial: (base) => ClusterReport.create(base),
 };
 
 export type MemberReport = {
@@ -165,17 +167,18 @@ export const MemberReport: MessageCodec<MemberReport> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
       name: base.name ?? '',
-      peerUrls: base.peerUrls ?? [],
-      clientUrls: base.clientUrls ?? [],
+      peerUrls: base.peerUrls?.slice() ?? [],
+      clientUrls: base.clientUrls?.slice() ?? [],
       isLearner: base.isLearner ?? false,
-      alarms: base.alarms ?? [],
-      state: base.state === undefined ? undefined : MemberState.create(base.state),
+      alarms: base.alarms?.slice() ?? [],
+      state: ifPresent(base.state, MemberState.create),
       problem: base.problem ?? '',
       isOlderRelease: base.isOlderRelease ?? false,
     };
   },
+  fromPartial: (base) => MemberReport.create(base),
 };
 
 export type MemberState = {
@@ -285,7 +288,7 @@ export const MemberState: MessageCodec<MemberState> = {
     return {
       version: base.version ?? '',
       uptimeMs: base.uptimeMs ?? 0,
-      leader: base.leader ?? 0n,
+      leader: ifPresent(base.leader, BigInt) ?? 0n,
       term: base.term ?? 0,
       commitIndex: base.commitIndex ?? 0,
       appliedIndex: base.appliedIndex ?? 0,
@@ -296,10 +299,11 @@ export const MemberState: MessageCodec<MemberState> = {
       diskFreeBytes: base.diskFreeBytes ?? 0,
       diskTotalBytes: base.diskTotalBytes ?? 0,
       memoryBytes: base.memoryBytes ?? 0,
-      samples: base.samples?.map((each) => Sample.create(each)) ?? [],
+      samples: base.samples?.map(Sample.create) ?? [],
       certificatesUntilMs: base.certificatesUntilMs ?? 0,
     };
   },
+  fromPartial: (base) => MemberState.create(base),
 };
 
 /** What a member did in about two seconds. */
@@ -374,13 +378,14 @@ export const Sample: MessageCodec<Sample> = {
       endMs: base.endMs ?? 0,
       lengthMs: base.lengthMs ?? 0,
       changes: base.changes ?? 0,
-      writes: base.writes === undefined ? undefined : Durations.create(base.writes),
-      reads: base.reads === undefined ? undefined : Durations.create(base.reads),
-      flushes: base.flushes === undefined ? undefined : Durations.create(base.flushes),
+      writes: ifPresent(base.writes, Durations.create),
+      reads: ifPresent(base.reads, Durations.create),
+      flushes: ifPresent(base.flushes, Durations.create),
       term: base.term ?? 0,
-      leader: base.leader ?? 0n,
+      leader: ifPresent(base.leader, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => Sample.create(base),
 };
 
 export type Durations = {
@@ -427,6 +432,7 @@ export const Durations: MessageCodec<Durations> = {
       p99Us: base.p99Us ?? 0,
     };
   },
+  fromPartial: (base) => Durations.create(base),
 };
 
 export const reportsService = {

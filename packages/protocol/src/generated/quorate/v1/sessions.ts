@@ -1,7 +1,7 @@
 // Code generated from quorate/v1/sessions.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent } from '../../../wire/message-codec.ts';
 import { ResponseHeader } from '../../etcdserverpb/header.ts';
 
 export type OpenSessionRequest = {
@@ -39,6 +39,7 @@ export const OpenSessionRequest: MessageCodec<OpenSessionRequest> = {
       idleMs: base.idleMs ?? 0,
     };
   },
+  fromPartial: (base) => OpenSessionRequest.create(base),
 };
 
 export type OpenSessionResponse = {
@@ -80,11 +81,12 @@ export const OpenSessionResponse: MessageCodec<OpenSessionResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      session: base.session ?? 0n,
+      header: ifPresent(base.header, ResponseHeader.create),
+      session: ifPresent(base.session, BigInt) ?? 0n,
       idleMs: base.idleMs ?? 0,
     };
   },
+  fromPartial: (base) => OpenSessionResponse.create(base),
 };
 
 export type CloseSessionRequest = {
@@ -115,9 +117,10 @@ export const CloseSessionRequest: MessageCodec<CloseSessionRequest> = {
   },
   create(base = {}) {
     return {
-      session: base.session ?? 0n,
+      session: ifPresent(base.session, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => CloseSessionRequest.create(base),
 };
 
 export type CloseSessionResponse = {
@@ -148,9 +151,10 @@ export const CloseSessionResponse: MessageCodec<CloseSessionResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
     };
   },
+  fromPartial: (base) => CloseSessionResponse.create(base),
 };
 
 export type ListSessionsRequest = {
@@ -185,6 +189,7 @@ export const ListSessionsRequest: MessageCodec<ListSessionsRequest> = {
       limit: base.limit ?? 0,
     };
   },
+  fromPartial: (base) => ListSessionsRequest.create(base),
 };
 
 export type ListSessionsResponse = {
@@ -226,11 +231,12 @@ export const ListSessionsResponse: MessageCodec<ListSessionsResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
+      header: ifPresent(base.header, ResponseHeader.create),
       total: base.total ?? 0,
-      sessions: base.sessions?.map((each) => SessionSummary.create(each)) ?? [],
+      sessions: base.sessions?.map(SessionSummary.create) ?? [],
     };
   },
+  fromPartial: (base) => ListSessionsResponse.create(base),
 };
 
 export type SessionSummary = {
@@ -286,13 +292,14 @@ export const SessionSummary: MessageCodec<SessionSummary> = {
   },
   create(base = {}) {
     return {
-      session: base.session ?? 0n,
+      session: ifPresent(base.session, BigInt) ?? 0n,
       unusedMs: base.unusedMs ?? 0,
       idleMs: base.idleMs ?? 0,
       answers: base.answers ?? 0,
       answerBytes: base.answerBytes ?? 0,
     };
   },
+  fromPartial: (base) => SessionSummary.create(base),
 };
 
 export const sessionsService = {

@@ -1,7 +1,7 @@
 // Code generated from quorate/v1/versions.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent } from '../../../wire/message-codec.ts';
 
 export type GetVersionsRequest = {
   /** The member catches up with the leader first. Otherwise it answers even without a leader. */
@@ -35,6 +35,7 @@ export const GetVersionsRequest: MessageCodec<GetVersionsRequest> = {
       linearizable: base.linearizable ?? false,
     };
   },
+  fromPartial: (base) => GetVersionsRequest.create(base),
 };
 
 export type GetVersionsResponse = {
@@ -78,10 +79,11 @@ export const GetVersionsResponse: MessageCodec<GetVersionsResponse> = {
   create(base = {}) {
     return {
       clusterVersion: base.clusterVersion ?? 0,
-      members: base.members?.map((each) => MemberVersions.create(each)) ?? [],
+      members: base.members?.map(MemberVersions.create) ?? [],
       delayMs: base.delayMs ?? 0,
     };
   },
+  fromPartial: (base) => GetVersionsResponse.create(base),
 };
 
 export type MemberVersions = {
@@ -136,13 +138,14 @@ export const MemberVersions: MessageCodec<MemberVersions> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
       name: base.name ?? '',
       release: base.release ?? '',
       versionMax: base.versionMax ?? 0,
       isHolding: base.isHolding ?? false,
     };
   },
+  fromPartial: (base) => MemberVersions.create(base),
 };
 
 export type RaiseVersionRequest = {
@@ -170,6 +173,7 @@ export const RaiseVersionRequest: MessageCodec<RaiseVersionRequest> = {
     return {
     };
   },
+  fromPartial: (base) => RaiseVersionRequest.create(base),
 };
 
 export type RaiseVersionResponse = {
@@ -203,6 +207,7 @@ export const RaiseVersionResponse: MessageCodec<RaiseVersionResponse> = {
       clusterVersion: base.clusterVersion ?? 0,
     };
   },
+  fromPartial: (base) => RaiseVersionResponse.create(base),
 };
 
 export const versionsService = {

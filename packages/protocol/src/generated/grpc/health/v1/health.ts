@@ -2,6 +2,7 @@
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
 import { type MessageCodec } from '../../../../wire/message-codec.ts';
+import { definitionOf } from '../../../../deprecated.ts';
 
 export type HealthCheckRequest = {
   /** The full name of a service; empty means the server as a whole. */
@@ -35,6 +36,7 @@ export const HealthCheckRequest: MessageCodec<HealthCheckRequest> = {
       service: base.service ?? '',
     };
   },
+  fromPartial: (base) => HealthCheckRequest.create(base),
 };
 
 export const HealthCheckResponse_ServingStatus = {
@@ -45,6 +47,12 @@ export const HealthCheckResponse_ServingStatus = {
   SERVICE_UNKNOWN: 3,
 } as const;
 export type HealthCheckResponse_ServingStatus = (typeof HealthCheckResponse_ServingStatus)[keyof typeof HealthCheckResponse_ServingStatus];
+export declare namespace HealthCheckResponse_ServingStatus {
+  export type UNKNOWN = 0;
+  export type SERVING = 1;
+  export type NOT_SERVING = 2;
+  export type SERVICE_UNKNOWN = 3;
+}
 
 export type HealthCheckResponse = {
   status: HealthCheckResponse_ServingStatus;
@@ -77,6 +85,7 @@ export const HealthCheckResponse: MessageCodec<HealthCheckResponse> = {
       status: base.status ?? 0,
     };
   },
+  fromPartial: (base) => HealthCheckResponse.create(base),
 };
 
 export const healthService = {
@@ -99,3 +108,8 @@ export const healthService = {
     },
   },
 };
+
+/** @deprecated Use `healthService`. */
+export const HealthDefinition = /* @__PURE__ */ definitionOf(healthService);
+/** @deprecated Use `typeof healthService`. */
+export type HealthDefinition = typeof HealthDefinition;

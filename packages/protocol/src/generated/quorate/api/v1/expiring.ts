@@ -1,7 +1,8 @@
 // Code generated from quorate/api/v1/expiring.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent, noBytes } from '../../../../wire/message-codec.ts';
+import { definitionOf } from '../../../../deprecated.ts';
 import { ResponseHeader } from '../../../etcdserverpb/header.ts';
 import { KeyValue } from '../../../mvccpb/kv.ts';
 
@@ -61,10 +62,11 @@ export const ExpiringPutRequest: MessageCodec<ExpiringPutRequest> = {
       key: base.key ?? noBytes,
       value: base.value ?? noBytes,
       ttl: base.ttl ?? 0,
-      lease: base.lease ?? 0n,
+      lease: ifPresent(base.lease, BigInt) ?? 0n,
       prevKv: base.prevKv ?? false,
     };
   },
+  fromPartial: (base) => ExpiringPutRequest.create(base),
 };
 
 export type ExpiringPutResponse = {
@@ -111,12 +113,13 @@ export const ExpiringPutResponse: MessageCodec<ExpiringPutResponse> = {
   },
   create(base = {}) {
     return {
-      header: base.header === undefined ? undefined : ResponseHeader.create(base.header),
-      lease: base.lease ?? 0n,
+      header: ifPresent(base.header, ResponseHeader.create),
+      lease: ifPresent(base.lease, BigInt) ?? 0n,
       ttl: base.ttl ?? 0,
-      prevKv: base.prevKv === undefined ? undefined : KeyValue.create(base.prevKv),
+      prevKv: ifPresent(base.prevKv, KeyValue.create),
     };
   },
+  fromPartial: (base) => ExpiringPutResponse.create(base),
 };
 
 export const expiringService = {
@@ -132,3 +135,8 @@ export const expiringService = {
     },
   },
 };
+
+/** @deprecated Use `expiringService`. */
+export const ExpiringDefinition = /* @__PURE__ */ definitionOf(expiringService);
+/** @deprecated Use `typeof expiringService`. */
+export type ExpiringDefinition = typeof ExpiringDefinition;

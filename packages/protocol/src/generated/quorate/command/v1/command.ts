@@ -1,7 +1,7 @@
 // Code generated from quorate/command/v1/command.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../../../wire/message-codec.ts';
+import { type MessageCodec, createCase, ifPresent } from '../../../../wire/message-codec.ts';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from '../../../etcdserverpb/kv.ts';
 import { LeaseGrantRequest } from '../../../etcdserverpb/lease.ts';
 import { PutManyRequest } from '../../v1/operations.ts';
@@ -180,13 +180,14 @@ export const Command: MessageCodec<Command> = {
   },
   create(base = {}) {
     return {
-      requestId: base.requestId === undefined ? undefined : RequestId.create(base.requestId),
-      body: base.body,
-      session: base.session === undefined ? undefined : SessionStamp.create(base.session),
-      author: base.author === undefined ? undefined : Author.create(base.author),
+      requestId: ifPresent(base.requestId, RequestId.create),
+      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, alarm: AlarmRequest.create }),
+      session: ifPresent(base.session, SessionStamp.create),
+      author: ifPresent(base.author, Author.create),
       byMember: base.byMember ?? false,
     };
   },
+  fromPartial: (base) => Command.create(base),
 };
 
 /** The user in whose name a command is executed. Every member checks the user's permissions when it applies the command. */
@@ -228,6 +229,7 @@ export const Author: MessageCodec<Author> = {
       revision: base.revision ?? 0,
     };
   },
+  fromPartial: (base) => Author.create(base),
 };
 
 /** A change of users, roles or permissions. Passwords are always hashed before this. */
@@ -343,9 +345,10 @@ export const AuthChange: MessageCodec<AuthChange> = {
   },
   create(base = {}) {
     return {
-      change: base.change,
+      change: createCase(base.change, { enable: AuthEnableRequest.create, disable: AuthDisableRequest.create, userAdd: AuthUserAddRequest.create, userDelete: AuthUserDeleteRequest.create, userChangePassword: AuthUserChangePasswordRequest.create, userGrantRole: AuthUserGrantRoleRequest.create, userRevokeRole: AuthUserRevokeRoleRequest.create, roleAdd: AuthRoleAddRequest.create, roleDelete: AuthRoleDeleteRequest.create, roleGrantPermission: AuthRoleGrantPermissionRequest.create, roleRevokePermission: AuthRoleRevokePermissionRequest.create }),
     };
   },
+  fromPartial: (base) => AuthChange.create(base),
 };
 
 /** Identifies a command, so that the member that proposed it can answer its client. */
@@ -383,10 +386,11 @@ export const RequestId: MessageCodec<RequestId> = {
   },
   create(base = {}) {
     return {
-      member: base.member ?? 0n,
+      member: ifPresent(base.member, BigInt) ?? 0n,
       sequence: base.sequence ?? 0,
     };
   },
+  fromPartial: (base) => RequestId.create(base),
 };
 
 /** A member publishes its name and its client URLs. */
@@ -428,11 +432,12 @@ export const PublishMember: MessageCodec<PublishMember> = {
   },
   create(base = {}) {
     return {
-      memberId: base.memberId ?? 0n,
+      memberId: ifPresent(base.memberId, BigInt) ?? 0n,
       name: base.name ?? '',
-      clientUrls: base.clientUrls ?? [],
+      clientUrls: base.clientUrls?.slice() ?? [],
     };
   },
+  fromPartial: (base) => PublishMember.create(base),
 };
 
 /** Raises the cluster version. The leader proposes it when every member understands that version. */
@@ -467,6 +472,7 @@ export const RaiseVersion: MessageCodec<RaiseVersion> = {
       version: base.version ?? 0,
     };
   },
+  fromPartial: (base) => RaiseVersion.create(base),
 };
 
 /** Ends a lease and deletes its keys, in one revision. */
@@ -507,10 +513,11 @@ export const RevokeLease: MessageCodec<RevokeLease> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
       expiredInTerm: base.expiredInTerm ?? 0,
     };
   },
+  fromPartial: (base) => RevokeLease.create(base),
 };
 
 /** The remaining times of leases, so that a new leader need not give them their full TTL. */
@@ -549,9 +556,10 @@ export const CheckpointLeases: MessageCodec<CheckpointLeases> = {
   create(base = {}) {
     return {
       term: base.term ?? 0,
-      leases: base.leases?.map((each) => RemainingTime.create(each)) ?? [],
+      leases: base.leases?.map(RemainingTime.create) ?? [],
     };
   },
+  fromPartial: (base) => CheckpointLeases.create(base),
 };
 
 export type RemainingTime = {
@@ -588,10 +596,11 @@ export const RemainingTime: MessageCodec<RemainingTime> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
       remainingMs: base.remainingMs ?? 0,
     };
   },
+  fromPartial: (base) => RemainingTime.create(base),
 };
 
 /** Grants the lease in the put, and puts the key. */
@@ -629,10 +638,11 @@ export const PutWithTtl: MessageCodec<PutWithTtl> = {
   },
   create(base = {}) {
     return {
-      put: base.put === undefined ? undefined : PutRequest.create(base.put),
+      put: ifPresent(base.put, PutRequest.create),
       ttl: base.ttl ?? 0,
     };
   },
+  fromPartial: (base) => PutWithTtl.create(base),
 };
 
 /** The place of a write among those of its client, by which a repeated write is recognized (dissertation, section 6.3). */
@@ -685,12 +695,13 @@ export const SessionStamp: MessageCodec<SessionStamp> = {
   },
   create(base = {}) {
     return {
-      session: base.session ?? 0n,
+      session: ifPresent(base.session, BigInt) ?? 0n,
       sequence: base.sequence ?? 0,
       firstIncomplete: base.firstIncomplete ?? 0,
       nonce: base.nonce ?? 0,
     };
   },
+  fromPartial: (base) => SessionStamp.create(base),
 };
 
 /** Begins a client's session. The proposing member has chosen the id. */
@@ -728,10 +739,11 @@ export const OpenSession: MessageCodec<OpenSession> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
       idleMs: base.idleMs ?? 0,
     };
   },
+  fromPartial: (base) => OpenSession.create(base),
 };
 
 export type CloseSession = {
@@ -762,9 +774,10 @@ export const CloseSession: MessageCodec<CloseSession> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => CloseSession.create(base),
 };
 
 /** The time by which idle sessions end. The leader measures it. */
@@ -807,6 +820,7 @@ export const AdvanceSessionClock: MessageCodec<AdvanceSessionClock> = {
       toMs: base.toMs ?? 0,
     };
   },
+  fromPartial: (base) => AdvanceSessionClock.create(base),
 };
 
 /** Writes of one or several clients. Each is executed by itself, in this order, as if it had an entry of its own. */
@@ -844,10 +858,11 @@ export const WriteBatch: MessageCodec<WriteBatch> = {
   },
   create(base = {}) {
     return {
-      writes: base.writes?.map((each) => BatchedWrite.create(each)) ?? [],
+      writes: base.writes?.map(BatchedWrite.create) ?? [],
       isAcknowledged: base.isAcknowledged ?? false,
     };
   },
+  fromPartial: (base) => WriteBatch.create(base),
 };
 
 export type BatchedWrite = {
@@ -908,11 +923,12 @@ export const BatchedWrite: MessageCodec<BatchedWrite> = {
   },
   create(base = {}) {
     return {
-      session: base.session === undefined ? undefined : SessionStamp.create(base.session),
-      operation: base.operation,
-      author: base.author === undefined ? undefined : Author.create(base.author),
+      session: ifPresent(base.session, SessionStamp.create),
+      operation: createCase(base.operation, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create }),
+      author: ifPresent(base.author, Author.create),
     };
   },
+  fromPartial: (base) => BatchedWrite.create(base),
 };
 
 /**
@@ -954,10 +970,11 @@ export const DurableWrite: MessageCodec<DurableWrite> = {
   },
   create(base = {}) {
     return {
-      write: base.write === undefined ? undefined : BatchedWrite.create(base.write),
+      write: ifPresent(base.write, BatchedWrite.create),
       timestamp: base.timestamp ?? 0,
     };
   },
+  fromPartial: (base) => DurableWrite.create(base),
 };
 
 export type DurableWrites = {
@@ -988,7 +1005,8 @@ export const DurableWrites: MessageCodec<DurableWrites> = {
   },
   create(base = {}) {
     return {
-      writes: base.writes?.map((each) => DurableWrite.create(each)) ?? [],
+      writes: base.writes?.map(DurableWrite.create) ?? [],
     };
   },
+  fromPartial: (base) => DurableWrites.create(base),
 };

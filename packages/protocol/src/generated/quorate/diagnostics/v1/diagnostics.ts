@@ -1,7 +1,8 @@
 // Code generated from quorate/diagnostics/v1/diagnostics.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../../../wire/message-codec.ts';
+import { type MessageCodec, ifPresent } from '../../../../wire/message-codec.ts';
+import { definitionOf } from '../../../../deprecated.ts';
 
 export type ReleaseRequest = {
 };
@@ -28,6 +29,7 @@ export const ReleaseRequest: MessageCodec<ReleaseRequest> = {
     return {
     };
   },
+  fromPartial: (base) => ReleaseRequest.create(base),
 };
 
 export type ReleaseResponse = {
@@ -62,6 +64,7 @@ export const ReleaseResponse: MessageCodec<ReleaseResponse> = {
       version: base.version ?? '',
     };
   },
+  fromPartial: (base) => ReleaseResponse.create(base),
 };
 
 export type DiagnoseRequest = {
@@ -89,6 +92,7 @@ export const DiagnoseRequest: MessageCodec<DiagnoseRequest> = {
     return {
     };
   },
+  fromPartial: (base) => DiagnoseRequest.create(base),
 };
 
 export type DiagnoseResponse = {
@@ -135,12 +139,13 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
   },
   create(base = {}) {
     return {
-      memberId: base.memberId ?? 0n,
+      memberId: ifPresent(base.memberId, BigInt) ?? 0n,
       version: base.version ?? '',
-      disk: base.disk === undefined ? undefined : Disk.create(base.disk),
-      peers: base.peers?.map((each) => Peer.create(each)) ?? [],
+      disk: ifPresent(base.disk, Disk.create),
+      peers: base.peers?.map(Peer.create) ?? [],
     };
   },
+  fromPartial: (base) => DiagnoseResponse.create(base),
 };
 
 /** The disk with the data directory. */
@@ -204,10 +209,11 @@ export const Disk: MessageCodec<Disk> = {
       dataDirectory: base.dataDirectory ?? '',
       freeBytes: base.freeBytes ?? 0,
       totalBytes: base.totalBytes ?? 0,
-      flushUs: base.flushUs ?? [],
+      flushUs: base.flushUs?.slice() ?? [],
       problem: base.problem ?? '',
     };
   },
+  fromPartial: (base) => Disk.create(base),
 };
 
 export type Peer = {
@@ -261,13 +267,14 @@ export const Peer: MessageCodec<Peer> = {
   },
   create(base = {}) {
     return {
-      memberId: base.memberId ?? 0n,
+      memberId: ifPresent(base.memberId, BigInt) ?? 0n,
       problem: base.problem ?? '',
       roundTripUs: base.roundTripUs ?? 0,
       clockOffsetUs: base.clockOffsetUs ?? 0,
       version: base.version ?? '',
     };
   },
+  fromPartial: (base) => Peer.create(base),
 };
 
 export const diagnosticsService = {
@@ -291,3 +298,8 @@ export const diagnosticsService = {
     },
   },
 };
+
+/** @deprecated Use `diagnosticsService`. */
+export const DiagnosticsDefinition = /* @__PURE__ */ definitionOf(diagnosticsService);
+/** @deprecated Use `typeof diagnosticsService`. */
+export type DiagnosticsDefinition = typeof DiagnosticsDefinition;

@@ -1,7 +1,7 @@
 // Code generated from quorate/peer/v1/peer.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
-import { type MessageCodec, noBytes } from '../../../../wire/message-codec.ts';
+import { type MessageCodec, createCase, ifPresent, noBytes } from '../../../../wire/message-codec.ts';
 import { MemberState } from '../../v1/reports.ts';
 import { DurableWrite } from '../../command/v1/command.ts';
 
@@ -15,6 +15,15 @@ export const RefusalReason = {
   REFUSAL_REASON_READ_LIMIT: 6,
 } as const;
 export type RefusalReason = (typeof RefusalReason)[keyof typeof RefusalReason];
+export declare namespace RefusalReason {
+  export type REFUSAL_REASON_UNSPECIFIED = 0;
+  export type REFUSAL_REASON_NO_LEADER = 1;
+  export type REFUSAL_REASON_NOT_LEADER = 2;
+  export type REFUSAL_REASON_UNCOMMITTED_LIMIT = 3;
+  export type REFUSAL_REASON_TRANSFERRING = 4;
+  export type REFUSAL_REASON_CONFIGURATION_CHANGE = 5;
+  export type REFUSAL_REASON_READ_LIMIT = 6;
+}
 
 /** The first message on a connection. */
 export type Hello = {
@@ -89,15 +98,16 @@ export const Hello: MessageCodec<Hello> = {
   create(base = {}) {
     return {
       protocolVersion: base.protocolVersion ?? 0,
-      clusterId: base.clusterId ?? 0n,
-      from: base.from ?? 0n,
-      to: base.to ?? 0n,
+      clusterId: ifPresent(base.clusterId, BigInt) ?? 0n,
+      from: ifPresent(base.from, BigInt) ?? 0n,
+      to: ifPresent(base.to, BigInt) ?? 0n,
       configurationIndex: base.configurationIndex ?? 0,
       peerUrl: base.peerUrl ?? '',
-      greeting: base.greeting,
-      clusterVersionMax: base.clusterVersionMax,
+      greeting: ifPresent(base.greeting, BigInt),
+      clusterVersionMax: base.clusterVersionMax ?? undefined,
     };
   },
+  fromPartial: (base) => Hello.create(base),
 };
 
 export const HelloReply_Status = {
@@ -123,6 +133,17 @@ export const HelloReply_Status = {
   FOREIGN_CERTIFICATE: 8,
 } as const;
 export type HelloReply_Status = (typeof HelloReply_Status)[keyof typeof HelloReply_Status];
+export declare namespace HelloReply_Status {
+  export type UNSPECIFIED = 0;
+  export type OK = 1;
+  export type WRONG_CLUSTER = 2;
+  export type WRONG_MEMBER = 3;
+  export type UNSUPPORTED_VERSION = 4;
+  export type UNKNOWN_SENDER = 5;
+  export type ALREADY_CONNECTED = 6;
+  export type UNCONFIRMED = 7;
+  export type FOREIGN_CERTIFICATE = 8;
+}
 
 /** The answer to a Hello. Any status except OK ends the connection. */
 export type HelloReply = {
@@ -194,14 +215,15 @@ export const HelloReply: MessageCodec<HelloReply> = {
     return {
       status: base.status ?? 0,
       protocolVersion: base.protocolVersion ?? 0,
-      clusterId: base.clusterId ?? 0n,
-      memberId: base.memberId ?? 0n,
+      clusterId: ifPresent(base.clusterId, BigInt) ?? 0n,
+      memberId: ifPresent(base.memberId, BigInt) ?? 0n,
       configurationIndex: base.configurationIndex ?? 0,
       callerHasRun: base.callerHasRun ?? false,
-      clusterVersionMax: base.clusterVersionMax,
-      requiredVersion: base.requiredVersion,
+      clusterVersionMax: base.clusterVersionMax ?? undefined,
+      requiredVersion: base.requiredVersion ?? undefined,
     };
   },
+  fromPartial: (base) => HelloReply.create(base),
 };
 
 /**
@@ -254,11 +276,12 @@ export const Inquiry: MessageCodec<Inquiry> = {
   create(base = {}) {
     return {
       protocolVersion: base.protocolVersion ?? 0,
-      from: base.from,
-      greeting: base.greeting,
-      clusterVersionMax: base.clusterVersionMax,
+      from: ifPresent(base.from, BigInt),
+      greeting: ifPresent(base.greeting, BigInt),
+      clusterVersionMax: base.clusterVersionMax ?? undefined,
     };
   },
+  fromPartial: (base) => Inquiry.create(base),
 };
 
 export type InquiryReply = {
@@ -346,16 +369,17 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
   create(base = {}) {
     return {
       protocolVersion: base.protocolVersion ?? 0,
-      clusterId: base.clusterId ?? 0n,
-      memberId: base.memberId ?? 0n,
+      clusterId: ifPresent(base.clusterId, BigInt) ?? 0n,
+      memberId: ifPresent(base.memberId, BigInt) ?? 0n,
       configurationIndex: base.configurationIndex ?? 0,
-      configuration: base.configuration === undefined ? undefined : Configuration.create(base.configuration),
-      started: base.started ?? [],
-      ownGreeting: base.ownGreeting,
+      configuration: ifPresent(base.configuration, Configuration.create),
+      started: base.started?.map(BigInt) ?? [],
+      ownGreeting: base.ownGreeting ?? undefined,
       incomplete: base.incomplete ?? false,
-      requiredVersion: base.requiredVersion,
+      requiredVersion: base.requiredVersion ?? undefined,
     };
   },
+  fromPartial: (base) => InquiryReply.create(base),
 };
 
 /** A request to a peer. The answer to an unknown request is a Refusal. */
@@ -477,9 +501,10 @@ export const Call: MessageCodec<Call> = {
   create(base = {}) {
     return {
       id: base.id ?? 0,
-      request: base.request,
+      request: createCase(base.request, { ping: PingRequest.create, snapshotOpen: SnapshotOpenRequest.create, snapshotRead: SnapshotReadRequest.create, digest: DigestRequest.create, changeMembership: ChangeMembershipRequest.create, transferLeadership: TransferLeadershipRequest.create, raiseVersion: RaiseVersionRequest.create, renewLease: RenewLeaseRequest.create, leaseRemaining: LeaseRemainingRequest.create, leaseTimes: LeaseTimesRequest.create, durabilityLog: DurabilityLogRequest.create, report: ReportRequest.create }),
     };
   },
+  fromPartial: (base) => Call.create(base),
 };
 
 export type Answer = {
@@ -606,9 +631,10 @@ export const Answer: MessageCodec<Answer> = {
   create(base = {}) {
     return {
       id: base.id ?? 0,
-      response: base.response,
+      response: createCase(base.response, { refusal: Refusal.create, ping: PingResponse.create, snapshotOpen: SnapshotOpenResponse.create, snapshotRead: SnapshotReadResponse.create, digest: DigestResponse.create, changeMembership: ChangeMembershipResponse.create, transferLeadership: TransferLeadershipResponse.create, raiseVersion: RaiseVersionResponse.create, renewLease: RenewLeaseResponse.create, leaseRemaining: LeaseRemainingResponse.create, leaseTimes: LeaseTimesResponse.create, durabilityLog: DurabilityLogResponse.create, report: MemberState.create }),
     };
   },
+  fromPartial: (base) => Answer.create(base),
 };
 
 /** The receiver has not executed the request. */
@@ -649,6 +675,7 @@ export const Refusal: MessageCodec<Refusal> = {
       message: base.message ?? '',
     };
   },
+  fromPartial: (base) => Refusal.create(base),
 };
 
 export type PingRequest = {
@@ -676,6 +703,7 @@ export const PingRequest: MessageCodec<PingRequest> = {
     return {
     };
   },
+  fromPartial: (base) => PingRequest.create(base),
 };
 
 /** Asks the leader to make all of the changes or none. */
@@ -707,9 +735,10 @@ export const ChangeMembershipRequest: MessageCodec<ChangeMembershipRequest> = {
   },
   create(base = {}) {
     return {
-      changes: base.changes?.map((each) => MembershipChange.create(each)) ?? [],
+      changes: base.changes?.map(MembershipChange.create) ?? [],
     };
   },
+  fromPartial: (base) => ChangeMembershipRequest.create(base),
 };
 
 export type MembershipChange_Add = {
@@ -751,10 +780,11 @@ export const MembershipChange_Add: MessageCodec<MembershipChange_Add> = {
   create(base = {}) {
     return {
       name: base.name ?? '',
-      peerUrls: base.peerUrls ?? [],
+      peerUrls: base.peerUrls?.slice() ?? [],
       becomesVoter: base.becomesVoter ?? false,
     };
   },
+  fromPartial: (base) => MembershipChange_Add.create(base),
 };
 
 export type MembershipChange_UpdatePeerUrls = {
@@ -790,10 +820,11 @@ export const MembershipChange_UpdatePeerUrls: MessageCodec<MembershipChange_Upda
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
-      peerUrls: base.peerUrls ?? [],
+      id: ifPresent(base.id, BigInt) ?? 0n,
+      peerUrls: base.peerUrls?.slice() ?? [],
     };
   },
+  fromPartial: (base) => MembershipChange_UpdatePeerUrls.create(base),
 };
 
 export type MembershipChange = {
@@ -851,9 +882,10 @@ export const MembershipChange: MessageCodec<MembershipChange> = {
   },
   create(base = {}) {
     return {
-      kind: base.kind,
+      kind: createCase(base.kind, { add: MembershipChange_Add.create, remove: BigInt, updatePeerUrls: MembershipChange_UpdatePeerUrls.create, promote: BigInt }),
     };
   },
+  fromPartial: (base) => MembershipChange.create(base),
 };
 
 export type ChangeMembershipResponse = {
@@ -897,10 +929,11 @@ export const ChangeMembershipResponse: MessageCodec<ChangeMembershipResponse> = 
   },
   create(base = {}) {
     return {
-      added: base.added ?? [],
-      configuration: base.configuration === undefined ? undefined : Configuration.create(base.configuration),
+      added: base.added?.map(BigInt) ?? [],
+      configuration: ifPresent(base.configuration, Configuration.create),
     };
   },
+  fromPartial: (base) => ChangeMembershipResponse.create(base),
 };
 
 /** Asks the leader to hand leadership over to a voter. It answers when that member leads. */
@@ -932,9 +965,10 @@ export const TransferLeadershipRequest: MessageCodec<TransferLeadershipRequest> 
   },
   create(base = {}) {
     return {
-      to: base.to ?? 0n,
+      to: ifPresent(base.to, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => TransferLeadershipRequest.create(base),
 };
 
 export type TransferLeadershipResponse = {
@@ -962,6 +996,7 @@ export const TransferLeadershipResponse: MessageCodec<TransferLeadershipResponse
     return {
     };
   },
+  fromPartial: (base) => TransferLeadershipResponse.create(base),
 };
 
 /** Asks the leader to raise the cluster version. It answers when it has applied that. */
@@ -997,6 +1032,7 @@ export const RaiseVersionRequest: MessageCodec<RaiseVersionRequest> = {
       onlyIfNew: base.onlyIfNew ?? false,
     };
   },
+  fromPartial: (base) => RaiseVersionRequest.create(base),
 };
 
 export type RaiseVersionResponse = {
@@ -1024,6 +1060,7 @@ export const RaiseVersionResponse: MessageCodec<RaiseVersionResponse> = {
     return {
     };
   },
+  fromPartial: (base) => RaiseVersionResponse.create(base),
 };
 
 export type PingResponse = {
@@ -1074,10 +1111,11 @@ export const PingResponse: MessageCodec<PingResponse> = {
     return {
       wallMs: base.wallMs ?? 0,
       version: base.version ?? '',
-      clusterVersionMax: base.clusterVersionMax,
-      holdsClusterVersion: base.holdsClusterVersion,
+      clusterVersionMax: base.clusterVersionMax ?? undefined,
+      holdsClusterVersion: base.holdsClusterVersion ?? undefined,
     };
   },
+  fromPartial: (base) => PingResponse.create(base),
 };
 
 /** Asks for the checksum of the records between two positions, in a store that is compacted at a revision. */
@@ -1131,6 +1169,7 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
       knowsTail: base.knowsTail ?? false,
     };
   },
+  fromPartial: (base) => DigestRequest.create(base),
 };
 
 export type DigestResponse_Digest = {
@@ -1174,9 +1213,10 @@ export const DigestResponse_Digest: MessageCodec<DigestResponse_Digest> = {
     return {
       crc: base.crc ?? 0,
       records: base.records ?? 0,
-      tailCrc: base.tailCrc,
+      tailCrc: base.tailCrc ?? undefined,
     };
   },
+  fromPartial: (base) => DigestResponse_Digest.create(base),
 };
 
 export type DigestResponse = {
@@ -1208,9 +1248,10 @@ export const DigestResponse: MessageCodec<DigestResponse> = {
   },
   create(base = {}) {
     return {
-      digest: base.digest === undefined ? undefined : DigestResponse_Digest.create(base.digest),
+      digest: ifPresent(base.digest, DigestResponse_Digest.create),
     };
   },
+  fromPartial: (base) => DigestResponse.create(base),
 };
 
 export type RenewLeaseRequest = {
@@ -1241,9 +1282,10 @@ export const RenewLeaseRequest: MessageCodec<RenewLeaseRequest> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => RenewLeaseRequest.create(base),
 };
 
 export type RenewLeaseResponse = {
@@ -1278,6 +1320,7 @@ export const RenewLeaseResponse: MessageCodec<RenewLeaseResponse> = {
       ttl: base.ttl ?? 0,
     };
   },
+  fromPartial: (base) => RenewLeaseResponse.create(base),
 };
 
 export type LeaseRemainingRequest = {
@@ -1308,9 +1351,10 @@ export const LeaseRemainingRequest: MessageCodec<LeaseRemainingRequest> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
     };
   },
+  fromPartial: (base) => LeaseRemainingRequest.create(base),
 };
 
 export type LeaseRemainingResponse = {
@@ -1351,6 +1395,7 @@ export const LeaseRemainingResponse: MessageCodec<LeaseRemainingResponse> = {
       remainingMs: base.remainingMs ?? 0,
     };
   },
+  fromPartial: (base) => LeaseRemainingResponse.create(base),
 };
 
 /** Asks for the remaining times of these leases, and of so many of those that end soonest. */
@@ -1394,10 +1439,11 @@ export const LeaseTimesRequest: MessageCodec<LeaseTimesRequest> = {
   },
   create(base = {}) {
     return {
-      ids: base.ids ?? [],
+      ids: base.ids?.map(BigInt) ?? [],
       soonest: base.soonest ?? 0,
     };
   },
+  fromPartial: (base) => LeaseTimesRequest.create(base),
 };
 
 export type LeaseTimesResponse_LeaseTime = {
@@ -1433,10 +1479,11 @@ export const LeaseTimesResponse_LeaseTime: MessageCodec<LeaseTimesResponse_Lease
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
       remainingMs: base.remainingMs ?? 0,
     };
   },
+  fromPartial: (base) => LeaseTimesResponse_LeaseTime.create(base),
 };
 
 /** Leases that do not exist are missing. */
@@ -1468,9 +1515,10 @@ export const LeaseTimesResponse: MessageCodec<LeaseTimesResponse> = {
   },
   create(base = {}) {
     return {
-      times: base.times?.map((each) => LeaseTimesResponse_LeaseTime.create(each)) ?? [],
+      times: base.times?.map(LeaseTimesResponse_LeaseTime.create) ?? [],
     };
   },
+  fromPartial: (base) => LeaseTimesResponse.create(base),
 };
 
 /**
@@ -1525,10 +1573,11 @@ export const DurabilityLogRequest: MessageCodec<DurabilityLogRequest> = {
     return {
       term: base.term ?? 0,
       afterTimestamp: base.afterTimestamp ?? 0,
-      afterSession: base.afterSession ?? 0n,
+      afterSession: ifPresent(base.afterSession, BigInt) ?? 0n,
       afterSequence: base.afterSequence ?? 0,
     };
   },
+  fromPartial: (base) => DurabilityLogRequest.create(base),
 };
 
 export type DurabilityLogResponse = {
@@ -1565,10 +1614,11 @@ export const DurabilityLogResponse: MessageCodec<DurabilityLogResponse> = {
   },
   create(base = {}) {
     return {
-      writes: base.writes?.map((each) => DurableWrite.create(each)) ?? [],
+      writes: base.writes?.map(DurableWrite.create) ?? [],
       hasMore: base.hasMore ?? false,
     };
   },
+  fromPartial: (base) => DurabilityLogResponse.create(base),
 };
 
 /** Asks a member what it says about itself, with so many of its latest samples. */
@@ -1603,6 +1653,7 @@ export const ReportRequest: MessageCodec<ReportRequest> = {
       samples: base.samples ?? 0,
     };
   },
+  fromPartial: (base) => ReportRequest.create(base),
 };
 
 export type SnapshotOpenRequest = {
@@ -1644,6 +1695,7 @@ export const SnapshotOpenRequest: MessageCodec<SnapshotOpenRequest> = {
       takesDraft: base.takesDraft ?? false,
     };
   },
+  fromPartial: (base) => SnapshotOpenRequest.create(base),
 };
 
 export type SnapshotOpenResponse = {
@@ -1704,9 +1756,10 @@ export const SnapshotOpenResponse: MessageCodec<SnapshotOpenResponse> = {
       term: base.term ?? 0,
       sizeBytes: base.sizeBytes ?? 0,
       digest: base.digest ?? '',
-      draft: base.draft,
+      draft: base.draft ?? undefined,
     };
   },
+  fromPartial: (base) => SnapshotOpenResponse.create(base),
 };
 
 export type SnapshotReadRequest = {
@@ -1756,9 +1809,10 @@ export const SnapshotReadRequest: MessageCodec<SnapshotReadRequest> = {
       digest: base.digest ?? '',
       offset: base.offset ?? 0,
       maxBytes: base.maxBytes ?? 0,
-      draft: base.draft,
+      draft: base.draft ?? undefined,
     };
   },
+  fromPartial: (base) => SnapshotReadRequest.create(base),
 };
 
 export type SnapshotReadResponse = {
@@ -1792,6 +1846,7 @@ export const SnapshotReadResponse: MessageCodec<SnapshotReadResponse> = {
       data: base.data ?? noBytes,
     };
   },
+  fromPartial: (base) => SnapshotReadResponse.create(base),
 };
 
 export type Batch = {
@@ -1822,9 +1877,10 @@ export const Batch: MessageCodec<Batch> = {
   },
   create(base = {}) {
     return {
-      messages: base.messages?.map((each) => Message.create(each)) ?? [],
+      messages: base.messages?.map(Message.create) ?? [],
     };
   },
+  fromPartial: (base) => Batch.create(base),
 };
 
 /** One message of the consensus protocol. */
@@ -1974,9 +2030,10 @@ export const Message: MessageCodec<Message> = {
   create(base = {}) {
     return {
       term: base.term ?? 0,
-      body: base.body,
+      body: createCase(base.body, { preVoteRequest: CampaignRequest.create, preVoteResponse: CampaignResponse.create, voteRequest: CampaignRequest.create, voteResponse: CampaignResponse.create, appendRequest: AppendRequest.create, appendResponse: AppendResponse.create, heartbeatRequest: HeartbeatRequest.create, heartbeatResponse: HeartbeatResponse.create, snapshotRequest: SnapshotRequest.create, snapshotResponse: SnapshotResponse.create, timeoutNow: TimeoutNow.create, forwardedProposals: ForwardedProposals.create, proposalsRefused: ProposalsRefused.create, forwardedRead: ForwardedRead.create, forwardedReadResponse: ForwardedReadResponse.create, forwardedReadRefused: ForwardedReadRefused.create }),
     };
   },
+  fromPartial: (base) => Message.create(base),
 };
 
 /** A request for a vote or a pre-vote. */
@@ -2024,6 +2081,7 @@ export const CampaignRequest: MessageCodec<CampaignRequest> = {
       leadershipTransfer: base.leadershipTransfer ?? false,
     };
   },
+  fromPartial: (base) => CampaignRequest.create(base),
 };
 
 export type CampaignResponse = {
@@ -2057,6 +2115,7 @@ export const CampaignResponse: MessageCodec<CampaignResponse> = {
       granted: base.granted ?? false,
     };
   },
+  fromPartial: (base) => CampaignResponse.create(base),
 };
 
 export type AppendRequest = {
@@ -2105,10 +2164,11 @@ export const AppendRequest: MessageCodec<AppendRequest> = {
     return {
       previousIndex: base.previousIndex ?? 0,
       previousTerm: base.previousTerm ?? 0,
-      entries: base.entries?.map((each) => Entry.create(each)) ?? [],
+      entries: base.entries?.map(Entry.create) ?? [],
       commit: base.commit ?? 0,
     };
   },
+  fromPartial: (base) => AppendRequest.create(base),
 };
 
 export type AppendResponse_Matched = {
@@ -2142,6 +2202,7 @@ export const AppendResponse_Matched: MessageCodec<AppendResponse_Matched> = {
       matchIndex: base.matchIndex ?? 0,
     };
   },
+  fromPartial: (base) => AppendResponse_Matched.create(base),
 };
 
 export type AppendResponse_Rejected = {
@@ -2187,6 +2248,7 @@ export const AppendResponse_Rejected: MessageCodec<AppendResponse_Rejected> = {
       hintTerm: base.hintTerm ?? 0,
     };
   },
+  fromPartial: (base) => AppendResponse_Rejected.create(base),
 };
 
 export type AppendResponse = {
@@ -2230,9 +2292,10 @@ export const AppendResponse: MessageCodec<AppendResponse> = {
   },
   create(base = {}) {
     return {
-      result: base.result,
+      result: createCase(base.result, { matched: AppendResponse_Matched.create, rejected: AppendResponse_Rejected.create }),
     };
   },
+  fromPartial: (base) => AppendResponse.create(base),
 };
 
 export type HeartbeatRequest = {
@@ -2272,6 +2335,7 @@ export const HeartbeatRequest: MessageCodec<HeartbeatRequest> = {
       round: base.round ?? 0,
     };
   },
+  fromPartial: (base) => HeartbeatRequest.create(base),
 };
 
 export type HeartbeatResponse = {
@@ -2312,6 +2376,7 @@ export const HeartbeatResponse: MessageCodec<HeartbeatResponse> = {
       promiseMs: base.promiseMs ?? 0,
     };
   },
+  fromPartial: (base) => HeartbeatResponse.create(base),
 };
 
 export type SnapshotRequest = {
@@ -2342,9 +2407,10 @@ export const SnapshotRequest: MessageCodec<SnapshotRequest> = {
   },
   create(base = {}) {
     return {
-      snapshot: base.snapshot === undefined ? undefined : SnapshotDescription.create(base.snapshot),
+      snapshot: ifPresent(base.snapshot, SnapshotDescription.create),
     };
   },
+  fromPartial: (base) => SnapshotRequest.create(base),
 };
 
 export type SnapshotResponse = {
@@ -2378,6 +2444,7 @@ export const SnapshotResponse: MessageCodec<SnapshotResponse> = {
       matchIndex: base.matchIndex ?? 0,
     };
   },
+  fromPartial: (base) => SnapshotResponse.create(base),
 };
 
 export type TimeoutNow = {
@@ -2405,6 +2472,7 @@ export const TimeoutNow: MessageCodec<TimeoutNow> = {
     return {
     };
   },
+  fromPartial: (base) => TimeoutNow.create(base),
 };
 
 export type ForwardedProposals = {
@@ -2435,9 +2503,10 @@ export const ForwardedProposals: MessageCodec<ForwardedProposals> = {
   },
   create(base = {}) {
     return {
-      proposals: base.proposals?.map((each) => Proposal.create(each)) ?? [],
+      proposals: base.proposals?.map(Proposal.create) ?? [],
     };
   },
+  fromPartial: (base) => ForwardedProposals.create(base),
 };
 
 export type Proposal = {
@@ -2477,6 +2546,7 @@ export const Proposal: MessageCodec<Proposal> = {
       data: base.data ?? noBytes,
     };
   },
+  fromPartial: (base) => Proposal.create(base),
 };
 
 export type ProposalsRefused = {
@@ -2519,10 +2589,11 @@ export const ProposalsRefused: MessageCodec<ProposalsRefused> = {
   },
   create(base = {}) {
     return {
-      ids: base.ids ?? [],
+      ids: base.ids?.slice() ?? [],
       reason: base.reason ?? 0,
     };
   },
+  fromPartial: (base) => ProposalsRefused.create(base),
 };
 
 export type ForwardedRead = {
@@ -2556,6 +2627,7 @@ export const ForwardedRead: MessageCodec<ForwardedRead> = {
       id: base.id ?? 0,
     };
   },
+  fromPartial: (base) => ForwardedRead.create(base),
 };
 
 export type ForwardedReadResponse = {
@@ -2595,6 +2667,7 @@ export const ForwardedReadResponse: MessageCodec<ForwardedReadResponse> = {
       index: base.index ?? 0,
     };
   },
+  fromPartial: (base) => ForwardedReadResponse.create(base),
 };
 
 export type ForwardedReadRefused = {
@@ -2634,6 +2707,7 @@ export const ForwardedReadRefused: MessageCodec<ForwardedReadRefused> = {
       reason: base.reason ?? 0,
     };
   },
+  fromPartial: (base) => ForwardedReadRefused.create(base),
 };
 
 /** One entry of the log. Its index follows from its place. An entry without a payload is a no-op. */
@@ -2684,9 +2758,10 @@ export const Entry: MessageCodec<Entry> = {
   create(base = {}) {
     return {
       term: base.term ?? 0,
-      payload: base.payload,
+      payload: createCase(base.payload, { configuration: Configuration.create }),
     };
   },
+  fromPartial: (base) => Entry.create(base),
 };
 
 /** Every list is sorted and free of duplicates. */
@@ -2766,13 +2841,14 @@ export const Configuration: MessageCodec<Configuration> = {
   },
   create(base = {}) {
     return {
-      voters: base.voters ?? [],
-      outgoingVoters: base.outgoingVoters ?? [],
-      learners: base.learners ?? [],
-      learnersNext: base.learnersNext ?? [],
-      addresses: base.addresses?.map((each) => MemberAddress.create(each)) ?? [],
+      voters: base.voters?.map(BigInt) ?? [],
+      outgoingVoters: base.outgoingVoters?.map(BigInt) ?? [],
+      learners: base.learners?.map(BigInt) ?? [],
+      learnersNext: base.learnersNext?.map(BigInt) ?? [],
+      addresses: base.addresses?.map(MemberAddress.create) ?? [],
     };
   },
+  fromPartial: (base) => Configuration.create(base),
 };
 
 export type MemberAddress = {
@@ -2819,12 +2895,13 @@ export const MemberAddress: MessageCodec<MemberAddress> = {
   },
   create(base = {}) {
     return {
-      id: base.id ?? 0n,
+      id: ifPresent(base.id, BigInt) ?? 0n,
       name: base.name ?? '',
-      peerUrls: base.peerUrls ?? [],
+      peerUrls: base.peerUrls?.slice() ?? [],
       becomesVoter: base.becomesVoter ?? false,
     };
   },
+  fromPartial: (base) => MemberAddress.create(base),
 };
 
 export type SnapshotDescription = {
@@ -2867,7 +2944,8 @@ export const SnapshotDescription: MessageCodec<SnapshotDescription> = {
     return {
       index: base.index ?? 0,
       term: base.term ?? 0,
-      configuration: base.configuration === undefined ? undefined : Configuration.create(base.configuration),
+      configuration: ifPresent(base.configuration, Configuration.create),
     };
   },
+  fromPartial: (base) => SnapshotDescription.create(base),
 };

@@ -42,6 +42,7 @@ export const AuthSettings: MessageCodec<AuthSettings> = {
       revision: base.revision ?? 0,
     };
   },
+  fromPartial: (base) => AuthSettings.create(base),
 };
 
 export type UserState = {
@@ -85,10 +86,11 @@ export const UserState: MessageCodec<UserState> = {
   create(base = {}) {
     return {
       passwordHash: base.passwordHash ?? '',
-      roles: base.roles ?? [],
+      roles: base.roles?.slice() ?? [],
       sinceRevision: base.sinceRevision ?? 0,
     };
   },
+  fromPartial: (base) => UserState.create(base),
 };
 
 export type RoleState = {
@@ -119,7 +121,8 @@ export const RoleState: MessageCodec<RoleState> = {
   },
   create(base = {}) {
     return {
-      permissions: base.permissions?.map((each) => Permission.create(each)) ?? [],
+      permissions: base.permissions?.map(Permission.create) ?? [],
     };
   },
+  fromPartial: (base) => RoleState.create(base),
 };

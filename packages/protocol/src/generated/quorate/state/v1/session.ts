@@ -1,7 +1,7 @@
 // Code generated from quorate/state/v1/session.proto by generate.ts. DO NOT EDIT.
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
-import { type MessageCodec } from '../../../../wire/message-codec.ts';
+import { type MessageCodec, createCase, ifPresent } from '../../../../wire/message-codec.ts';
 import { CompactionResponse, DeleteRangeResponse, PutResponse, TxnResponse } from '../../../etcdserverpb/kv.ts';
 import { LeaseGrantResponse, LeaseRevokeResponse } from '../../../etcdserverpb/lease.ts';
 import { AlarmResponse } from '../../../etcdserverpb/maintenance.ts';
@@ -52,11 +52,12 @@ export const SessionState: MessageCodec<SessionState> = {
   create(base = {}) {
     return {
       idleMs: base.idleMs ?? 0,
-      usedMs: base.usedMs,
+      usedMs: base.usedMs ?? undefined,
       firstIncomplete: base.firstIncomplete ?? 0,
-      answers: base.answers?.map((each) => KeptAnswer.create(each)) ?? [],
+      answers: base.answers?.map(KeptAnswer.create) ?? [],
     };
   },
+  fromPartial: (base) => SessionState.create(base),
 };
 
 /** The first answer to a write, for when the client repeats the write. It has no outcome if it was too large to be kept. */
@@ -178,9 +179,10 @@ export const KeptAnswer: MessageCodec<KeptAnswer> = {
       sequence: base.sequence ?? 0,
       nonce: base.nonce ?? 0,
       dataBytes: base.dataBytes ?? 0,
-      outcome: base.outcome,
+      outcome: createCase(base.outcome, { put: PutResponse.create, deleteRange: DeleteRangeResponse.create, txn: TxnResponse.create, compaction: CompactionResponse.create, leaseGrant: LeaseGrantResponse.create, leaseRevoke: LeaseRevokeResponse.create, putWithTtl: GrantedPut.create, alarm: AlarmResponse.create }),
     };
   },
+  fromPartial: (base) => KeptAnswer.create(base),
 };
 
 export type GrantedPut = {
@@ -221,9 +223,10 @@ export const GrantedPut: MessageCodec<GrantedPut> = {
   },
   create(base = {}) {
     return {
-      put: base.put === undefined ? undefined : PutResponse.create(base.put),
-      lease: base.lease ?? 0n,
+      put: ifPresent(base.put, PutResponse.create),
+      lease: ifPresent(base.lease, BigInt) ?? 0n,
       ttl: base.ttl ?? 0,
     };
   },
+  fromPartial: (base) => GrantedPut.create(base),
 };
