@@ -12,6 +12,7 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
 import { urlOfHost } from '../network/host-url.ts';
 import { Network } from '../network/network.ts';
+import type { Release } from '../plan/fault.ts';
 import type { ClusterPlan } from '../plan/plan.ts';
 import type { EngineHost } from './engine-host.ts';
 import type { Audience, MemberIdentity } from './run-observer.ts';
@@ -26,6 +27,8 @@ export type ClusterParts = {
   readonly trace: Trace;
   readonly audience: Audience;
   readonly engineHostOf: (host: number) => EngineHost;
+  /** The release with which an added member starts. Default: this one. */
+  readonly releaseOf?: (host: number) => Release;
   /**
    * Called when a process ended itself. Returns whether the member starts again, or is lost for good because its disk
    * is damaged.
@@ -62,6 +65,10 @@ export class Cluster {
     this.members = identities.map((identity) =>
       this.#createMember(identity, { founding, joinedAt: null, joinedPeers: [] }),
     );
+  }
+
+  get plan(): ClusterPlan {
+    return this.#parts.plan;
   }
 
   /** The leader of the latest term, or null. */
@@ -230,7 +237,8 @@ export class Cluster {
   }
 
   #createMember(identity: MemberIdentity, origin: Origin): SimulatedMember {
-    const { plan, kernel, trace, audience, engineHostOf, judgeEnd } = this.#parts;
+    const { plan, kernel, trace, audience, engineHostOf, releaseOf, judgeEnd } = this.#parts;
+    const founded = plan.versions === undefined ? 'new' : 'old';
     return new SimulatedMember({
       identity,
       plan,
@@ -242,6 +250,7 @@ export class Cluster {
       engines: engineHostOf(identity.host),
       random: seededRandom(plan.seed, `member.${identity.host}`),
       origin,
+      release: origin.founding === null ? (releaseOf?.(identity.host) ?? 'new') : founded,
       audience,
       ended: (member, end) => {
         if (judgeEnd(member, end) === 'lost') {

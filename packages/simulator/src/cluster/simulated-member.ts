@@ -12,12 +12,16 @@ import {
 import type { RandomStream } from '@quorate/raft/testing';
 import {
   type CoreObserver,
+  defaultVersionPolicy,
   isStateDamage,
+  type MemberData,
   type MemberOptions,
   openMember,
   type Peer,
   type PeerEvents,
+  type PeerTransport,
   type Replica,
+  type VersionPolicy,
 } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
 import type { SimulatedDisk } from '../disk/simulated-disk.ts';
@@ -26,8 +30,9 @@ import { type ClockSkew, SimulatedClock } from '../host/simulated-clock.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
 import type { Network } from '../network/network.ts';
+import { VersionTalk } from '../network/version-talk.ts';
 import type { Endpoint } from '../network/wire.ts';
-import type { CrashPoint } from '../plan/fault.ts';
+import type { CrashPoint, Release } from '../plan/fault.ts';
 import type { ClusterPlan } from '../plan/plan.ts';
 import type { EngineHost } from './engine-host.ts';
 import type { Audience, MemberIdentity } from './run-observer.ts';
@@ -57,6 +62,8 @@ export type MemberParts = {
   readonly engines: EngineHost;
   readonly random: RandomStream;
   readonly origin: Origin;
+  /** The release of its first process. */
+  readonly release: Release;
   readonly audience: Audience;
   /** Called when a process could not start or stopped itself. It has already ended. */
   readonly ended: (member: SimulatedMember, end: ProcessEnd) => void;
@@ -89,6 +96,8 @@ export class SimulatedMember {
   readonly disk: SimulatedDisk;
   readonly engines: EngineHost;
   readonly skew: ClockSkew;
+  /** Change it only while no process runs. */
+  release: Release;
   readonly #parts: MemberParts;
   #process: Process | null = null;
   #starts = 0;
@@ -99,6 +108,7 @@ export class SimulatedMember {
     this.disk = parts.disk;
     this.engines = parts.engines;
     this.skew = parts.skew;
+    this.release = parts.release;
   }
 
   /** The replica, or null while no process has completed its start. */
@@ -138,6 +148,11 @@ export class SimulatedMember {
   /** The life of the running process, or null. */
   get life(): Life | null {
     return this.#process?.life ?? null;
+  }
+
+  /** Null unless a process is connected, in a run with several releases. */
+  get talk(): VersionTalk | null {
+    return this.#process?.endpoint?.talk ?? null;
   }
 
   get isPaused(): boolean {
@@ -254,8 +269,8 @@ export class SimulatedMember {
   }
 
   #optionsOf(process: Process, fileSystem: FileSystem): MemberOptions {
-    const { plan, random, trace, network, origin } = this.#parts;
-    const { id, name, host } = this.identity;
+    const { plan, random, trace, origin } = this.#parts;
+    const { id, name } = this.identity;
     const defaults = defaultRaftOptions({ id, electionTimeoutMs: 1, random: () => 0 });
     return {
       fileSystem,
@@ -269,6 +284,7 @@ export class SimulatedMember {
         return Store.open(engine, { watch: watchOptionsOf(plan), checkpoint: checkpointOptions });
       },
       version: 'simulated',
+      versionPolicy: versionPolicyOf(plan, this.release),
       raft: {
         ...defaults,
         electionTimeoutTicks: plan.electionTimeoutTicks,
@@ -299,12 +315,19 @@ export class SimulatedMember {
         applyLagMaxEntries: 5000,
         spaceQuotaBytes: plan.quotaBytes ?? Number.MAX_SAFE_INTEGER,
       },
-      connect: (events: PeerEvents) => {
-        process.endpoint = { host, id, life: process.life, clock: process.clock, events };
-        return network.connect(process.endpoint);
-      },
+      connect: (events, data) => this.#connect(process, events, data),
       observer: this.#observerOf(process),
     };
+  }
+
+  #connect(process: Process, events: PeerEvents, { store, directory }: MemberData): PeerTransport {
+    const { plan, kernel, network } = this.#parts;
+    const { id, host } = this.identity;
+    const { max } = versionPolicyOf(plan, this.release);
+    const formatVersion = (): number => Math.max(store.versions.formatVersion, directory.formatVersion);
+    const talk = plan.versions === undefined ? undefined : new VersionTalk(kernel, max, formatVersion);
+    process.endpoint = { host, id, life: process.life, clock: process.clock, events, talk };
+    return network.connect(process.endpoint);
   }
 
   #observerOf(process: Process): CoreObserver {
@@ -376,6 +399,12 @@ function joiningOf(origin: Origin) {
   if (origin.joinedAt === null) return {};
   const { joinedAt, joinedPeers } = origin;
   return { joinedAt, joinedPeers };
+}
+
+function versionPolicyOf({ versions }: ClusterPlan, release: Release): VersionPolicy {
+  if (versions === undefined) return defaultVersionPolicy;
+  const max = release === 'old' ? versions.old : defaultVersionPolicy.max;
+  return { max, isHeld: release === 'held', delayMs: versions.delayMs };
 }
 
 /** So small that short runs have many checkpoints. */

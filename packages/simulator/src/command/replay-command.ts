@@ -10,6 +10,7 @@ export function replayCommand(seed: number, choices: PlanChoices): string {
     flag('reads', reads),
     flag('engine', engine),
     flag('workload', workload),
+    flag('versions', choices.versions),
     flag(
       'faults',
       allFaults === true ? 'all' : faults?.join(',') || (faults === undefined ? undefined : 'none'),

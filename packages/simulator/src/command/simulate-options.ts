@@ -30,6 +30,12 @@ export function parseSimulateOptions(argv: readonly string[]): SimulateOptions {
     .addOption(new Option('--reads <mode>', 'of linearizable reads').choices(['read-index', 'lease']))
     .addOption(new Option('--engine <engine>').choices(['memory', 'durable-memory', 'sqlite', 'lmdb']))
     .addOption(new Option('--workload <name>').choices(workloadNames))
+    .addOption(
+      new Option(
+        '--versions <start>',
+        'start on this release, on any earlier one, or on that of a version',
+      ).choices(['current', 'mixed', '1', '2']),
+    )
     .option('--faults <kinds>', `"none", "all" at once, or some of: ${faultKinds.join(', ')}`, faultsOf)
     .option('--duration <ms>', 'simulated time until the faults end', integerOf)
     .option('--drop <positions>', 'leave out these of the drawn faults', positionsOf)
@@ -64,6 +70,7 @@ type Parsed = {
   reads?: 'read-index' | 'lease';
   engine?: NonNullable<PlanChoices['engine']>;
   workload?: string;
+  versions?: NonNullable<PlanChoices['versions']>;
   faults?: 'all' | readonly FaultKind[];
   duration?: number;
   drop?: readonly number[];
@@ -83,13 +90,14 @@ type Parsed = {
 function toOptions(parsed: Parsed): SimulateOptions {
   const { members, mode, reads, engine, workload, faults, duration, drop, calm, clients, operations } =
     parsed;
-  const { watchers, lessors, lockers, users } = parsed;
+  const { watchers, lessors, lockers, users, versions } = parsed;
   const choices: PlanChoices = {
     ...(members === undefined ? {} : { members: Number(members) }),
     ...(mode === undefined ? {} : { mode }),
     ...(reads === undefined ? {} : { reads }),
     ...(engine === undefined ? {} : { engine }),
     ...(workload === undefined ? {} : { workload }),
+    ...(versions === undefined ? {} : { versions }),
     ...(faults === undefined ? {} : choicesOfFaults(faults)),
     ...(duration === undefined ? {} : { durationMs: duration }),
     ...(drop === undefined ? {} : { drop }),

@@ -118,6 +118,9 @@ function storyOf({ plan, trace, figures }: RunResult): string {
   return [
     `seed ${plan.seed}: ${members} members, ${mode}, ${reads} reads, ${engine} engine, ${plan.preVote ? '' : 'no '}pre-vote, election timeout ${plan.electionTimeoutTicks} x ${plan.tickMs} ms`,
     `  workload ${workload.name}: ${workload.clients} clients, ${workload.keys} keys, deadline ${workload.deadlineMs} ms`,
+    ...(plan.versions === undefined
+      ? []
+      : [`  founded with version ${plan.versions.old}, delay of the raise ${plan.versions.delayMs} ms`]),
     `  network ${JSON.stringify(network)}`,
     `  disk ${JSON.stringify(disk)}, clock rates ${plan.clockRates.map((rate) => rate.toFixed(3)).join(' ')}`,
     ...plan.faults.map((fault) => `  at ${(fault.atMs / 1000).toFixed(3)} s: ${faultText(fault)}`),

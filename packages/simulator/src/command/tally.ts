@@ -30,6 +30,10 @@ export class Tally {
     accessRefused: 0,
     accessWatchersEnded: 0,
     fastWrites: 0,
+    mixedRuns: 0,
+    upgrades: 0,
+    rollbacks: 0,
+    raisedUnderFaults: 0,
     slowestRecoveryMs: 0,
   };
 
@@ -62,6 +66,10 @@ export class Tally {
     sum.accessRefused += access.refused;
     sum.accessWatchersEnded += access.watchersEnded;
     sum.fastWrites += figures.fastWrites;
+    sum.mixedRuns += plan.versions === undefined ? 0 : 1;
+    sum.upgrades += figures.versions.upgrades;
+    sum.rollbacks += figures.versions.rollbacks;
+    sum.raisedUnderFaults += figures.versions.raisedUnderFaults;
     if (figures.undecided) {
       sum.undecided += 1;
       this.undecidedSeeds.push(plan.seed);
@@ -96,6 +104,7 @@ export class Tally {
       `${sum.lockTurns} turns of holders of locks, ${sum.lockActs} acts accepted, ${sum.lockRefusals} refused by the store, ${sum.lockOvertaken} outside after a later holder; leaders seen ${sum.leaderSightings} times`,
       `${sum.accessChanges} changes of permissions; ${sum.accessAllowed} requests and events allowed, ${sum.accessRefused} refused, ${sum.accessWatchersEnded} watchers ended`,
       `${sum.fastWrites} writes complete after one round trip`,
+      `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
       `slowest recovery ${(sum.slowestRecoveryMs / 1000).toFixed(1)} s`,
       `${sum.undecided} histories undecided${this.#seeds()}`,
     ].join('\n');

@@ -5,6 +5,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedMember } from '../cluster/simulated-member.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { MembershipDriver } from './membership-driver.ts';
+import type { UpgradeDriver } from './upgrade-driver.ts';
 import type { Trace } from '../kernel/trace.ts';
 import { type CrashPoint, type Fault, faultText, type Target } from '../plan/fault.ts';
 
@@ -39,6 +40,7 @@ export class FaultInjector {
   readonly #random: RandomStream;
   readonly #injected = new Map<number, InjectedFaults>();
   readonly #membership: MembershipDriver;
+  readonly #upgrades: UpgradeDriver | undefined;
   /** Called when a leader sends the invitation to campaign to its successor. */
   readonly #invitations = new Map<MemberId, Invitation>();
   readonly #coups = new Set<Extract<Fault, { kind: 'coup' }>>();
@@ -50,12 +52,15 @@ export class FaultInjector {
     readonly trace: Trace;
     readonly cluster: Cluster;
     readonly random: RandomStream;
+    /** Needed if a fault is an upgrade or a raise. */
+    readonly upgrades?: UpgradeDriver;
   }) {
     this.#kernel = parts.kernel;
     this.#trace = parts.trace;
     this.#cluster = parts.cluster;
     this.#random = parts.random;
     this.#membership = new MembershipDriver(parts);
+    this.#upgrades = parts.upgrades;
   }
 
   schedule(faults: readonly Fault[]): void {
@@ -189,6 +194,9 @@ export class FaultInjector {
         return this.#accuse(fault.accused);
       case 'membership':
         return this.#membership.change(fault);
+      case 'release':
+      case 'raise':
+        return this.#upgrades?.inject(fault);
       case 'fade':
         return this.#fade(fault);
       case 'usurp':

@@ -258,6 +258,15 @@ export class Connection {
       this.#connectAfter(this.#backoffUs());
       return;
     }
+    const { talk } = this.from;
+    if (
+      talk !== undefined &&
+      peer.talk !== undefined &&
+      (talk.refuses(peer.talk) || peer.talk.refuses(talk))
+    ) {
+      this.#connectAfter(refusedRetryMs * 1000);
+      return;
+    }
     const own = this.#wire.sideOf(this.from);
     const other = this.#wire.sideOf(peer);
     const caller = { id: this.from.id, urls: [urlOfHost(this.from.host)] };

@@ -15,6 +15,7 @@ import {
   type ResponseTo,
 } from '@quorate/replica';
 import type { Connection } from './connection.ts';
+import type { VersionTalk } from './version-talk.ts';
 import type { AnswerParcel, CallParcel, Side, Endpoint } from './wire.ts';
 
 /** The methods of the network that a process uses. */
@@ -29,6 +30,7 @@ export type NetworkSide = {
 export class SimulatedTransport implements PeerTransport, Side {
   readonly #network: NetworkSide;
   readonly #calls: PeerCalls;
+  readonly #talk: VersionTalk | undefined;
   #connections = new Map<MemberId, Connection>();
   #settled: LoggedConfiguration | null = null;
   /** Members that know a later configuration than this process. They may be peers in that configuration. */
@@ -36,14 +38,17 @@ export class SimulatedTransport implements PeerTransport, Side {
   #closed = false;
 
   constructor(endpoint: Endpoint, network: NetworkSide) {
+    const { events, talk } = endpoint;
     this.#network = network;
+    this.#talk = talk;
     this.#calls = new PeerCalls({
       clock: endpoint.clock,
       send: (to, id, request) => {
         const sent = this.#connections.get(to)?.send([{ type: 'call', to, id, request }]);
         return sent === true ? 'sent' : 'not-connected';
       },
-      asked: async (from, request) => endpoint.events.asked(from, request),
+      asked: async (from, request) =>
+        talk?.asked(request, async () => events.asked(from, request)) ?? events.asked(from, request),
     });
   }
 
@@ -116,7 +121,8 @@ export class SimulatedTransport implements PeerTransport, Side {
     request: Request,
     call: Call,
   ): Promise<ResponseTo<Request>> {
-    return this.#calls.call(peer, request, call);
+    const answer = this.#calls.call(peer, request, call);
+    return request.type === 'ping' ? (this.#talk?.ping(peer, answer) ?? answer) : answer;
   }
 
   /** Answers a call, on the connection from this process to the caller. */

@@ -4,6 +4,7 @@ import type { Clock, Peer, PeerAnswer, PeerEvents, PeerRequest } from '@quorate/
 import type { Life } from '../host/life.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { NetworkProfile, Paths } from './paths.ts';
+import type { VersionTalk } from './version-talk.ts';
 
 /** A process in the network. */
 export type Endpoint = {
@@ -13,6 +14,8 @@ export type Endpoint = {
   readonly life: Life;
   readonly clock: Clock;
   readonly events: PeerEvents;
+  /** Only in runs with several releases. */
+  readonly talk?: VersionTalk | undefined;
 };
 
 /** A call from one process to another, and its answer. */

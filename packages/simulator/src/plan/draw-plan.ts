@@ -2,6 +2,7 @@ import type { ReplicationPresetName } from '@quorate/raft';
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import type { NetworkProfile } from '../network/paths.ts';
 import { drawFaults } from './draw-faults.ts';
+import { drawUpgrades, drawVersions, type VersionChoice } from './draw-versions.ts';
 import { faultKinds, type FaultKind, scheduledFaultKinds } from './fault.ts';
 import {
   type CompactionPolicy,
@@ -33,6 +34,7 @@ export type PlanChoices = {
   readonly engine?: EngineKind;
   readonly workload?: string;
   readonly durationMs?: number;
+  readonly versions?: VersionChoice;
   /** Draw only these kinds of faults. An empty list means no faults. */
   readonly faults?: readonly FaultKind[];
   /** Use all allowed kinds, instead of a random part of them. */
@@ -63,7 +65,8 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
   const drawn = drawShape(seededRandom(seed, 'plan'));
   const shape = { ...drawn, ...definedOf(choices) };
   const { members, reads, durationMs } = shape;
-  const swarm = drawSwarm(seed, choices);
+  const versions = drawVersions(seededRandom(seed, 'plan.versions'), shape, choices.versions);
+  const swarm = drawSwarm(seed, choices, versions !== undefined);
   const { kinds } = swarm;
   const spares = kinds.has('membership') ? 6 : 0;
   const drawnWorkload = drawWorkload(seededRandom(seed, 'plan.workload'), choices.workload ?? null);
@@ -106,10 +109,15 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
     watch: drawWatch(seededRandom(seed, 'plan.watch'), choices),
     leases,
     locks: drawLocks(seededRandom(seed, 'plan.locks'), leases, choices),
-    access: drawAccess(seededRandom(seed, 'plan.access'), choices),
+    // Users need version 2 from the start.
+    access: drawAccess(seededRandom(seed, 'plan.access'), versions?.old === 1 ? { usersMax: 0 } : choices),
+    versions,
     faults: scheduledFaultKinds
       .filter((kind) => kinds.has(kind) && isPromised(kind, reads, leases, kinds))
       .flatMap((kind) => drawFaults(kind, setting, seededRandom(seed, `plan.faults.${kind}`)))
+      .concat(
+        versions === undefined ? [] : drawUpgrades(setting, spares, seededRandom(seed, 'plan.upgrades')),
+      )
       .sort((one, other) => one.atMs - other.atMs)
       .filter((_, position) => choices.drop?.includes(position) !== true),
   };
@@ -238,7 +246,7 @@ function isPromised(
 type Swarm = { readonly kinds: ReadonlySet<FaultKind>; readonly intensity: number };
 
 /** Usually many kinds of faults, and sometimes only a few kinds, but often. */
-function drawSwarm(seed: number, choices: PlanChoices): Swarm {
+function drawSwarm(seed: number, choices: PlanChoices, isMixed: boolean): Swarm {
   const random = seededRandom(seed, 'plan.swarm');
   const density = random.pick([0, 0.15, 0.3, 0.3, 0.5, 0.8]);
   const broad = faultKinds.filter(() => random.fraction() < density);
@@ -248,7 +256,9 @@ function drawSwarm(seed: number, choices: PlanChoices): Swarm {
   const drawn = isFocused ? focused : broad.filter((kind) => allowed.includes(kind));
   const chosen = choices.allFaults === true ? allowed : drawn;
   const kinds = new Set(chosen.filter((kind) => choices.calm?.includes(kind) !== true));
-  return { kinds, intensity: isFocused && choices.allFaults !== true ? random.pick([1, 2, 4]) : 1 };
+  const intensity = isFocused && choices.allFaults !== true ? random.pick([1, 2, 4]) : 1;
+  if (isMixed && allowed.includes('membership') && random.chance(0.4)) kinds.add('membership');
+  return { kinds, intensity };
 }
 
 function drawLimits(random: RandomStream): PlanLimits {

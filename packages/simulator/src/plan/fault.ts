@@ -109,7 +109,25 @@ type FaultBody =
    */
   | { readonly kind: 'accusation'; readonly accused: readonly number[] }
   /** Not a fault: an operator changes the membership. */
-  | { readonly kind: 'membership'; readonly change: (typeof membershipChanges)[number] };
+  | { readonly kind: 'membership'; readonly change: (typeof membershipChanges)[number] }
+  /**
+   * Not a fault: an operator restarts a member with another release, but never with the old one after the raise. With
+   * `afterAnswer` that happens right after the member's next answer to a ping.
+   */
+  | {
+      readonly kind: 'release';
+      readonly target: number;
+      readonly to: Release;
+      readonly downMs: number;
+      readonly afterAnswer: boolean;
+    }
+  /** Not a fault: an operator asks for the raise of the cluster version. */
+  | { readonly kind: 'raise' };
+
+/** What a member runs: the earlier release of its run, this release, or this release while it holds the raise back. */
+export type Release = 'old' | 'new' | 'held';
+
+export type UpgradeFault = Extract<Fault, { kind: 'release' | 'raise' }>;
 
 /**
  * - `add`, `add-learner`: a new member on an unused host.

@@ -2,7 +2,7 @@ import type { ReplicationPresetName } from '@quorate/raft';
 import type { DiskSpeed } from '../disk/simulated-disk.ts';
 import type { NetworkProfile } from '../network/paths.ts';
 import type { CompactionPolicy, TransferLimits } from '@quorate/replica';
-import type { Fault } from './fault.ts';
+import type { Fault, Release } from './fault.ts';
 
 /**
  * - `memory`: the data ends with the process, and is rebuilt from the log at each start.
@@ -114,6 +114,16 @@ export type PlanLimits = {
   readonly pendingProposalsMax: number;
 };
 
+/** A cluster that is founded with an earlier release. */
+export type VersionPlan = {
+  /** The version of that release. */
+  readonly old: 1 | 2;
+  /** See `VersionPolicy`. */
+  readonly delayMs: number;
+  /** By host, the release with which an added member starts. */
+  readonly joining: readonly Release[];
+};
+
 /** The parameters of the members, their hosts and the network between them. */
 export type ClusterPlan = {
   readonly seed: number;
@@ -145,6 +155,8 @@ export type ClusterPlan = {
   /** The rate of each host's clock. */
   readonly clockRates: readonly number[];
   readonly watch: WatchLimits;
+  /** Default: all members run this release. */
+  readonly versions?: VersionPlan | undefined;
 };
 
 /** All parameters of a run, drawn from its seed or given by the caller. */

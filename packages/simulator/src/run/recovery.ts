@@ -10,7 +10,7 @@ import type { RunPlan } from '../plan/plan.ts';
 import type { Answer, Call } from '../workload/call.ts';
 import type { HistoryRecorder } from '../workload/history-recorder.ts';
 import { put, rangeRequest, toBytes } from '../workload/requests.ts';
-import { rootAuthor } from '../workload/root-author.ts';
+import { rootAuthor, writerIn } from '../workload/root-author.ts';
 
 /** The number of the first client that sends requests to recovering members. */
 const recoveryClient = 1000;
@@ -130,7 +130,7 @@ export class Recovery {
     if (replica === null || clock === null) {
       throw new ReplicaError('stopped', 'the process has ended');
     }
-    const options = { deadlineMs: clock.monotonicMs() + 1000, author: rootAuthor };
+    const options = { deadlineMs: clock.monotonicMs() + 1000, author: writerIn(this.#cluster) };
     if (call.kind === 'command') {
       return { kind: 'command', response: await replica.propose(call.body, options) };
     }

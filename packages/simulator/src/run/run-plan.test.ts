@@ -19,7 +19,7 @@ describe('simulated clusters', () => {
   test('answer every call when there are no faults', async () => {
     for (const mode of ['vanilla', 'pipelined'] as const) {
       const { violation, figures } = await runPlan(
-        drawPlan(firstSeed, { mode, members: 3, faults: [], usersMax: 0 }),
+        drawPlan(firstSeed, { mode, members: 3, faults: [], usersMax: 0, versions: 'current' }),
         'off',
       );
       assert.equal(violation, null);
@@ -40,7 +40,8 @@ describe('simulated clusters', () => {
   });
 
   test('allow and refuse what users do while their permissions change', async () => {
-    const { violation, figures } = await runPlan(drawPlan(firstSeed, { members: 3, faults: [] }), 'off');
+    const plan = drawPlan(firstSeed, { members: 3, faults: [], versions: 'current' });
+    const { violation, figures } = await runPlan(plan, 'off');
     assert.equal(violation, null);
     const { allowed, refused, watchersEnded } = figures.access;
     assert(allowed > 100 && refused > 0 && watchersEnded > 0, JSON.stringify(figures.access));

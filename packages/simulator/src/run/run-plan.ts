@@ -2,10 +2,12 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Store, StoreError, thisMember } from '@quorate/kv';
 import type { RaftCore } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
+import { ClusterVersions } from '../checkers/cluster-versions.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { Audience, type MemberIdentity, type RunObserver, type Violation } from '../cluster/run-observer.ts';
 import type { SimulatedMember } from '../cluster/simulated-member.ts';
 import { FaultInjector } from '../faults/fault-injector.ts';
+import { UpgradeDriver } from '../faults/upgrade-driver.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import { Trace, type TraceLevel } from '../kernel/trace.ts';
 import type { NetworkCounts } from '../network/wire.ts';
@@ -56,6 +58,7 @@ export type RunFigures = {
   readonly access: AccessFigures;
   /** The one-round-trip writes that were complete without the leader's answer. */
   readonly fastWrites: number;
+  readonly versions: UpgradeDriver['figures'];
 };
 
 /** The time in which clients that watch must receive all events, in simulated milliseconds. */
@@ -84,6 +87,7 @@ class Run {
   readonly #recorder: HistoryRecorder;
   readonly #cluster: Cluster;
   readonly #injector: FaultInjector;
+  readonly #upgrades: UpgradeDriver;
   readonly #clients: readonly Client[];
   readonly #watchers: readonly WatchingClient[];
   readonly #lessors: readonly LeaseClient[];
@@ -107,32 +111,20 @@ class Run {
     this.#checkers = new Checkers(report, plan, (host) => this.#cluster.at(host)?.clock?.monotonicMs() ?? 0);
     this.#leaseEnds = new LeaseEnds(() => this.#kernel.nowUs);
     this.#recorder = new HistoryRecorder((write) => this.#checkers.acknowledged(write));
-    const watcher: RunObserver = {
-      processDied: (member) => this.#processDied(member),
-      messageSent: (message) => this.#injector.messageSent(message),
-      coreStepped: (member, core, input) => {
-        this.#noteLeader(member, core);
-        this.#snapshotCounts.observe(member.host, input);
-        if (input.type === 'applied') {
-          this.#observeStore(member, false);
-        } else if (input.type === 'snapshot-installed') {
-          this.#observeStore(member, true);
-        } else if (input.type === 'tick') {
-          this.#observeBacklog(member);
-        }
-      },
-      coreRestored: (member) => this.#observeStore(member, false),
-    };
+    const versions =
+      plan.versions === undefined ? null : new ClusterVersions(report, plan.versions, () => this.#cluster);
     this.#cluster = new Cluster({
       plan,
       kernel: this.#kernel,
       trace: this.#trace,
       audience: new Audience([
         ...this.#checkers.observers,
-        watcher,
+        this.#observer(),
+        ...(versions === null ? [] : [versions]),
         ...(plan.leases.clients > 0 ? [this.#leaseEnds] : []),
       ]),
       engineHostOf: (host) => engineHosts.of(host),
+      releaseOf: (host) => this.#upgrades.releaseOf(host),
       judgeEnd: (member, end) =>
         judgeProcessEnd(member, end, this.#injector.injectedInto(member), report, (id) =>
           this.#cluster.isMember(id),
@@ -142,7 +134,15 @@ class Run {
     const trace = this.#trace;
     const cluster = this.#cluster;
     const recorder = this.#recorder;
-    this.#injector = new FaultInjector({ kernel, trace, cluster, random: seededRandom(plan.seed, 'faults') });
+    const parts = { kernel, trace, cluster };
+    const upgrades = new UpgradeDriver({
+      ...parts,
+      plan,
+      versions,
+      random: seededRandom(plan.seed, 'upgrades'),
+    });
+    this.#upgrades = upgrades;
+    this.#injector = new FaultInjector({ ...parts, upgrades, random: seededRandom(plan.seed, 'faults') });
     this.#clients = workloadsOf(plan).map(
       (workload, number) =>
         new Client({
@@ -165,12 +165,13 @@ class Run {
       const random = seededRandom(plan.seed, `lessor.${number}`);
       return new LeaseClient({ number, kernel, trace, cluster, plan: plan.leases, random });
     });
-    this.#locks = new LockWorkload(plan, { kernel, trace, cluster });
-    this.#access = new AccessWorkload(plan, { kernel, trace, cluster });
+    this.#locks = new LockWorkload(plan, parts);
+    this.#access = new AccessWorkload(plan, parts);
   }
 
   async execute(): Promise<void> {
     this.#cluster.startAll();
+    this.#upgrades.start();
     this.#injector.schedule(this.#plan.faults);
     for (const client of this.#clients) {
       client.start();
@@ -212,7 +213,27 @@ class Run {
         locks: this.#locks.figures,
         access: this.#access.figures,
         fastWrites: this.#recorder.completeWrites.length,
+        versions: this.#upgrades.figures,
       },
+    };
+  }
+
+  #observer(): RunObserver {
+    return {
+      processDied: (member) => this.#processDied(member),
+      messageSent: (message) => this.#injector.messageSent(message),
+      coreStepped: (member, core, input) => {
+        this.#noteLeader(member, core);
+        this.#snapshotCounts.observe(member.host, input);
+        if (input.type === 'applied') {
+          this.#observeStore(member, false);
+        } else if (input.type === 'snapshot-installed') {
+          this.#observeStore(member, true);
+        } else if (input.type === 'tick') {
+          this.#observeBacklog(member);
+        }
+      },
+      coreRestored: (member) => this.#observeStore(member, false),
     };
   }
 
@@ -221,7 +242,8 @@ class Run {
     // A follower may still install a snapshot after the faults. Its state machine cannot be read during that.
     const isInstalling = this.#cluster.usable.some(({ store }) => store?.isInstalling === true);
     if (!(this.#recovery?.isDone ?? false) || isInstalling) return false;
-    return this.#haveWatchersSeenAll() && this.#haveLeasesEnded();
+    const isUpgraded = this.#upgrades.finish((violation) => this.#report(violation));
+    return isUpgraded && this.#haveWatchersSeenAll() && this.#haveLeasesEnded();
   }
 
   /** Ends the faults and the clients. */
@@ -233,6 +255,7 @@ class Run {
     this.#access.stop();
     this.#injector.stop();
     this.#cluster.retireStrangers();
+    this.#upgrades.stop();
     this.#recovery = new Recovery({
       kernel: this.#kernel,
       trace: this.#trace,

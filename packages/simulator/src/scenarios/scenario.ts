@@ -18,7 +18,7 @@ export function planWith(
   changes: Partial<Omit<RunPlan, 'seed' | 'faults'>>,
   faults: readonly Fault[],
 ): RunPlan {
-  const drawn = drawPlan(seed, { ...choices, faults: [] });
+  const drawn = drawPlan(seed, { ...choices, faults: [], versions: 'current' });
   const lastFaultMs = Math.max(0, ...faults.map((fault) => fault.atMs));
   return {
     ...drawn,

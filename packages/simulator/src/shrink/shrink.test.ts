@@ -7,7 +7,7 @@ import type { RunResult } from '../run/run-plan.ts';
 import { shrink } from './shrink.ts';
 
 const seed = 11;
-const everything: PlanChoices = { members: 3, allFaults: true, durationMs: 15_000 };
+const everything: PlanChoices = { members: 3, allFaults: true, durationMs: 15_000, versions: 'current' };
 
 /** The outcome of a run in which `breaks` says whether the plan leads to a violation, at the end. */
 function outcome(plan: RunPlan, breaks: (plan: RunPlan) => boolean): RunResult {
@@ -17,6 +17,7 @@ function outcome(plan: RunPlan, breaks: (plan: RunPlan) => boolean): RunResult {
     trace: [],
     figures: {
       fastWrites: 0,
+      versions: { upgrades: 0, rollbacks: 0, raisedUnderFaults: 0 },
       events: 0,
       simulatedMs: plan.durationMs + 1000,
       operations: { answered: plan.workload.operationsMax, unknown: 0, failed: 0 },

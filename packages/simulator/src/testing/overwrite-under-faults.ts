@@ -31,6 +31,7 @@ export async function overwriteUnderFaults(plan: Overwrites): Promise<{ readonly
   const { kernel, trace, cluster } = quiet;
   const injector = new FaultInjector({ kernel, trace, cluster, random: seededRandom(seed, 'faults') });
   const { faults } = drawPlan(seed, {
+    versions: 'current',
     members: 3,
     mode,
     durationMs: 60_000,

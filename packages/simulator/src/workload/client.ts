@@ -15,7 +15,7 @@ import { toResult } from './call-translation.ts';
 import type { HistoryRecorder, OpenCall } from './history-recorder.ts';
 import { proposeAsMany } from './put-many.ts';
 import { writtenKey } from './requests.ts';
-import { rootAuthor } from './root-author.ts';
+import { rootAuthor, writerIn } from './root-author.ts';
 import { ClientSession } from './client-session.ts';
 import { FastWriteClient } from './fast-write-client.ts';
 
@@ -28,6 +28,8 @@ type Outcome =
 
 /** The pause after a failure. */
 const pauseAfterFailureMs = 50;
+/** For how long a client writes without a session after the cluster version was too low for one. */
+const withoutSessionMs = 500;
 
 /** A call that was sent, with its place in the client's session. */
 type SentCall = {
@@ -57,6 +59,7 @@ export class Client {
   /** The command to send again. */
   #unanswered: SentCall | null = null;
   #favourite: number;
+  #noSessionUntilUs = 0;
   #stopped = false;
   /** Ends the current call because the process of its member has ended. */
   #connectionLost: ((host: number) => void) | null = null;
@@ -120,7 +123,7 @@ export class Client {
       this.#kernel.schedule(pauseAfterFailureMs * 1000, () => this.#act());
       return;
     }
-    if (this.#session?.isOpen === false) {
+    if (this.#session?.isOpen === false && this.#kernel.nowUs >= this.#noSessionUntilUs) {
       this.#openSession(this.#session, member, life);
       return;
     }
@@ -196,9 +199,15 @@ export class Client {
     life.after(0, () => {
       const { replica, clock } = member;
       if (replica === null || clock === null) return;
-      replica.sessions.open(0, { deadlineMs: clock.monotonicMs() + deadlineMs, author: rootAuthor }).then(
+      const call = { deadlineMs: clock.monotonicMs() + deadlineMs, author: writerIn(this.#cluster) };
+      replica.sessions.open(0, call).then(
         ({ id }) => goOn(life.alive ? id : null),
-        () => goOn(null),
+        (error: unknown) => {
+          if (error instanceof ReplicaError && error.code === 'cluster-version-too-low') {
+            this.#noSessionUntilUs = this.#kernel.nowUs + withoutSessionMs * 1000;
+          }
+          goOn(null);
+        },
       );
     });
   }
@@ -236,7 +245,7 @@ export class Client {
     const deadlineMs = clock.monotonicMs() + this.#workload.deadlineMs;
     const options: CallLimits = {
       deadlineMs,
-      author: rootAuthor,
+      author: writerIn(this.#cluster),
       ...(signal === null ? {} : { signal }),
       ...(stamp === null ? {} : { session: stamp }),
     };

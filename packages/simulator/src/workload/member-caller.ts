@@ -4,7 +4,7 @@ import { type Call, ReplicaError, type Replica } from '@quorate/replica';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
-import { rootAuthor } from './root-author.ts';
+import { writerIn } from './root-author.ts';
 
 /** The pause after a failure. */
 const pauseAfterFailureMs = 50;
@@ -73,7 +73,10 @@ export class MemberCaller {
     };
     this.after(deadlineMs * 1.5, () => close(failed));
     life.after(0, () => {
-      perform(replica, { deadlineMs: clock.monotonicMs() + deadlineMs, author: rootAuthor }).then(
+      perform(replica, {
+        deadlineMs: clock.monotonicMs() + deadlineMs,
+        author: writerIn(this.#cluster),
+      }).then(
         (answer) => life.alive && close(() => answered(answer)),
         (error: unknown) => {
           if (!(error instanceof ReplicaError || error instanceof StoreError || error instanceof EngineError))

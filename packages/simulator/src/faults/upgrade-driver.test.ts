@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { drawPlan } from '../plan/draw-plan.ts';
+import type { Fault, Release } from '../plan/fault.ts';
+import { runPlan } from '../run/run-plan.ts';
+import { planWith } from '../scenarios/scenario.ts';
+
+const few = {
+  members: 3,
+  mode: 'pipelined',
+  clientsMax: 1,
+  watchersMax: 0,
+  lessorsMax: 0,
+  usersMax: 0,
+} as const;
+
+/** Runs a cluster with one client that wants a session. Returns the detailed trace. */
+async function traceOf(old: 1 | 2 | null, faults: readonly Fault[]): Promise<string> {
+  const versions =
+    old === null ? undefined : { old, delayMs: 300, joining: ['old', 'old', 'old', 'old'] as const };
+  const plan = planWith(1, { ...few, workload: 'registers' }, { versions, spares: 1 }, faults);
+  const workload = { ...plan.workload, sessionChance: 1, thinkMeanMs: 100, valueBytes: 0 };
+  const { violation, trace } = await runPlan({ ...plan, workload }, 'detail');
+  assert.equal(violation, null);
+  return trace.join('\n');
+}
+
+function release(atMs: number, target: number, to: Release): Fault {
+  return { atMs, kind: 'release', target, to, downMs: 20, afterAnswer: false };
+}
+
+test('some seeds start on each earlier release, and most on this one', () => {
+  const olds = Array.from({ length: 100 }, (_, seed) => drawPlan(seed, {}).versions?.old);
+  assert.deepEqual(new Set(olds), new Set([1, 2, undefined]));
+  assert(olds.filter((old) => old === undefined).length > 70);
+});
+
+test('the clients of a new cluster write in sessions', async () => {
+  assert.match(await traceOf(null, []), /the cluster has version 3[^]* of session /);
+});
+
+test('a client writes without a session until the raise, which follows a rollback and the last upgrade', async () => {
+  const steps = [release(900, 0, 'new'), release(1000, 1, 'new'), release(1100, 0, 'old')];
+  const trace = await traceOf(1, [...steps, release(1200, 2, 'new'), release(2000, 0, 'new')]);
+  const [before = '', ...after] = trace.split('the cluster has version 3');
+  assert.match(before, /c0 +asks n\d: put[^]*from new to old[^]*n1 +changes its release from old to new/);
+  assert.doesNotMatch(before, / of session /);
+  assert.match(after.join(''), /c0 +asks .* of session /);
+});
+
+test('an old member that joins after the raise gets no message until it is upgraded', async () => {
+  const upgrades = [0, 1, 2].map((host) => release(900, host, 'new'));
+  const trace = await traceOf(2, [...upgrades, { atMs: 2500, kind: 'membership', change: 'add-learner' }]);
+  const [whileOld = '', upgraded = ''] = trace.split(/n4 +changes its release from old to new/);
+  const reachesJoined = /reaches n(?![123]:)/;
+  assert.match(whileOld, /the cluster has version 3[^]*n4 +starts/);
+  assert.doesNotMatch(whileOld, reachesJoined);
+  assert.match(upgraded, reachesJoined);
+});

@@ -1,0 +1,205 @@
+import { thisMember } from '@quorate/kv';
+import { membersOf } from '@quorate/raft';
+import type { RandomStream } from '@quorate/raft/testing';
+import type { Call, Replica } from '@quorate/replica';
+import { raisedVersion } from '../checkers/cluster-versions.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Report } from '../cluster/run-observer.ts';
+import type { SimulatedMember } from '../cluster/simulated-member.ts';
+import type { Kernel } from '../kernel/kernel.ts';
+import type { Trace } from '../kernel/trace.ts';
+import type { Release, UpgradeFault } from '../plan/fault.ts';
+import type { RunPlan } from '../plan/plan.ts';
+import { MemberCaller } from '../workload/member-caller.ts';
+import { emptyWrite, newerCommands } from '../workload/newer-commands.ts';
+
+const name = 'operator';
+/** The pause between attempts, and the mean one between commands that need version 2. */
+const pauseMs = 100;
+/** What the last steps may take besides the delay: a time, and a number of election timeouts. */
+const boundMs = 10_000;
+const boundElectionTimeouts = 20;
+
+/** Takes the cluster from its founding to the highest version, as its servers and its operator would. */
+export class UpgradeDriver {
+  readonly figures = { upgrades: 0, rollbacks: 0, raisedUnderFaults: 0 };
+  readonly #plan: RunPlan;
+  readonly #trace: Trace;
+  readonly #cluster: Cluster;
+  readonly #random: RandomStream;
+  readonly #caller: MemberCaller;
+  readonly #versions: { readonly isRaised: boolean } | null;
+  #stage: 'founding' | 'upgrading' | 'upgraded' = 'founding';
+  #progress: 'unchecked' | 'checking' | 'shown' = 'unchecked';
+
+  constructor(parts: {
+    readonly plan: RunPlan;
+    readonly kernel: Kernel;
+    readonly trace: Trace;
+    readonly cluster: Cluster;
+    readonly random: RandomStream;
+    readonly versions: { readonly isRaised: boolean } | null;
+  }) {
+    this.#plan = parts.plan;
+    this.#trace = parts.trace;
+    this.#cluster = parts.cluster;
+    this.#random = parts.random;
+    this.#versions = parts.versions;
+    this.#caller = new MemberCaller({ ...parts, name });
+  }
+
+  /** Publishes a member as a server does, so that the cluster is no longer new. Nobody is upgraded before that. */
+  start(): void {
+    this.#caller.ask({
+      what: 'to publish itself',
+      perform: async (replica, call) => {
+        await replica.clusterVersion.raiseIfNew(call);
+        const publishMember = { memberId: replica.status().memberId, name: 'first', clientUrls: [] };
+        await replica.propose({ $case: 'publishMember', publishMember }, { ...call, author: thisMember });
+      },
+      answered: () => {
+        this.#stage = 'upgrading';
+        if (this.#plan.versions?.old === 1) this.#tryNewerCommand();
+      },
+      failed: () => this.start(),
+    });
+  }
+
+  /** The release with which a member joins. */
+  releaseOf(host: number): Release {
+    if (this.#stage === 'upgrading') return this.#plan.versions?.joining[host] ?? 'new';
+    return this.#stage === 'founding' && this.#plan.versions !== undefined ? 'old' : 'new';
+  }
+
+  inject(fault: UpgradeFault): void {
+    if (this.#stage === 'founding') return this.#caller.after(pauseMs, () => this.inject(fault));
+    if (this.#stage !== 'upgrading') return;
+    if (fault.kind === 'raise') {
+      return this.#ask('to raise the version', async (replica, call) => {
+        const { talk = null } = this.#cluster.memberOf(replica.status().memberId) ?? {};
+        await talk?.request(async () => replica.clusterVersion.raise(call));
+      });
+    }
+    const member = this.#cluster.at(fault.target);
+    if (member === undefined || member.release === fault.to) return;
+    const { talk } = member;
+    if (!fault.afterAnswer || talk === null) return this.#restart(member, fault.to, fault.downMs);
+    talk.pinged = () => {
+      talk.pinged = null;
+      const answerMs = this.#plan.network.delayMeanUs / 1000;
+      this.#caller.after(this.#random.exponential(answerMs), () => this.#restart(member, fault.to, 0));
+    };
+  }
+
+  /** Upgrades the remaining members and ends all holds, at the end of the faults. */
+  stop(): void {
+    if (this.#plan.versions === undefined) return;
+    if (this.#stage === 'founding') return this.#caller.after(pauseMs, () => this.stop());
+    this.#stage = 'upgraded';
+    if (this.#versions?.isRaised === true) this.figures.raisedUnderFaults = 1;
+    for (const member of this.#cluster.members) {
+      if (member.release !== 'new') this.#change(member, 'new');
+    }
+  }
+
+  /**
+   * Checks progress, once all members serve again: the version must rise by itself within a bound, and sessions must
+   * work then. Call it until it returns true.
+   */
+  finish(report: Report): boolean {
+    const { versions, tickMs, electionTimeoutTicks } = this.#plan;
+    if (versions === undefined) return true;
+    if (this.#progress === 'unchecked') {
+      this.#progress = 'checking';
+      this.#finish();
+      const limitMs = boundMs + boundElectionTimeouts * tickMs * electionTimeoutTicks + 3 * versions.delayMs;
+      this.#caller.after(limitMs, () => {
+        if (this.#progress === 'shown') return;
+        const what = this.#isMarked ? 'sessions did not work' : 'not all directories got the new format';
+        report({
+          property: 'version-liveness',
+          explanation: `${what} within ${limitMs} ms after the upgrade`,
+        });
+      });
+    }
+    return this.#progress === 'shown';
+  }
+
+  get #isMarked(): boolean {
+    return this.#cluster.usable.every(({ replica }) => replica?.directory.formatVersion === raisedVersion);
+  }
+
+  #finish(): void {
+    const again = (): void => this.#caller.after(pauseMs, () => this.#finish());
+    const { leader, usable } = this.#cluster;
+    const configuration = leader?.core?.configuration ?? null;
+    // A member that is lost or has never started does not answer, so the operator must remove it.
+    const id = (configuration === null ? [] : membersOf(configuration)).find(
+      (each) => !usable.some(({ identity }) => identity.id === each),
+    );
+    if (this.#isMarked) {
+      this.#caller.ask({
+        what: 'for a write in a new session',
+        perform: async (replica, call) => {
+          const { id: session } = await replica.sessions.open(0, call);
+          const stamp = { session, sequence: 1, firstIncomplete: 1, nonce: 0 };
+          await replica.propose(emptyWrite, { ...call, session: stamp });
+        },
+        answered: () => {
+          this.#progress = 'shown';
+        },
+        failed: again,
+      });
+    } else if (id === undefined) {
+      again();
+    } else {
+      const remove = async (replica: Replica, call: Call): Promise<unknown> =>
+        replica.changeMembership([{ kind: 'remove', id }], call);
+      this.#ask(`to remove ${id}`, remove, again);
+    }
+  }
+
+  /** Stops the member cleanly, and kills it if that takes longer than `downMs`. */
+  #restart(member: SimulatedMember, to: Release, downMs: number): void {
+    if (this.#stage !== 'upgrading') return;
+    const { life } = member;
+    this.#cluster.hold(member);
+    member.stop().catch(() => member.life === life && member.kill(false));
+    this.#caller.after(downMs, () => {
+      const isTooLate = to === 'old' && this.#versions?.isRaised === true;
+      this.#change(member, this.#stage !== 'upgrading' || isTooLate ? member.release : to);
+      this.#cluster.release(member);
+    });
+  }
+
+  #change(member: SimulatedMember, to: Release): void {
+    this.#cluster.hold(member);
+    member.kill(false);
+    if (member.release !== to) {
+      if (member.release === 'old') this.figures.upgrades += 1;
+      if (to === 'old') this.figures.rollbacks += 1;
+      this.#trace.story(member.identity.name, `changes its release from ${member.release} to ${to}`);
+      member.release = to;
+    }
+    this.#cluster.release(member);
+  }
+
+  /** Does what newer clients do, which do not know that the cluster is old. */
+  #tryNewerCommand(): void {
+    if (this.#stage !== 'upgrading' || this.#versions?.isRaised === true) return;
+    const { body, ...fields } = this.#random.pick(newerCommands);
+    this.#ask(
+      `for a ${body.$case} of version 2`,
+      async (replica, call) => replica.propose(body, { ...call, ...fields }),
+      () => this.#caller.after(this.#random.exponential(pauseMs), () => this.#tryNewerCommand()),
+    );
+  }
+
+  #ask(
+    what: string,
+    perform: (replica: Replica, call: Call) => Promise<unknown>,
+    then = (): void => undefined,
+  ): void {
+    this.#caller.ask({ what, perform, answered: then, failed: then });
+  }
+}
