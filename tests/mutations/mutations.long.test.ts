@@ -3,13 +3,15 @@ import test from 'node:test';
 import { detect } from './detect.ts';
 import { mutationNamed } from './mutations.ts';
 
-/** One of each package; `npm run mutations` tries all. */
+/** One of each package, and two of the cluster version; `npm run mutations` tries all. */
 const handful = [
   'old-term-committed-by-counting',
   'read-without-round',
   'vote-not-restored',
   'revision-not-restored',
   'sequence-starts-over',
+  'session-with-low-version',
+  'raise-without-delay',
 ];
 
 for (const name of handful) {

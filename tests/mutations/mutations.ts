@@ -17,6 +17,7 @@ import { snapshotMutations } from './snapshot-mutations.ts';
 import { storageMutations } from './storage-mutations.ts';
 import { storeMutations } from './store-mutations.ts';
 import { tlsMutations } from './tls-mutations.ts';
+import { versionMutations } from './version-mutations.ts';
 import { watchMutations } from './watch-mutations.ts';
 
 export const mutations: readonly Mutation[] = [
@@ -38,6 +39,7 @@ export const mutations: readonly Mutation[] = [
   ...nilextMutations,
   ...authenticationMutations,
   ...tlsMutations,
+  ...versionMutations,
 ];
 
 /** Throws an AssertionError if there is none of this name. */
