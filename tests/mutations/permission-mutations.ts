@@ -144,7 +144,13 @@ export const permissionMutations: readonly Mutation[] = [
   {
     name: 'permissions-not-in-snapshot',
     fault: 'a member that installs a snapshot, or starts again, knows no users',
-    edits: [{ file: `${kv}/store.ts`, find: '        ...auth.facts,\n', replace: '' }],
+    edits: [
+      {
+        file: `${kv}/store.ts`,
+        find: 'this.#sessionTable, this.#authTable]',
+        replace: 'this.#sessionTable]',
+      },
+    ],
     detectors: [simulate(60)],
   },
   {
