@@ -30,8 +30,11 @@ type EndWait = (failure: ApiError | null) => void;
 /** Far less than the shortest lease, whose keep-alives must reach another member. Without any wait, clients would spin. */
 const leaderStreamWaitMs = 100;
 
-/** For other streams, and for connections. Longer than the 20 seconds after which gRPC gives up connecting to etcd. */
+/** For other streams. */
 const waitMaxMs = 60_000;
+
+/** Long enough for a client to connect to another member, and shorter than the second that a probe of Kubernetes has. */
+const connectionWaitMs = 500;
 
 /** How often the gate checks whether the member has become isolated, while something waits. */
 const isolationCheckMs = 250;
@@ -119,9 +122,9 @@ export class ReadyGate {
     }
   }
 
-  /** Waits for a minute at most. Rejects with an ApiError. */
+  /** Waits for a moment at most. Rejects with an ApiError if it cannot wait, or the member stops. */
   async passConnection(waiter: Waiter): Promise<void> {
-    await this.#wait(waiter, waitMaxMs, notReady);
+    await this.#wait(waiter, connectionWaitMs, () => null);
   }
 
   /** Lets everything pass from now on, in the order of arrival. */

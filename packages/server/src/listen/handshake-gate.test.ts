@@ -78,19 +78,20 @@ test('a member that becomes isolated completes the handshake, so that etcdctl ca
   await using server = await setUp();
   const client = await server.greet(settings.go);
   server.frontend.member.isIsolated = true;
-  await server.clock.advance(1_000);
+  await server.clock.advance(300);
   await until('it has its handshake', () => client.state === 'greeted');
 });
 
-test('a connection that waits is closed after a minute, and when the member stops', async () => {
+test('the handshake comes after a moment, so that etcdctl can ask what is wrong, but not if the member stops', async () => {
   await using server = await setUp();
   const first = await server.greet(settings.go);
-  await server.clock.advance(59_000);
+  await server.clock.advance(400);
   const second = await server.greet(settings.go);
   assert.equal(first.state, 'waits');
-  await server.clock.advance(2_000);
-  await until('the first is closed', () => first.state === 'closed');
+  await server.clock.advance(200);
+  await until('the first has its handshake', () => first.state === 'greeted');
   assert.equal(second.state, 'waits');
+  first.socket.destroy();
   await server.clock.outcome(server.frontend.clients.drain(server.clock));
   await until('the second is closed', () => second.state === 'closed');
 });

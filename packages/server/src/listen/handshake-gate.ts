@@ -15,7 +15,8 @@ const goHandshakes = [
 ];
 
 /**
- * Delays the HTTP/2 handshake with clients in Go until the member is ready, as etcd does with all clients.
+ * Delays the HTTP/2 handshake with clients in Go for a moment while the member is not ready. etcd delays it until it is
+ * ready, but then cannot be asked what is wrong.
  *
  * etcd's client for Go spreads its calls over all endpoints that have completed the handshake, and retries no write at
  * another one. A client that sends anything else, such as a request, gets the handshake at once.
