@@ -80,7 +80,10 @@ export function serveInProcess(options: InProcessApiOptions): ReadonlyMap<string
     clock,
     logger,
     timeoutMs: timeoutMaxMs,
-    beforePublishing: async (call) => markPublished(member.directory, member, call),
+    beforePublishing: async (call) => {
+      await member.clusterVersion.raiseIfNew(call);
+      await markPublished(member.directory, member, call);
+    },
     ready: () => clients.caughtUp(),
   });
   publication.start();
