@@ -137,6 +137,11 @@ export class Replica {
     return this.#leadership.handOver(call);
   }
 
+  /** @deprecated Use `changeMembership`. */
+  get membership(): Pick<Membership, 'change' | 'successor' | 'removal'> {
+    return this.#membership;
+  }
+
   /**
    * Changes the membership of the cluster: makes all of `changes`, or none. Any member can do this. Resolves when the
    * new configuration is committed and in force. Rejects with a ReplicaError, whose code says why the change was
