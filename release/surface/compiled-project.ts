@@ -51,7 +51,7 @@ function entryPointsOf(root: string): EntryPoint[] {
   return ['.', ...globSync([...(read('.').workspaces ?? [])], { cwd: root }).sort()].flatMap((directory) => {
     const { name, private: isPrivate, exports = {} } = read(directory);
     return Object.entries(exports).flatMap(([subpath, { 'quorate-source': source, types }]) =>
-      isPrivate === true || subpath === './internal' || source === undefined || types === undefined
+      isPrivate === true || subpath.startsWith('./internal') || source === undefined || types === undefined
         ? []
         : [{ name: name + subpath.slice(1), file: join(root, directory, source) }],
     );

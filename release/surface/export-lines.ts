@@ -13,7 +13,12 @@ export function exportLines(project: CompiledProject): string[] {
       const symbol = each.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(each) : each;
       const path = prefix + each.name;
       assert(!checker.isUnknownSymbol(symbol), `the compiler does not find ${path}: run npm install`);
-      return symbol.flags & SymbolFlags.ValueModule ? exportsOf(symbol, `${path}.`) : [{ path, symbol }];
+      // A namespace may share its name with a constant or a type.
+      const isMore = symbol.flags & (SymbolFlags.Type | SymbolFlags.Value) & ~SymbolFlags.Module;
+      return [
+        ...(isMore ? [{ path, symbol }] : []),
+        ...(symbol.flags & SymbolFlags.Module ? exportsOf(symbol, `${path}.`) : []),
+      ];
     });
   const exports = entryPoints.flatMap(({ name, file }) => {
     const source = program.getSourceFile(file);

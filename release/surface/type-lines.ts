@@ -61,7 +61,7 @@ export class TypeLines {
       // The value of a constant, such as a limit, may change.
       const wide = type.isLiteralType() ? (this.#checker.getBaseTypeOfLiteralType(type) ?? type) : type;
       const isOwn = type.getSymbol() === symbol || this.#constants.has(type);
-      const home = symbol.flags & SymbolFlags.Type ? `${path}.static` : path;
+      const home = symbol.flags & SymbolFlags.Class ? `${path}.static` : path;
       const text = isOwn ? this.#structure(home, wide) : this.#text(home, wide);
       if (home === path || text !== listedBelow) this.#add(home, '', text);
     }
@@ -147,7 +147,9 @@ export class TypeLines {
         .join(' & ');
     }
     if (!type.isObjectType() && !type.isIntersectionType()) {
-      return checker.typeToString(type, undefined, NodeBuilderFlags.NoTruncation).replaceAll('"', "'");
+      const text = checker.typeToString(type, undefined, NodeBuilderFlags.NoTruncation);
+      // A conditional type would spell out all that it chooses from.
+      return text.replace(/\{.*\}/, '…').replaceAll('"', "'");
     }
     const foreign = type.getSymbol() !== undefined && !this.#isOurs(type.getSymbol());
     return (foreign ? this.#foreignOrExported(path, type) : null) ?? this.#members(path, type);
