@@ -101,7 +101,7 @@ describe('a call by JSON', () => {
     assert.equal(status, 200);
   });
 
-  test('may have the default content type of curl and Python, or none', async () => {
+  test('may have any content type, such as the defaults of curl and fetch, or none', async () => {
     await using frontend = await TestFrontend.open();
     const url = `${frontend.url}/v3/kv/range?pretty=1`;
     const postAs = async (type: string): Promise<number> => {
@@ -109,8 +109,8 @@ describe('a call by JSON', () => {
     };
     assert.equal(await postAs('Application/JSON; charset=utf-8'), 200);
     assert.equal(await postAs('application/x-www-form-urlencoded'), 200);
-    assert.equal(await postAs('text/plain;charset=UTF-8'), 415);
-    assert.equal(await postAs('multipart/form-data; boundary=x'), 415);
+    assert.equal(await postAs('text/plain;charset=UTF-8'), 200);
+    assert.equal(await postAs('application/octet-stream'), 200);
     const untyped = httpRequest(url, { method: 'POST' }).end('{"key":"Zm9v"}');
     const [response] = (await once(untyped, 'response')) as [IncomingMessage];
     assert.equal(response.statusCode, 200);

@@ -37,12 +37,6 @@ type JsonMethod = {
   readonly decodeResponse: (bytes: Uint8Array) => ReturnType<typeof jsonText>;
 };
 
-/**
- * Accepted content types: JSON, and the default of `curl --data`. Other types that a web page can send without a
- * preflight request are refused, so a browser always tells the page's origin.
- */
-const contentTypes = /^application\/(json|x-www-form-urlencoded) *(;|$)/i;
-
 /** The path of etcd's gateway, and its path before etcd 3.4. */
 export const prefixes = /^\/v3(beta)?\//;
 
@@ -87,12 +81,6 @@ export class Gateway {
         error: 'Method Not Allowed',
         message: `${path} answers POST only`,
         code: 12,
-      });
-    } else if (!contentTypes.test(request.headers['content-type'] ?? 'application/json')) {
-      answerPlainly(response, 415, {
-        error: 'Unsupported Media Type',
-        message: 'send the request with the header Content-Type: application/json',
-        code: 3,
       });
     } else {
       try {

@@ -31,11 +31,14 @@ test('a web page of another origin cannot change anything', async () => {
       'content-type': 'application/json',
     },
     { 'sec-fetch-site': 'cross-site' },
-    { 'content-type': 'text/plain' },
+    { 'sec-fetch-site': 'same-site', 'content-type': 'text/plain' },
+    // Forms in old browsers, with and without a referrer.
+    { 'content-type': 'text/plain', referer: 'https://evil.example/' },
+    { 'content-type': 'text/plain', 'user-agent': 'Mozilla/5.0 Firefox/60.0', accept: 'text/html,*/*;q=0.8' },
   ];
   for (const headers of pages) {
     const { status } = await send(frontend, { headers });
-    assert.ok(status === 403 || status === 415, `${JSON.stringify(headers)}: ${status}`);
+    assert.equal(status, 403, JSON.stringify(headers));
   }
   assert.equal(frontend.member.proposals.length, 0);
   const asked = await send(frontend, { method: 'OPTIONS', headers: { origin: 'https://evil.example' } });

@@ -1,4 +1,4 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import { type Answer, json } from './answer.ts';
 
@@ -72,7 +72,18 @@ function originOf({ headers }: IncomingMessage): string | null {
   if (headers.origin !== undefined) return headers.origin;
   // Reports that a browser sends on its own may have no origin.
   const site = headers['sec-fetch-site'];
-  return site === undefined || site === 'none' ? null : 'null';
+  if (site === undefined) return isFormOfOldBrowser(headers) ? 'null' : null;
+  return site === 'none' ? null : 'null';
+}
+
+/**
+ * Browsers before 2020 may submit a form without an origin, and a form of the type `text/plain` can spell JSON. They
+ * name the page as the referrer, and even if the page forbids that, they ask for a page in return.
+ */
+function isFormOfOldBrowser(headers: IncomingHttpHeaders): boolean {
+  const { 'content-type': type = '', 'user-agent': agent = '', accept = '', referer } = headers;
+  if (!type.toLowerCase().startsWith('text/plain')) return false;
+  return referer !== undefined || (agent.startsWith('Mozilla/') && accept.includes('text/html'));
 }
 
 /** Removes port and brackets: `[::1]:2379` is `::1`. */
