@@ -21,9 +21,9 @@ spec:
               value: https://0.0.0.0:2380
             - name: QUORATE_INITIAL_ADVERTISE_PEER_URLS
               value: https://$(POD_NAME).quorate:2380
-            # For the port of metrics and probes only: they tell nothing of keys and users.
+            # The port of metrics and probes needs no TLS: they tell nothing of keys and users.
             - name: QUORATE_ALLOW_PLAINTEXT
-              value: "true"
+              value: "false"
             - name: QUORATE_INITIAL_CLUSTER
               value: quorate-0=https://quorate-0.quorate:2380,quorate-1=https://quorate-1.quorate:2380,quorate-2=https://quorate-2.quorate:2380
             - name: QUORATE_ENDPOINTS

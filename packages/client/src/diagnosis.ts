@@ -15,6 +15,8 @@ export type MemberDiagnosis = {
     readonly problem: string | null;
   };
   readonly peers: readonly PeerDiagnosis[];
+  /** The URLs at which other hosts reach the member without TLS. */
+  readonly plaintextUrls: readonly string[];
 };
 
 export type PeerDiagnosis = {
@@ -28,7 +30,7 @@ export type PeerDiagnosis = {
 };
 
 export function toMemberDiagnosis(response: diagnostics.DiagnoseResponse): MemberDiagnosis {
-  const { memberId, version, disk, peers } = response;
+  const { memberId, version, disk, peers, plaintextUrls } = response;
   return {
     memberId,
     version,
@@ -46,5 +48,6 @@ export function toMemberDiagnosis(response: diagnostics.DiagnoseResponse): Membe
       clockOffsetMs: peer.clockOffsetUs / 1000,
       version: peer.version,
     })),
+    plaintextUrls,
   };
 }

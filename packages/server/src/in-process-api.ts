@@ -64,7 +64,13 @@ export function serveInProcess(options: InProcessApiOptions): ReadonlyMap<string
     },
     diagnosis: {
       version,
-      make: async () => ({ memberId: member.status().memberId, version, disk: undefined, peers: [] }),
+      make: async () => ({
+        memberId: member.status().memberId,
+        version,
+        disk: undefined,
+        peers: [],
+        plaintextUrls: [],
+      }),
     },
     reports: {
       make: async () => {

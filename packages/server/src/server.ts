@@ -8,7 +8,7 @@ import { openTokens } from './authentication/open-tokens.ts';
 import { PasswordHashes } from './authentication/password-hash.ts';
 import { BackupSchedule } from './backup/backup-schedule.ts';
 import { ClientInterface, type ClientInterfaceOptions, clientConnectionsMax } from './client-interface.ts';
-import { isExposed, isLocal, networkUrls, parseUrl } from './configuration/network-address.ts';
+import { isLocal, networkUrls, parseUrl } from './configuration/network-address.ts';
 import type { ServerConfiguration } from './configuration/server-configuration.ts';
 import { type MemberHost, openConfiguredMember } from './configured-member.ts';
 import { Diagnosis } from './diagnosis/diagnosis.ts';
@@ -259,7 +259,8 @@ function serveClients(
     status: () => replica.status(),
   });
   parts.defer(() => course.stop());
-  const own = new OwnState({ member: replica, course, version, space, security });
+  const { plaintextUrls = [] } = configuration;
+  const own = new OwnState({ member: replica, course, version, space, security, plaintextUrls });
   replica.reportFrom(own);
   const clients = new ClientInterface({
     member: replica,
@@ -279,7 +280,7 @@ function serveClients(
     webAccess: { allowedOrigins: configuration.cors, allowedHosts: configuration.hostWhitelist },
     memcachedPrefix: configuration.memcachedPrefix,
     ...identity,
-    diagnosis: new Diagnosis({ member: replica, version, fileSystem, dataDirectory }),
+    diagnosis: new Diagnosis({ member: replica, version, fileSystem, dataDirectory, plaintextUrls }),
     reports: new ClusterReports({ member: replica, own }),
     console: configuration.console ? new ConsolePages() : null,
   });
@@ -379,16 +380,21 @@ function announce(
     { clientUrls: clientListener.urls, peerUrls: peerListener.urls },
     `listening for clients on ${places(clientListener)} and for members on ${places(peerListener)}`,
   );
-  const { clientSecurity, peerSecurity } = configuration;
+  const { clientSecurity, peerSecurity, plaintextUrls = [] } = configuration;
+  for (const url of plaintextUrls) {
+    const remedy = 'make certificates with "quorate certs create", unless you trust the network completely';
+    logger.warn(
+      { url },
+      `INSECURE: ${url} has no TLS: anyone on the network can read and change everything; ${remedy}`,
+    );
+  }
   const demands = [
     { urls: clientListener.urls, security: clientSecurity, option: 'trusted-ca-file' },
     { urls: peerListener.urls, security: peerSecurity, option: 'peer-trusted-ca-file' },
   ];
   for (const { urls, security, option } of demands) {
     for (const url of urls.filter((each) => !isLocal(parseUrl(each)))) {
-      if (isExposed(parseUrl(url))) {
-        logger.warn({ url }, `${url} has no TLS: anyone on the network can read and change everything`);
-      } else if (security?.authorities === null) {
+      if (parseUrl(url).isSecure && security?.authorities === null) {
         const remedy = `state ${option} to admit only those with a certificate`;
         logger.warn({ url }, `${url} demands no certificates: anyone who reaches it may connect; ${remedy}`);
       }

@@ -28,6 +28,7 @@ function diagnosisOf(changes: Partial<MemberDiagnosis> = {}): MemberDiagnosis {
       problem: null,
     },
     peers: [{ memberId: 2n, problem: null, roundTripMs: 1, clockOffsetMs: 3, version: '0.1.0' }],
+    plaintextUrls: [],
     ...changes,
   };
 }
@@ -110,6 +111,7 @@ test('the member checks cover space, disk, peers and clock', () => {
   assert.ok(peer !== undefined);
   const cases: [Partial<ExaminedMember>, string[]][] = [
     [down, ['reachable failure']],
+    [{ diagnosis: diagnosisOf({ plaintextUrls: ['http://0.0.0.0:2379'] }) }, ['tls warning']],
     [{ diagnosis: null, problem: 'unimplemented' }, ['diagnosis warning']],
     [{ status: statusOf(1, { databaseInUseBytes: 1.7 * gib }) }, ['quota warning']],
     [{ status: statusOf(1, { databaseInUseBytes: 2 * gib }) }, ['quota failure']],

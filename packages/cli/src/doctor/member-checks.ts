@@ -32,7 +32,16 @@ export function checkMember(
     ...checkDisk(name, diagnosis.disk),
     ...checkPeers(name, diagnosis, nameOf),
     checkClock(name, diagnosis, nameOf),
+    ...checkPlaintext(name, diagnosis),
   ];
+}
+
+function checkPlaintext(name: string, { plaintextUrls }: MemberDiagnosis): readonly Finding[] {
+  if (plaintextUrls.length === 0) return [];
+  const text = `no TLS at ${plaintextUrls.join(', ')}: anyone on the network can read and change everything`;
+  const advice =
+    'Make certificates with "quorate certs create" and use https:// URLs, unless you trust the network completely.';
+  return [finding('warning', 'tls', name, text, advice)];
 }
 
 function checkSpace(name: string, { databaseInUseBytes, quotaBytes }: MemberStatus): Finding {

@@ -33,6 +33,12 @@ export function configure(options: OpenMemberOptions): ServerConfiguration {
     for (const warning of [...warnings.map((each) => words.text(each)), ...ignoredParts(options, own)]) {
       warnOnce(warning);
     }
+    // By default nobody reads the member's log, which has this warning too.
+    for (const url of settings['allow-plaintext'] === undefined ? (configuration.plaintextUrls ?? []) : []) {
+      warnOnce(
+        `${url} has no TLS: anyone on the network can read and change everything; use certificates, or set settings['allow-plaintext'] to true if you trust the network`,
+      );
+    }
     return {
       ...configuration,
       ...(listenClientUrls.length === 0 ? { listenClientUrls: [] } : {}),

@@ -16,8 +16,8 @@ export type OpenMemberOptions = {
    * The `host:port` of every member of the cluster, by name, including this member, which listens there. Without it,
    * the member is alone and does not listen: a durable store for this process, which can later become a cluster.
    *
-   * The members talk by TLS if `settings` has `peer-cert-file` or `peer-auto-tls`. Otherwise other hosts than this one
-   * need `allow-plaintext` there.
+   * The members talk by TLS if `settings` has `peer-cert-file` or `peer-auto-tls`. Otherwise an address that other
+   * hosts can reach gives a process warning, unless `settings` has `allow-plaintext`.
    */
   readonly members?: Readonly<Record<string, string>>;
   /** True if this member was added to a running cluster by `client.addMember`. Harmless at later starts. Default false. */

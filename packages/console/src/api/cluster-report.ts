@@ -40,6 +40,8 @@ export type MemberState = {
   readonly memoryBytes: number;
   /** When the first certificate expires. Null without certificates. */
   readonly certificatesUntilMs: number | null;
+  /** The URLs at which other hosts reach the member without TLS. */
+  readonly plaintextUrls: readonly string[];
   readonly samples: readonly Sample[];
 };
 
@@ -86,7 +88,7 @@ type JsonState = Json<
   | 'disk_total_bytes'
   | 'memory_bytes'
   | 'certificates_until_ms'
-> & { readonly samples?: readonly JsonSample[] };
+> & { readonly samples?: readonly JsonSample[]; readonly plaintext_urls?: readonly string[] };
 type JsonSample = Json<'end_ms' | 'term' | 'leader', 'length_ms' | 'changes'> & {
   readonly writes?: JsonDurations;
   readonly reads?: JsonDurations;
@@ -139,6 +141,7 @@ function stateOf(json: JsonState): MemberState {
     memoryBytes: numberOf(json.memory_bytes),
     certificatesUntilMs:
       json.certificates_until_ms === undefined ? null : numberOf(json.certificates_until_ms),
+    plaintextUrls: json.plaintext_urls ?? [],
     samples: (json.samples ?? []).map(sampleOf),
   };
 }

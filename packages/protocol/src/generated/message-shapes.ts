@@ -480,6 +480,7 @@ export const messageShapes: MessageShapes = {
     {"name":"memory_bytes","property":"memoryBytes","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
     {"name":"samples","property":"samples","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.Sample"},
     {"name":"certificates_until_ms","property":"certificatesUntilMs","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"plaintext_urls","property":"plaintextUrls","isRepeated":true,"oneof":null,"type":"string"},
   ],
   "quorate.v1.Sample": [
     {"name":"end_ms","property":"endMs","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},

@@ -172,9 +172,9 @@ const badInput: readonly [string, Given, string][] = [
     'listen-peer-urls has https://127.0.0.1:2380; state peer-cert-file and peer-key-file as well',
   ],
   [
-    'a URL without TLS that other hosts reach',
-    { flags: ['--listen-client-urls=http://10.0.0.1:2379'] },
-    'listen-client-urls has http://10.0.0.1:2379, where everyone on the network could read and change what is sent; use https:// with cert-file and key-file, or state allow-plaintext if you trust the network',
+    'a URL without TLS that other hosts reach, where that is forbidden',
+    { flags: ['--listen-client-urls=http://10.0.0.1:2379', '--allow-plaintext=false'] },
+    'listen-client-urls has http://10.0.0.1:2379, where everyone on the network could read and change what is sent, although allow-plaintext is false; use https:// with cert-file and key-file, or set allow-plaintext to true if you trust the network',
   ],
   [
     'a certificate without its key',

@@ -10,7 +10,9 @@ import { ownPeerUrl } from './own-peer-url.ts';
 import type { tlsOptions } from './tls-options.ts';
 import {
   clientSide,
+  exposedUrls,
   peerSide,
+  plaintextRefusal,
   type TlsParameters,
   tlsParameters,
   type TransportSecurity,
@@ -44,6 +46,8 @@ export type ServerConfiguration = Required<
   readonly peerSkipClientSanVerification: boolean;
   /** Whether other hosts may be reached without TLS. */
   readonly allowPlaintext: boolean;
+  /** The URLs at which other hosts reach the member's data without TLS. Default: none. */
+  readonly plaintextUrls?: readonly string[];
   /** Null: no backups are made. */
   readonly backupDir: string | null;
   /** Null: there is no audit log. */
@@ -157,7 +161,8 @@ function completeSecurity(
     clientCertAuth: stated.clientCertAuth ?? options.clientCertAuth.default,
     peerSkipClientSanVerification:
       stated.peerSkipClientSanVerification ?? options.peerSkipClientSanVerification.default,
-    allowPlaintext: stated.allowPlaintext ?? options.allowPlaintext.default,
+    allowPlaintext: plaintextRefusal(stated) === null,
+    plaintextUrls: exposedUrls({ ...clientUrls, listenPeerUrls }).map(([, url]) => url),
   };
 }
 

@@ -11,10 +11,11 @@ export const tlsOptions = {
   allowPlaintext: option({
     name: 'allow-plaintext',
     type: trueOrFalse,
-    default: false,
-    summary: 'Allows `http://` URLs that other hosts can reach.',
+    default: true,
+    summary:
+      'Allows `http://` URLs that other hosts can reach, with a warning. With TLS or token options, the default is `false`.',
     reason:
-      'Anyone on the way can then read and change everything. Use it only in a network that you trust completely.',
+      'Anyone on the way can then read and change everything, so use it only in a network that you trust completely. Set it to `false` to make sure that the member never starts like that.',
   }),
   certFile: derivedOption({
     name: 'cert-file',

@@ -76,12 +76,23 @@ export const peerSide: Side = {
   allowedNames: 'peerCertAllowedCn',
 };
 
+/** Versions and cipher suites are not among them: etcd's sample file, which has no TLS, states those. */
+const protectingOptions: readonly OptionKey[] = [
+  ...[clientSide, peerSide].flatMap((side) =>
+    Object.values(side)
+      .flat()
+      .filter((option) => option !== null),
+  ),
+  'authToken',
+  'authTokenTtl',
+];
+
 /** URLs by the options that have them. */
 export type StatedUrls = { readonly [Key in UrlKey]?: readonly string[] };
 
 /**
  * How connections at these URLs are secured. Null if the member has no certificate for them. Adds a problem if a
- * certificate is missing, or if somebody on the network could read what is sent to one of the URLs.
+ * certificate is missing, or if one of the URLs has no TLS although it must: see `plaintextRefusal`.
  */
 export function transportSecurity(
   side: Side,
@@ -100,15 +111,13 @@ export function transportSecurity(
     const [option, url] = secure;
     report(`${nameOf(option)} has ${url}; state ${nameOf(certificate)} and ${nameOf(key)} as well`);
   }
-  // Metrics are for those who have no access to the data.
-  const [exposed] = everyUrl(urls).filter(
-    ([option, url]) => option !== 'listenMetricsUrls' && isExposed(parseUrl(url)),
-  );
-  if (exposed !== undefined && stated.allowPlaintext !== true) {
+  const [exposed] = exposedUrls(urls);
+  const refusal = plaintextRefusal(stated);
+  if (exposed !== undefined && refusal !== null) {
     const [option, url] = exposed;
     const scheme = option === 'memcachedUrl' ? 'memcacheds' : 'https';
     report(
-      `${nameOf(option)} has ${url}, where everyone on the network could read and change what is sent; use ${scheme}:// with ${nameOf(certificate)} and ${nameOf(key)}, or state ${nameOf('allowPlaintext')} if you trust the network`,
+      `${nameOf(option)} has ${url}, where everyone on the network could read and change what is sent, although ${refusal}; use ${scheme}:// with ${nameOf(certificate)} and ${nameOf(key)}, or set ${nameOf('allowPlaintext')} to true if you trust the network`,
     );
   }
   const authorities = stated[side.authorities] ?? null;
@@ -133,6 +142,23 @@ export function transportSecurity(
     allowedHosts: stated[side.allowedHosts] ?? options[side.allowedHosts].default,
     allowedNames: stated[side.allowedNames] ?? null,
   };
+}
+
+/**
+ * Why the member must not talk to other hosts without TLS. Null if it may. Whoever states certificates or tokens expects
+ * protection, so an `http://` URL beside them is probably a mistake.
+ */
+export function plaintextRefusal(stated: StatedOptions): string | null {
+  if (stated.allowPlaintext !== undefined) {
+    return stated.allowPlaintext ? null : `${nameOf('allowPlaintext')} is false`;
+  }
+  const found = protectingOptions.find((option) => !isUnset(stated[option]));
+  return found === undefined ? null : `${nameOf(found)} is set`;
+}
+
+/** The URLs without TLS that other hosts can reach, with their options. Metrics are for those without access to the data. */
+export function exposedUrls(urls: StatedUrls): readonly (readonly [UrlKey, string])[] {
+  return everyUrl(urls).filter(([option, url]) => option !== 'listenMetricsUrls' && isExposed(parseUrl(url)));
 }
 
 /** The stated options that demand something of the certificate of a caller. */

@@ -9,6 +9,8 @@ export type DiagnosisOptions = {
   readonly version: string;
   readonly fileSystem: FileSystem;
   readonly dataDirectory: string;
+  /** The URLs at which other hosts reach the member without TLS. */
+  readonly plaintextUrls: readonly string[];
 };
 
 /** The time that a peer has to answer a ping, in milliseconds. */
@@ -44,7 +46,8 @@ export class Diagnosis {
     const { memberId, configuration } = member.status();
     const others = configuration.addresses.map(({ id }) => id).filter((id) => id !== memberId);
     const peers = await Promise.all(others.map((id) => this.#ping(id)));
-    return { memberId, version, disk: await probeDisk(fileSystem, dataDirectory), peers };
+    const disk = await probeDisk(fileSystem, dataDirectory);
+    return { memberId, version, disk, peers, plaintextUrls: [...this.#options.plaintextUrls] };
   }
 
   async #ping(id: MemberId): Promise<diagnostics.Peer> {

@@ -41,7 +41,7 @@ export class PlainLinks implements PeerLinks {
     if (address.isSecure) return failed(`${url} needs TLS; state peer-cert-file and peer-key-file`);
     if (isExposed(address) && !this.#allowsExposed) {
       return failed(
-        `everyone on the network could read what is sent to ${url}; state allow-plaintext to allow it`,
+        `everyone on the network could read what is sent to ${url}; set allow-plaintext to true to allow it`,
       );
     }
     return connect(address);

@@ -16,6 +16,8 @@ export type OwnStateOptions = {
   readonly space: () => Space | null;
   /** When the member's certificates expire. */
   readonly security: { readonly expiries: () => readonly Expiry[] };
+  /** The URLs at which other hosts reach the member without TLS. */
+  readonly plaintextUrls: readonly string[];
 };
 
 /** What this member says about itself, to its own clients and to its peers. */
@@ -50,6 +52,7 @@ export class OwnState implements ReportSource {
       memoryBytes: process.memoryUsage.rss(),
       samples: [...course.latest(samples)],
       certificatesUntilMs: expiries.length === 0 ? 0 : Math.min(...expiries),
+      plaintextUrls: [...this.#options.plaintextUrls],
     };
   }
 }

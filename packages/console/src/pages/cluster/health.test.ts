@@ -79,3 +79,11 @@ test('remarks say what deserves attention, and what to do', () => {
     'warning: The cluster has 4 voters, which survive no more failures than 3.',
   ]);
 });
+
+test('a remark names the URLs that other hosts reach without TLS', () => {
+  const exposed = memberOf(2, { state: stateOf({ plaintextUrls: ['http://0.0.0.0:2379'] }) });
+  assert.deepEqual(
+    remarksOn(reportOf(memberOf(1), exposed, memberOf(3)), 0).map(({ text }) => text),
+    ['Anyone on the network can read and change everything: there is no TLS on m2 (http://0.0.0.0:2379).'],
+  );
+});

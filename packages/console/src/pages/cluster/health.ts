@@ -160,6 +160,18 @@ function remarksOnAll(members: readonly MemberReport[]): readonly Remark[] {
       advice: 'Complete the upgrade: restart them one by one with the newest release, and the leader last.',
     });
   }
+  const exposed = states.filter(({ state }) => state.plaintextUrls.length > 0);
+  if (exposed.length > 0) {
+    const places = exposed.map(
+      ({ member, state }) => `${nameOf(member)} (${state.plaintextUrls.join(', ')})`,
+    );
+    remarks.push({
+      level: 'warning',
+      text: `Anyone on the network can read and change everything: there is no TLS on ${listed(places)}.`,
+      advice:
+        'Make certificates with "quorate certs create" and use https:// URLs, unless you trust the network completely.',
+    });
+  }
   const { voters } = quorumOf(members);
   if (voters > 2 && voters % 2 === 0) {
     remarks.push({

@@ -15,7 +15,13 @@ export function stateOf(changes: Partial<MemberState> = {}): MemberState {
   return {
     ...{ version: '0.1.0', uptimeMs: 60_000, leader: '1', term: 7, commitIndex: 100, appliedIndex: 100 },
     ...{ revision: 50, sizeBytes: gib, sizeInUseBytes: gib, sizeMaxBytes: 2 * gib, memoryBytes: gib },
-    ...{ diskFreeBytes: 50 * gib, diskTotalBytes: 100 * gib, certificatesUntilMs: null, samples: [] },
+    ...{
+      diskFreeBytes: 50 * gib,
+      diskTotalBytes: 100 * gib,
+      certificatesUntilMs: null,
+      plaintextUrls: [],
+      samples: [],
+    },
     ...changes,
   };
 }

@@ -204,6 +204,8 @@ export type MemberState = {
   samples: Sample[];
   /** When the first of the member's certificates expires, in milliseconds since 1970. 0 without certificates. */
   certificatesUntilMs: number;
+  /** The URLs at which other hosts reach the member without TLS. */
+  plaintextUrls: string[];
 };
 
 export const MemberState: MessageCodec<MemberState> = {
@@ -223,12 +225,13 @@ export const MemberState: MessageCodec<MemberState> = {
     if (message.memoryBytes !== 0) writer.uint32(104).uint64(message.memoryBytes);
     for (const each of message.samples) Sample.encode(each, writer.uint32(114).fork()).join();
     if (message.certificatesUntilMs !== 0) writer.uint32(120).uint64(message.certificatesUntilMs);
+    for (const each of message.plaintextUrls) writer.uint32(130).string(each);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0 };
+    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [] };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -277,6 +280,9 @@ export const MemberState: MessageCodec<MemberState> = {
         case 120:
           message.certificatesUntilMs = reader.uint64Number();
           break;
+        case 130:
+          message.plaintextUrls.push(reader.string());
+          break;
         default:
           reader.skip(tag);
       }
@@ -301,6 +307,7 @@ export const MemberState: MessageCodec<MemberState> = {
       memoryBytes: base.memoryBytes ?? 0,
       samples: base.samples?.map(Sample.create) ?? [],
       certificatesUntilMs: base.certificatesUntilMs ?? 0,
+      plaintextUrls: base.plaintextUrls?.slice() ?? [],
     };
   },
   fromPartial: (base) => MemberState.create(base),

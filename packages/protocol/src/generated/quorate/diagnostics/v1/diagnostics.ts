@@ -101,6 +101,8 @@ export type DiagnoseResponse = {
   version: string;
   disk: Disk | undefined;
   peers: Peer[];
+  /** The URLs at which other hosts reach the member without TLS. */
+  plaintextUrls: string[];
 };
 
 export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
@@ -109,12 +111,13 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
     if (message.version !== '') writer.uint32(18).string(message.version);
     if (message.disk !== undefined) Disk.encode(message.disk, writer.uint32(26).fork()).join();
     for (const each of message.peers) Peer.encode(each, writer.uint32(34).fork()).join();
+    for (const each of message.plaintextUrls) writer.uint32(42).string(each);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DiagnoseResponse = { memberId: 0n, version: '', disk: undefined, peers: [] };
+    const message: DiagnoseResponse = { memberId: 0n, version: '', disk: undefined, peers: [], plaintextUrls: [] };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -130,6 +133,9 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
         case 34:
           message.peers.push(Peer.decode(reader, reader.uint32()));
           break;
+        case 42:
+          message.plaintextUrls.push(reader.string());
+          break;
         default:
           reader.skip(tag);
       }
@@ -143,6 +149,7 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
       version: base.version ?? '',
       disk: ifPresent(base.disk, Disk.create),
       peers: base.peers?.map(Peer.create) ?? [],
+      plaintextUrls: base.plaintextUrls?.slice() ?? [],
     };
   },
   fromPartial: (base) => DiagnoseResponse.create(base),
