@@ -1,4 +1,7 @@
-import type { GetVersionsResponse } from '@quorate/protocol';
+import { diagnosticsService, type GetVersionsResponse } from '@quorate/protocol';
+import type { Caller, CallOptions } from './caller.ts';
+import type { Route } from './endpoint-set.ts';
+import { QuorateError } from './quorate-error.ts';
 
 /** The cluster version, and what the members understand. docs/upgrades.md lists the versions with their releases. */
 export type ClusterVersion = {
@@ -20,6 +23,18 @@ export type MemberVersion = {
   /** True if it has the option `hold-cluster-version`. */
   readonly isHolding: boolean;
 };
+
+/** The release of Quorate at an endpoint. Null for another server. */
+export async function readRelease(caller: Caller, to: Route, options: CallOptions): Promise<string | null> {
+  const method = diagnosticsService.methods.release;
+  try {
+    return (await caller.call({ method, request: {}, kind: 'read', to }, options)).version;
+  } catch (error) {
+    if (!(error instanceof QuorateError) || error.code !== 'unimplemented') throw error;
+    // The first release lacks the method, and says so in other words than etcd.
+    return error.message === `there is no method ${method.path}` ? '0.1.0' : null;
+  }
+}
 
 export function toClusterVersion({ clusterVersion, members, delayMs }: GetVersionsResponse): ClusterVersion {
   return {

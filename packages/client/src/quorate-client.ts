@@ -3,7 +3,6 @@ import {
   AlarmType,
   clusterService,
   diagnosticsService,
-  expiringService,
   health as healthProtocol,
   healthService,
   kvService,
@@ -27,14 +26,15 @@ import {
   toMembers,
   toMemberStatus,
 } from './cluster.ts';
-import { type ClusterVersion, toClusterVersion } from './cluster-version.ts';
+import { type ClusterVersion, readRelease, toClusterVersion } from './cluster-version.ts';
 import { type MemberDiagnosis, toMemberDiagnosis } from './diagnosis.ts';
 import { parseEndpoint } from './endpoint.ts';
 import type { Route } from './endpoint-set.ts';
+import { putExpiring } from './expiring-put.ts';
 import { checkRangeCall, type KeyRange, toKeyRange } from './key-range.ts';
 import { type Leader, Leadership, observeLeaders, toLeader } from './election.ts';
 import { Jobs } from './jobs.ts';
-import { KeyValue } from './key-value.ts';
+import type { KeyValue } from './key-value.ts';
 import { Lease, type LeaseOptions, type LeaseStatus, renewLease, toLeaseRequest } from './lease.ts';
 import { Lock } from './lock.ts';
 import { getMany, type ManyOptions, putMany, type PutManyOptions } from './many.ts';
@@ -129,7 +129,8 @@ export class QuorateClient implements AsyncDisposable {
     // Not async: see `Caller.callFor`.
     try {
       optionsOf.put.check('put', options, arguments[3]);
-      if (options.ttlSeconds !== undefined) return this.#putExpiring(key, value, options.ttlSeconds, options);
+      if (options.ttlSeconds !== undefined)
+        return putExpiring(this.#caller, key, value, options.ttlSeconds, options);
       return this.#caller.put(toPutRequest(key, value, options), options);
     } catch (error) {
       return rejected(error);
@@ -333,16 +334,7 @@ export class QuorateClient implements AsyncDisposable {
   /** The release of Quorate that the member at `endpoint` runs. Null for another server, such as etcd. */
   async release(endpoint: string, options: CallOptions = {}): Promise<string | null> {
     callOptions.check('release', options, arguments[2]);
-    const method = diagnosticsService.methods.release;
-    const to = this.#route(endpoint);
-    try {
-      const { version } = await this.#caller.call({ method, request: {}, kind: 'read', to }, options);
-      return version;
-    } catch (error) {
-      if (!(error instanceof QuorateError) || error.code !== 'unimplemented') throw error;
-      // The first release lacks the method, and says so in other words than etcd.
-      return error.message === `there is no method ${method.path}` ? '0.1.0' : null;
-    }
+    return readRelease(this.#caller, this.#route(endpoint), options);
   }
 
   /**
@@ -578,24 +570,6 @@ export class QuorateClient implements AsyncDisposable {
       options,
       toDeleteResult,
     );
-  }
-
-  async #putExpiring(
-    key: Bytes,
-    value: Bytes,
-    ttlSeconds: number,
-    options: PutOptions & CallOptions,
-  ): Promise<PutResult> {
-    if (options.lease !== undefined || options.keepLease === true) {
-      throw new QuorateError('invalid-argument', 'ttlSeconds cannot be combined with lease or keepLease');
-    }
-    const { ID: lease, TTL: ttl } = toLeaseRequest({ ttlSeconds });
-    const { key: keyBytes, value: valueBytes, prevKv } = toPutRequest(key, value, options);
-    const request = { key: keyBytes, value: valueBytes, prevKv, lease, ttl };
-    const method = expiringService.methods.put;
-    const answer = await this.#caller.call({ method, request, kind: 'session-write', to: 'leader' }, options);
-    const previous = answer.prevKv === undefined ? null : new KeyValue(answer.prevKv);
-    return { revision: answer.header?.revision ?? 0, previous, lease: answer.lease };
   }
 
   #commit(operations: readonly Operation[], options: CallOptions): Promise<TransactionResult> {
