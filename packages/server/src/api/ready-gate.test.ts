@@ -8,6 +8,7 @@ import {
   type StatusResponse,
   WatchCreateRequest,
   WatchRequest,
+  versionsService,
   watchService,
 } from '@quorate/protocol';
 import { ManualClock } from '@quorate/replica/testing';
@@ -124,12 +125,15 @@ for (const kind of ['starts', 'joins'] as const) {
   test(`a member that ${kind} answers health, diagnosis and Quorate's client at once`, async () => {
     await using api = await setUp(kind);
     const health = follow(api.call(healthService.methods.check.path, { service: '' }, incoming({}, null)));
-    const calls = [health, api.status(own), api.status({}), api.watch({ ...own, ...hasleader })];
+    const versions = follow(
+      api.call(versionsService.methods.get.path, { linearizable: false }, incoming({}, null)),
+    );
+    const calls = [health, versions, api.status(own), api.status({}), api.watch({ ...own, ...hasleader })];
     await api.clock.advance(1);
     const learner = 'failed-precondition: etcdserver: rpc not supported for learner';
     assert.deepEqual(
       states(...calls),
-      kind === 'starts' ? ['ok', 'ok', 'ok', noLeader] : ['ok', 'ok', 'waits', learner],
+      kind === 'starts' ? ['ok', 'ok', 'ok', 'ok', noLeader] : ['ok', 'ok', 'ok', 'waits', learner],
     );
   });
 }

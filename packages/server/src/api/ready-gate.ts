@@ -4,6 +4,7 @@ import {
   healthService,
   maintenanceService,
   reportsService,
+  versionsService,
   watchService,
 } from '@quorate/protocol';
 import { isVoter } from '@quorate/raft';
@@ -43,11 +44,12 @@ const isolationCheckMs = 250;
 const electionWaitsMax = 10;
 
 /** These tell why a member is not ready. */
-const diagnoses: ReadonlySet<string> = new Set(
-  [healthService, diagnosticsService, reportsService].flatMap(({ methods }) =>
+const diagnoses: ReadonlySet<string> = new Set([
+  versionsService.methods.get.path,
+  ...[healthService, diagnosticsService, reportsService].flatMap(({ methods }) =>
     Object.values(methods).map(({ path }: { readonly path: string }) => path),
   ),
-);
+]);
 /** etcd's tools for diagnosis. A voter that looks for a leader answers them, and says in its status that it has none. */
 const inquiries: ReadonlySet<string> = new Set([
   maintenanceService.methods.status.path,
