@@ -1,112 +1,146 @@
+// Opens what earlier releases have written: see tests/fixtures/main.ts.
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
-import path from 'node:path';
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { gunzipSync } from 'node:zlib';
 import { QuorateClient } from '@quorate/client';
-import { eventually, rejectsWithCode } from './harness/eventually.ts';
-import { freePorts } from './harness/free-ports.ts';
-import { MemberProcess } from './harness/member-process.ts';
+import { formatVersionMax } from '@quorate/storage';
+import { type EmbeddedMember, openMember, type OpenMemberOptions, restoreMember } from 'quorate';
+import {
+  alice,
+  describeEntry,
+  engines,
+  type Expected,
+  post,
+  putInSession,
+  readContent,
+  root,
+  unorderedKey,
+  unpack,
+} from '../fixtures/fixture.ts';
+import { rejectsWithCode } from './harness/eventually.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { requestTimeoutMs } from './harness/test-cluster.ts';
 
-/**
- * Data directories from the last release with format version 1, one for each engine, with compressed files. They have
- * puts, deletions, transactions and two compactions. The member with sqlite was killed, the others were stopped.
- */
-const fixtures = path.join(import.meta.dirname, '../fixtures/data-directory-1');
+const fixtures = join(import.meta.dirname, '../fixtures');
+const names = (await readdir(fixtures)).filter((name) => name.startsWith('data-directory-'));
+const formatOf = (name: string): number => Number(name.split('-')[2]);
 
-/** The content of each directory. Keys and values are latin1 text. */
-type Expected = {
-  readonly revision: number;
-  readonly compactedRevision: number;
-  /** Key, value, creation revision, last revision and version. */
-  readonly keys: readonly (readonly [string, string, number, number, number])[];
-};
+/** A member in this process, because a process for each directory would cost too much. */
+async function open(options: OpenMemberOptions): Promise<EmbeddedMember> {
+  const member = await openMember({ ...options, listenClientUrls: ['http://127.0.0.1:0'] });
+  await member.ready;
+  return member;
+}
 
-async function unpack(from: string, to: string): Promise<void> {
-  await mkdir(to, { recursive: true });
-  for (const entry of await readdir(from, { withFileTypes: true })) {
-    const source = path.join(from, entry.name);
-    const target = path.join(to, entry.name);
-    if (entry.isDirectory()) await unpack(source, target);
-    else await writeFile(target.replace(/\.gz$/, ''), gunzipSync(await readFile(source)));
+function connect({ clientUrls }: EmbeddedMember, user?: typeof root): QuorateClient {
+  return new QuorateClient({ endpoints: clientUrls, timeoutMs: requestTimeoutMs, ...(user && { user }) });
+}
+
+async function readJson(file: string) {
+  return JSON.parse(await readFile(file, 'utf8'));
+}
+
+test('each format version has a fixture', () => {
+  for (let format = 1; format <= formatVersionMax; format += 1) {
+    assert(
+      names.map(formatOf).includes(format),
+      `format ${format} has none: run "npm run fixtures -- COMMIT"`,
+    );
   }
-}
+});
 
-/** The member of the directories. */
-async function memberOn(directory: string, engine: string): Promise<MemberProcess> {
-  const [clientPort = 0, peerPort = 0] = await freePorts(2);
-  const dataDirectory = path.join(directory, 'data');
-  await unpack(path.join(fixtures, engine), dataDirectory);
-  const args = [
-    ['name', 'alpha'],
-    ['data-dir', dataDirectory],
-    ['engine', engine],
-    ['listen-client-urls', `http://127.0.0.1:${clientPort}`],
-    ['listen-peer-urls', `http://127.0.0.1:${peerPort}`],
-    ['initial-advertise-peer-urls', 'http://127.0.0.1:2380'],
-    ['initial-cluster', 'alpha=http://127.0.0.1:2380'],
-  ].map(([flag, value]) => `--${flag}=${value}`);
-  const logFile = path.join(directory, 'member.log');
-  return new MemberProcess({
-    name: 'alpha',
-    scheme: 'http',
-    clientPort,
-    peerPort,
-    dataDirectory,
-    logFile,
-    args,
-  });
-}
-
-async function keysOf(client: QuorateClient): Promise<Expected['keys']> {
-  const keys: Expected['keys'][number][] = [];
-  for await (const { key, value, createRevision, modRevision, version } of client.range({ prefix: '' })) {
-    const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
-    keys.push([text(key), text(value), createRevision, modRevision, version]);
-  }
-  return keys;
-}
-
-async function serves(client: QuorateClient): Promise<void> {
-  await eventually('the member serves', () => client.get('bytes'));
-}
-
-describe('a data directory of the previous format', async () => {
-  const expected = JSON.parse(await readFile(path.join(fixtures, 'expected.json'), 'utf8')) as Expected;
-  for (const engine of ['sqlite', 'lmdb', 'memory']) {
+// Its release had only keys: puts, deletions, transactions and compactions. The member with sqlite was killed.
+describe('data-directory-1', () => {
+  for (const engine of engines) {
     test(`can be used: ${engine}`, async () => {
+      const expected = await readJson(join(fixtures, 'data-directory-1/expected.json'));
       await using directory = await TemporaryDirectory.create();
-      const member = await memberOn(directory.path, engine);
-      await using client = new QuorateClient({ endpoints: [member.endpoint], timeoutMs: requestTimeoutMs });
-      member.start();
-      await serves(client);
-      assert.deepEqual(await keysOf(client), expected.keys);
-      assert.deepEqual(
-        (await client.members()).map(({ name, clientUrls }) => [name, clientUrls]),
-        [['alpha', [`http://${member.endpoint}`]]],
-      );
-      await rejectsWithCode(client.get('bytes', { revision: expected.compactedRevision - 1 }), 'compacted');
-      assert.ok((await client.get('late/3', { revision: expected.compactedRevision })) !== null);
-
-      const { revision } = await client.put('after', 'the upgrade');
-      assert.equal(revision, expected.revision + 1);
-      await client.compact(revision, { physical: true });
-      assert.equal(await member.stop(), 0);
-      member.start();
-      await serves(client);
-      assert.deepEqual(
-        (await keysOf(client)).filter(([key]) => key !== 'after'),
-        expected.keys,
-      );
-      assert.equal((await client.get('after'))?.text(), 'the upgrade');
-      assert.equal(await member.stop(), 0);
-
-      const identity: unknown = JSON.parse(
-        await readFile(path.join(member.plan.dataDirectory, 'identity.json'), 'utf8'),
-      );
+      await unpack(join(fixtures, 'data-directory-1', engine), directory.path);
+      const options = { name: 'alpha', dataDir: directory.path, engine };
+      const keysOf = async (client: QuorateClient) =>
+        Array.fromAsync(client.range({ prefix: '' }), describeEntry);
+      {
+        await using member = await open(options);
+        await using client = connect(member);
+        assert.deepEqual(await keysOf(client), expected.keys);
+        assert.deepEqual(
+          (await client.members()).map(({ name, clientUrls }) => [name, clientUrls]),
+          [['alpha', member.clientUrls]],
+        );
+        await rejectsWithCode(client.get('bytes', { revision: expected.compactedRevision - 1 }), 'compacted');
+        assert.ok((await client.get('late/3', { revision: expected.compactedRevision })) !== null);
+        const { revision } = await client.put('after', 'the upgrade');
+        assert.equal(revision, expected.revision + 1);
+        await client.compact(revision, { physical: true });
+      }
+      await using member = await open(options);
+      await using client = connect(member);
+      const after = ['after', 'the upgrade', expected.revision + 1, expected.revision + 1, 1];
+      assert.deepEqual(await keysOf(client), [after, ...expected.keys]);
+      const identity = await readJson(join(directory.path, 'identity.json'));
       assert.partialDeepStrictEqual(identity, { formatVersion: 2, name: 'alpha' });
     });
   }
 });
+
+for (const name of names.filter((each) => formatOf(each) > 1)) {
+  describe(name, () => {
+    for (const engine of engines) {
+      test(`opens whole, and so does its backup: ${engine}`, async () => {
+        await using directory = await TemporaryDirectory.create();
+        await unpack(join(fixtures, name, engine), directory.path);
+        const expected: Expected = await readJson(join(directory.path, 'expected.json'));
+        const replication = expected.content.users === null ? 'pipelined' : 'nilext';
+        const options = { name: 'm1', dataDir: join(directory.path, 'data'), engine, replication } as const;
+        await checkDirectory(options, expected, formatOf(name));
+
+        const restored = { ...options, dataDir: join(directory.path, 'restored') };
+        await restoreMember(restored, { file: join(directory.path, 'backup') });
+        await using member = await open(restored);
+        await using client = await checkContent(member, expected);
+        assert.equal((await client.put('after', 'the restore')).revision, expected.content.revision + 1);
+      });
+    }
+  });
+}
+
+async function checkDirectory(options: OpenMemberOptions, expected: Expected, format: number): Promise<void> {
+  const hasUsers = expected.content.users !== null;
+  await using member = await open(options);
+  await using client = await checkContent(member, expected);
+  // A higher version would let commands into the log at which the other members of that release stop.
+  assert.equal((await client.clusterVersion()).version, hasUsers ? format : 1);
+  if (hasUsers) {
+    assert.equal((await client.get(unorderedKey))?.text(), unorderedKey);
+    const [url = ''] = member.clientUrls;
+    const { token } = await post(`${url}/v3/auth/authenticate`, alice);
+    for (const { stamp, key, revision } of expected.sessionWrites) {
+      assert.equal(await putInSession(url, token, stamp, key), revision, 'a retry gets the first answer');
+    }
+    await using limited = connect(member, alice);
+    assert.equal((await limited.get('late/0'))?.text(), 'again');
+    await rejectsWithCode(limited.put('late/0', 'no'), 'permission-denied');
+    await rejectsWithCode(limited.get('last'), 'permission-denied');
+  }
+  const { revision } = await client.put('after', 'the upgrade');
+  assert.equal(revision, expected.content.revision + (hasUsers ? 2 : 1));
+  assert.equal((await readJson(join(options.dataDir, 'identity.json'))).formatVersion, format);
+}
+
+/** Compares history, leases and users with what the release had. Returns a client that may do everything. */
+async function checkContent(
+  member: EmbeddedMember,
+  { compactedRevision, content }: Expected,
+): Promise<QuorateClient> {
+  const hasUsers = content.users !== null;
+  if (hasUsers) {
+    await using anonymous = connect(member);
+    await rejectsWithCode(anonymous.get('last'), 'unauthenticated');
+  }
+  const client = connect(member, hasUsers ? root : undefined);
+  const { revision } = content;
+  assert.deepEqual(await readContent(client, { compactedRevision, revision }, hasUsers), content);
+  await rejectsWithCode(client.get('bytes', { revision: compactedRevision - 1 }), 'compacted');
+  return client;
+}

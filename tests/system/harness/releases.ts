@@ -1,0 +1,87 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { glob, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { stripTypeScriptTypes } from 'node:module';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { type CommandOptions, type CommandResult, runCommand, succeed } from './command.ts';
+import { exclusively } from './exclusively.ts';
+
+const repository = join(import.meta.dirname, '../../..');
+const cache = join(repository, 'node_modules/.cache/releases');
+
+/** The commits of the releases that clusters may still run, each with the highest cluster version that it understands. */
+export const earlierReleases = [
+  { commit: '1acc47b', version: 1 },
+  { commit: '00a41cdf', version: 2 },
+] as const;
+
+/** A value for `skip` of a test that needs a release: false if git has its commit, else a reason. */
+export function missingRelease(commit: string): string | false {
+  const { status } = spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: repository });
+  return status === 0
+    ? false
+    : `the git history lacks the release ${commit}; run "git fetch --unshallow" in a clone`;
+}
+
+/** A release from the git history, with the dependencies of its own lock file. */
+export class Release {
+  /** The value for `MemberProcess.command`. */
+  readonly command: readonly [string, ...string[]];
+  readonly #directory: string;
+
+  private constructor(directory: string) {
+    this.#directory = directory;
+    this.command = [
+      process.execPath,
+      '--conditions=quorate-source',
+      join(directory, 'packages/cli/src/main.js'),
+    ];
+  }
+
+  /** The first call for a commit installs it into `node_modules/.cache`. */
+  static async of(commit: string): Promise<Release> {
+    const { stdout } = await succeed('git', ['rev-parse', '--verify', `${commit}^{commit}`]);
+    const hash = stdout.trim();
+    const directory = join(cache, hash);
+    await exclusively(`release-${hash}`, async () => {
+      if (!existsSync(directory)) await install(hash, directory);
+    });
+    return new Release(directory);
+  }
+
+  /** Runs its `quorate` with these arguments. Resolves when that has ended. */
+  async quorate(args: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
+    const [program, ...first] = this.command;
+    return runCommand(program, [...first, ...args], options);
+  }
+
+  /** Imports one of its packages, such as `kv`. */
+  async import<Exports>(name: string): Promise<Exports> {
+    return import(pathToFileURL(join(this.#directory, 'packages', name, 'src/index.js')).href);
+  }
+}
+
+async function install(hash: string, directory: string): Promise<void> {
+  const draft = `${directory}.draft`;
+  await rm(draft, { recursive: true, force: true });
+  await mkdir(draft, { recursive: true });
+  const archive = `--output=${join(draft, 'sources.tar')}`;
+  const paths = ['package.json', 'package-lock.json', 'packages', ':!*.test.ts'];
+  await succeed('git', ['archive', archive, hash, ...paths]);
+  await succeed('tar', ['-xf', 'sources.tar'], { directory: draft });
+  await rm(join(draft, 'sources.tar'));
+  const options = ['--omit=dev', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
+  await succeed('npm', ['ci', '--prefix=.', ...options], { directory: draft });
+  await stripTypes(draft);
+  await rename(draft, directory);
+}
+
+/** Node.js runs no TypeScript below `node_modules`. So each source gets a JavaScript file, to which all paths then lead. */
+async function stripTypes(directory: string): Promise<void> {
+  for await (const file of glob('packages/*/{package.json,src/**/*.ts}', { cwd: directory })) {
+    const text = await readFile(join(directory, file), 'utf8');
+    const code = file.endsWith('.ts') ? stripTypeScriptTypes(text) : text;
+    await writeFile(join(directory, file.replace(/\.ts$/, '.js')), code.replaceAll(/\.ts(?=['"])/g, '.js'));
+  }
+}
