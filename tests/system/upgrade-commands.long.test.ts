@@ -1,0 +1,57 @@
+// Members of different releases apply one log, so their stores must execute each command alike.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as current from '@quorate/kv';
+import { commandBody, type HistoryCommand, sessionCommand } from '@quorate/kv/testing/arbitraries';
+import fc from 'fast-check';
+import { earlierReleases, missingRelease, Release } from './harness/releases.ts';
+
+const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 600);
+const commandOfVersion = {
+  1: commandBody.map((body) => ({ body, session: undefined })),
+  2: sessionCommand,
+};
+
+for (const { commit, version } of earlierReleases) {
+  test(`the store of ${commit} executes its commands alike`, { skip: missingRelease(commit) }, async () => {
+    const old = await (await Release.of(commit)).import<typeof current>('kv');
+    const history = fc.array(commandOfVersion[version], { maxLength: 60, size: 'max' });
+    fc.assert(
+      fc.property(history, (commands) => assert.deepEqual(run(current, commands), run(old, commands))),
+      { numRuns, endOnFailure: true },
+    );
+  });
+}
+
+/** Applies commands, valid or not, and returns their outcomes and what the store has afterwards. */
+function run({ Store, MemoryEngine }: typeof current, commands: readonly HistoryCommand[]): unknown {
+  const engine = new MemoryEngine();
+  const store = Store.open(engine);
+  const outcomes = commands.map((command, place) => {
+    const index = place + 1;
+    const data = current.encodeCommand({ requestId: { member: 1n, sequence: index }, ...command });
+    const outcome = store.apply([{ index, term: 1, data }])[0]?.outcome;
+    return [
+      outcome?.ok === true ? outcome.response : outcome?.error.code,
+      store.revision,
+      store.nextPosition,
+    ];
+  });
+  assert(store.removeCompacted(10_000));
+  // The start of a digest commits everything to the engine.
+  store.openDigest({ firstPosition: 1, lastPosition: Infinity, throughRevision: Infinity });
+  const view = engine.openView();
+  const facts = view.facts().toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  view.close();
+  return plain({ outcomes, records: engine.readFrom(1, 10_000), facts });
+}
+
+/** Without classes and absent fields, in which releases may differ. */
+function plain(value: unknown): unknown {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');
+  if (Array.isArray(value)) return value.map(plain);
+  if (value instanceof Error && 'code' in value) return value.code;
+  if (typeof value !== 'object' || value === null) return value;
+  const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+  return Object.fromEntries(fields.map(([name, field]) => [name, plain(field)]));
+}
