@@ -137,8 +137,8 @@ export class Replica {
     return this.#leadership.handOver(call);
   }
 
-  /** @deprecated Use `changeMembership`. */
-  get membership(): Pick<Membership, 'change' | 'successor' | 'removal'> {
+  /** @deprecated Use `changeMembership` and `nameOf`. */
+  get membership(): Pick<Membership, 'change' | 'successor' | 'removal' | 'nameOf'> {
     return this.#membership;
   }
 

@@ -212,6 +212,11 @@ export class Membership implements Feature {
     this.#changes.tick(nowMs, this.#driver.core.status().configuration);
   }
 
+  /** For `Replica.membership`. */
+  nameOf(id: MemberId): string {
+    return this.#driver.nameOf(id);
+  }
+
   stop(): void {
     this.#changes.stop();
     this.#pauses.stop();
