@@ -335,6 +335,11 @@ export class FastWrites implements Feature {
     );
     if (!this.#append(recovered.map(({ write }) => write))) return;
     this.#recoveryIndex = this.#driver.core.status().lastIndex;
+    // Below version 2 nothing was appended, so the last entry may be applied already.
+    if (this.#driver.store.appliedIndex >= this.#recoveryIndex) {
+      this.#isRecovered = true;
+      this.#driver.wake();
+    }
     const identities = new Set(recovered.map(({ session, sequence }) => `${session}/${sequence}`));
     this.#unordered = own.filter(({ stamp }) => !identities.has(`${stamp.session}/${stamp.sequence}`));
   }

@@ -147,6 +147,22 @@ describe('a cluster with an old member', () => {
     assert.equal(leader.store.versions.clusterVersion, 1, 'the log has no command of version 2');
   });
 
+  test('serves in the mode nilext if a new leader gets the durability logs after it has applied its log', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 3, replication: 'nilext' });
+    const first = await cluster.awaitLeader();
+    const answering = Promise.withResolvers<void>();
+    for (const events of cluster.ids.map((id) => cluster.eventsOf(id))) {
+      const asked = events.asked.bind(events);
+      events.asked = async (from, request) => answering.promise.then(async () => asked(from, request));
+    }
+    await cluster.stop(first.status().memberId);
+    const leader = await cluster.awaitLeader();
+    await cluster.clock.advance(30);
+    assert.equal(leader.status().appliedIndex, leader.status().lastIndex);
+    answering.resolve();
+    await cluster.clock.finish(leader.propose(put, { deadlineMs: cluster.clock.monotonicMs() + 1_000 }));
+  });
+
   test('refuses a raise, and names the member', async () => {
     await using all = await Releases.upgraded({}, {});
     await assert.rejects(all.raiseAt(1), { code: 'cannot-raise-version', message: /m3 runs .*upgrade it/ });
