@@ -17,7 +17,9 @@ const few = {
 /** Runs a cluster with one client that wants a session. Returns the detailed trace. */
 async function traceOf(old: 1 | 2 | null, faults: readonly Fault[]): Promise<string> {
   const versions =
-    old === null ? undefined : { old, delayMs: 300, joining: ['old', 'old', 'old', 'old'] as const };
+    old === null
+      ? undefined
+      : { old, hasUsers: false, delayMs: 300, joining: ['old', 'old', 'old', 'old'] as const };
   const plan = planWith(1, { ...few, workload: 'registers' }, { versions, spares: 1 }, faults);
   const workload = { ...plan.workload, sessionChance: 1, thinkMeanMs: 100, valueBytes: 0 };
   const { violation, trace } = await runPlan({ ...plan, workload }, 'detail');

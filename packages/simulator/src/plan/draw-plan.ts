@@ -65,7 +65,8 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
   const drawn = drawShape(seededRandom(seed, 'plan'));
   const shape = { ...drawn, ...definedOf(choices) };
   const { members, reads, durationMs } = shape;
-  const versions = drawVersions(seededRandom(seed, 'plan.versions'), shape, choices.versions);
+  const access = drawAccess(seededRandom(seed, 'plan.access'), choices);
+  const versions = drawVersions(seededRandom(seed, 'plan.versions'), shape, choices.versions, access.users);
   const swarm = drawSwarm(seed, choices, versions !== undefined);
   const { kinds } = swarm;
   const spares = kinds.has('membership') ? 6 : 0;
@@ -109,8 +110,7 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
     watch: drawWatch(seededRandom(seed, 'plan.watch'), choices),
     leases,
     locks: drawLocks(seededRandom(seed, 'plan.locks'), leases, choices),
-    // Users need version 2 from the start.
-    access: drawAccess(seededRandom(seed, 'plan.access'), versions?.old === 1 ? { usersMax: 0 } : choices),
+    access: versions?.hasUsers === false ? { ...access, users: 0 } : access,
     versions,
     faults: scheduledFaultKinds
       .filter((kind) => kinds.has(kind) && isPromised(kind, reads, leases, kinds))

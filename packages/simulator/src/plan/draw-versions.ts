@@ -16,12 +16,15 @@ export function drawVersions(
   random: RandomStream,
   { mode, durationMs }: Pick<RunPlan, 'mode' | 'durationMs'>,
   choice: VersionChoice | undefined,
+  users: number,
 ): VersionPlan | undefined {
   const isMixed = random.chance(mixedChance);
   const drawn = random.pick([1, 1, 2] as const);
   if (choice === 'current' || (choice === undefined && !isMixed)) return undefined;
+  const old = mode === 'nilext' || choice === '2' ? 2 : choice === '1' ? 1 : drawn;
   return {
-    old: mode === 'nilext' || choice === '2' ? 2 : choice === '1' ? 1 : drawn,
+    old,
+    hasUsers: old === 2 && users > 0,
     delayMs: Math.ceil(durationMs * random.pick([0.01, 0.04, 0.12])),
     joining: Array.from({ length: hostsMax }, () => random.pick(['old', 'old', 'new', 'held'] as const)),
   };

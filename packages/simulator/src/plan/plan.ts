@@ -118,6 +118,8 @@ export type PlanLimits = {
 export type VersionPlan = {
   /** The version of that release. */
   readonly old: 1 | 2;
+  /** Whether the run has users, which need version 2 from the start. */
+  readonly hasUsers: boolean;
   /** See `VersionPolicy`. */
   readonly delayMs: number;
   /** By host, the release with which an added member starts. */

@@ -1,4 +1,4 @@
-import { EngineError, StoreError } from '@quorate/kv';
+import { EngineError, StoreError, thisMember } from '@quorate/kv';
 import { ReplicaError } from '@quorate/replica';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Report } from '../cluster/run-observer.ts';
@@ -10,7 +10,7 @@ import type { RunPlan } from '../plan/plan.ts';
 import type { Answer, Call } from '../workload/call.ts';
 import type { HistoryRecorder } from '../workload/history-recorder.ts';
 import { put, rangeRequest, toBytes } from '../workload/requests.ts';
-import { rootAuthor, writerIn } from '../workload/root-author.ts';
+import { rootAuthor } from '../workload/root-author.ts';
 
 /** The number of the first client that sends requests to recovering members. */
 const recoveryClient = 1000;
@@ -130,7 +130,9 @@ export class Recovery {
     if (replica === null || clock === null) {
       throw new ReplicaError('stopped', 'the process has ended');
     }
-    const options = { deadlineMs: clock.monotonicMs() + 1000, author: writerIn(this.#cluster) };
+    // The version may still be too low for a user.
+    const author = this.#cluster.plan.versions === undefined ? rootAuthor : thisMember;
+    const options = { deadlineMs: clock.monotonicMs() + 1000, author };
     if (call.kind === 'command') {
       return { kind: 'command', response: await replica.propose(call.body, options) };
     }

@@ -7,7 +7,7 @@ import type { Cluster } from '../cluster/cluster.ts';
  */
 export const rootAuthor: Author = { user: 'root', revision: 1_000_000 };
 
-/** The author of those clients' writes. A cluster that starts with version 1 has no users, and would refuse an author. */
+/** The author of those clients' writes. A mixed run without users has none, because an author needs version 2. */
 export function writerIn({ plan }: Cluster): Author | undefined {
-  return plan.versions?.old === 1 ? undefined : rootAuthor;
+  return plan.versions?.hasUsers === false ? undefined : rootAuthor;
 }
