@@ -1,12 +1,5 @@
 import assert from 'node:assert/strict';
-import type {
-  AlarmMember,
-  Author,
-  RangeRequest,
-  RangeResponse,
-  TxnRequest,
-  TxnResponse,
-} from '@quorate/protocol';
+import type * as wire from '@quorate/protocol';
 import { AlarmTable } from './alarm-table.ts';
 import { AuthTable, type StoreAuth } from './auth/auth-table.ts';
 import { checkAuthor } from './auth/command-rights.ts';
@@ -234,12 +227,12 @@ export class Store {
   }
 
   /** Reads keys without pauses, for short ranges. Use `reads` for long ones. Throws a StoreError. */
-  range(request: RangeRequest, author?: Author): RangeResponse {
+  range(request: wire.RangeRequest, author?: wire.Author): wire.RangeResponse {
     return readAtOnce(this.reads.range(request, author));
   }
 
   /** @deprecated Use `reads.transaction`. */
-  readTransaction(request: TxnRequest): TxnResponse {
+  readTransaction(request: wire.TxnRequest): wire.TxnResponse {
     return readAtOnce(this.reads.transaction(request));
   }
 
@@ -247,7 +240,7 @@ export class Store {
    * Throws a StoreError if a command can be refused before it is proposed. If the error is about the author, a member
    * that is behind may be wrong.
    */
-  validate(body: CommandBody, author?: Author): void {
+  validate(body: CommandBody, author?: wire.Author): void {
     if (body.$case === 'txn') {
       limitOperations(body.txn, this.#options.transactionMaxOperations);
     }
@@ -256,7 +249,7 @@ export class Store {
   }
 
   /** The raised alarms, sorted by type and member. Member 0 means the whole cluster. */
-  alarms(): readonly AlarmMember[] {
+  alarms(): readonly wire.AlarmMember[] {
     return this.#alarmTable.all;
   }
 
@@ -277,7 +270,7 @@ export class Store {
    * is `apply`. `notify` is called when the queue is no longer empty. It must not call the store. `author` is the user
    * who watches. A watcher ends when this user may no longer read its keys.
    */
-  watch(notify: () => void, author?: Author): WatchStream {
+  watch(notify: () => void, author?: wire.Author): WatchStream {
     this.#checkUsable();
     return this.#watchHub.open(notify, author);
   }

@@ -67,7 +67,7 @@ type Definition<Methods extends Readonly<Record<string, AnyMethod>>> = {
       readonly requestStream: Methods[Name]['requestStream'];
       readonly responseType: Methods[Name]['response'];
       readonly responseStream: Methods[Name]['responseStream'];
-      readonly options: Record<never, never>;
+      readonly options: Readonly<Record<string, never>>;
     };
   };
 };

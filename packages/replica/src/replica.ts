@@ -1,6 +1,5 @@
-import assert from 'node:assert/strict';
 import type { CommandBody, CommandResponse, Store } from '@quorate/kv';
-import { type MemberId, type RaftCore, toLogIndex } from '@quorate/raft';
+import { assert, type MemberId, type RaftCore, toLogIndex } from '@quorate/raft';
 import type { DataDirectory } from '@quorate/storage';
 import type { Call } from './call.ts';
 import { Driver } from './driver/driver.ts';

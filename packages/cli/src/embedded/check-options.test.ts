@@ -83,8 +83,20 @@ test("the server's problems are in the words of the options", () => {
       /^electionTimeoutMs \(1000 ms\) must be at least 5 times heartbeatIntervalMs/,
     ],
     [{ dataDir, settings: { 'heartbeat-interval': 1 } }, /^settings\['heartbeat-interval'\]: /],
-    [{ dataDir, members: { a: 'host-a:7001' } }, /^members has .*; state settings\['peer-cert-file'\] and /],
+    [
+      { dataDir, members: { a: 'host-a:7001' }, settings: { 'allow-plaintext': false } },
+      /^members has .*; state settings\['peer-cert-file'\] and /,
+    ],
   ]);
+});
+
+test('an address on another host without TLS gives a warning, unless that is allowed', async () => {
+  const [warning, ...more] = await warningsOf(() => {
+    configured({ dataDir, members: { a: 'host-a:7001' }, settings: { 'allow-plaintext': true } });
+    return configured({ dataDir, members: { a: 'host-b:7001' } });
+  });
+  assert.match(warning ?? '', /http:\/\/host-b:7001 has no TLS/);
+  assert.deepEqual(more, []);
 });
 
 test('what is null or undefined is not given, and numbers may be text', () => {

@@ -1,4 +1,4 @@
-import assert from 'node:assert/strict';
+import { assert } from '@quorate/raft';
 import { StorageError, toStorageError } from '@quorate/storage';
 import type { ReplicaOptions } from '../options/replica-options.ts';
 import { DurabilityLog } from './durability-log.ts';
