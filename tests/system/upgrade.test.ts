@@ -4,7 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { QuorateClient } from '@quorate/client';
-import { formatVersionMax } from '@quorate/storage';
+import { formatVersionMax } from '@quorate/storage/internal';
 import { type EmbeddedMember, openMember, type OpenMemberOptions, restoreMember } from 'quorate';
 import {
   alice,

@@ -2,7 +2,7 @@
 // not own its process.
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { collectPassedDataWith } from '@quorate/storage';
+import { collectPassedDataWith } from '@quorate/storage/internal';
 
 type Collect = (options: { readonly type: 'minor' }) => unknown;
 

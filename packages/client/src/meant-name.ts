@@ -1,4 +1,4 @@
-import { editDistance } from '@quorate/protocol';
+import { editDistance } from '@quorate/protocol/internal';
 
 /** For a name of ours, what other libraries call the same thing. Case, separators and units do not matter. */
 export type Spellings = Readonly<Record<string, readonly string[]>>;

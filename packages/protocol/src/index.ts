@@ -1,5 +1,4 @@
 export { Acknowledgements } from './acknowledgements.ts';
-export { editDistance } from './edit-distance.ts';
 export * from './generated/etcdserverpb/auth.ts';
 export * from './generated/etcdserverpb/cluster.ts';
 export * from './generated/etcdserverpb/header.ts';

@@ -2,3 +2,4 @@ export { recognizeAcrossCopies } from './across-copies.ts';
 export { namesHost } from './files/host-names.ts';
 export { certificateBlocks, type PemBlock, PemError, pemBlocks, pemText } from './files/pem-file.ts';
 export { decodeTextFile, encodingOf, type TextFile } from './files/text-file.ts';
+export { editDistance } from './edit-distance.ts';

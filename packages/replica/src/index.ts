@@ -1,6 +1,5 @@
 export { AutoCompaction, type AutoCompactionPolicy } from './auto-compaction.ts';
 export type { Call, CancelSignal } from './call.ts';
-export { CleanupStack } from './cleanup-stack.ts';
 export { digestRecords } from './integrity/digest-records.ts';
 export {
   defaultMembershipLimits,
@@ -37,7 +36,7 @@ export { FastWrites, type Recording } from './nilext/fast-writes.ts';
 export { isStateDamage, type MemberData } from './member-data.ts';
 export { type MemberOptions, openMember } from './open-member.ts';
 export { type SessionDriver, SessionService } from './sessions/session-service.ts';
-export { defaultVersionPolicy, type VersionPolicy } from './options/version-policy.ts';
+export type { VersionPolicy } from './options/version-policy.ts';
 export type { MemberVersion } from './version/member-versions.ts';
 export { Replica } from './replica.ts';
 export { foundLog } from './opening/restore-core.ts';

@@ -1,10 +1,10 @@
 import { totalmem } from 'node:os';
-import { firstRaisedVersion, Store } from '@quorate/kv';
+import { Store } from '@quorate/kv';
+import { firstRaisedVersion } from '@quorate/kv/internal';
 import { type Configuration, productionRaftOptions, toMemberId } from '@quorate/raft';
 import {
   type Clock,
   defaultTransferLimits,
-  defaultVersionPolicy,
   type Logger,
   type MemberData,
   openMember,
@@ -13,6 +13,7 @@ import {
   type Replica,
   type ReplicaLimits,
 } from '@quorate/replica';
+import { defaultVersionPolicy } from '@quorate/replica/internal';
 import type { FileSystem, Identity } from '@quorate/storage';
 import { foundingConfiguration } from './configuration/cluster-identity.ts';
 import type { ServerConfiguration } from './configuration/server-configuration.ts';

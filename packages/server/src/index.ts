@@ -1,5 +1,4 @@
 export { ApiError } from './api/api-error.ts';
-export { replicaErrors, storeErrors, streamErrors } from './api/error-table.ts';
 export type { ApiMethod } from './api/api-method.ts';
 export type { IncomingCall } from './api/call-context.ts';
 export { etcdVersion } from './api/etcd-version.ts';

@@ -1,4 +1,5 @@
-import { AutoCompaction, CleanupStack, type Logger, type Replica, ReplicaError } from '@quorate/replica';
+import { AutoCompaction, type Logger, type Replica, ReplicaError } from '@quorate/replica';
+import { CleanupStack } from '@quorate/replica/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { CallStatistics } from './api/call-statistics.ts';
 import { AuditLog } from './authentication/audit-log.ts';

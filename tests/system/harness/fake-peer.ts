@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { crc32 } from 'node:zlib';
-import { clusterVersionMax } from '@quorate/kv';
+import { clusterVersionMax } from '@quorate/kv/internal';
 import * as wire from '@quorate/protocol/peer';
 import { eventually } from './eventually.ts';
 

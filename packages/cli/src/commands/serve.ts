@@ -10,8 +10,8 @@ import {
   type ParsedConfiguration,
   parseConfiguration,
   type ServerConfiguration,
-  withOrigins,
 } from '@quorate/server/configuration';
+import { withOrigins } from '@quorate/server/internal/origins';
 import { type Command, Option } from 'commander';
 import { CliError, usageError } from '../cli-error.ts';
 import { helpWidth } from '../command-setup.ts';

@@ -1,4 +1,5 @@
-import { type CommandBody, type HistoryMeter, StoreError, takesSpace, thisMember } from '@quorate/kv';
+import { type CommandBody, StoreError, takesSpace, thisMember } from '@quorate/kv';
+import type { HistoryMeter } from '@quorate/kv/internal';
 import { AlarmType, CompactionRequest } from '@quorate/protocol';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';

@@ -1,4 +1,5 @@
-import { encodeCommand, sessionWritesOf, isAuthChange, StoreError, versionOfKind } from '@quorate/kv';
+import { encodeCommand, sessionWritesOf, isAuthChange, StoreError } from '@quorate/kv';
+import { versionOfKind } from '@quorate/kv/internal';
 import type { DurableWrite } from '@quorate/protocol';
 import { type Input, type LogIndex, type MemberId, type Output, type Term, toTerm } from '@quorate/raft';
 import type { Call } from '../call.ts';

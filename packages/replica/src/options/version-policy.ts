@@ -1,4 +1,4 @@
-import { clusterVersionMax } from '@quorate/kv';
+import { clusterVersionMax } from '@quorate/kv/internal';
 
 /** When the cluster version is raised. */
 export type VersionPolicy = {

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type CommandBody, clusterVersionMax, encodeCommand } from '@quorate/kv';
+import { type CommandBody, encodeCommand } from '@quorate/kv';
+import { clusterVersionMax } from '@quorate/kv/internal';
 import { PutRequest } from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
-import { formatVersionMax } from '@quorate/storage';
+import { formatVersionMax } from '@quorate/storage/internal';
 import type { VersionPolicy } from '../options/version-policy.ts';
 import type { Replica } from '../replica.ts';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';

@@ -1,4 +1,5 @@
-import { type CommandBody, StoreError, versionOfCommand, versionOfKind } from '@quorate/kv';
+import { type CommandBody, StoreError } from '@quorate/kv';
+import { versionOfCommand, versionOfKind } from '@quorate/kv/internal';
 import type { MonotonicMs } from '@quorate/raft';
 import type { DataDirectory } from '@quorate/storage';
 import type { Call } from '../call.ts';

@@ -1,4 +1,4 @@
-import { firstRaisedVersion } from '@quorate/kv';
+import { firstRaisedVersion } from '@quorate/kv/internal';
 import { type MemberId, membersOf } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';

@@ -1,4 +1,5 @@
-import { encodeCommand, firstRaisedVersion, thisMember } from '@quorate/kv';
+import { encodeCommand, thisMember } from '@quorate/kv';
+import { firstRaisedVersion } from '@quorate/kv/internal';
 import type { MonotonicMs, Term } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';

@@ -1,4 +1,5 @@
-import { isUnbounded, validateRange } from '@quorate/kv';
+import { isUnbounded } from '@quorate/kv';
+import { validateRange } from '@quorate/kv/internal';
 import {
   type KeyValue,
   type RangeRequest,

@@ -1,4 +1,4 @@
-import { firstRaisedVersion } from '@quorate/kv';
+import { firstRaisedVersion } from '@quorate/kv/internal';
 import { type MemberVersions, versionsService } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import { type HandledMethod, unary } from './api-method.ts';

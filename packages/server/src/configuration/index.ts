@@ -2,7 +2,6 @@
 export { ConfigurationError, type ConfigurationProblem } from './configuration-error.ts';
 export { environmentVariableOf, flagOf, type Option } from './option.ts';
 export { configFileOption, options } from './options.ts';
-export { withOrigins } from './origins.ts';
 export {
   type ConfigurationSources,
   type ParsedConfiguration,

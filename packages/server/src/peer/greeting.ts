@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { clusterVersionMax } from '@quorate/kv';
+import { clusterVersionMax } from '@quorate/kv/internal';
 import * as wire from '@quorate/protocol/peer';
 import { formatMemberId, type LogIndex, type MemberId, toLogIndex } from '@quorate/raft';
 import { decodePayload } from './frame.ts';

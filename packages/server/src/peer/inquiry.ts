@@ -1,4 +1,4 @@
-import { clusterVersionMax } from '@quorate/kv';
+import { clusterVersionMax } from '@quorate/kv/internal';
 import * as wire from '@quorate/protocol/peer';
 import { type LoggedConfiguration, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';

@@ -1,18 +1,17 @@
 import {
   type ApplyResult,
-  clusterVersionMax,
   type CommandBody,
   type CommandResponse,
   encodeCommand,
   MemoryEngine,
   Store,
 } from '@quorate/kv';
+import { clusterVersionMax } from '@quorate/kv/internal';
 import type { DurableWrite } from '@quorate/protocol';
 import { type Entry, type MemberId, toLogIndex, toMemberId, toTerm } from '@quorate/raft';
 import {
   type Call,
   type Clock,
-  defaultVersionPolicy,
   type LeaseDriver,
   LeaseService,
   type MembershipChange,
@@ -24,6 +23,7 @@ import {
   SessionService,
   type CancelSignal,
 } from '@quorate/replica';
+import { defaultVersionPolicy } from '@quorate/replica/internal';
 import type { Member } from '../api/member.ts';
 import { SystemRandom } from '../platform/system-random.ts';
 import { RecordingLogger } from './recording-logger.ts';

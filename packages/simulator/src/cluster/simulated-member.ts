@@ -12,7 +12,6 @@ import {
 import type { RandomStream } from '@quorate/raft/testing';
 import {
   type CoreObserver,
-  defaultVersionPolicy,
   isStateDamage,
   type MemberData,
   type MemberOptions,
@@ -23,6 +22,7 @@ import {
   type Replica,
   type VersionPolicy,
 } from '@quorate/replica';
+import { defaultVersionPolicy } from '@quorate/replica/internal';
 import type { FileSystem } from '@quorate/storage';
 import type { SimulatedDisk } from '../disk/simulated-disk.ts';
 import { Life } from '../host/life.ts';

@@ -1,4 +1,4 @@
-import { firstRaisedVersion } from '@quorate/kv';
+import { firstRaisedVersion } from '@quorate/kv/internal';
 import type { MemberId } from '@quorate/raft';
 import type { PeerRequest, PeerResponse } from '@quorate/replica';
 import type { Kernel } from '../kernel/kernel.ts';

@@ -1,4 +1,5 @@
-import { type Level, levelOf, limits, upgradeStage } from '../../advice/index.ts';
+import { type Level, levelOf, limits } from '../../advice/index.ts';
+import { upgradeStage } from '../../advice/upgrade-stage.ts';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import type { Versions } from '../../api/versions.ts';
 import { counted, formatBytes, formatSpan } from '../../components/units.ts';

@@ -1,0 +1,3 @@
+// `@quorate/replica/internal`: for the other packages of Quorate. It can change in any release.
+export { CleanupStack } from './cleanup-stack.ts';
+export { defaultVersionPolicy } from './options/version-policy.ts';

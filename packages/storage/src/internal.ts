@@ -1,0 +1,3 @@
+// `@quorate/storage/internal`: for the other packages of Quorate. It can change in any release.
+export { formatVersionMax } from './identity-file.ts';
+export { collectPassedDataWith } from './young-garbage.ts';
