@@ -1,0 +1,237 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { cp, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { quorate, quorateArguments } from './harness/command.ts';
+import { eventually, rejectsWithCode } from './harness/eventually.ts';
+import { freePorts } from './harness/free-ports.ts';
+import type { MemberProcess } from './harness/member-process.ts';
+import { addMember } from './harness/new-member.ts';
+import { rawGrpcCall } from './harness/raw-grpc.ts';
+import { UpgradeLoad } from './harness/release-load.ts';
+import { earlierReleases, missingRelease, Release } from './harness/releases.ts';
+import { TestCluster } from './harness/test-cluster.ts';
+
+type Command = MemberProcess['command'];
+
+const serving: Command = [process.execPath, ...quorateArguments];
+const embedding: Command = [
+  process.execPath,
+  '--conditions=quorate-source',
+  fileURLToPath(new URL('./harness/release-embedder.ts', import.meta.url)),
+];
+const isShort = process.env['QUORATE_TEST_SHORT'] !== undefined;
+const engines = ['lmdb', 'sqlite', 'memory'];
+const root = { name: 'root', password: 'secret' };
+
+for (const { commit, version } of earlierReleases) {
+  test(`a cluster of ${commit} is upgraded under load`, { skip: missingRelease(commit) }, async (context) => {
+    const old = await Release.of(commit);
+    // The cluster uses all that its release has: from version 2 on TLS, users, sessions and nilext writes.
+    await using cluster = await TestCluster.prepare({
+      secure: version >= 2,
+      flags: [
+        `--replication=${version >= 2 ? 'nilext' : 'pipelined'}`,
+        '--snapshot-count=50',
+        // Without sessions, a member that installs a snapshot cannot tell the outcome of the writes that it has forwarded.
+        // So a member that merely lags must not need one.
+        '--snapshot-catchup-entries=100',
+        '--corruption-check-interval=200',
+      ],
+      flagsOf: (index) => [`--engine=${engines[index]}`],
+    });
+    for (const member of cluster.members) member.command = old.command;
+    await cluster.startAll();
+
+    await using load = new UpgradeLoad(cluster);
+    await upgradeMembers(cluster, load, old, version);
+    const learner = await raiseWithLearner(cluster, old);
+    await load.progress();
+    context.diagnostic(`${await load.finish()} writes`);
+    assert.deepEqual(await cluster.client.alarms(), []);
+    for (const member of cluster.members) assert.doesNotMatch(member.output(), /CORRUPT|differ between/);
+
+    await replace(cluster, cluster.member(0), serving);
+    await useSessionsAndUsers(cluster);
+    await refuseMembers(cluster, learner, old);
+    await refuseData(cluster, old);
+  });
+}
+
+/** Upgrades each member, and takes members back for a while. Snapshots travel between the releases in both directions. */
+async function upgradeMembers(
+  cluster: TestCluster,
+  load: UpgradeLoad,
+  old: Release,
+  version: number,
+): Promise<void> {
+  const [first, second, third] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  const replaceLeader = async (member: MemberProcess, command: Command): Promise<void> => {
+    await lead(cluster, member);
+    await replace(cluster, member, command);
+    await load.progress(
+      first.command === embedding ? ['command', 'put', 'set', 'ttl', 'embedded'] : undefined,
+    );
+  };
+  await load.progress();
+  await replaceLeader(first, embedding);
+  await replaceBySnapshot(cluster, second, serving, third);
+  await load.progress();
+  await replaceBySnapshot(cluster, third, old.command, second);
+  await load.progress();
+  await replaceLeader(third, serving);
+  // All have been upgraded, and the way back is still open.
+  assert.equal((await cluster.client.clusterVersion()).version, version);
+  for (const member of isShort ? [second] : [second, third, first]) {
+    const { command } = member;
+    await replaceLeader(member, old.command);
+    await replaceLeader(member, command);
+  }
+}
+
+async function lead(cluster: TestCluster, member: MemberProcess): Promise<void> {
+  const { memberId } = await cluster.status(member);
+  await eventually(`${member.name} leads`, async () => {
+    const leader = await cluster.leader();
+    if (leader !== member) await cluster.client.moveLeader(leader.endpoint, memberId);
+    assert.equal((await cluster.leader()).name, member.name);
+  });
+}
+
+/** Stops a member, runs `meanwhile`, and starts it with a command. No member may have ended by itself. */
+async function replace(
+  cluster: TestCluster,
+  member: MemberProcess,
+  command: Command,
+  meanwhile = async (): Promise<void> => undefined,
+): Promise<void> {
+  for (const each of cluster.members) assert(each.isRunning, `${each.name} has ended:\n${each.lastOutput()}`);
+  assert.equal(await member.stop(), 0, member.lastOutput());
+  await meanwhile();
+  member.command = command;
+  await cluster.startAll();
+  await cluster.catchUp();
+}
+
+/** Like `replace`, but the member misses so much that it needs a snapshot of `source`. */
+async function replaceBySnapshot(
+  cluster: TestCluster,
+  member: MemberProcess,
+  command: Command,
+  source: MemberProcess,
+): Promise<void> {
+  const fetched = new RegExp(`has fetched the snapshot of entry \\d+ from ${source.name}`);
+  // Members compact their logs in the background, so one absence may be too short.
+  for (let attempt = 1; !fetched.test(member.output()); attempt += 1) {
+    assert(attempt <= 10, `${member.name} fetches no snapshot from ${source.name}`);
+    await lead(cluster, source);
+    await replace(cluster, member, command, async () => {
+      for (let write = 0; write < 160 * attempt; write += 1)
+        await cluster.client.put('filler', String(write));
+    });
+  }
+}
+
+async function newLearner(cluster: TestCluster, name: string, command: Command): Promise<MemberProcess> {
+  const [clientPort = 0, peerPort = 0] = await freePorts(2);
+  const flags = cluster.member(0).plan.args.filter((flag) => flag.startsWith('--replication'));
+  const { endpoints } = cluster;
+  const learner = await addMember(cluster, { name, clientPort, peerPort, endpoints, learner: true, flags });
+  learner.command = command;
+  return learner;
+}
+
+/** An old learner prevents the raise until it is upgraded. Returns it stopped, with its directory from before that. */
+async function raiseWithLearner(cluster: TestCluster, old: Release): Promise<MemberProcess> {
+  const raise = async () =>
+    quorate(['cluster-version', 'raise', '--timeout=2m'], { environment: cluster.environment() });
+  const learner = await newLearner(cluster, 'learner', old.command);
+  const { dataDirectory } = learner.plan;
+  const start = async (): Promise<void> => {
+    learner.start();
+    await cluster.client.put('started', String(learner.pid));
+    await eventually('the learner follows', async () => {
+      assert.equal(await cluster.readLocally(learner, 'started'), String(learner.pid));
+    });
+  };
+  await start();
+  const refusal = await raise();
+  assert.equal(refusal.code, 1);
+  assert.match(refusal.stderr, /learner runs release 0\.1\.0, so upgrade it/);
+  assert.equal(await learner.stop(), 0);
+  await cp(dataDirectory, `${dataDirectory}.before`, { recursive: true });
+
+  learner.command = serving;
+  await start();
+  const { code, stderr } = await raise();
+  assert.equal(code, 0, stderr);
+  assert.equal(await learner.stop(), 0);
+  await rm(dataDirectory, { recursive: true });
+  await rename(`${dataDirectory}.before`, dataDirectory);
+  return learner;
+}
+
+async function useSessionsAndUsers(cluster: TestCluster): Promise<void> {
+  const { client } = cluster;
+  assert.equal((await rawGrpcCall(cluster, '/quorate.v1.Sessions/Open', new Uint8Array())).status, '0');
+  if (!(await client.authentication.status()).isEnabled) {
+    await client.users.add(root.name, { password: root.password });
+    await client.users.grantRole(root.name, 'root');
+    await client.authentication.enable();
+  }
+  await using admin = cluster.connect({ user: root });
+  await admin.put('secret', 'only for root');
+  await admin.users.add('guest', { password: 'guest' });
+  await using guest = cluster.connect({ user: { name: 'guest', password: 'guest' } });
+  await rejectsWithCode(guest.get('secret'), 'permission-denied');
+}
+
+/** The old release comes back as a learner with its data from before the raise, and then joins as a new member. */
+async function refuseMembers(cluster: TestCluster, learner: MemberProcess, old: Release): Promise<void> {
+  const refuse = async (member: MemberProcess): Promise<void> => {
+    const before = member.output().length;
+    member.command = old.command;
+    member.start();
+    await eventually(`${member.name} says why it is refused`, () => {
+      assert.match(
+        member.output().slice(before),
+        /it speaks version 3 of the peer protocol.*run the same release/,
+      );
+    });
+    await using client = cluster.connect({ endpoints: member.endpoint, timeoutMs: 1_000 });
+    const [read] = await Promise.allSettled([client.get('secret', { serializable: true })]);
+    assert(read.status === 'rejected' || read.value === null, `${member.name} serves the secret`);
+    await member.kill();
+  };
+  await refuse(learner);
+  assert.match(cluster.members.map((member) => member.output()).join(), /too old for this cluster/);
+  await rm(learner.plan.dataDirectory, { recursive: true });
+  await refuse(learner);
+}
+
+/** The old release refuses a backup, and the directory of each engine. */
+async function refuseData(cluster: TestCluster, old: Release): Promise<void> {
+  const file = join(cluster.directory, 'backup');
+  const environment = { ...cluster.environment(), QUORATE_USER: root.name, QUORATE_PASSWORD: root.password };
+  const saved = await quorate(['snapshot', 'save', file, '--timeout=2m'], { environment });
+  assert.equal(saved.code, 0, saved.stderr);
+  await Promise.all(cluster.members.map((member) => member.kill()));
+  for (const args of [
+    ['status', file],
+    ['restore', file, `--data-dir=${file}.restored`],
+  ]) {
+    const { code, stderr } = await old.quorate(['snapshot', ...args]);
+    assert.equal(code, 1);
+    assert.match(stderr, /has format 3, this release knows 1/);
+  }
+  assert(!existsSync(join(`${file}.restored`, 'identity.json')));
+  for (const member of cluster.members) {
+    member.command = old.command;
+    member.start();
+    await eventually(`${member.name} has ended`, () => assert(!member.isRunning));
+    assert.equal(await member.ended(), 1);
+    assert.match(member.lastOutput(), /format version 3/);
+  }
+}
