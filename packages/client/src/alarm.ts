@@ -1,4 +1,4 @@
-import { AlarmType, type AlarmMember } from '@quorate/protocol';
+import { AlarmType, type AlarmMember } from '@quorate/protocol/internal';
 
 /** A fault that the cluster reports until it is cleared. Member 0n means the whole cluster. */
 export type Alarm = {

@@ -8,7 +8,7 @@ import {
   type PutRequest,
   sessionsService,
   versionsService,
-} from '@quorate/protocol';
+} from '@quorate/protocol/internal';
 import { backoffDelayMs } from './backoff.ts';
 import { type CallFailure, judgeFailure, saysNothingOfEarlierAttempts } from './call-failure.ts';
 import { CallLimiter } from './call-limiter.ts';

@@ -1,4 +1,4 @@
-import { diagnosticsService, type GetVersionsResponse } from '@quorate/protocol';
+import { diagnosticsService, type GetVersionsResponse } from '@quorate/protocol/internal';
 import type { Caller, CallOptions } from './caller.ts';
 import type { Route } from './endpoint-set.ts';
 import { QuorateError } from './quorate-error.ts';

@@ -2,7 +2,7 @@ import {
   Compare_CompareResult as CompareResult,
   Compare_CompareTarget as CompareTarget,
   type Compare as WireCompare,
-} from '@quorate/protocol';
+} from '@quorate/protocol/internal';
 import { type Bytes, toBytes } from './bytes.ts';
 import { checkRange, type KeyRange, toKeyRange, toWireRange } from './key-range.ts';
 import { noOptions } from './option-names.ts';

@@ -1,4 +1,4 @@
-import { expiringService } from '@quorate/protocol';
+import { expiringService } from '@quorate/protocol/internal';
 import type { Bytes } from './bytes.ts';
 import type { Caller, CallOptions } from './caller.ts';
 import { KeyValue } from './key-value.ts';

@@ -1,4 +1,4 @@
-import { Acknowledgements, type FastWrite, fastWritesService } from '@quorate/protocol';
+import { Acknowledgements, type FastWrite, fastWritesService } from '@quorate/protocol/internal';
 import type { Settings } from './client-options.ts';
 import type { Connection } from './connection.ts';
 import { parseEndpoint } from './endpoint.ts';

@@ -1,4 +1,4 @@
-import { maintenanceService, type ResponseHeader } from '@quorate/protocol';
+import { maintenanceService, type ResponseHeader } from '@quorate/protocol/internal';
 import type { Settings } from './client-options.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 

@@ -1,4 +1,4 @@
-import { type LeaseKeepAliveResponse, leaseService } from '@quorate/protocol';
+import { type LeaseKeepAliveResponse, leaseService } from '@quorate/protocol/internal';
 import { callOptions } from './call-options.ts';
 import type { Caller, CallOptions } from './caller.ts';
 import type { Clock } from './clock.ts';

@@ -1,4 +1,4 @@
-import { watchService } from '@quorate/protocol';
+import { watchService } from '@quorate/protocol/internal';
 import { backoffDelayMs, type BackoffPolicy } from './backoff.ts';
 import type { Settings } from './client-options.ts';
 import type { Endpoint } from './endpoint.ts';

@@ -1,4 +1,4 @@
-import { type Operation, OperationBatch, OperationMethod } from '@quorate/protocol';
+import { type Operation, OperationBatch, OperationMethod } from '@quorate/protocol/internal';
 import { answerMarginMs } from './answer-margin.ts';
 import type { OperationAttempt } from './connection.ts';
 

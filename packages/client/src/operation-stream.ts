@@ -1,5 +1,5 @@
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
-import { kvService, OperationMethod, type OperationResult, ResultBatch } from '@quorate/protocol';
+import { kvService, OperationMethod, type OperationResult, ResultBatch } from '@quorate/protocol/internal';
 import { isForUser } from './call-failure.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { OperationMessage, operationsMax } from './operation-message.ts';

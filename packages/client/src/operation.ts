@@ -5,7 +5,7 @@ import {
   type PutResponse,
   type RequestOp,
   type ResponseOp,
-} from '@quorate/protocol';
+} from '@quorate/protocol/internal';
 import { type Bytes, toBytes } from './bytes.ts';
 import type { Comparison } from './compare.ts';
 import { checkRangeCall, insteadOfPrefix, type KeyRange, toWireRange } from './key-range.ts';

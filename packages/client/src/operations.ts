@@ -1,5 +1,4 @@
-import { OperationMethod } from '@quorate/protocol';
-import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+import { OperationMethod, recognizeAcrossCopies } from '@quorate/protocol/internal';
 import type { OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { requestsMaxBytes } from './operation-message.ts';
 import { type OperationConnection, OperationStream } from './operation-stream.ts';

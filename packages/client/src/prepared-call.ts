@@ -5,7 +5,7 @@ import {
   type SessionStamp,
   versionsService,
   WireError,
-} from '@quorate/protocol';
+} from '@quorate/protocol/internal';
 import { answerMarginMs } from './answer-margin.ts';
 import type { CallKind } from './call-failure.ts';
 import type { UnaryAnswer, UnaryAttempt } from './connection.ts';

@@ -1,4 +1,4 @@
-import { BinaryWriter, PutManyRequest } from '@quorate/protocol';
+import { BinaryWriter, PutManyRequest } from '@quorate/protocol/internal';
 import type { PutResult } from './operation.ts';
 import { operationsMax, requestsMaxBytes } from './operation-message.ts';
 import type { TimeLimit } from './prepared-call.ts';

@@ -6,7 +6,7 @@ import {
   PutManyResponse,
   PutRequest,
   WireError,
-} from '@quorate/protocol';
+} from '@quorate/protocol/internal';
 import type { CallLimiter } from './call-limiter.ts';
 import type { Settings } from './client-options.ts';
 import type { UnaryResult } from './connection.ts';

@@ -9,8 +9,8 @@ import {
   leaseService,
   maintenanceService,
   versionsService,
-} from '@quorate/protocol';
-import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+  recognizeAcrossCopies,
+} from '@quorate/protocol/internal';
 import { type Alarm, fromAlarm, toAlarm } from './alarm.ts';
 import { Authentication } from './authentication.ts';
 import type { Bytes } from './bytes.ts';

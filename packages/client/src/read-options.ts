@@ -3,7 +3,7 @@ import {
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
   type RangeResponse,
-} from '@quorate/protocol';
+} from '@quorate/protocol/internal';
 import { KeyValue } from './key-value.ts';
 import { type KeyRange, toWireRange } from './key-range.ts';
 import { type NameList, type OptionAdvice, OptionNames } from './option-names.ts';

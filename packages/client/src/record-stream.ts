@@ -1,4 +1,4 @@
-import { type FastWrite, fastWritesService, RecordRequest, RecordResponse } from '@quorate/protocol';
+import { type FastWrite, fastWritesService, RecordRequest, RecordResponse } from '@quorate/protocol/internal';
 import type { Connection, MessageStream } from './connection.ts';
 
 /** A write with its place in the client's session. */

@@ -1,4 +1,4 @@
-import { auth, authService } from '@quorate/protocol';
+import { auth, authService } from '@quorate/protocol/internal';
 import { callOptions } from './call-options.ts';
 import type { Caller, CallOptions } from './caller.ts';
 import type { UnaryMethod } from './prepared-call.ts';

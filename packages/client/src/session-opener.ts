@@ -1,4 +1,4 @@
-import { type OpenSessionResponse, sessionsService } from '@quorate/protocol';
+import { type OpenSessionResponse, sessionsService } from '@quorate/protocol/internal';
 import type { Settings } from './client-options.ts';
 import type { EndpointSet } from './endpoint-set.ts';
 import type { Pauses } from './pauses.ts';

@@ -6,7 +6,7 @@ import {
   grpcStatus,
   localStatus,
 } from '@quorate/grpc/client';
-import { operationsService } from '@quorate/protocol';
+import { operationsService } from '@quorate/protocol/internal';
 import { answerMarginMs } from './answer-margin.ts';
 import type { Settings } from './client-options.ts';
 import { type ConnectionProblem, type ConnectionStage, explainEnd } from './connection-problem.ts';

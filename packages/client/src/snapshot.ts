@@ -1,4 +1,4 @@
-import { maintenanceService, SnapshotResponse } from '@quorate/protocol';
+import { maintenanceService, SnapshotResponse } from '@quorate/protocol/internal';
 import type { Caller } from './caller.ts';
 import type { Route } from './endpoint-set.ts';
 import { loginsMax } from './login.ts';

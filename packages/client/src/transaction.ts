@@ -1,4 +1,4 @@
-import { kvService } from '@quorate/protocol';
+import { kvService } from '@quorate/protocol/internal';
 import { callOptions } from './call-options.ts';
 import type { CallOptions, Caller } from './caller.ts';
 import type { Comparison } from './compare.ts';

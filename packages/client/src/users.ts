@@ -1,4 +1,4 @@
-import { authService } from '@quorate/protocol';
+import { authService } from '@quorate/protocol/internal';
 import { callNames, callOptions } from './call-options.ts';
 import type { Caller, CallOptions } from './caller.ts';
 import { OptionNames } from './option-names.ts';

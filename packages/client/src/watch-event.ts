@@ -1,5 +1,4 @@
-import { type Event, Event_EventType as EventType } from '@quorate/protocol';
-import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+import { type Event, Event_EventType as EventType, recognizeAcrossCopies } from '@quorate/protocol/internal';
 import { KeyValue } from './key-value.ts';
 
 /** One change of one key. */

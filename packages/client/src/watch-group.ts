@@ -1,5 +1,5 @@
 import { grpcStatus } from '@quorate/grpc/client';
-import { watchService } from '@quorate/protocol';
+import { watchService } from '@quorate/protocol/internal';
 import { type CallFailure, isStreamLimit } from './call-failure.ts';
 import type { Caller, OpenedStream } from './caller.ts';
 import type { Route } from './endpoint-set.ts';

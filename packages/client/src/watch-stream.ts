@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { type Event, WatchRequest, WatchResponse } from '@quorate/protocol';
+import { type Event, WatchRequest, WatchResponse } from '@quorate/protocol/internal';
 import { isForUser } from './call-failure.ts';
 import type { Caller, OpenedStream } from './caller.ts';
 import type { MessageStream } from './connection.ts';

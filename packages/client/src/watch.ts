@@ -1,5 +1,8 @@
-import { WatchCreateRequest, WatchCreateRequest_FilterType as FilterType } from '@quorate/protocol';
-import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+import {
+  WatchCreateRequest,
+  WatchCreateRequest_FilterType as FilterType,
+  recognizeAcrossCopies,
+} from '@quorate/protocol/internal';
 import { type Bytes, toBytes } from './bytes.ts';
 import type { Caller } from './caller.ts';
 import { type KeyRange, toWireRange } from './key-range.ts';

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { Command as WireCommand } from '@quorate/protocol';
+import { Command as WireCommand } from '@quorate/protocol/internal';
 import { inspectLog, type LogLine, StorageError } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
 import type { Command } from 'commander';

@@ -10,7 +10,7 @@ import {
   type UnaryAttempt,
   type UnaryResult,
 } from '@quorate/client';
-import { kvService, operationsService } from '@quorate/protocol';
+import { kvService, operationsService } from '@quorate/protocol/internal';
 import type { IncomingCall, RunningServer } from '@quorate/server';
 import { CallSignal } from './call-signal.ts';
 import { failureOf, noAnswer } from './local-failure.ts';

@@ -8,7 +8,7 @@ import {
   Command,
   type RequestOp,
   type TxnRequest,
-} from '@quorate/protocol';
+} from '@quorate/protocol/internal';
 import { formatId } from './units.ts';
 import { printable } from '@quorate/protocol/printable';
 

@@ -1,5 +1,5 @@
 import type { UnaryResult } from '@quorate/client';
-import { kvService, leaseService, maintenanceService, sessionsService } from '@quorate/protocol';
+import { kvService, leaseService, maintenanceService, sessionsService } from '@quorate/protocol/internal';
 import { printable } from '@quorate/protocol/printable';
 
 const { range, put, deleteRange, txn } = kvService.methods;
