@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { missingCommand } from '../system/harness/command.ts';
+import { missingCommand, quorateArguments } from '../system/harness/command.ts';
 import { eventually } from '../system/harness/eventually.ts';
 import { TestCluster } from '../system/harness/test-cluster.ts';
 import { patience } from './harness/etcdctl.ts';
@@ -27,6 +27,9 @@ test("etcdctl waits for a starting member, and Quorate's client is told at once"
   });
   await using status = etcdctl('endpoint', 'status');
   await status.prints(/no leader/);
+  const flags = [`--endpoints=${member.endpoint}`, '--timeout=60m'];
+  await using doctor = new RunningCommand(process.execPath, [...quorateArguments, 'doctor', ...flags]);
+  await doctor.prints(/no member leads/);
   await using client = cluster.connect({ endpoints: [member.endpoint] });
   await assert.rejects(client.watch('color', { patienceMs: 0 }).batches().next(), { code: 'no-leader' });
 
