@@ -236,6 +236,28 @@ describe('an upgraded cluster', () => {
     await opened;
   });
 
+  test('adds no member between the raise and its application', async () => {
+    await using all = await Releases.upgraded({ isHeld: true }, {}, {});
+    const leader = await all.cluster.awaitLeader();
+    const { memberId, lastIndex } = leader.status();
+    const events = all.cluster.eventsOf(memberId);
+    const receive = events.receive.bind(events);
+    const late = [];
+    events.receive = (message) =>
+      message.type === 'append-response' ? late.push(message) : receive(message);
+    const raised = leader.clusterVersion.raise(all.call);
+    await all.wait(100);
+    assert.equal(leader.status().lastIndex, lastIndex + 1);
+    const add = { kind: 'add', name: 'm4', peerUrls: ['http://127.0.0.1:1'], becomesVoter: false } as const;
+    const added = leader.changeMembership([add], all.call);
+    await all.wait(100);
+    assert.equal(leader.status().lastIndex, lastIndex + 1);
+    events.receive = receive;
+    for (const message of late) receive(message);
+    assert.equal(await all.finish(raised), 3);
+    assert.equal((await all.finish(added)).added.length, 1);
+  });
+
   test('takes no raise that another member forwards', async () => {
     await using all = await Releases.upgraded({}, {}, { max: 1 });
     const { memberId: to, term, lastIndex } = (await all.cluster.awaitLeader()).status();

@@ -1,6 +1,6 @@
 import { type CommandBody, StoreError } from '@quorate/kv';
 import { versionOfCommand, versionOfKind } from '@quorate/kv/internal';
-import type { MonotonicMs } from '@quorate/raft';
+import type { Input, MonotonicMs } from '@quorate/raft';
 import type { DataDirectory } from '@quorate/storage';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
@@ -87,6 +87,11 @@ export class ClusterVersion implements Feature {
 
   prepares(body: CommandBody, call: Call): Promise<void> | null {
     return versionOfCommand(body, call) <= this.current ? null : this.#catchUp(body, call);
+  }
+
+  /** A member that is added after the raise was not asked for its version. It is refused only once the raise is applied. */
+  delays(input: Input): boolean {
+    return input.type === 'propose-configuration' && this.#raiser.mayBeUnderway;
   }
 
   turn(): void {

@@ -1,6 +1,6 @@
 import { encodeCommand, thisMember } from '@quorate/kv';
 import { firstRaisedVersion } from '@quorate/kv/internal';
-import type { MonotonicMs, Term } from '@quorate/raft';
+import { type MonotonicMs, type Term, toLogIndex } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { VersionPolicy } from '../options/version-policy.ts';
@@ -41,6 +41,14 @@ export class VersionRaiser {
   /** Whether the cluster has the highest version to which this release can raise it. */
   get isDone(): boolean {
     return this.#next > this.#policy.max;
+  }
+
+  /** Whether the log of this leader may have a raise that it has not applied: its own, or that of an earlier leader. */
+  get mayBeUnderway(): boolean {
+    if (this.isDone) return false;
+    const { core, store } = this.#driver;
+    if (core.termAt(toLogIndex(store.appliedIndex)) !== core.term) return true;
+    return this.#proposed?.term === core.term && store.versions.formatVersion < this.#proposed.version;
   }
 
   /**
