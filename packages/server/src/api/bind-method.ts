@@ -134,7 +134,14 @@ async function answer<Response>(
     if (!isOpen) await access.identify(path, context, context);
     request = form.decode();
     if (!isOpen) await access.admit(path, context.author, context);
-    return form.encode(await handle(request, context));
+    try {
+      return form.encode(await handle(request, context));
+    } catch (error) {
+      if (!access.hasMissedLogin(context.author, error)) throw error;
+      await access.identify(path, context, context);
+      await access.admit(path, context.author, context);
+      return form.encode(await handle(request, context));
+    }
   } catch (error) {
     const failure = translate(error, path, logger);
     status = failure.status;

@@ -352,6 +352,36 @@ test('a stranger is served by a member that has yet to learn that authentication
   assert.equal((await range).kvs.length, 1);
 });
 
+test('a member that learns during a call that users must log in identifies the caller then', async () => {
+  await using member = await GuardedMember.open();
+  const { client, member: solo } = member.frontend;
+  await client.auth.authDisable({}, member.root);
+  const { promise, resolve } = Promise.withResolvers<void>();
+  solo.gate = promise;
+  const before = solo.reads.length + solo.proposals.length;
+  const outcomes = Promise.allSettled([
+    client.kv.range(get('ada/1')),
+    client.kv.put(put('ada/1')),
+    client.kv.range(get('ada/1'), member.ada),
+    client.kv.put(put('ada/1'), member.ada),
+    client.kv.put(put('secret'), member.ada),
+  ]);
+  await until('the calls wait', () => solo.reads.length + solo.proposals.length === before + 5);
+  solo.gate = Promise.resolve();
+  await client.auth.authEnable({});
+  resolve();
+  assert.deepEqual(
+    (await outcomes).map((outcome) => outcome.reason?.details ?? 'answered'),
+    [
+      'etcdserver: user name is empty',
+      'etcdserver: user name is empty',
+      'answered',
+      'answered',
+      'etcdserver: permission denied',
+    ],
+  );
+});
+
 test('the request of a stranger is not decoded', async () => {
   await using member = await GuardedMember.open();
   const { client } = member.frontend;

@@ -77,6 +77,14 @@ export class AccessControl {
     if (this.#isEnabled) caller.author = await this.#authorOf(caller, call);
   }
 
+  /**
+   * Whether a call was refused, without effect, because this member learned only during the call that users must log in.
+   * Its caller has then not been identified.
+   */
+  hasMissedLogin(author: Author | undefined, error: unknown): boolean {
+    return author === undefined && error instanceof StoreError && error.code === 'auth-revision-old';
+  }
+
   /** Rejects with a StoreError if the author that `identify` has found may not call the method. */
   async admit(path: string, author: Author | undefined, call: Call): Promise<void> {
     if (!this.#isEnabled) return;
