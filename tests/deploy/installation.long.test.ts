@@ -122,10 +122,10 @@ test('the Debian package is installed, upgraded, removed and purged', { skip }, 
   await host.succeed('grep', 'log-level: warn', '/etc/quorate/quorate.yaml');
 
   // A mistake in the configuration does not go away by itself.
-  await host.succeed('sh', '-c', 'echo "colour: blue" >>/etc/quorate/quorate.yaml');
+  await host.succeed('sh', '-c', 'echo "election-timeout: soon" >>/etc/quorate/quorate.yaml');
   assert.notEqual((await host.run('systemctl', 'restart', 'quorate')).code, 0);
   assert.equal(await property('ActiveState'), 'failed');
-  await host.succeed('sed', '--in-place', '/colour/d', '/etc/quorate/quorate.yaml');
+  await host.succeed('sed', '--in-place', '/soon/d', '/etc/quorate/quorate.yaml');
   await host.succeed('systemctl', 'restart', 'quorate');
 
   await host.succeed('dpkg', '--remove', 'quorate');
