@@ -17,10 +17,10 @@ const hiddenLmdb: Plugin = {
 };
 
 /**
- * Writes the command and the library to dist/, with all packages that they need. They share their chunks, and each loads
+ * Writes the command and the library to a directory, with all packages that they need. They share their chunks, and each loads
  * only what it uses. Returns the files that are contained.
  */
-export async function bundlePackage(): Promise<readonly string[]> {
+export async function bundlePackage(directory = dist): Promise<readonly string[]> {
   const library = entries.map((entry) => [basename(entry.default, '.js'), entry['quorate-source']]);
   const { output } = await build({
     ...sourceOptions,
@@ -28,7 +28,7 @@ export async function bundlePackage(): Promise<readonly string[]> {
     external: [...frameworks],
     plugins: [inlinedFiles(), hiddenLmdb, builtinsFromProcess('require-call'), sourceTable],
     output: {
-      dir: dist,
+      dir: directory,
       chunkFileNames: chunkName,
       polyfillRequire: false,
       // For the table of sources, also that of the executable. They are not packed.

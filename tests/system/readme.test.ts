@@ -18,7 +18,8 @@ async function run(example: string): Promise<string> {
   try {
     await writeFile(join(directory, 'example.mjs'), stripTypeScriptTypes(example));
     const args = ['--conditions=quorate-source', 'example.mjs'];
-    const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: directory, env: {} });
+    const env = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
+    const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: directory, env });
     return stdout;
   } finally {
     await rm(directory, { recursive: true });

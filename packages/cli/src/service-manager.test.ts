@@ -8,10 +8,10 @@ import { reportToServiceManager } from './service-manager.ts';
 
 /** Calls the function with these variables, and resolves to the first line that it logs. */
 async function firstLine(variables: Readonly<Record<string, string>>): Promise<string> {
-  const before = { ...process.env };
+  const before = process.env;
   const line = Promise.withResolvers<string>();
   const settings = { name: 'n1', logLevel: 'info', logFormat: 'pretty' } as const;
-  Object.assign(process.env, variables);
+  process.env = { ...before, ...variables };
   try {
     reportToServiceManager(createLogger(settings, { write: line.resolve }));
   } finally {

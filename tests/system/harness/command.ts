@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
 const repository = join(import.meta.dirname, '../../..');
-const commandLine = join(repository, 'bin/quorate.js');
+/** `npm test` builds the command, which then starts faster. A single test file runs the sources. */
+const commandLine = process.env['QUORATE_TEST_COMMAND'] ?? join(repository, 'bin/quorate.js');
 
 /** The time limit of a command. Its test then fails. */
 const defaultTimeoutMs = 300_000;

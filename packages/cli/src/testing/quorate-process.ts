@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
+import { commandFile } from './command-file.ts';
 
 /** A `quorate` process whose output a test can wait for. Disposal kills it if it still runs. */
 export class QuorateProcess implements AsyncDisposable {
@@ -12,8 +12,7 @@ export class QuorateProcess implements AsyncDisposable {
   #isGone = false;
 
   constructor(args: readonly string[], directory: string) {
-    const entry = join(import.meta.dirname, '../../../../bin/quorate.js');
-    this.#child = spawn(process.execPath, ['--conditions=quorate-source', entry, ...args], {
+    this.#child = spawn(process.execPath, ['--conditions=quorate-source', commandFile, ...args], {
       cwd: directory,
       stdio: ['ignore', 'pipe', 'pipe'],
     });

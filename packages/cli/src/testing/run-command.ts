@@ -1,7 +1,7 @@
-import { join } from 'node:path';
 import { PassThrough, Readable, Writable } from 'node:stream';
 import type { Context } from '../context.ts';
 import { runQuorate } from '../run.ts';
+import { commandFile } from './command-file.ts';
 
 export type CommandOptions = {
   /** The content of standard input. Default: empty. */
@@ -44,7 +44,7 @@ export async function runCommand(
     directory: options.directory ?? import.meta.dirname,
     program: {
       file: process.execPath,
-      args: [...process.execArgv, join(import.meta.dirname, '../../../../bin/quorate.js')],
+      args: [...process.execArgv, commandFile],
       name: 'quorate',
     },
     ...(options.signal === undefined ? {} : { signal: options.signal }),

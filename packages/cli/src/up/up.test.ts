@@ -8,12 +8,11 @@ import test, { type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePortRange } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
+import { commandFile } from '../testing/command-file.ts';
 import { QuorateProcess } from '../testing/quorate-process.ts';
 import { runCommand } from '../testing/run-command.ts';
 import { resolveShape, writeClusterFiles } from './cluster-plan.ts';
 import { MemberProcess } from './member-process.ts';
-
-const commandFile = join(import.meta.dirname, '../../../../bin/quorate.js');
 
 async function temporary(context: TestContext): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-up-'));

@@ -23,7 +23,9 @@ class Host {
 
   /** Runs simulated time until nothing happens any more. */
   async run(work: Promise<void>): Promise<void> {
-    await Promise.race([work, this.kernel.run(Number.MAX_SAFE_INTEGER, () => false)]);
+    const running = this.kernel.run(Number.MAX_SAFE_INTEGER, () => false);
+    await Promise.race([work, running]);
+    await running;
   }
 
   kill(): void {
