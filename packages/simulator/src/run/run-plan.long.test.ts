@@ -13,7 +13,7 @@ const otherSeeds = process.env['QUORATE_TEST_SHORT'] === undefined ? [2, 3] : [2
 describe('simulated clusters', () => {
   test('violate nothing under swarms of faults', async () => {
     let answered = 0;
-    for (let seed = firstSeed + 6; seed < firstSeed + 36; seed += 1) {
+    for (let seed = firstSeed + 2; seed < firstSeed + 32; seed += 1) {
       answered += await assertNoViolation(seed, {});
     }
     assert(answered > 30 * 100, `only ${answered} operations were answered in 30 runs`);

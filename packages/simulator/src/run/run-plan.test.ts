@@ -6,20 +6,22 @@ import { assertNoViolation } from './testing/assert-no-violation.ts';
 
 /** Seeds that no other run of this package uses, so that each adds something. run-plan.long.test.ts runs more. */
 const firstSeed = 1_000_000;
+/** A third of a usual run, for what does not need many faults. */
+const durationMs = 4000;
 
 describe('simulated clusters', () => {
   test('violate nothing under swarms of faults', async () => {
     let answered = 0;
-    for (let seed = firstSeed; seed < firstSeed + 6; seed += 1) {
+    for (let seed = firstSeed; seed < firstSeed + 2; seed += 1) {
       answered += await assertNoViolation(seed, {});
     }
-    assert(answered > 6 * 100, `only ${answered} operations were answered in 6 runs`);
+    assert(answered > 2 * 100, `only ${answered} operations were answered in 2 runs`);
   });
 
   test('answer every call when there are no faults', async () => {
     for (const mode of ['vanilla', 'pipelined'] as const) {
       const { violation, figures } = await runPlan(
-        drawPlan(firstSeed, { mode, members: 3, faults: [], usersMax: 0, versions: 'current' }),
+        drawPlan(firstSeed, { mode, members: 3, faults: [], usersMax: 0, versions: 'current', durationMs }),
         'off',
       );
       assert.equal(violation, null);
@@ -40,7 +42,7 @@ describe('simulated clusters', () => {
   });
 
   test('allow and refuse what users do while their permissions change', async () => {
-    const plan = drawPlan(firstSeed, { members: 3, faults: [], versions: 'current' });
+    const plan = drawPlan(firstSeed, { members: 3, faults: [], versions: 'current', durationMs });
     const { violation, figures } = await runPlan(plan, 'off');
     assert.equal(violation, null);
     const { allowed, refused, watchersEnded } = figures.access;
@@ -64,9 +66,9 @@ describe('a run depends only on its plan', () => {
     { members: 3, faults: ['crash', 'partition', 'loss'], engine: 'sqlite' },
   ] as const satisfies readonly PlanChoices[]) {
     test(`the trace is the same in two runs: ${JSON.stringify(choices)}`, async () => {
-      const plan = drawPlan(firstSeed + 7, choices);
+      const plan = drawPlan(firstSeed + 7, { ...choices, durationMs });
       const first = await runPlan(plan, 'detail');
-      const second = await runPlan(drawPlan(firstSeed + 7, choices), 'detail');
+      const second = await runPlan(drawPlan(firstSeed + 7, { ...choices, durationMs }), 'detail');
       assert(first.trace.length > 1000, `a trace of ${first.trace.length} lines shows little`);
       assert.equal(first.trace.join('\n'), second.trace.join('\n'));
       assert.deepEqual(first.figures, second.figures);
@@ -75,9 +77,9 @@ describe('a run depends only on its plan', () => {
 
   test('another seed gives another trace, and tracing does not change a run', async () => {
     const [one, other, untraced] = [
-      await runPlan(drawPlan(firstSeed + 8, { members: 3 }), 'story'),
-      await runPlan(drawPlan(firstSeed + 9, { members: 3 }), 'story'),
-      await runPlan(drawPlan(firstSeed + 8, { members: 3 }), 'off'),
+      await runPlan(drawPlan(firstSeed + 8, { members: 3, durationMs }), 'story'),
+      await runPlan(drawPlan(firstSeed + 9, { members: 3, durationMs }), 'story'),
+      await runPlan(drawPlan(firstSeed + 8, { members: 3, durationMs }), 'off'),
     ];
     assert.notEqual(one.trace.join('\n'), other.trace.join('\n'));
     assert.deepEqual(one.figures, untraced.figures);
