@@ -1,7 +1,7 @@
 import { type Mutation, tests } from './mutation.ts';
 
-const client = 'packages/client/src';
-const jobTests = tests(`${client}/scheduled-job.test.ts`);
+const jobs = 'packages/client/src/jobs';
+const jobTests = tests(`${jobs}/scheduled-job.test.ts`);
 const simulatedJobs = tests('tests/system/simulated-jobs.long.test.ts');
 
 /** Faults that let a due time of a job begin twice, or never. */
@@ -11,7 +11,7 @@ export const jobMutations: readonly Mutation[] = [
     fault: 'a process claims a due time that another has claimed since it looked',
     edits: [
       {
-        file: `${client}/job-records.ts`,
+        file: `${jobs}/job-records.ts`,
         find: '.if(this.#unchanged(state))\n      .then(...writes)',
         replace: '.then(...writes)',
       },
@@ -23,7 +23,7 @@ export const jobMutations: readonly Mutation[] = [
     fault: 'a run begins although its lease was lost after the claim',
     edits: [
       {
-        file: `${client}/scheduled-job.ts`,
+        file: `${jobs}/scheduled-job.ts`,
         find: 'if (this.#closing.signal.aborted || lease.safeForMs === 0) {',
         replace: 'if (this.#closing.signal.aborted) {',
       },
@@ -35,7 +35,7 @@ export const jobMutations: readonly Mutation[] = [
     fault: 'a run whose process died is repeated although the job does not permit that',
     edits: [
       {
-        file: `${client}/scheduled-job.ts`,
+        file: `${jobs}/scheduled-job.ts`,
         find: 'attempt < definition.attemptsMax',
         replace: 'attempt <= definition.attemptsMax',
       },
@@ -47,7 +47,7 @@ export const jobMutations: readonly Mutation[] = [
     fault: 'the late end of a run is recorded although another process has repeated the run',
     edits: [
       {
-        file: `${client}/job-records.ts`,
+        file: `${jobs}/job-records.ts`,
         find: '.if(this.#isOurs(run, fencingToken)).then(this.#put(ended))',
         replace: '.then(this.#put(ended))',
       },
@@ -59,7 +59,7 @@ export const jobMutations: readonly Mutation[] = [
     fault: 'a run that was told to stop is recorded as failed, so that nobody repeats it',
     edits: [
       {
-        file: `${client}/scheduled-job.ts`,
+        file: `${jobs}/scheduled-job.ts`,
         find: 'if (failure !== null && signal.aborted) return;',
         replace: '',
       },

@@ -1,7 +1,8 @@
 import { grpcStatus } from '@quorate/grpc/client';
+import type { MemberCondition } from './connection.ts';
 import { type Outcome, QuorateError, type QuorateErrorCode } from './quorate-error.ts';
 import { refusalMessage } from './refusal-message.ts';
-import type { TransportFailure } from './transport-failure.ts';
+import { loginWanted, type TransportFailure, wantsLogin } from './transport-failure.ts';
 
 /**
  * - `read`: it may always be repeated.
@@ -19,14 +20,6 @@ export type CallKind = 'read' | 'write' | 'session-write';
  * - `log-in`: log in again, and then send the request again.
  */
 export type Advice = 'give-up' | 'next-endpoint' | 'pause' | 'log-in';
-
-/** What a connection knows about a member beyond its answers. Only one to a member in the same process does. */
-export type MemberCondition = {
-  /** Stands for the endpoint in messages, such as `member a`. */
-  readonly member: string;
-  /** Why the member cannot serve: words that follow `member`, and advice. Null if nothing is known to be wrong. */
-  readonly trouble: { readonly cause: string; readonly hint: string } | null;
-};
 
 export type CallFailure = { readonly error: QuorateError; readonly advice: Advice };
 
@@ -55,14 +48,6 @@ const memberFailures: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>(
   'deadline-exceeded',
   'learner',
 ]);
-
-/** The messages of members that want another token, or one at all. They have not begun with the request then. */
-const loginWanted: readonly string[] = [
-  'invalid auth token',
-  'revision of auth store is old',
-  'user name is empty',
-  'quorate: the login with which the stream was opened has ended',
-];
 
 /** The error codes for messages of etcd's API, without their prefix "etcdserver: ". */
 const codeOfMessage: ReadonlyMap<string, QuorateErrorCode> = new Map([
@@ -189,16 +174,6 @@ export function judgeFailure(
           details,
         );
   return { error, advice: adviceFor(code, failure) };
-}
-
-/** Whether a member refused something only because of the token. */
-function wantsLogin(message: string): boolean {
-  return loginWanted.includes(message.replace(/^etcdserver: /, ''));
-}
-
-/** Whether a member refused something because of its user. */
-export function isForUser(message: string): boolean {
-  return wantsLogin(message) || message === 'etcdserver: permission denied';
 }
 
 /** Whether a member refused a stream because too many are open. */

@@ -18,7 +18,7 @@ import { EndpointSet, type Route } from './endpoint-set.ts';
 import { type FastOperation, FastWriter } from './fast-writer.ts';
 import { LeaderTracker } from './leader-tracker.ts';
 import { loginsMax } from './login.ts';
-import { type PutResult, toPutResult } from './operation.ts';
+import { type PutResult, toPutResult } from './put-result.ts';
 import { Pauses } from './pauses.ts';
 import { PreparedCall, type TimeLimit, type UnaryCall } from './prepared-call.ts';
 import { type EndedAttempt, PutBatcher, type PutCaller } from './put-batcher.ts';

@@ -3,6 +3,7 @@ import type { Connection, Credentials } from './connection.ts';
 import { type Clock, type Random, systemClock } from './clock.ts';
 import { type Endpoint, parseEndpoints } from './endpoint.ts';
 import { Login, type UserOptions } from './login.ts';
+import type { NetworkSettings } from './network-settings.ts';
 import { OptionNames } from './option-names.ts';
 import { QuorateError } from './quorate-error.ts';
 import { TlsConnector, type TlsOptions } from './tls-connector.ts';
@@ -142,25 +143,20 @@ export const clientOptions = new OptionNames<QuorateClientOptions>(
 );
 
 /** The options with every default filled in. */
-export type Settings = {
+export type Settings = NetworkSettings & {
   readonly endpoints: readonly Endpoint[];
-  readonly tls: TlsConnector;
   readonly login: Login;
   readonly timeoutMs: number;
   readonly connectTimeoutMs: number;
   readonly retriesMax: number;
   readonly backoff: BackoffPolicy;
-  readonly keepaliveTimeMs: number;
-  readonly keepaliveTimeoutMs: number;
   readonly callsMax: number;
   readonly queuedCallsMax: number;
   readonly requestMaxBytes: number;
-  readonly responseMaxBytes: number;
   readonly preferLeader: boolean;
   /** Null means connections over the network. */
   readonly connect: ((endpoint: Endpoint, credentials: Credentials) => Connection) | null;
   readonly clock: Clock;
-  readonly random: Random;
 };
 
 /** Checks the options and fills in the defaults. Throws `invalid-argument` with the name of a wrong option. */

@@ -1,5 +1,4 @@
 import type { OperationMethod, SessionStamp } from '@quorate/protocol';
-import type { MemberCondition } from './call-failure.ts';
 import type { TransportFailure } from './transport-failure.ts';
 
 /** Says who makes the calls. A connection sends the token as the metadata `token` with each of them. */
@@ -75,6 +74,14 @@ export function failedStream(failure: TransportFailure): MessageStream {
     },
   };
 }
+
+/** What a connection knows about a member beyond its answers. Only one to a member in the same process does. */
+export type MemberCondition = {
+  /** Stands for the endpoint in messages, such as `member a`. */
+  readonly member: string;
+  /** Why the member cannot serve: words that follow `member`, and advice. Null if nothing is known to be wrong. */
+  readonly trouble: { readonly cause: string; readonly hint: string } | null;
+};
 
 /** A connection to one endpoint. */
 export interface Connection {

@@ -3,7 +3,8 @@ import type { Bytes } from './bytes.ts';
 import type { Caller, CallOptions } from './caller.ts';
 import { KeyValue } from './key-value.ts';
 import { toLeaseRequest } from './lease.ts';
-import { type PutOptions, type PutResult, toPutRequest } from './operation.ts';
+import { type PutOptions, toPutRequest } from './operation.ts';
+import type { PutResult } from './put-result.ts';
 import { QuorateError } from './quorate-error.ts';
 
 /** Grants a lease and puts a key with it, in one write. */

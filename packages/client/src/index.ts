@@ -47,9 +47,9 @@ export {
   operation,
   type OperationResult,
   type PutOptions,
-  type PutResult,
   type TransactionParts,
 } from './operation.ts';
+export type { PutResult } from './put-result.ts';
 export type { OperationConnection } from './operation-stream.ts';
 export { Operations } from './operations.ts';
 export type { LockOptions, WaitOptions } from './ownership.ts';

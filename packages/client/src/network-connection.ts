@@ -1,6 +1,5 @@
 import { watchService } from '@quorate/protocol/internal';
 import { backoffDelayMs, type BackoffPolicy } from './backoff.ts';
-import type { Settings } from './client-options.ts';
 import type { Endpoint } from './endpoint.ts';
 import {
   type Connection,
@@ -12,6 +11,7 @@ import {
   type UnaryResult,
 } from './connection.ts';
 import { NetworkStream } from './network-stream.ts';
+import type { NetworkSettings } from './network-settings.ts';
 import { Session } from './session.ts';
 import { type TransportFailure, unsent } from './transport-failure.ts';
 
@@ -27,7 +27,7 @@ const watchResponseMaxBytes = 64 * 1024 * 1024;
  */
 export class NetworkConnection implements Connection {
   readonly takesPutMany = true;
-  readonly #settings: Settings;
+  readonly #settings: NetworkSettings;
   readonly #endpoint: Endpoint;
   /**
    * The open connections. New calls use the newest. A server that shuts down may still answer calls on an older one.
@@ -41,7 +41,7 @@ export class NetworkConnection implements Connection {
   #retryAtMs = 0;
   #closed = false;
 
-  constructor(endpoint: Endpoint, settings: Settings) {
+  constructor(endpoint: Endpoint, settings: NetworkSettings) {
     this.#endpoint = endpoint;
     this.#settings = settings;
   }

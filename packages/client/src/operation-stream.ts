@@ -1,9 +1,8 @@
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
 import { kvService, OperationMethod, type OperationResult, ResultBatch } from '@quorate/protocol/internal';
-import { isForUser } from './call-failure.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { OperationMessage, operationsMax } from './operation-message.ts';
-import { refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
+import { isForUser, refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
 import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 
 const { methods } = kvService;

@@ -2,7 +2,6 @@ import {
   DeleteRangeRequest,
   type DeleteRangeResponse,
   type PutRequest,
-  type PutResponse,
   type RequestOp,
   type ResponseOp,
 } from '@quorate/protocol/internal';
@@ -38,15 +37,6 @@ export type ExpiringPutOptions = {
    * with the put. Cannot be combined with `lease` or `keepLease`. Only Quorate servers support it.
    */
   readonly ttlSeconds?: number;
-};
-
-export type PutResult = {
-  /** The revision of the put. */
-  readonly revision: number;
-  /** The previous entry. Null if there was none, or `previous` was not set. */
-  readonly previous: KeyValue | null;
-  /** The lease that was granted for `ttlSeconds`. 0n without that option. */
-  readonly lease: bigint;
 };
 
 /** The options of a deletion. */
@@ -175,11 +165,6 @@ export function toPutRequest(key: Bytes, value: Bytes, options: PutOptions): Put
     ignoreValue: false,
     ignoreLease: options.keepLease ?? false,
   };
-}
-
-export function toPutResult({ header, prevKv }: PutResponse): PutResult {
-  const previous = prevKv === undefined ? null : new KeyValue(prevKv);
-  return { revision: header?.revision ?? 0, previous, lease: 0n };
 }
 
 export function toDeleteRequest(range: KeyRange, options: DeleteOptions): DeleteRangeRequest {

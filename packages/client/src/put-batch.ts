@@ -1,5 +1,5 @@
 import { BinaryWriter, PutManyRequest } from '@quorate/protocol/internal';
-import type { PutResult } from './operation.ts';
+import type { PutResult } from './put-result.ts';
 import { operationsMax, requestsMaxBytes } from './operation-message.ts';
 import type { TimeLimit } from './prepared-call.ts';
 import type { WritePlace } from './write-sessions.ts';

@@ -13,7 +13,7 @@ import {
   sessionsService,
 } from '@quorate/protocol';
 import type { Connection, UnaryAttempt, UnaryResult } from './connection.ts';
-import type { PutResult } from './operation.ts';
+import type { PutResult } from './put-result.ts';
 import { QuorateClient, type QuorateClientOptions } from './index.ts';
 import { QuorateError } from './quorate-error.ts';
 import { refusalOf } from './transport-failure.ts';

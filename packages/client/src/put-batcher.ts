@@ -12,7 +12,7 @@ import type { Settings } from './client-options.ts';
 import type { UnaryResult } from './connection.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import type { LeaderTracker } from './leader-tracker.ts';
-import type { PutResult } from './operation.ts';
+import type { PutResult } from './put-result.ts';
 import { attemptTimeoutMs, type TimeLimit } from './prepared-call.ts';
 import { BatchedPut, PutBatch } from './put-batch.ts';
 import { rejected } from './quorate-error.ts';

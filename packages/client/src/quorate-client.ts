@@ -45,11 +45,11 @@ import {
   type ExpiringPutOptions,
   type Operation,
   type PutOptions,
-  type PutResult,
   toDeleteRequest,
   toDeleteResult,
   toPutRequest,
 } from './operation.ts';
+import type { PutResult } from './put-result.ts';
 import { noOptions } from './option-names.ts';
 import { type LockOptions, own, ownerOf } from './ownership.ts';
 import type { UnaryMethod } from './prepared-call.ts';

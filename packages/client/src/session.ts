@@ -8,7 +8,6 @@ import {
 } from '@quorate/grpc/client';
 import { operationsService } from '@quorate/protocol/internal';
 import { answerMarginMs } from './answer-margin.ts';
-import type { Settings } from './client-options.ts';
 import { type ConnectionProblem, type ConnectionStage, explainEnd } from './connection-problem.ts';
 import {
   type MessageStream,
@@ -20,6 +19,7 @@ import {
 } from './connection.ts';
 import type { Endpoint } from './endpoint.ts';
 import { NetworkStream } from './network-stream.ts';
+import type { NetworkSettings } from './network-settings.ts';
 import type { OperationConnection } from './operation-stream.ts';
 import { Operations } from './operations.ts';
 import { toFailure } from './transport-failure.ts';
@@ -45,7 +45,7 @@ export class Session implements ConnectionOwner, OperationConnection {
   readonly lost: Promise<void>;
   /** For requests that travel together. */
   readonly operations = new Operations(this);
-  readonly #settings: Settings;
+  readonly #settings: NetworkSettings;
   readonly #socket: Socket;
   readonly #grpc: ClientConnection;
   readonly #handshakeTimer: NodeJS.Timeout;
@@ -58,7 +58,7 @@ export class Session implements ConnectionOwner, OperationConnection {
   #isBusy = false;
 
   /** Starts to connect. If the host name has several addresses, they are tried one after the other. */
-  constructor(endpoint: Endpoint, settings: Settings) {
+  constructor(endpoint: Endpoint, settings: NetworkSettings) {
     this.#settings = settings;
     ({ promise: this.settled, resolve: this.#settle } = Promise.withResolvers<void>());
     ({ promise: this.lost, resolve: this.#lose } = Promise.withResolvers<void>());

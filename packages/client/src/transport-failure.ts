@@ -46,3 +46,21 @@ export function refusalOf({
   const statedOutcome = mayHaveEffect ? 'unknown' : 'none';
   return { grpcCode, details, isStated: true, statedOutcome, neverSent: false };
 }
+
+/** The messages of members that want another token, or one at all. They have not begun with the request then. */
+export const loginWanted: readonly string[] = [
+  'invalid auth token',
+  'revision of auth store is old',
+  'user name is empty',
+  'quorate: the login with which the stream was opened has ended',
+];
+
+/** Whether a member refused something only because of the token. */
+export function wantsLogin(message: string): boolean {
+  return loginWanted.includes(message.replace(/^etcdserver: /, ''));
+}
+
+/** Whether a member refused something because of its user. */
+export function isForUser(message: string): boolean {
+  return wantsLogin(message) || message === 'etcdserver: permission denied';
+}

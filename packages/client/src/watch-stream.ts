@@ -1,11 +1,10 @@
 import { Buffer } from 'node:buffer';
 import { type Event, WatchRequest, WatchResponse } from '@quorate/protocol/internal';
-import { isForUser } from './call-failure.ts';
 import type { Caller, OpenedStream } from './caller.ts';
 import type { MessageStream } from './connection.ts';
 import { QuorateError } from './quorate-error.ts';
 import { RestoreCheck } from './restore-check.ts';
-import type { TransportFailure } from './transport-failure.ts';
+import { isForUser, type TransportFailure } from './transport-failure.ts';
 import type { Watcher } from './watcher.ts';
 
 /** The most requests for new watchers that wait for their answers, and their bytes. A single one may be larger. */
