@@ -1,8 +1,8 @@
-export type { Alarm, AlarmName } from './alarm.ts';
-export type { Authentication } from './authentication.ts';
+export type { Alarm, AlarmName } from './administration/alarm.ts';
+export type { Authentication } from './administration/authentication.ts';
 export type { Bytes } from './bytes.ts';
-export type { CallOptions } from './caller.ts';
-export type { QuorateClientOptions } from './client-options.ts';
+export type { CallOptions } from './calls/caller.ts';
+export type { QuorateClientOptions } from './calls/client-options.ts';
 export {
   type ConnectResult,
   type Connection,
@@ -14,10 +14,10 @@ export {
   tokenKey,
   type UnaryAttempt,
   type UnaryResult,
-} from './connection.ts';
+} from './transport/connection.ts';
 export type { Clock, Random } from './clock.ts';
-export type { AddedMember, ClusterMember, Health, MemberStatus } from './cluster.ts';
-export type { ClusterVersion, MemberVersion } from './cluster-version.ts';
+export type { AddedMember, ClusterMember, Health, MemberStatus } from './administration/cluster.ts';
+export type { ClusterVersion, MemberVersion } from './administration/cluster-version.ts';
 export {
   compare,
   type CompareOperands,
@@ -26,19 +26,19 @@ export {
   type Comparison,
   exists,
   missing,
-} from './compare.ts';
-export type { MemberDiagnosis, PeerDiagnosis } from './diagnosis.ts';
-export { parseEndpoint, parseEndpoints, type Endpoint } from './endpoint.ts';
-export type { KeyRange } from './key-range.ts';
-export type { JobRules } from './job-definition.ts';
-export type { RunRecord, RunState } from './job-records.ts';
-export type { Jobs, JobStatus } from './jobs.ts';
+} from './keys/compare.ts';
+export type { MemberDiagnosis, PeerDiagnosis } from './administration/diagnosis.ts';
+export { parseEndpoint, parseEndpoints, type Endpoint } from './transport/endpoint.ts';
+export type { KeyRange } from './keys/key-range.ts';
+export type { JobRules } from './jobs/job-definition.ts';
+export type { RunRecord, RunState } from './jobs/job-records.ts';
+export type { Jobs, JobStatus } from './jobs/jobs.ts';
 export { KeyValue } from './key-value.ts';
-export type { UserOptions } from './login.ts';
-export type { Leader, Leadership } from './election.ts';
-export type { Lease, LeaseOptions, LeaseStatus } from './lease.ts';
-export type { Lock } from './lock.ts';
-export { type ManyOptions, type PutManyOptions, transactionOperationsMax } from './many.ts';
+export type { UserOptions } from './calls/login.ts';
+export type { Leader, Leadership } from './coordination/election.ts';
+export type { Lease, LeaseOptions, LeaseStatus } from './keys/lease.ts';
+export type { Lock } from './coordination/lock.ts';
+export { type ManyOptions, type PutManyOptions, transactionOperationsMax } from './keys/many.ts';
 export {
   type DeleteOptions,
   type DeleteResult,
@@ -48,21 +48,21 @@ export {
   type OperationResult,
   type PutOptions,
   type TransactionParts,
-} from './operation.ts';
-export type { PutResult } from './put-result.ts';
-export type { OperationConnection } from './operation-stream.ts';
-export { Operations } from './operations.ts';
-export type { LockOptions, WaitOptions } from './ownership.ts';
+} from './keys/operation.ts';
+export type { PutResult } from './calls/put-result.ts';
+export type { OperationConnection } from './transport/operation-stream.ts';
+export { Operations } from './transport/operations.ts';
+export type { LockOptions, WaitOptions } from './coordination/ownership.ts';
 export { QuorateClient } from './quorate-client.ts';
 export { errorCodes, type Outcome, QuorateError, type QuorateErrorCode } from './quorate-error.ts';
-export type { RangeOptions } from './range-pages.ts';
-export type { PageOptions, RangePage, ReadOptions, SortProperty } from './read-options.ts';
-export type { Access, Permission, Roles } from './roles.ts';
-export type { JobFunction, JobOptions, JobRun, ScheduledJob } from './scheduled-job.ts';
-export type { SnapshotPart } from './snapshot.ts';
-export type { Transaction, TransactionResult } from './transaction.ts';
-export type { TlsOptions } from './tls-connector.ts';
-export type { TransportFailure } from './transport-failure.ts';
-export type { Users } from './users.ts';
-export { Watch, type WatchOptions } from './watch.ts';
-export { type WatchBatch, WatchEvent } from './watch-event.ts';
+export type { RangeOptions } from './keys/range-pages.ts';
+export type { PageOptions, RangePage, ReadOptions, SortProperty } from './keys/read-options.ts';
+export type { Access, Permission, Roles } from './administration/roles.ts';
+export type { JobFunction, JobOptions, JobRun, ScheduledJob } from './jobs/scheduled-job.ts';
+export type { SnapshotPart } from './administration/snapshot.ts';
+export type { Transaction, TransactionResult } from './keys/transaction.ts';
+export type { TlsOptions } from './transport/tls-connector.ts';
+export type { TransportFailure } from './transport/transport-failure.ts';
+export type { Users } from './administration/users.ts';
+export { Watch, type WatchOptions } from './keys/watch/watch.ts';
+export { type WatchBatch, WatchEvent } from './keys/watch/watch-event.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Connection } from './connection.ts';
-import { Leadership } from './election.ts';
+import type { Connection } from './transport/connection.ts';
+import { Leadership } from './coordination/election.ts';
 import { compare, exists, missing, operation, QuorateClient, QuorateError } from './index.ts';
-import { Lease } from './lease.ts';
-import { Lock } from './lock.ts';
-import type { Owned } from './ownership.ts';
+import { Lease } from './keys/lease.ts';
+import { Lock } from './coordination/lock.ts';
+import type { Owned } from './coordination/ownership.ts';
 import { ManualClock } from './testing/manual-clock.ts';
 import { warningsOf } from './testing/warnings.ts';
 

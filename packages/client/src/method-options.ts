@@ -1,8 +1,8 @@
-import { callNames } from './call-options.ts';
-import type { CallOptions } from './caller.ts';
-import { insteadOfPrefix } from './key-range.ts';
-import type { LeaseOptions } from './lease.ts';
-import type { ManyOptions, PutManyOptions } from './many.ts';
+import { callNames } from './calls/call-options.ts';
+import type { CallOptions } from './calls/caller.ts';
+import { insteadOfPrefix } from './keys/key-range.ts';
+import type { LeaseOptions } from './keys/lease.ts';
+import type { ManyOptions, PutManyOptions } from './keys/many.ts';
 import {
   type DeleteOptions,
   type ExpiringPutOptions,
@@ -10,12 +10,12 @@ import {
   insteadOfTtl,
   type PutOptions,
   putNames,
-} from './operation.ts';
-import { type NameList, type OptionAdvice, OptionNames } from './option-names.ts';
-import type { LockOptions } from './ownership.ts';
-import type { RangeOptions } from './range-pages.ts';
-import { type PageOptions, pageAdvice, pageNames, type ReadOptions, readNames } from './read-options.ts';
-import type { WatchOptions } from './watch.ts';
+} from './keys/operation.ts';
+import { type NameList, type OptionAdvice, OptionNames } from './options/option-names.ts';
+import type { LockOptions } from './coordination/ownership.ts';
+import type { RangeOptions } from './keys/range-pages.ts';
+import { type PageOptions, pageAdvice, pageNames, type ReadOptions, readNames } from './keys/read-options.ts';
+import type { WatchOptions } from './keys/watch/watch.ts';
 
 type Signal = Pick<CallOptions, 'signal'>;
 

@@ -11,12 +11,12 @@ import {
   versionsService,
   recognizeAcrossCopies,
 } from '@quorate/protocol/internal';
-import { type Alarm, fromAlarm, toAlarm } from './alarm.ts';
-import { Authentication } from './authentication.ts';
+import { type Alarm, fromAlarm, toAlarm } from './administration/alarm.ts';
+import { Authentication } from './administration/authentication.ts';
 import type { Bytes } from './bytes.ts';
-import { callOptions, toCallOptions } from './call-options.ts';
-import { Caller, type CallOptions } from './caller.ts';
-import { clientOptions, type QuorateClientOptions, toSettings } from './client-options.ts';
+import { callOptions, toCallOptions } from './calls/call-options.ts';
+import { Caller, type CallOptions } from './calls/caller.ts';
+import { clientOptions, type QuorateClientOptions, toSettings } from './calls/client-options.ts';
 import {
   type AddedMember,
   type ClusterMember,
@@ -25,19 +25,19 @@ import {
   toAddedMember,
   toMembers,
   toMemberStatus,
-} from './cluster.ts';
-import { type ClusterVersion, readRelease, toClusterVersion } from './cluster-version.ts';
-import { type MemberDiagnosis, toMemberDiagnosis } from './diagnosis.ts';
-import { parseEndpoint } from './endpoint.ts';
-import type { Route } from './endpoint-set.ts';
-import { putExpiring } from './expiring-put.ts';
-import { checkRangeCall, type KeyRange, toKeyRange } from './key-range.ts';
-import { type Leader, Leadership, observeLeaders, toLeader } from './election.ts';
-import { Jobs } from './jobs.ts';
+} from './administration/cluster.ts';
+import { type ClusterVersion, readRelease, toClusterVersion } from './administration/cluster-version.ts';
+import { type MemberDiagnosis, toMemberDiagnosis } from './administration/diagnosis.ts';
+import { parseEndpoint } from './transport/endpoint.ts';
+import type { Route } from './calls/endpoint-set.ts';
+import { putExpiring } from './keys/expiring-put.ts';
+import { checkRangeCall, type KeyRange, toKeyRange } from './keys/key-range.ts';
+import { type Leader, Leadership, observeLeaders, toLeader } from './coordination/election.ts';
+import { Jobs } from './jobs/jobs.ts';
 import type { KeyValue } from './key-value.ts';
-import { Lease, type LeaseOptions, type LeaseStatus, renewLease, toLeaseRequest } from './lease.ts';
-import { Lock } from './lock.ts';
-import { getMany, type ManyOptions, putMany, type PutManyOptions } from './many.ts';
+import { Lease, type LeaseOptions, type LeaseStatus, renewLease, toLeaseRequest } from './keys/lease.ts';
+import { Lock } from './coordination/lock.ts';
+import { getMany, type ManyOptions, putMany, type PutManyOptions } from './keys/many.ts';
 import { optionsOf } from './method-options.ts';
 import {
   type DeleteOptions,
@@ -48,13 +48,13 @@ import {
   toDeleteRequest,
   toDeleteResult,
   toPutRequest,
-} from './operation.ts';
-import type { PutResult } from './put-result.ts';
-import { noOptions } from './option-names.ts';
-import { type LockOptions, own, ownerOf } from './ownership.ts';
-import type { UnaryMethod } from './prepared-call.ts';
+} from './keys/operation.ts';
+import type { PutResult } from './calls/put-result.ts';
+import { noOptions } from './options/option-names.ts';
+import { type LockOptions, own, ownerOf } from './coordination/ownership.ts';
+import type { UnaryMethod } from './calls/prepared-call.ts';
 import { QuorateError, rejected } from './quorate-error.ts';
-import { type RangeOptions, readPages } from './range-pages.ts';
+import { type RangeOptions, readPages } from './keys/range-pages.ts';
 import {
   natural,
   type PageOptions,
@@ -62,14 +62,14 @@ import {
   type ReadOptions,
   toRangePage,
   toRangeRequest,
-} from './read-options.ts';
-import { Roles } from './roles.ts';
-import { type JobFunction, type JobOptions, jobOptions, type ScheduledJob } from './scheduled-job.ts';
-import { readSnapshot, type SnapshotPart } from './snapshot.ts';
-import { Transaction, type TransactionResult } from './transaction.ts';
-import { Users } from './users.ts';
-import { Watch, type WatchOptions } from './watch.ts';
-import { WatchPool } from './watch-pool.ts';
+} from './keys/read-options.ts';
+import { Roles } from './administration/roles.ts';
+import { type JobFunction, type JobOptions, jobOptions, type ScheduledJob } from './jobs/scheduled-job.ts';
+import { readSnapshot, type SnapshotPart } from './administration/snapshot.ts';
+import { Transaction, type TransactionResult } from './keys/transaction.ts';
+import { Users } from './administration/users.ts';
+import { Watch, type WatchOptions } from './keys/watch/watch.ts';
+import { WatchPool } from './keys/watch/watch-pool.ts';
 
 /**
  * A client of a Quorate cluster, or of another server with the etcd v3 API.

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { QuorateClient } from '../quorate-client.ts';
-import type { JobFunction, JobOptions, JobRun, ScheduledJob } from '../scheduled-job.ts';
+import type { JobFunction, JobOptions, JobRun, ScheduledJob } from '../jobs/scheduled-job.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import type { Fault } from './fake-member.ts';
 import { ManualClock } from './manual-clock.ts';

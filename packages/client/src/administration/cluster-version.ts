@@ -1,0 +1,51 @@
+import { diagnosticsService, type GetVersionsResponse } from '@quorate/protocol/internal';
+import type { Caller, CallOptions } from '../calls/caller.ts';
+import type { Route } from '../calls/endpoint-set.ts';
+import { QuorateError } from '../quorate-error.ts';
+
+/** The cluster version, and what the members understand. docs/upgrades.md lists the versions with their releases. */
+export type ClusterVersion = {
+  readonly version: number;
+  /** All members, learners too, by name. */
+  readonly members: readonly MemberVersion[];
+  /** How long after the upgrade of the last member the version rises by itself, by the options of the member that answered. */
+  readonly delayMs: number;
+};
+
+export type MemberVersion = {
+  readonly id: bigint;
+  /** Empty if the member was added and has never started. */
+  readonly name: string;
+  /** The release of Quorate that it runs. Null if it does not answer. */
+  readonly release: string | null;
+  /** The highest cluster version that it understands. Null if it does not answer, or its release is too old to say. */
+  readonly versionMax: number | null;
+  /** True if it has the option `hold-cluster-version`. */
+  readonly isHolding: boolean;
+};
+
+/** The release of Quorate at an endpoint. Null for another server. */
+export async function readRelease(caller: Caller, to: Route, options: CallOptions): Promise<string | null> {
+  const method = diagnosticsService.methods.release;
+  try {
+    return (await caller.call({ method, request: {}, kind: 'read', to }, options)).version;
+  } catch (error) {
+    if (!(error instanceof QuorateError) || error.code !== 'unimplemented') throw error;
+    // The first release lacks the method, and says so in other words than etcd.
+    return error.message === `there is no method ${method.path}` ? '0.1.0' : null;
+  }
+}
+
+export function toClusterVersion({ clusterVersion, members, delayMs }: GetVersionsResponse): ClusterVersion {
+  return {
+    version: clusterVersion,
+    members: members.map(({ id, name, release, versionMax, isHolding }) => ({
+      id,
+      name,
+      release: release === '' ? null : release,
+      versionMax: versionMax === 0 ? null : versionMax,
+      isHolding,
+    })),
+    delayMs,
+  };
+}

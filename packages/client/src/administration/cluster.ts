@@ -1,0 +1,91 @@
+import type { Member, MemberAddResponse, StatusResponse } from '@quorate/protocol';
+import { QuorateError } from '../quorate-error.ts';
+
+/** An entry in the cluster's list of members. */
+export type ClusterMember = {
+  readonly id: bigint;
+  /** Empty if the member was added and has never started. */
+  readonly name: string;
+  /** The URLs at which other members reach it. */
+  readonly peerUrls: readonly string[];
+  /** The URLs at which clients reach it. Empty if the member has never started. */
+  readonly clientUrls: readonly string[];
+  /** True if it receives the log but has no vote. */
+  readonly isLearner: boolean;
+};
+
+/** The new member, and all members including it. */
+export type AddedMember = { readonly member: ClusterMember; readonly members: readonly ClusterMember[] };
+
+/** The status that a member reports about itself. */
+export type MemberStatus = {
+  /** The endpoint that was asked. */
+  readonly endpoint: string;
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  /** The version of etcd whose API it serves. `QuorateClient.release` returns the release of Quorate. */
+  readonly version: string;
+  /** 0n if it knows no leader. */
+  readonly leader: bigint;
+  readonly isLeader: boolean;
+  readonly isLearner: boolean;
+  readonly term: number;
+  /** The highest log index that it knows to be committed. */
+  readonly commitIndex: number;
+  /** The highest log index that it has applied. */
+  readonly appliedIndex: number;
+  readonly revision: number;
+  /** The size of the database on disk, and how much of it is in use. */
+  readonly databaseBytes: number;
+  readonly databaseInUseBytes: number;
+  /** The size in use from which the cluster refuses writes. 0 if the member does not report it. */
+  readonly quotaBytes: number;
+  /** Alarms and faults, as text for people. */
+  readonly errors: readonly string[];
+};
+
+/** gRPC's health check: `serving` means that the member can answer requests. */
+export type Health = 'serving' | 'not-serving' | 'unknown';
+
+export function toMembers(response: { readonly members: readonly Member[] }): readonly ClusterMember[] {
+  return response.members.map(toMember);
+}
+
+export function toAddedMember(response: MemberAddResponse): AddedMember {
+  if (response.member === undefined) {
+    throw new QuorateError('server-error', 'the answer does not contain the added member');
+  }
+  return { member: toMember(response.member), members: toMembers(response) };
+}
+
+function toMember(member: Member): ClusterMember {
+  return {
+    id: member.ID,
+    name: member.name,
+    peerUrls: member.peerURLs,
+    clientUrls: member.clientURLs,
+    isLearner: member.isLearner,
+  };
+}
+
+export function toMemberStatus(endpoint: string, response: StatusResponse): MemberStatus {
+  const { header } = response;
+  const memberId = header?.memberId ?? 0n;
+  return {
+    endpoint,
+    clusterId: header?.clusterId ?? 0n,
+    memberId,
+    version: response.version,
+    leader: response.leader,
+    isLeader: memberId !== 0n && response.leader === memberId,
+    isLearner: response.isLearner,
+    term: response.raftTerm,
+    commitIndex: response.raftIndex,
+    appliedIndex: response.raftAppliedIndex,
+    revision: header?.revision ?? 0,
+    databaseBytes: response.dbSize,
+    databaseInUseBytes: response.dbSizeInUse,
+    quotaBytes: response.dbSizeQuota,
+    errors: response.errors,
+  };
+}

@@ -1,0 +1,93 @@
+import { auth, authService } from '@quorate/protocol/internal';
+import { callOptions } from '../calls/call-options.ts';
+import type { Caller, CallOptions } from '../calls/caller.ts';
+import type { UnaryMethod } from '../calls/prepared-call.ts';
+import { checkRangeCall, fromWireRange, type KeyRange, toWireRange } from '../keys/key-range.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { named } from './users.ts';
+
+const { methods } = authService;
+
+/** What a role may do with a key, or with a range of keys. */
+export type Access = 'read' | 'write' | 'readwrite';
+
+export type Permission = { readonly access: Access; readonly range: KeyRange };
+
+const accessTypes: Readonly<Record<Access, auth.Permission_Type>> = {
+  read: auth.Permission_Type.READ,
+  write: auth.Permission_Type.WRITE,
+  readwrite: auth.Permission_Type.READWRITE,
+};
+
+/** Manages roles, for somebody with the role `root`, who may do everything: `client.roles`. */
+export class Roles {
+  readonly #caller: Caller;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  /** Adds a role without permissions. */
+  async add(name: string, options: CallOptions = {}): Promise<void> {
+    callOptions.check('roles.add', options, arguments[2]);
+    await this.#change(methods.roleAdd, { name: named('role', name) }, options);
+  }
+
+  /** Deletes a role, and takes it from all users. */
+  async remove(name: string, options: CallOptions = {}): Promise<void> {
+    callOptions.check('roles.remove', options, arguments[2]);
+    await this.#change(methods.roleDelete, { role: named('role', name) }, options);
+  }
+
+  /** Permits access to keys. If the role has a permission for exactly this range, it is replaced. */
+  async grantPermission(
+    name: string,
+    access: Access,
+    range: KeyRange,
+    options: CallOptions = {},
+  ): Promise<void> {
+    checkRangeCall(callOptions, 'roles.grantPermission', range, options, arguments[4]);
+    if (!Object.hasOwn(accessTypes, access)) {
+      const message = `the access must be read, write or readwrite, got ${JSON.stringify(access)}`;
+      throw new QuorateError('invalid-argument', message);
+    }
+    const perm = { permType: accessTypes[access], ...toWireRange(range) };
+    await this.#change(methods.roleGrantPermission, { name: named('role', name), perm }, options);
+  }
+
+  /** Takes back the permission for a range, which must be the same as when it was granted. */
+  async revokePermission(name: string, range: KeyRange, options: CallOptions = {}): Promise<void> {
+    checkRangeCall(callOptions, 'roles.revokePermission', range, options, arguments[3]);
+    const request = { role: named('role', name), ...toWireRange(range) };
+    await this.#change(methods.roleRevokePermission, request, options);
+  }
+
+  /** The names of all roles. */
+  async list(options: CallOptions = {}): Promise<readonly string[]> {
+    callOptions.check('roles.list', options, arguments[1]);
+    const call = { method: methods.roleList, request: {}, kind: 'read', to: 'leader' } as const;
+    return (await this.#caller.call(call, options)).roles;
+  }
+
+  /** The permissions of a role. Users may ask for those of their own roles. */
+  async permissions(name: string, options: CallOptions = {}): Promise<readonly Permission[]> {
+    callOptions.check('roles.permissions', options, arguments[2]);
+    const request = { role: named('role', name) };
+    const call = { method: methods.roleGet, request, kind: 'read', to: 'leader' } as const;
+    const { perm } = await this.#caller.call(call, options);
+    return perm.map((each) => ({ access: accessOf(each.permType), range: fromWireRange(each) }));
+  }
+
+  async #change<Request extends object, Response extends object>(
+    method: UnaryMethod<Request, Response>,
+    request: Request,
+    options: CallOptions,
+  ): Promise<void> {
+    await this.#caller.call({ method, request, kind: 'session-write', to: 'leader' }, options);
+  }
+}
+
+function accessOf(type: auth.Permission_Type): Access {
+  if (type === auth.Permission_Type.READ) return 'read';
+  return type === auth.Permission_Type.WRITE ? 'write' : 'readwrite';
+}

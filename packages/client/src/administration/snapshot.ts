@@ -1,0 +1,79 @@
+import { maintenanceService, SnapshotResponse } from '@quorate/protocol/internal';
+import type { Caller } from '../calls/caller.ts';
+import type { Route } from '../calls/endpoint-set.ts';
+import { loginsMax } from '../calls/login.ts';
+import { QuorateError } from '../quorate-error.ts';
+
+/** A part of a snapshot. */
+export type SnapshotPart = {
+  readonly bytes: Uint8Array;
+  /** About how many bytes follow. 0 in the last part. */
+  readonly remainingBytes: number;
+  /** The revision of the snapshot. 0 if the server does not say it, like etcd. */
+  readonly revision: number;
+};
+
+/**
+ * Streams a snapshot of one member. It does not continue after a failure: the caller has to start again. Parts are
+ * received only as fast as the caller takes them. Throws a QuorateError.
+ */
+export async function* readSnapshot(
+  caller: Caller,
+  route: Route,
+  signal: AbortSignal,
+  logins = 0,
+): AsyncGenerator<SnapshotPart, void, undefined> {
+  const { path, request } = maintenanceService.methods.snapshot;
+  const opened = await caller.openStreamAt(route, path, signal, false);
+  const { stream, failure } = opened;
+  if (stream === null) throw signal.aborted ? cancelled() : failure.error;
+  const cancel = (): void => stream.cancel();
+  signal.addEventListener('abort', cancel);
+  if (signal.aborted) cancel();
+  stream.send(request.encode({}).finish());
+  stream.end();
+  const messages = stream.messages();
+  let isComplete = false;
+  let hasBegun = false;
+  try {
+    for (let next = await messages.next(); ; next = await messages.next()) {
+      if (next.done === true) {
+        if (signal.aborted) throw cancelled();
+        if (next.value !== null) {
+          const { error, advice } = caller.streamFailed(opened, next.value);
+          if (advice !== 'log-in' || hasBegun || logins === loginsMax) throw error;
+          yield* readSnapshot(caller, route, signal, logins + 1);
+          return;
+        }
+        if (!isComplete) throw cutShort(route);
+        return;
+      }
+      const { blob, remainingBytes, header } = decode(next.value, route);
+      hasBegun = true;
+      isComplete = remainingBytes === 0;
+      yield { bytes: blob, remainingBytes, revision: header?.revision ?? 0 };
+    }
+  } finally {
+    signal.removeEventListener('abort', cancel);
+    stream.cancel();
+  }
+}
+
+function decode(bytes: Uint8Array, route: Route): SnapshotResponse {
+  try {
+    return SnapshotResponse.decode(bytes);
+  } catch (cause) {
+    const { address } = route.endpoint;
+    const message = `${address} answered with a malformed message`;
+    throw new QuorateError('server-error', message, { endpoint: address, cause });
+  }
+}
+
+function cancelled(): QuorateError {
+  return new QuorateError('cancelled', 'the call was cancelled');
+}
+
+function cutShort({ endpoint }: Route): QuorateError {
+  const message = `${endpoint.address} ended the snapshot before it was complete`;
+  return new QuorateError('server-error', message, { endpoint: endpoint.address });
+}

@@ -1,0 +1,238 @@
+import { grpcStatus } from '@quorate/grpc/client';
+import type { MemberCondition } from '../transport/connection.ts';
+import { type Outcome, QuorateError, type QuorateErrorCode } from '../quorate-error.ts';
+import { refusalMessage } from './refusal-message.ts';
+import { loginWanted, type TransportFailure, wantsLogin } from '../transport/transport-failure.ts';
+
+/**
+ * - `read`: it may always be repeated.
+ * - `write`: it may be repeated only if it certainly had no effect.
+ * - `session-write`: it may always be repeated, because the cluster recognizes repetitions in the client's session.
+ */
+export type CallKind = 'read' | 'write' | 'session-write';
+
+/**
+ * What to do after a failed attempt.
+ *
+ * - `give-up`: another attempt cannot help, or could apply a write twice.
+ * - `next-endpoint`: send the request to another endpoint at once.
+ * - `pause`: send the request again after a pause.
+ * - `log-in`: log in again, and then send the request again.
+ */
+export type Advice = 'give-up' | 'next-endpoint' | 'pause' | 'log-in';
+
+export type CallFailure = { readonly error: QuorateError; readonly advice: Advice };
+
+/**
+ * These errors of a repeated write are found before the cluster looks for its first answer, so they do not tell what an
+ * earlier attempt did.
+ */
+export const saysNothingOfEarlierAttempts: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
+  'database-full',
+  'answer-too-large',
+  'reads-too-much',
+  'unimplemented',
+  'cluster-version-too-low',
+  'unauthenticated',
+  'wrong-password',
+  'permission-denied',
+  'failed-precondition',
+  'server-error',
+]);
+
+/** The errors whose cause is the condition of the member, and not the request. */
+const memberFailures: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
+  'unavailable',
+  'no-leader',
+  'leader-changed',
+  'deadline-exceeded',
+  'learner',
+]);
+
+/** The error codes for messages of etcd's API, without their prefix "etcdserver: ". */
+const codeOfMessage: ReadonlyMap<string, QuorateErrorCode> = new Map([
+  ['key is not provided', 'key-not-provided'],
+  ['key not found', 'key-not-found'],
+  ['value is provided', 'value-provided'],
+  ['lease is provided', 'lease-provided'],
+  ['requested lease not found', 'lease-not-found'],
+  ['lease already exists', 'lease-exists'],
+  ['invalid sort option', 'invalid-sort-option'],
+  ['too many operations in txn request', 'too-many-operations'],
+  ['duplicate key given in txn request', 'duplicate-key'],
+  ['request is too large', 'request-too-large'],
+  ['mvcc: required revision has been compacted', 'compacted'],
+  ['mvcc: required revision is a future revision', 'future-revision'],
+  ['mvcc: database space exceeded', 'database-full'],
+  ['too many requests', 'overloaded'],
+  ['corrupt cluster', 'corrupt'],
+  ['no leader', 'no-leader'],
+  ['not leader', 'not-leader'],
+  ['leader changed', 'leader-changed'],
+  ['rpc not supported for learner', 'learner'],
+  ['member not found', 'member-not-found'],
+  ['member ID already exist', 'member-exists'],
+  ['Peer URLs already exists', 'peer-url-exists'],
+  ['can only promote a learner member', 'not-a-learner'],
+  ['can only promote a learner member which is in sync with leader', 'learner-not-in-sync'],
+  ['too many learner members in cluster', 'too-many-learners'],
+  ['too many members in cluster', 'too-many-members'],
+  ['re-configuration failed due to not enough started members', 'not-enough-started-members'],
+  ['unhealthy cluster', 'unhealthy-cluster'],
+  ...loginWanted.map((message) => [message, 'unauthenticated'] as const),
+  ['permission denied', 'permission-denied'],
+  ['authentication failed, invalid user ID or password', 'wrong-password'],
+  ['authentication is not enabled', 'authentication-off'],
+  ['root user does not exist', 'root-required'],
+  ['root user does not have root role', 'root-required'],
+  ['invalid auth management', 'root-required'],
+  ['user name already exists', 'user-exists'],
+  ['user name not found', 'user-not-found'],
+  ['role name already exists', 'role-exists'],
+  ['role name not found', 'role-not-found'],
+  ['role is not granted to the user', 'role-not-granted'],
+  ['permission is not granted to the role', 'permission-not-granted'],
+  ['quorate: the session has ended, or never existed; open another one', 'session-expired'],
+  // These limits have the status of overload, but a retry would meet them again.
+  ['quorate: too many sessions are open', 'too-many-sessions'],
+  ['quorate: the answer is too large; ask for less with a limit, or for keys only', 'answer-too-large'],
+  [
+    'quorate: the transaction compares or reads too many keys; use shorter ranges, or read outside of it',
+    'reads-too-much',
+  ],
+  [
+    'quorate: the name is longer than 256 bytes, or there are too many users, roles or permissions',
+    'auth-limit',
+  ],
+  ['quorate: the request has been executed, but its answer is too large to be given', 'answer-lost'],
+  ['request timed out', 'deadline-exceeded'],
+  ['request timed out, possibly due to previous leader failure', 'deadline-exceeded'],
+  ['request timed out, possibly due to connection lost', 'deadline-exceeded'],
+  ['request timed out, waiting for the applied index took too long', 'deadline-exceeded'],
+]);
+
+/** The message of a server that refused a request because of overload, before the request had any effect. */
+const overloadedMessage = 'etcdserver: too many requests';
+
+/** The rest of this message is advice, which the error has as its hint. */
+const versionTooLow = 'quorate: the cluster version is too low';
+
+const codeOfStatus: ReadonlyMap<number, QuorateErrorCode> = new Map<number, QuorateErrorCode>([
+  [grpcStatus.invalidArgument, 'invalid-argument'],
+  [grpcStatus.outOfRange, 'invalid-argument'],
+  [grpcStatus.notFound, 'failed-precondition'],
+  [grpcStatus.alreadyExists, 'failed-precondition'],
+  [grpcStatus.failedPrecondition, 'failed-precondition'],
+  [grpcStatus.permissionDenied, 'permission-denied'],
+  [grpcStatus.unauthenticated, 'unauthenticated'],
+  [grpcStatus.unimplemented, 'unimplemented'],
+  [grpcStatus.resourceExhausted, 'overloaded'],
+  [grpcStatus.unavailable, 'unavailable'],
+  [grpcStatus.deadlineExceeded, 'deadline-exceeded'],
+]);
+
+/** Statuses of requests that were refused before they were proposed: such a write had no effect. */
+const refusals: ReadonlySet<number> = new Set<number>([
+  grpcStatus.invalidArgument,
+  grpcStatus.outOfRange,
+  grpcStatus.notFound,
+  grpcStatus.alreadyExists,
+  grpcStatus.failedPrecondition,
+  grpcStatus.permissionDenied,
+  grpcStatus.unauthenticated,
+  grpcStatus.unimplemented,
+]);
+
+/**
+ * Translates the failure of an attempt to an error, and decides whether to repeat the call. The error names the
+ * revision, lease or member in `request`.
+ */
+export function judgeFailure(
+  failure: TransportFailure & { readonly condition?: MemberCondition },
+  kind: CallKind,
+  endpoint: string,
+  responseMaxBytes: number,
+  request: object = {},
+): CallFailure {
+  const text = failure.details.replace(/^etcdserver: /, '');
+  const code = codeOf(failure, text, responseMaxBytes);
+  const outcome = kind === 'read' ? 'none' : outcomeOfWrite(failure, code);
+  const details = { outcome, grpcCode: failure.grpcCode, endpoint };
+  const { member = endpoint, trouble = null } = failure.condition ?? {};
+  if (outcome === 'unknown' && code !== 'answer-lost') {
+    const reason = trouble === null ? text : `it ${trouble.cause}`;
+    const message = `${member} did not answer a write, which may or may not have taken effect (${reason})`;
+    const advice = kind === 'session-write' ? adviceFor(code, failure) : 'give-up';
+    return { error: new QuorateError('unknown-outcome', message, details), advice };
+  }
+  const error =
+    trouble !== null && memberFailures.has(code)
+      ? new QuorateError(code, `${member} ${trouble.cause}`, { ...details, hint: trouble.hint })
+      : new QuorateError(
+          code,
+          refusalMessage(code, request) ?? messageOf(code, text, member, failure),
+          details,
+        );
+  return { error, advice: adviceFor(code, failure) };
+}
+
+/** Whether a member refused a stream because too many are open. */
+export function isStreamLimit(message: string): boolean {
+  return message.startsWith('quorate: too many streams are open');
+}
+
+function messageOf(
+  code: QuorateErrorCode,
+  text: string,
+  endpoint: string,
+  { connectionCode }: TransportFailure,
+): string {
+  if (code === 'unavailable' || connectionCode !== undefined) return `${endpoint} is not available: ${text}`;
+  if (text === 'user name is empty') return 'the cluster requires a login';
+  if (code === 'cluster-version-too-low') return 'the cluster version is too low for this request';
+  if (code === 'deadline-exceeded') return `no answer from ${endpoint} in time`;
+  return text.replace(/^quorate: /, '');
+}
+
+function codeOf(failure: TransportFailure, text: string, responseMaxBytes: number): QuorateErrorCode {
+  if (failure.connectionCode !== undefined) return failure.connectionCode;
+  if (
+    failure.grpcCode === grpcStatus.resourceExhausted &&
+    text.startsWith('Received message larger than max')
+  ) {
+    // The client's own limit gives the same message as the server's: the number tells which limit was exceeded.
+    return text.endsWith(`vs ${responseMaxBytes})`) ? 'response-too-large' : 'request-too-large';
+  }
+  if (failure.grpcCode === grpcStatus.resourceExhausted) {
+    // These are the words of gRPC for Go, and so of etcd and its proxy.
+    if (/^grpc: (received )?message (after decompression )?larger than max/.test(text))
+      return 'request-too-large';
+    if (/^(grpc: )?trying to send message larger than max/.test(text)) return 'answer-too-large';
+  }
+  if (text.startsWith(versionTooLow)) return 'cluster-version-too-low';
+  return codeOfMessage.get(text) ?? codeOfStatus.get(failure.grpcCode) ?? 'server-error';
+}
+
+function outcomeOfWrite(failure: TransportFailure, code: QuorateErrorCode): Outcome {
+  if (failure.neverSent) return 'none';
+  if (failure.statedOutcome !== null) return failure.statedOutcome;
+  // A proxy can refuse the answer after the server has done what it was asked.
+  if (failure.isStated && refusals.has(failure.grpcCode)) return 'none';
+  // Servers refuse such requests before they propose them. The same status without the server's message proves nothing:
+  // a connection that ends with ENHANCE_YOUR_CALM has it, too.
+  if (code === 'overloaded') return failure.details === overloadedMessage ? 'none' : 'unknown';
+  return code === 'request-too-large' || code === 'database-full' ? 'none' : 'unknown';
+}
+
+/** Decides about another attempt, for a call that may be repeated. */
+function adviceFor(code: QuorateErrorCode, failure: TransportFailure): Advice {
+  if (code === 'unavailable' || failure.connectionCode !== undefined) return 'next-endpoint';
+  if (wantsLogin(failure.details)) return 'log-in';
+  if (code === 'corrupt' || code === 'learner') return 'next-endpoint';
+  if (code === 'no-leader' || code === 'leader-changed' || code === 'overloaded') return 'pause';
+  if (code === 'session-expired') return 'pause';
+  if (code === 'deadline-exceeded') return 'next-endpoint';
+  // The connection broke during the answer.
+  if (code === 'server-error' && failure.details.startsWith('Received RST_STREAM')) return 'next-endpoint';
+  return 'give-up';
+}

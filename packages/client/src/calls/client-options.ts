@@ -1,0 +1,204 @@
+import type { BackoffPolicy } from '../backoff.ts';
+import type { Connection, Credentials } from '../transport/connection.ts';
+import { type Clock, type Random, systemClock } from '../clock.ts';
+import { type Endpoint, parseEndpoints } from '../transport/endpoint.ts';
+import { Login, type UserOptions } from './login.ts';
+import type { NetworkSettings } from '../transport/network-settings.ts';
+import { OptionNames } from '../options/option-names.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { TlsConnector, type TlsOptions } from '../transport/tls-connector.ts';
+
+/** The options of a client. Durations are in milliseconds. */
+export type QuorateClientOptions = {
+  /**
+   * The addresses of the members as `host:port`, `http://host:port` or `https://host:port`: a list, or one string with
+   * commas. One member is enough, but with all of them the client can reach the cluster when members are down.
+   */
+  readonly endpoints: string | readonly string[];
+  /** For connections by TLS: to endpoints with `https`, and to those without a scheme if this option is given. */
+  readonly tls?: TlsOptions;
+  /**
+   * Log in as this user. If the cluster wants no logins, the client goes on without. Use TLS, too, or others can read the
+   * password on its way.
+   */
+  readonly user?: UserOptions;
+  /** The time limit of a call, including its time in the queue, connecting, pauses and retries. Default 5,000. */
+  readonly timeoutMs?: number;
+  /** How long to wait for a connection to one endpoint before trying the next. Default 1,000. */
+  readonly connectTimeoutMs?: number;
+  readonly retry?: {
+    /** How many times a call is repeated after a pause. Default 1,000, so that only `timeoutMs` ends it. */
+    readonly retriesMax?: number;
+    /** The longest first pause. The bound doubles with each pause. Default 50. */
+    readonly baseMs?: number;
+    /** The longest pause. Default 1,000. */
+    readonly maxMs?: number;
+  };
+  /** Pings on connections with calls in flight. They detect that a host no longer answers. */
+  readonly keepalive?: {
+    /** The interval of pings. At least 5,000, because etcd closes connections that ping more often. Default 10,000. */
+    readonly timeMs?: number;
+    /** How long to wait for the answer to a ping before the connection is closed. Default 5,000. */
+    readonly timeoutMs?: number;
+  };
+  /** The number of calls in flight. Further calls wait in a queue. Default 1,024. */
+  readonly callsMax?: number;
+  /** The length of that queue. Further calls reject with `client-overloaded`. Default 16,384. */
+  readonly queuedCallsMax?: number;
+  /** The largest request in bytes. A larger one is not sent, and rejects with `request-too-large`. Default 2 MiB. */
+  readonly requestMaxBytes?: number;
+  /** The largest answer in bytes. Default 64 MiB. */
+  readonly responseMaxBytes?: number;
+  /** Send writes and linearizable reads to the leader, which saves a hop between members. Default true. */
+  readonly preferLeader?: boolean;
+  /** Opens the connection to an endpoint. Default: over the network. */
+  readonly connect?: (endpoint: Endpoint, credentials: Credentials) => Connection;
+  /** For tests. */
+  readonly clock?: Clock;
+  /** For tests. */
+  readonly random?: Random;
+};
+
+const tlsOptions = new OptionNames<TlsOptions>(
+  { ca: true, cert: true, key: true, serverName: true, skipVerification: true },
+  {
+    spellings: {
+      ca: ['rootCertificate', 'rootCAs', 'caCert', 'caFile', 'trustedCaFile'],
+      cert: ['certChain', 'certificate', 'certFile', 'clientCert'],
+      key: ['privateKey', 'keyFile', 'clientKey'],
+      skipVerification: ['rejectUnauthorized', 'insecure', 'insecureSkipVerify', 'skipVerify'],
+    },
+    notes: { skipVerification: 'True accepts every certificate. The default verifies them.' },
+  },
+);
+
+/** The spellings are those of etcd3, ioredis, node-redis, Consul and etcd's Go client. */
+export const clientOptions = new OptionNames<QuorateClientOptions>(
+  {
+    endpoints: true,
+    // `tls: true` works like `tls: {}`.
+    tls: {
+      findNestedProblem: (where, path, value) =>
+        value === true ? null : tlsOptions.findNestedProblem(where, path, value),
+    },
+    user: new OptionNames<UserOptions>(
+      { name: true, password: true },
+      { spellings: { name: ['username', 'user'], password: ['pass', 'passwd', 'pwd'] } },
+    ),
+    timeoutMs: true,
+    connectTimeoutMs: true,
+    retry: new OptionNames<NonNullable<QuorateClientOptions['retry']>>(
+      { retriesMax: true, baseMs: true, maxMs: true },
+      {
+        spellings: {
+          retriesMax: ['retries', 'attempts', 'maxAttempts', 'count', 'limit', 'times'],
+          baseMs: ['delay', 'baseDelay', 'initialDelay', 'minDelay', 'minTimeout'],
+          maxMs: ['maxDelay', 'maxTimeout'],
+        },
+      },
+    ),
+    keepalive: new OptionNames<NonNullable<QuorateClientOptions['keepalive']>>(
+      { timeMs: true, timeoutMs: true },
+      { spellings: { timeMs: ['interval'] } },
+    ),
+    callsMax: true,
+    queuedCallsMax: true,
+    requestMaxBytes: true,
+    responseMaxBytes: true,
+    preferLeader: true,
+    connect: true,
+    clock: true,
+    random: true,
+  },
+  {
+    spellings: {
+      endpoints: [
+        'hosts',
+        'host',
+        'url',
+        'urls',
+        'uri',
+        'address',
+        'addresses',
+        'nodes',
+        'servers',
+        'members',
+      ],
+      tls: ['credentials', 'ssl', 'tsl', 'secure', 'ca', 'caCert', 'cert'],
+      timeoutMs: ['defaultCallOptions'],
+      connectTimeoutMs: ['dialTimeout', 'connectionTimeout'],
+      retry: ['retries', 'maxRetries', 'maxRetriesPerRequest', 'retryStrategy', 'faultHandling'],
+      keepalive: ['dialKeepAliveTime', 'dialKeepAliveTimeout', 'keepaliveTime', 'keepaliveTimeout'],
+      requestMaxBytes: ['maxCallSendMsgSize'],
+      responseMaxBytes: ['maxCallRecvMsgSize'],
+    },
+    instead: { keyPrefix: 'Put the prefix before each key.' },
+    notes: {
+      tls: 'It is an object: { ca, cert, key }.',
+      user: 'It is an object: { name, password }.',
+      retry: 'It is an object: { retriesMax, baseMs, maxMs }.',
+    },
+    callback: 'The client connects at its first call.',
+  },
+);
+
+/** The options with every default filled in. */
+export type Settings = NetworkSettings & {
+  readonly endpoints: readonly Endpoint[];
+  readonly login: Login;
+  readonly timeoutMs: number;
+  readonly connectTimeoutMs: number;
+  readonly retriesMax: number;
+  readonly backoff: BackoffPolicy;
+  readonly callsMax: number;
+  readonly queuedCallsMax: number;
+  readonly requestMaxBytes: number;
+  readonly preferLeader: boolean;
+  /** Null means connections over the network. */
+  readonly connect: ((endpoint: Endpoint, credentials: Credentials) => Connection) | null;
+  readonly clock: Clock;
+};
+
+/** Checks the options and fills in the defaults. Throws `invalid-argument` with the name of a wrong option. */
+export function toSettings(options: QuorateClientOptions): Settings {
+  const { retry = {}, keepalive = {}, clock = systemClock } = options;
+  // `isSecure && { ca }` may be false.
+  const tls = options.tls || undefined;
+  const timeoutMs = integer('timeoutMs', options.timeoutMs ?? 5_000, 1);
+  return {
+    endpoints: parseEndpoints(options.endpoints ?? [], tls !== undefined),
+    tls: new TlsConnector(tls),
+    login: new Login(options.user ?? null, clock, timeoutMs),
+    timeoutMs,
+    connectTimeoutMs: integer('connectTimeoutMs', options.connectTimeoutMs ?? 1_000, 1),
+    retriesMax: integer('retry.retriesMax', retry.retriesMax ?? 1_000, 0),
+    backoff: {
+      baseMs: integer('retry.baseMs', retry.baseMs ?? 50, 1),
+      maxMs: integer('retry.maxMs', retry.maxMs ?? 1_000, 1),
+    },
+    keepaliveTimeMs: integer('keepalive.timeMs', keepalive.timeMs ?? 10_000, 5_000),
+    keepaliveTimeoutMs: integer('keepalive.timeoutMs', keepalive.timeoutMs ?? 5_000, 1),
+    callsMax: integer('callsMax', options.callsMax ?? 1_024, 1),
+    queuedCallsMax: integer('queuedCallsMax', options.queuedCallsMax ?? 16_384, 0),
+    requestMaxBytes: integer('requestMaxBytes', options.requestMaxBytes ?? 2 * 1024 * 1024, 1),
+    responseMaxBytes: integer('responseMaxBytes', options.responseMaxBytes ?? 64 * 1024 * 1024, 1),
+    preferLeader: options.preferLeader ?? true,
+    connect: options.connect ?? null,
+    clock,
+    random: options.random ?? Math.random,
+  };
+}
+
+/** The longest delay of a timer. With a longer one, Node.js calls the function at once. */
+const timerMaxMs = 2_147_483_647;
+
+/** Checks an option that is a whole number. Throws `invalid-argument`. */
+export function integer(name: string, value: number, min: number): number {
+  if (!Number.isSafeInteger(value) || value < min || value > timerMaxMs) {
+    throw new QuorateError(
+      'invalid-argument',
+      `${name} must be an integer from ${min} to ${timerMaxMs}, got ${value}`,
+    );
+  }
+  return value;
+}

@@ -1,0 +1,96 @@
+import type { ResponseHeader } from '@quorate/protocol';
+import { backoffDelayMs, type BackoffPolicy } from '../backoff.ts';
+import type { Settings } from './client-options.ts';
+import type { Connection } from '../transport/connection.ts';
+import type { Endpoint } from '../transport/endpoint.ts';
+import { NetworkConnection } from '../transport/network-connection.ts';
+import { QuorateError } from '../quorate-error.ts';
+
+/** An endpoint with its connection and its state. */
+export type Route = {
+  readonly endpoint: Endpoint;
+  readonly connection: Connection;
+  /** The id of the member that answers there. 0n before its first answer. */
+  memberId: bigint;
+  /** The number of failures since the last success. */
+  failures: number;
+  /** Other endpoints are preferred until this time. */
+  avoidUntilMs: number;
+};
+
+/** How long other endpoints are preferred after a failure. */
+const avoidance: BackoffPolicy = { baseMs: 200, maxMs: 5_000 };
+
+/**
+ * Chooses the endpoint for each attempt. A client starts with a random endpoint, so that clients spread over the
+ * members. It keeps that endpoint while it works, so that each client has few connections.
+ */
+export class EndpointSet {
+  readonly routes: readonly Route[];
+  /** The cluster and its revision in the last response. Both are 0 before the first one. */
+  lastSeen: Pick<ResponseHeader, 'clusterId' | 'revision'> = { clusterId: 0n, revision: 0 };
+  readonly #settings: Settings;
+  #current: number;
+  #turn: number;
+
+  constructor(settings: Settings) {
+    this.#settings = settings;
+    this.routes = settings.endpoints.map((endpoint) => ({
+      endpoint,
+      connection: settings.connect?.(endpoint, settings.login) ?? new NetworkConnection(endpoint, settings),
+      memberId: 0n,
+      failures: 0,
+      avoidUntilMs: 0,
+    }));
+    this.#current = Math.floor(settings.random() * this.routes.length);
+    this.#turn = this.#current;
+  }
+
+  /**
+   * The endpoint for the next attempt: `preferred` or else the current one if it is healthy, else the next healthy one,
+   * else the one that will be healthy first. Endpoints in `tried` are chosen only if all were tried.
+   */
+  pick(preferred: Route | null, tried: ReadonlySet<Route>): Route {
+    const first = preferred ?? (this.routes[this.#current] as Route);
+    if (first.failures === 0 && tried.size === 0) return first;
+    const nowMs = this.#settings.clock.nowMs();
+    if (first.avoidUntilMs <= nowMs && !tried.has(first)) return first;
+    const rotated = [...this.routes.slice(this.#current), ...this.routes.slice(0, this.#current)];
+    const untried = rotated.filter((route) => !tried.has(route));
+    const candidates = untried.length > 0 ? untried : rotated;
+    return candidates.find((route) => route.avoidUntilMs <= nowMs) ?? soonest(candidates);
+  }
+
+  /** The endpoints in turn, to spread reads that any member can answer. */
+  next(): Route {
+    this.#turn = (this.#turn + 1) % this.routes.length;
+    return this.routes[this.#turn] as Route;
+  }
+
+  succeeded(route: Route): void {
+    route.failures = 0;
+    route.avoidUntilMs = 0;
+  }
+
+  failed(route: Route): void {
+    const { clock, random } = this.#settings;
+    route.failures += 1;
+    route.avoidUntilMs = clock.nowMs() + backoffDelayMs(route.failures, avoidance, random);
+    if (this.routes[this.#current] === route) this.#current = (this.#current + 1) % this.routes.length;
+  }
+
+  /** The error of a call whose time ended while it waited for another call. It names the cause, if that is known. */
+  waitedTooLong(message: string): QuorateError {
+    const { member, trouble = null } = this.routes[this.#current]?.connection.condition?.() ?? {};
+    if (trouble === null) return new QuorateError('deadline-exceeded', message);
+    return new QuorateError('deadline-exceeded', `${member} ${trouble.cause}`, { hint: trouble.hint });
+  }
+
+  close(): void {
+    for (const route of this.routes) route.connection.close();
+  }
+}
+
+function soonest(routes: readonly Route[]): Route {
+  return routes.reduce((best, route) => (route.avoidUntilMs < best.avoidUntilMs ? route : best));
+}

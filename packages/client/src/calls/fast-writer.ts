@@ -1,0 +1,162 @@
+import { Acknowledgements, type FastWrite, fastWritesService } from '@quorate/protocol/internal';
+import type { Settings } from './client-options.ts';
+import type { Connection } from '../transport/connection.ts';
+import { parseEndpoint } from '../transport/endpoint.ts';
+import type { EndpointSet } from './endpoint-set.ts';
+import { NetworkConnection } from '../transport/network-connection.ts';
+import { RecordStream } from './record-stream.ts';
+import type { WritePlace } from './write-sessions.ts';
+
+/** How long to wait for acknowledgements before the leader is asked. */
+const patienceMs = 200;
+/** The shortest interval between two questions about the voters. */
+const describeIntervalMs = 1_000;
+
+/** The voters, and how many of them must acknowledge a write. */
+type Voters = {
+  /** Tells whether they have changed. */
+  readonly description: string;
+  readonly streams: readonly RecordStream[];
+  readonly needed: number;
+  /** The token with which the streams are opened. They need others after another login. */
+  readonly token: string | null;
+};
+
+/**
+ * - `complete`: the write is durable, and everybody who asks from now on sees it.
+ * - `refused`: nobody has it.
+ * - `unknown`: some voters may have it. The leader must be asked, with the same place in the session.
+ */
+export type FastOutcome = 'complete' | 'refused' | 'unknown';
+
+export type FastOperation = NonNullable<FastWrite['operation']>;
+
+/** Sends writes to all voters at once, if the cluster takes writes that are durable after one round trip. */
+export class FastWriter {
+  readonly #settings: Settings;
+  readonly #endpoints: EndpointSet;
+  /** Connections to voters that are not among the client's endpoints, by address. */
+  readonly #connections = new Map<string, Connection>();
+  #voters: Voters | null = null;
+  #describing: Promise<void> | null = null;
+  #nextDescriptionMs = Number.NEGATIVE_INFINITY;
+  #lastTimestamp = 0;
+
+  constructor(endpoints: EndpointSet, settings: Settings) {
+    this.#endpoints = endpoints;
+    this.#settings = settings;
+  }
+
+  /** Ends at the deadline or when the signal is aborted, at the latest. Returns null if it sends nothing. */
+  write(
+    place: WritePlace,
+    operation: FastOperation,
+    { deadlineMs, signal }: { readonly deadlineMs: number; readonly signal: AbortSignal | undefined },
+  ): Promise<FastOutcome> | null {
+    if (this.#voters !== null && this.#voters.token !== this.#settings.login.token) this.#forgetVoters();
+    const voters = this.#voters;
+    // With fewer voters than needed the leader is asked at once.
+    const ready = voters?.streams.filter(({ isReady }) => isReady) ?? [];
+    if (voters === null || ready.length < voters.needed) {
+      this.#describe();
+      return null;
+    }
+    const { session, sequence, firstIncomplete, nonce } = place.stamp();
+    const write = { sequence, nonce, timestamp: this.#nextTimestamp(), operation };
+    return new Promise((resolve) => {
+      const acknowledgements = new Acknowledgements(voters.needed);
+      let open = ready.length;
+      let mayHaveEffect = false;
+      let isOver = false;
+      const end = (outcome: FastOutcome): void => {
+        if (isOver) return;
+        isOver = true;
+        cancelTimer();
+        signal?.removeEventListener('abort', giveUp);
+        if (outcome !== 'complete') this.#describe();
+        resolve(outcome);
+      };
+      const giveUp = (): void => end('unknown');
+      const { clock } = this.#settings;
+      const cancelTimer = clock.setTimer(Math.min(patienceMs, deadlineMs - clock.nowMs()), giveUp);
+      signal?.addEventListener('abort', giveUp);
+      for (const stream of ready) {
+        void stream.record({ session, firstIncomplete, write }).then((answer) => {
+          open -= 1;
+          mayHaveEffect ||= answer === null || answer.mayHaveEffect;
+          if (answer?.isDurable === true && acknowledgements.add(answer.member, answer.term, answer.leads))
+            end('complete');
+          else if (open === 0) end(mayHaveEffect ? 'unknown' : 'refused');
+        });
+      }
+    });
+  }
+
+  close(): void {
+    this.#forgetVoters();
+    for (const connection of this.#connections.values()) connection.close();
+  }
+
+  /** Asks for the voters in the background. */
+  #describe(): void {
+    const nowMs = this.#settings.clock.nowMs();
+    // A client within a member's process has a connection to that member only.
+    if (this.#settings.connect !== null || this.#describing !== null || nowMs < this.#nextDescriptionMs)
+      return;
+    this.#nextDescriptionMs = nowMs + describeIntervalMs;
+    this.#describing = this.#learnVoters()
+      // Without voters that can be understood and reached, the leader is asked for everything.
+      .catch(() => this.#forgetVoters())
+      .finally(() => {
+        this.#describing = null;
+      });
+  }
+
+  /** A client that was told to use TLS ignores URLs without it: it would send them its password and its data. */
+  async #learnVoters(): Promise<void> {
+    const { token } = this.#settings.login;
+    const route = this.#endpoints.routes.find(({ connection }) => connection.isReady);
+    if (route === undefined) return;
+    const { path, request, response } = fastWritesService.methods.describe;
+    const result = await route.connection.unary({
+      path,
+      body: request.encode({}).finish(),
+      timeoutMs: describeIntervalMs,
+      signal: undefined,
+      session: null,
+      operation: null,
+    });
+    if (!result.ok) return;
+    const { isOffered, voters, acknowledgements: needed } = response.decode(result.body);
+    const usable = this.#settings.endpoints.every(({ isSecure }) => isSecure) ? /^https:/ : /^https?:/;
+    const addresses = voters.map(({ clientUrls }) => clientUrls.find((url) => usable.test(url)) ?? '');
+    const description = voters.map(({ id }, position) => `${id} ${addresses[position]}`).join();
+    if (isOffered && this.#voters?.description === description) return;
+    this.#forgetVoters();
+    if (!isOffered) return;
+    const ids = voters.map(({ id }) => id);
+    const streams = addresses.map((address) => new RecordStream(this.#connectionTo(address), ids));
+    this.#voters = { description, streams, needed, token };
+  }
+
+  #forgetVoters(): void {
+    for (const stream of this.#voters?.streams ?? []) stream.close();
+    this.#voters = null;
+  }
+
+  #connectionTo(url: string): Connection {
+    const endpoint = parseEndpoint(url);
+    const { address } = endpoint;
+    const route = this.#endpoints.routes.find((each) => each.endpoint.address === address);
+    if (route !== undefined) return route.connection;
+    const known = this.#connections.get(address) ?? new NetworkConnection(endpoint, this.#settings);
+    this.#connections.set(address, known);
+    return known;
+  }
+
+  /** Microseconds since 1970, and more than the last time. */
+  #nextTimestamp(): number {
+    this.#lastTimestamp = Math.max(Date.now() * 1000, this.#lastTimestamp + 1);
+    return this.#lastTimestamp;
+  }
+}

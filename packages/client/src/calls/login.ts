@@ -1,0 +1,122 @@
+import type { Clock } from '../clock.ts';
+import type { Credentials } from '../transport/connection.ts';
+import { QuorateError } from '../quorate-error.ts';
+
+/** The user for whom a client makes its calls. */
+export type UserOptions = {
+  readonly name: string;
+  /**
+   * The password, or a function that returns it. The function is called for each login, so the password can change while
+   * the client runs. If it fails, or takes longer than the client's `timeoutMs`, calls try again until their time ends.
+   */
+  readonly password: string | (() => string | Promise<string>);
+};
+
+/** Exchanges a name and a password for a token. Resolves to null if the cluster wants no logins. */
+export type Authenticate = (name: string, password: string) => Promise<string | null>;
+
+/** How often a call or a stream logs in again, because members refused its tokens, before it fails. */
+export const loginsMax = 4;
+
+/** Keeps the token of the client's user. All calls share one login. */
+export class Login implements Credentials {
+  readonly #user: UserOptions | null;
+  readonly #clock: Clock;
+  /** How long the function for the password may take. */
+  readonly #patienceMs: number;
+  #stopAsking: (() => void) | null = null;
+  #token: string | null = null;
+  #isReady: boolean;
+  #running: Promise<QuorateError | null> | null = null;
+
+  /** Throws `invalid-argument` if the name or the password is missing. */
+  constructor(user: UserOptions | null, clock: Clock, patienceMs: number) {
+    if (user !== null) check(user);
+    this.#user = user;
+    this.#clock = clock;
+    this.#patienceMs = patienceMs;
+    this.#isReady = user === null;
+  }
+
+  get token(): string | null {
+    return this.#token;
+  }
+
+  /** Whether calls can be made: there is a token, or none is needed as far as the client knows. */
+  get isReady(): boolean {
+    return this.#isReady;
+  }
+
+  /** Logs in, or waits for the login that is under way. Resolves to the reason if that fails. */
+  renew(authenticate: Authenticate): Promise<QuorateError | null> {
+    this.#running ??= this.#run(authenticate).finally(() => {
+      this.#running = null;
+    });
+    return this.#running;
+  }
+
+  /** Notes that a member wants another token than this one. Returns false if there is no user who could log in. */
+  refused(token: string | null): boolean {
+    if (this.#user === null) return false;
+    if (token === this.#token) {
+      // etcd refuses even a login with a token that has ended.
+      this.#token = null;
+      this.#isReady = false;
+    }
+    return true;
+  }
+
+  /** Stops waiting for the function for the password. */
+  close(): void {
+    this.#stopAsking?.();
+  }
+
+  async #run(authenticate: Authenticate): Promise<QuorateError | null> {
+    if (this.#user === null) return null;
+    const { name, password } = this.#user;
+    try {
+      const text = typeof password === 'string' ? password : await this.#ask(name, password);
+      this.#token = await authenticate(name, text);
+    } catch (error) {
+      if (error instanceof QuorateError) return error;
+      return new QuorateError('invalid-argument', `${name} cannot log in: ${String(error)}`, {
+        cause: error,
+      });
+    }
+    this.#isReady = true;
+    return null;
+  }
+
+  /** Calls the function for the password, and limits its time, because no other login begins before this one ends. */
+  async #ask(name: string, password: () => string | Promise<string>): Promise<string> {
+    let cancelTimer = (): void => undefined;
+    try {
+      return await new Promise((resolve, reject) => {
+        const fail = (problem: string, cause?: unknown): void => {
+          const message = `the function for the password of ${name} ${problem}`;
+          reject(new QuorateError('no-password', message, { cause }));
+        };
+        const take = (answer: unknown): void => {
+          if (typeof answer === 'string' && answer !== '') resolve(answer);
+          else fail('returned none');
+        };
+        cancelTimer = this.#clock.setTimer(this.#patienceMs, () => fail('took too long'));
+        this.#stopAsking = () => fail('had not answered when the client was closed');
+        const asked = Promise.resolve().then(password);
+        void asked.then(take, (cause: unknown) => fail('has failed', cause));
+      });
+    } finally {
+      cancelTimer();
+      this.#stopAsking = null;
+    }
+  }
+}
+
+/** Types do not keep programs from passing on a variable that is not set. */
+function check({ name, password }: { readonly name: unknown; readonly password: unknown }): void {
+  if (typeof name !== 'string' || name === '') {
+    throw new QuorateError('invalid-argument', 'user.name is missing');
+  }
+  if (typeof password === 'function' || (typeof password === 'string' && password !== '')) return;
+  throw new QuorateError('invalid-argument', `the password of ${name} is missing`);
+}

@@ -1,0 +1,157 @@
+import {
+  authService,
+  type Codec,
+  type OperationMethod,
+  type SessionStamp,
+  versionsService,
+  WireError,
+} from '@quorate/protocol/internal';
+import { answerMarginMs } from '../transport/answer-margin.ts';
+import type { CallKind } from './call-failure.ts';
+import type { UnaryAnswer, UnaryAttempt } from '../transport/connection.ts';
+import type { Route } from './endpoint-set.ts';
+import { operationMethodOf } from '../transport/operation-stream.ts';
+import { QuorateError } from '../quorate-error.ts';
+import type { WritePlace } from './write-sessions.ts';
+
+/** A method of the API with one request and one response. */
+export type UnaryMethod<Request, Response> = {
+  readonly path: string;
+  readonly request: Codec<Request>;
+  readonly response: Codec<Response>;
+};
+
+export type UnaryCall<Request, Response> = {
+  readonly method: UnaryMethod<Request, Response>;
+  readonly request: Request;
+  readonly kind: CallKind;
+  /** `leader`: the leader if it is known, else any member. `any`: the members in turn. Otherwise only this endpoint. */
+  readonly to: 'leader' | 'any' | Route;
+};
+
+/** When a call ends, by the client's clock, and how much time it had at first. */
+export type TimeLimit = { readonly deadlineMs: number; readonly timeoutMs: number };
+
+/**
+ * If there are several endpoints, a read waits for one of them for half of its remaining time, and at least this long.
+ */
+const attemptMinMs = 1_000;
+
+/** During an upgrade, some members of a cluster have these services and others do not. */
+const newerServices = [authService, versionsService].map(({ serviceName }) => `/${serviceName}/`);
+
+/**
+ * A call with its request and its limits, for all its attempts.
+ *
+ * Everything that waits for an answer is an instance of a class, and no object literal. When V8 sees that the objects of a
+ * literal survive a collection, it creates all later ones in its old generation. There they keep the rest of their call
+ * alive until the next full collection, which took a quarter of a busy client's time.
+ */
+export class PreparedCall<Request extends object = object, Response extends object = object> {
+  readonly to: 'leader' | 'any' | Route;
+  readonly deadlineMs: number;
+  /** No further attempt begins if less time than this is left. */
+  readonly retryMinMs: number;
+  readonly signal: AbortSignal | undefined;
+  /** The place of a write in the client's session. Null for other calls, and if the cluster has no sessions. */
+  place: WritePlace | null = null;
+  /** The last attempt that may have had an effect, or null. */
+  uncertain: QuorateError | null = null;
+  readonly #method: UnaryMethod<Request, Response>;
+  readonly #request: Uint8Array;
+  readonly #kind: CallKind;
+  readonly #operation: OperationMethod | null;
+
+  /** Throws `request-too-large`. */
+  constructor(
+    { method, request, kind, to }: UnaryCall<Request, Response>,
+    { deadlineMs, timeoutMs }: TimeLimit,
+    signal: AbortSignal | undefined,
+    requestMaxBytes: number,
+  ) {
+    this.to = to;
+    this.deadlineMs = deadlineMs;
+    // An attempt that runs out of time has an unknown outcome, which is worse than the known error of the last attempt.
+    this.retryMinMs = kind === 'read' ? 0 : 2 * answerMarginMs(timeoutMs);
+    this.signal = signal;
+    this.#method = method;
+    this.#kind = kind;
+    this.#operation = operationMethodOf(method.path, request);
+    this.#request = method.request.encode(request).finish();
+    if (this.#request.length > requestMaxBytes) {
+      const message = `the request is too large: ${this.#request.length} bytes, and at most ${requestMaxBytes} are sent`;
+      throw new QuorateError('request-too-large', message);
+    }
+  }
+
+  get path(): string {
+    return this.#method.path;
+  }
+
+  get wantsSession(): boolean {
+    return this.#kind === 'session-write';
+  }
+
+  /** Whether another member may have the method if one does not. */
+  get differsByRelease(): boolean {
+    return newerServices.some((service) => this.path.startsWith(service));
+  }
+
+  /** Without a session, a write must not be repeated. */
+  get kind(): CallKind {
+    return this.wantsSession && this.place === null ? 'write' : this.#kind;
+  }
+
+  /** The request, for the message of an error. It is empty if it is nested too deep for anybody to decode it. */
+  decodeRequest(): object {
+    try {
+      return this.#method.request.decode(this.#request);
+    } catch (error) {
+      if (error instanceof WireError) return {};
+      throw error;
+    }
+  }
+
+  /** Throws `server-error` if the answer of this endpoint is malformed. */
+  decodeResponse({ body }: UnaryAnswer, endpoint: string): Response {
+    try {
+      return this.#method.response.decode(body);
+    } catch (cause) {
+      const outcome = this.#kind === 'read' ? 'none' : 'unknown';
+      const message = `${endpoint} answered with a malformed message`;
+      throw new QuorateError('server-error', message, { outcome, endpoint, cause });
+    }
+  }
+
+  /** The next attempt. A call that may be repeated leaves time for another one of so many endpoints. */
+  attempt(nowMs: number, endpoints: number): UnaryAttempt {
+    const isLast = typeof this.to !== 'string' || endpoints === 1 || this.kind === 'write';
+    const timeoutMs = attemptTimeoutMs(this.deadlineMs - nowMs, isLast);
+    // When a member stops, the writes on its stream have an unknown outcome. A call of its own is finished or refused.
+    return new Attempt(this, this.#request, timeoutMs, this.kind === 'write' ? null : this.#operation);
+  }
+}
+
+/** The time for an attempt. Unless it is the last one, it leaves time for another. */
+export function attemptTimeoutMs(remainingMs: number, isLast: boolean): number {
+  const wholeMs = Math.max(1, remainingMs);
+  return isLast ? wholeMs : Math.min(wholeMs, Math.max(wholeMs / 2, attemptMinMs));
+}
+
+class Attempt implements UnaryAttempt {
+  readonly path: string;
+  readonly body: Uint8Array;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+  readonly session: SessionStamp | null;
+  readonly operation: OperationMethod | null;
+
+  constructor(call: PreparedCall, request: Uint8Array, timeoutMs: number, operation: OperationMethod | null) {
+    this.path = call.path;
+    this.body = request;
+    this.timeoutMs = timeoutMs;
+    this.signal = call.signal;
+    this.session = call.place?.stamp() ?? null;
+    this.operation = operation;
+  }
+}

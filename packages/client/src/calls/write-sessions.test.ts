@@ -1,0 +1,181 @@
+import assert from 'node:assert/strict';
+import test, { type TestContext } from 'node:test';
+import { type Clock, systemClock } from '../clock.ts';
+import type { QuorateClient } from '../quorate-client.ts';
+import type { FakeCluster } from '../testing/fake-cluster.ts';
+import type { Fault } from '../testing/fake-member.ts';
+import { FakeSessions } from '../testing/fake-sessions.ts';
+import { FakeStore } from '../testing/fake-store.ts';
+import { startClient } from '../testing/start-client.ts';
+import { WriteSessions } from './write-sessions.ts';
+
+const answerLost: Fault = { kind: 'disconnect', when: 'after' };
+const noLeader: Fault = { kind: 'status', code: 14, details: 'etcdserver: no leader', outcome: 'none' };
+
+type Started = {
+  readonly client: QuorateClient;
+  readonly cluster: FakeCluster;
+  readonly sessions: FakeSessions;
+};
+
+async function start(context: TestContext, clock?: Clock): Promise<Started> {
+  const sessions = new FakeSessions();
+  const options = clock === undefined ? {} : { clock };
+  return { ...(await startClient(context, options, new FakeStore(sessions))), sessions };
+}
+
+test('a write whose answer was lost is repeated, and takes effect once', async (context) => {
+  const { client, cluster } = await start(context);
+  cluster.member(0).faults.push(answerLost);
+  cluster.member(1).faults.push(answerLost);
+  assert.equal((await client.put('a', '1')).revision, 2);
+  assert.deepEqual(cluster.calls(), ['0:Open', '0:Put', '1:Put', '2:Put']);
+  assert.equal((await client.put('a', '2')).revision, 3);
+  assert.equal((await client.get('a'))?.version, 2);
+});
+
+test('every kind of write is repeated', async (context) => {
+  const { client, cluster } = await start(context);
+  const loseAnswer = (): void => {
+    for (const member of cluster.members.slice(0, 2)) member.faults.splice(0, Infinity, answerLost);
+  };
+  loseAnswer();
+  await client.putMany([
+    ['a', '1'],
+    ['b', '1'],
+  ]);
+  loseAnswer();
+  assert.equal((await client.delete('a')).deleted, 1);
+  loseAnswer();
+  await client.compact(2);
+  assert.equal(cluster.store.revision, 3);
+});
+
+test('writes that start together share one session, and the first that cannot open it does not end the others', async (context) => {
+  const { client, cluster, sessions } = await start(context, systemClock);
+  for (const member of cluster.members) member.faultyMethods = new Set(['Open']);
+  cluster.member(0).faults.push({ kind: 'hang' });
+  const abort = new AbortController();
+  const first = client.put('a', '1', { signal: abort.signal });
+  const others = ['b', 'c', 'd'].map(async (key) => client.put(key, '1'));
+  while (cluster.calls().length === 0) await new Promise(setImmediate);
+  abort.abort();
+  await assert.rejects(first, { code: 'cancelled', outcome: 'none' });
+  await Promise.all(others);
+  assert.equal(sessions.size, 1);
+});
+
+test('a session that has ended is replaced, and a write of which nothing is known is not repeated in the new one', async (context) => {
+  const { client, cluster, sessions } = await start(context);
+  await client.put('a', '1');
+  sessions.expire();
+  assert.equal((await client.put('a', '2')).revision, 3);
+  const { store } = cluster;
+  const put = store.put.bind(store);
+  store.put = (request) => {
+    const answer = put(request);
+    sessions.expire();
+    return answer;
+  };
+  cluster.member(0).faults.push(answerLost);
+  await assert.rejects(client.put('a', '3'), { code: 'unknown-outcome' });
+  assert.equal((await client.get('a'))?.version, 3);
+});
+
+test('a refusal that comes before the cluster looks for the first answer does not hide that the write may have had an effect', async (context) => {
+  const { client, cluster } = await start(context);
+  cluster.member(0).faults.push(answerLost);
+  cluster
+    .member(1)
+    .faults.push({ kind: 'status', code: 8, details: 'etcdserver: mvcc: database space exceeded' });
+  await assert.rejects(client.put('a', '1'), { code: 'unknown-outcome', outcome: 'unknown' });
+  assert.equal((await client.get('a'))?.text(), '1');
+});
+
+test('a write that cannot open a session in time has no effect', async (context) => {
+  const { client, cluster } = await start(context);
+  for (const member of cluster.members) {
+    member.faultyMethods = new Set(['Open']);
+    member.always = noLeader;
+  }
+  await assert.rejects(client.put('a', '1'), { code: 'no-leader', outcome: 'none' });
+  assert.equal(cluster.store.revision, 1);
+});
+
+test('a client that is closed ends its session', async (context) => {
+  const { client, sessions } = await start(context);
+  await client.put('a', '1');
+  assert.equal(sessions.size, 1);
+  await client.close();
+  assert.equal(sessions.size, 0);
+});
+
+test('the first incomplete write is the lowest one that has no answer', () => {
+  const ended: bigint[] = [];
+  const sessions = new WriteSessions(
+    () => 0.5,
+    (id) => ended.push(id),
+  );
+  assert.equal(sessions.next(), null);
+  sessions.opened(7n);
+  const places = [1, 2, 3].map(() => sessions.next() ?? assert.fail('the session is open'));
+  const [first, second, third] = places;
+  assert.ok(first !== undefined && second !== undefined && third !== undefined);
+  second.release();
+  assert.deepEqual({ ...third.stamp() }, { session: 7n, sequence: 3, firstIncomplete: 1, nonce: 2 ** 30 });
+  first.release();
+  assert.equal(third.stamp().firstIncomplete, 3);
+  third.release();
+  assert.equal(sessions.next()?.stamp().firstIncomplete, 4);
+  assert.deepEqual(ended, []);
+});
+
+test('a session that the client leaves ends after its last write', () => {
+  const ended: bigint[] = [];
+  const sessions = new WriteSessions(
+    () => 0,
+    (id) => ended.push(id),
+  );
+  sessions.opened(7n);
+  const place = sessions.next();
+  sessions.leave();
+  assert.deepEqual(ended, []);
+  place?.release();
+  assert.deepEqual(ended, [7n]);
+  sessions.opened(8n);
+  sessions.leave();
+  assert.deepEqual(ended, [7n, 8n]);
+});
+
+test('a session whose first write gets no answer is left before the cluster must keep too many answers', () => {
+  const ended: bigint[] = [];
+  const sessions = new WriteSessions(
+    () => 0,
+    (id) => ended.push(id),
+  );
+  sessions.opened(7n);
+  const stuck = sessions.next();
+  let count = 1;
+  for (let place = sessions.next(); place !== null; place = sessions.next()) {
+    place.release();
+    count += 1;
+  }
+  assert.ok(count < 16_384, `${count} writes`);
+  assert.deepEqual(ended, []);
+  stuck?.release();
+  assert.deepEqual(ended, [7n]);
+});
+
+test('writes fail at once, and are not sent, while the cluster has no room for a session', async (context) => {
+  const { client, cluster } = await start(context, systemClock);
+  for (const member of cluster.members) {
+    member.faultyMethods = new Set(['Open']);
+    member.always = { kind: 'status', code: 8, details: 'quorate: too many sessions are open' };
+  }
+  const writes = ['a', 'b', 'c'].map(async (key) => client.put(key, '1'));
+  const refusal = { code: 'too-many-sessions', outcome: 'none', isOutage: false };
+  await Promise.all(writes.map(async (write) => assert.rejects(write, refusal)));
+  assert.equal(cluster.calls().length, 1);
+  for (const member of cluster.members) member.always = null;
+  assert.equal((await client.put('a', '1')).revision, 2);
+});

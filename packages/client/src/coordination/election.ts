@@ -1,0 +1,117 @@
+import { Buffer } from 'node:buffer';
+import type { Bytes } from '../bytes.ts';
+import { callOptions } from '../calls/call-options.ts';
+import type { Caller, CallOptions } from '../calls/caller.ts';
+import type { Comparison } from '../keys/compare.ts';
+import type { KeyValue } from '../key-value.ts';
+import { type Owned, type Ownership, ownerOf, type QueueClient, queueRange } from './ownership.ts';
+import { hasMissedChanges } from '../keys/watch/restore-check.ts';
+
+/** The current leader of an election, with the value that it proclaims. */
+export type Leader = {
+  readonly key: Uint8Array;
+  /** The entry with the leader's value, which `text()` returns as text. */
+  readonly entry: KeyValue;
+  /** A number that is greater for each new leader. */
+  readonly fencingToken: number;
+};
+
+/**
+ * Leadership of an election. As with `Lock`, a leader that was paused may not know yet that another one leads: pass
+ * `fencingToken` to the resources that it changes, or `held` to transactions.
+ */
+export class Leadership implements AsyncDisposable {
+  readonly #ownership: Ownership;
+  readonly #ownsLease: boolean;
+
+  /** Made by `QuorateClient.campaign`. */
+  constructor({ ownership, ownsLease }: Owned) {
+    this.#ownership = ownership;
+    this.#ownsLease = ownsLease;
+  }
+
+  get key(): Uint8Array {
+    return this.#ownership.key;
+  }
+
+  /** A number that is greater for each new leader. */
+  get fencingToken(): number {
+    return this.#ownership.fencingToken;
+  }
+
+  /** A condition for `transaction().if(leadership.held)`: true while this leadership lasts. */
+  get held(): Comparison {
+    return this.#ownership.held;
+  }
+
+  /** Aborted when leadership may be lost. Stop acting as the leader then. */
+  get lost(): AbortSignal {
+    return this.#ownership.lease.lost;
+  }
+
+  /** Replaces the leader's value. Rejects with `not-owner` if the leadership is lost. */
+  async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
+    callOptions.check('leadership.proclaim', options, arguments[2]);
+    await this.#ownership.setValue(value, options);
+  }
+
+  /** Gives up the leadership, so that the next candidate leads. It is no error if the leadership was already lost. */
+  async resign(options: CallOptions = {}): Promise<void> {
+    callOptions.check('leadership.resign', options, arguments[1]);
+    await (this.#ownsLease ? this.#ownership.lease.revoke(options) : this.#ownership.leave(options));
+  }
+
+  /** Resigns. If that fails, the leadership ends with its lease. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.resign().catch(() => undefined);
+  }
+}
+
+export function toLeader(entry: KeyValue): Leader {
+  return { key: entry.key, entry, fencingToken: entry.createRevision };
+}
+
+/** Yields the current leader, if there is one, and then each new leader and each new value of a leader. */
+export async function* observeLeaders(
+  client: QueueClient,
+  caller: Caller,
+  name: Bytes,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Leader, void, undefined> {
+  let last: KeyValue | null = null;
+  const readOwner = async (): ReturnType<typeof ownerOf> => ownerOf(client, name, { signal });
+  const end = signal ?? new AbortController().signal;
+  for (let reads = 0; ; reads += 1) {
+    // The first read fails if the cluster cannot be reached. Later reads wait for the end of an outage, like the watch.
+    const { revision, owner } = await (reads === 0 ? readOwner() : caller.throughOutages(readOwner, end));
+    const target = owner === null ? queueRange(name) : owner.key;
+    // Make the watch before the consumer gets control, so that it knows to which cluster the revision belongs.
+    const watch = client.watch(target, { startRevision: revision + 1, signal });
+    try {
+      if (owner !== null && (last === null || !isSameEntry(owner, last))) {
+        last = owner;
+        yield toLeader(owner);
+      }
+      for await (const event of watch) {
+        // After the first candidate has entered, or the leader's key was deleted, read the owner again.
+        if (owner === null || event.type === 'delete') break;
+        last = event.entry;
+        yield toLeader(event.entry);
+      }
+    } catch (error) {
+      // After a compaction or a restore, read the owner again.
+      if (!hasMissedChanges(error)) throw error;
+    } finally {
+      await watch.close();
+    }
+  }
+}
+
+/** Revisions alone do not tell, because a restored cluster uses them again. */
+function isSameEntry(one: KeyValue, other: KeyValue): boolean {
+  return (
+    one.modRevision === other.modRevision &&
+    Buffer.compare(one.key, other.key) === 0 &&
+    Buffer.compare(one.value, other.value) === 0
+  );
+}

@@ -1,0 +1,171 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { grpcStatus } from '@quorate/grpc/client';
+import { QuorateClient } from '../quorate-client.ts';
+import { FakeCluster, type Fault, toPut } from '../testing/index.ts';
+import { ManualClock } from '../testing/manual-clock.ts';
+
+const noLeader: Fault = { kind: 'status', code: grpcStatus.unavailable, details: 'etcdserver: no leader' };
+
+/** A client that makes one attempt for each call. */
+function impatient(cluster: FakeCluster): QuorateClient {
+  return new QuorateClient({
+    endpoints: cluster.endpoints,
+    retry: { retriesMax: 0, baseMs: 1, maxMs: 2 },
+  });
+}
+
+async function until(what: string, condition: () => boolean): Promise<void> {
+  const endMs = performance.now() + 300_000;
+  while (!condition()) {
+    assert.ok(performance.now() < endMs, `waited in vain until ${what}`);
+    await sleep(5);
+  }
+}
+
+test('a wait for a lock continues after an outage', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = impatient(cluster);
+  const member = cluster.member(0);
+  // One fault for the request that enters the queue, and one for the request that reads it.
+  member.faults.push(noLeader, noLeader, noLeader);
+  await using lock = await client.lock('job');
+  assert.ok(lock.fencingToken > 0);
+  assert.deepEqual(member.faults, []);
+  assert.deepEqual(
+    member.calls.filter((call) => call === 'Txn' || call === 'Range'),
+    ['Txn', 'Txn', 'Txn', 'Txn', 'Range'],
+  );
+});
+
+test('observe continues after an outage', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = impatient(cluster);
+  const member = cluster.member(0);
+  await client.put('job/1', 'first');
+  const leaders = client.observe('job');
+  const first = await leaders.next();
+  assert.equal(first.done === true ? '' : first.value.entry.text(), 'first');
+  const next = leaders.next();
+  await until('the leader is watched', () => member.watches[0]?.requests.length === 1);
+  await client.delete('job/1');
+  const { revision } = await client.put('job/2', 'second');
+  member.faults.push(noLeader, noLeader);
+  const gone = toPut(`job/1@${revision - 1}`);
+  member.watches[0]?.respond(revision, { events: [{ ...gone, type: 1 }] });
+  const second = await next;
+  assert.equal(second.done === true ? '' : second.value.entry.text(), 'second');
+  assert.deepEqual(member.faults, []);
+  await leaders.return?.();
+});
+
+test('a lock rejects if the cluster cannot be reached at the beginning', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = impatient(cluster);
+  await cluster.member(0).stop();
+  await assert.rejects(client.lock('job'), { code: 'unavailable' });
+});
+
+test('a wait ends at its time limit during an outage', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = impatient(cluster);
+  cluster.member(0).always = noLeader;
+  await assert.rejects(client.lock('job', { waitMs: 50 }), {
+    code: 'deadline-exceeded',
+    message: 'no ownership within 50 ms: another client is the owner, or the cluster could not be reached',
+  });
+  const controller = new AbortController();
+  const waiting = client.campaign('job', 'value', { signal: controller.signal });
+  controller.abort();
+  await assert.rejects(waiting, { code: 'cancelled' });
+});
+
+test('if the lease ends during the wait, the client takes a new one, unless it was given', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = impatient(cluster);
+  const member = cluster.member(0);
+  const given = await client.grantLease({ ttlSeconds: 60 });
+  member.always = noLeader;
+  const refused = assert.rejects(client.lock('job', { lease: given }), { code: 'lease-lost' });
+  await given.revoke();
+  await refused;
+  // The fake cluster renews no lease.
+  const waiting = client.lock('job', { ttlSeconds: 1 });
+  await until('another lease was asked for', () => cluster.store.leases >= 3);
+  member.always = null;
+  await using lock = await waiting;
+  assert.ok(lock.fencingToken > 0);
+  // The given lease remains, and the lost leases, which may still have a place in the queue.
+  assert.equal(member.calls.filter((call) => call === 'LeaseRevoke').length, cluster.store.leases - 1);
+});
+
+test('a wait ends at its time limit if no member answers', async () => {
+  await using cluster = await FakeCluster.start(1);
+  // A call alone would wait longer than the test.
+  const clock = new ManualClock();
+  await using client = new QuorateClient({ endpoints: cluster.endpoints, timeoutMs: 600_000, clock });
+  const member = cluster.member(0);
+  const lease = await client.grantLease({ ttlSeconds: 60 });
+  await client.put('job/0', 'other');
+  for (const options of [{ waitMs: 200 }, { waitMs: 200, lease }]) {
+    const waiting = assert.rejects(client.lock('job', options), { code: 'deadline-exceeded' });
+    const watches = member.watches.length;
+    await until('it waits', () => member.watches.length > watches);
+    member.always = { kind: 'hang' };
+    clock.advance(200);
+    await waiting;
+    member.always = null;
+  }
+});
+
+test('if the place in the queue is lost, the client takes a new one, unless the lease was given', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = impatient(cluster);
+  const member = cluster.member(0);
+  const given = await client.grantLease({ ttlSeconds: 60 });
+  await client.put('job/0', 'other');
+  const losing = async <Result>(waiting: Promise<Result>): Promise<Result> => {
+    await until('it waits', () => member.watches.at(-1)?.requests.length === 1);
+    const { revision } = await client.deleteRange({ prefix: 'job/' });
+    member.watches.at(-1)?.respond(revision, { canceled: true, compactRevision: revision });
+    return waiting;
+  };
+  await assert.rejects(losing(client.lock('job', { lease: given })), { code: 'not-owner' });
+  await client.put('job/0', 'other');
+  const open = member.watches.length;
+  const waiting = client.lock('job');
+  await until('it watches', () => member.watches.length > open);
+  await using lock = await losing(waiting);
+  assert.ok(lock.fencingToken > 0);
+  assert.equal(cluster.store.leases, 3);
+});
+
+test('a wait reads the queue again after a restore', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = impatient(cluster);
+  const { watches } = cluster.member(0);
+  await client.put('job/0', 'other');
+  const waiting = client.lock('job', { ttlSeconds: 3_600 });
+  await until('it waits', () => watches[0]?.requests.length === 1);
+  await client.delete('job/0');
+  for (const watch of watches) {
+    watch.clusterId = 0xc2n;
+    watch.respond(1, { created: true });
+  }
+  await using lock = await waiting;
+  assert.ok(lock.fencingToken > 0);
+});
+
+test('an invalid waitMs is refused', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = impatient(cluster);
+  for (const waitMs of [-1, 0.5, 2_147_483_648, Number.POSITIVE_INFINITY]) {
+    await assert.rejects(client.lock('job', { waitMs }), {
+      code: 'invalid-argument',
+      message: /^waitMs must/,
+    });
+    await assert.rejects(client.get('a', { timeoutMs: waitMs }), { code: 'invalid-argument' });
+  }
+  assert.equal(cluster.store.leases, 0);
+});

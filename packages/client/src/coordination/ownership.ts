@@ -1,0 +1,272 @@
+import { type Bytes, toBytes } from '../bytes.ts';
+import type { Caller, CallOptions } from '../calls/caller.ts';
+import { integer } from '../calls/client-options.ts';
+import type { Clock } from '../clock.ts';
+import { compare, type Comparison, missing } from '../keys/compare.ts';
+import type { KeyRange } from '../keys/key-range.ts';
+import type { KeyValue } from '../key-value.ts';
+import type { Lease, LeaseOptions } from '../keys/lease.ts';
+import { operation } from '../keys/operation.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { hasMissedChanges } from '../keys/watch/restore-check.ts';
+import type { PageOptions, RangePage } from '../keys/read-options.ts';
+import type { Transaction } from '../keys/transaction.ts';
+import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
+
+/** The methods of the client that ownership needs. */
+export type QueueClient = {
+  transaction(): Transaction;
+  rangePage(range: KeyRange, options: PageOptions & CallOptions): Promise<RangePage>;
+  watch(target: Bytes | KeyRange, options: WatchOptions): Watch;
+  grantLease(options: LeaseOptions & CallOptions): Promise<Lease>;
+};
+
+export type WaitOptions = {
+  /** How long to wait for the ownership, in milliseconds. Default: without a limit, even during outages. */
+  readonly waitMs?: number;
+  /** Stops waiting when aborted. */
+  readonly signal?: AbortSignal | undefined;
+};
+
+export type LockOptions = WaitOptions & {
+  /** How long the ownership lasts after its owner has died, in seconds. Default 10. Has no effect with `lease`. */
+  readonly ttlSeconds?: number;
+  /** The ownership ends with this lease. Default: a new lease, which is revoked when the ownership is given up. */
+  readonly lease?: Lease;
+};
+
+const defaultTtlSeconds = 10;
+/** The time limit of the request that deletes the key of a candidate that gave up. If it fails, the lease does that. */
+const cleanupMs = 500;
+
+/** An ownership. `ownsLease` is true if its lease was granted for it alone. */
+export type Owned = { readonly ownership: Ownership; readonly ownsLease: boolean };
+
+/**
+ * Waits for the ownership of a name. Rejects with `deadline-exceeded` after `waitMs`, and with `cancelled`. If the
+ * cluster cannot be reached at the beginning, it rejects like any call. Later it waits for the end of outages. If an
+ * outage ends its lease or its place in the queue, it takes a new one. With a given lease it rejects with `lease-lost`
+ * or `not-owner` instead.
+ */
+export async function own(
+  client: QueueClient,
+  caller: Caller,
+  name: Bytes,
+  value: Bytes,
+  options: LockOptions,
+): Promise<Owned> {
+  using limit = new WaitLimit(caller.settings.clock, options);
+  const { signal } = limit;
+  const { ttlSeconds = defaultTtlSeconds } = options;
+  const grant = async (): Promise<Lease> => client.grantLease({ ttlSeconds, signal });
+  const ownsLease = options.lease === undefined;
+  try {
+    let lease = options.lease ?? (await grant());
+    for (;;) {
+      const ownership = new Ownership(client, caller, name, lease);
+      try {
+        await ownership.acquire(value, signal);
+        return { ownership, ownsLease };
+      } catch (error) {
+        if (!ownsLease || !isLoss(error)) {
+          const cleanup = { timeoutMs: cleanupMs };
+          await (ownsLease ? lease.revoke(cleanup) : ownership.leave(cleanup)).catch(() => undefined);
+          throw error;
+        }
+      }
+      const lost = lease;
+      lease = await caller.throughOutages(grant, signal);
+      // The old lease may still exist in the cluster, with a place in the queue before the new one.
+      await lost.revoke({ timeoutMs: cleanupMs }).catch(() => undefined);
+    }
+  } catch (error) {
+    throw limit.isReached ? new QuorateError('deadline-exceeded', notOwned(options)) : error;
+  }
+}
+
+/** True if the lease or the place in the queue was lost. */
+function isLoss(error: unknown): boolean {
+  return error instanceof QuorateError && (error.code === 'lease-lost' || error.code === 'not-owner');
+}
+
+function notOwned({ waitMs }: WaitOptions): string {
+  return `no ownership within ${waitMs} ms: another client is the owner, or the cluster could not be reached`;
+}
+
+/** Aborts `signal` after `waitMs`, or when the caller's signal is aborted. */
+class WaitLimit implements Disposable {
+  readonly signal: AbortSignal;
+  readonly #reached = new AbortController();
+  readonly #cancelTimer: () => void;
+
+  constructor(clock: Clock, { waitMs, signal }: WaitOptions) {
+    this.signal =
+      signal === undefined ? this.#reached.signal : AbortSignal.any([this.#reached.signal, signal]);
+    this.#cancelTimer =
+      waitMs === undefined
+        ? () => undefined
+        : clock.setTimer(integer('waitMs', waitMs, 0), () => this.#reached.abort());
+  }
+
+  get isReached(): boolean {
+    return this.#reached.signal.aborted;
+  }
+
+  [Symbol.dispose](): void {
+    this.#cancelTimer();
+  }
+}
+
+/**
+ * A place in the queue for a name: the key `name/<lease>`, which is deleted when the place is given up or the lease
+ * ends. The client whose key was created first is the owner. Each of the others waits for the deletion of the key
+ * before its own. The Lock and Election services of the cluster and the clients of etcd use the same keys.
+ */
+export class Ownership {
+  readonly key: Uint8Array;
+  readonly lease: Lease;
+  readonly #client: QueueClient;
+  readonly #caller: Caller;
+  readonly #prefix: Uint8Array;
+  #revision = 0;
+
+  constructor(client: QueueClient, caller: Caller, name: Bytes, lease: Lease) {
+    this.#client = client;
+    this.#caller = caller;
+    this.#prefix = queuePrefix(name);
+    this.lease = lease;
+    this.key = concat(this.#prefix, toBytes(lease.id.toString(16)));
+  }
+
+  /**
+   * The revision that created the key. It is greater for each new owner, so that a resource that remembers the greatest
+   * token can refuse earlier owners.
+   */
+  get fencingToken(): number {
+    return this.#revision;
+  }
+
+  /** A condition that is true in a transaction while the key exists. */
+  get held(): Comparison {
+    return compare(this.key, 'createRevision', '=', this.#revision);
+  }
+
+  /**
+   * Enters the queue, and waits for the ownership, even during outages. Rejects with `lease-lost`, with `not-owner` if
+   * the key was deleted, or with `cancelled`. The key may still exist afterwards.
+   */
+  async acquire(value: Bytes, stopped: AbortSignal): Promise<void> {
+    const signal = AbortSignal.any([this.lease.lost, stopped]);
+    try {
+      await this.#caller.throughOutages(async () => this.#enter(value, signal), signal);
+      await this.#awaitOwnership(signal);
+    } catch (error) {
+      throw this.lease.lost.aborted ? this.lease.lost.reason : error;
+    }
+  }
+
+  /** Replaces the value of the key. Rejects with `not-owner` if the key was deleted. */
+  async setValue(value: Bytes, options: CallOptions): Promise<void> {
+    const put = operation.put(this.key, value, { lease: this.lease.id });
+    const { succeeded } = await this.#client.transaction().if(this.held).then(put).commit(options);
+    if (!succeeded) throw lostOwnership();
+  }
+
+  /** Deletes the key, if it exists. */
+  async leave(options: CallOptions = {}): Promise<void> {
+    // If the answer to `#enter` was lost, the revision is not known: then recognize the key by its lease.
+    const held = this.#revision === 0 ? compare(this.key, 'lease', '=', this.lease.id) : this.held;
+    await this.#client.transaction().if(held).then(operation.delete(this.key)).commit(options);
+  }
+
+  /** Creates the key. After an unknown outcome it tries again, because the condition prevents a second creation. */
+  async #enter(value: Bytes, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      try {
+        const { succeeded, revision, results } = await this.#client
+          .transaction()
+          .if(missing(this.key))
+          .then(operation.put(this.key, value, { lease: this.lease.id }))
+          .else(operation.get(this.key))
+          .commit({ signal });
+        const [found] = results;
+        const earlier = found?.kind === 'range' ? found.items[0] : undefined;
+        this.#revision = succeeded ? revision : (earlier?.createRevision ?? 0);
+        return;
+      } catch (error) {
+        if (!(error instanceof QuorateError && error.code === 'unknown-outcome')) throw error;
+      }
+    }
+  }
+
+  async #awaitOwnership(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const { revision, items } = await this.#caller.throughOutages(
+        async () =>
+          this.#client.rangePage(
+            { prefix: this.#prefix },
+            {
+              maxCreateRevision: this.#revision,
+              sort: { by: 'createRevision', order: 'descending' },
+              limit: 2,
+              signal,
+            },
+          ),
+        signal,
+      );
+      const [own, before] = items;
+      // In a restored cluster, the key of another client may have this revision.
+      if (own?.createRevision !== this.#revision || own.lease !== this.lease.id) throw lostOwnership();
+      if (before === undefined) return;
+      await this.#deletionOf(before, revision + 1, signal);
+    }
+  }
+
+  async #deletionOf({ key }: KeyValue, startRevision: number, signal: AbortSignal): Promise<void> {
+    const watch = this.#client.watch(key, { startRevision, only: 'deletions', signal });
+    try {
+      for await (const event of watch) if (event.type === 'delete') return;
+    } catch (error) {
+      // After a compaction or a restore, the caller reads the queue again.
+      if (!hasMissedChanges(error)) throw error;
+    } finally {
+      await watch.close();
+    }
+  }
+}
+
+/** Reads the owner's entry, which is the one that was created first, or null. */
+export async function ownerOf(
+  client: Pick<QueueClient, 'rangePage'>,
+  name: Bytes,
+  options: CallOptions,
+): Promise<{ readonly revision: number; readonly owner: KeyValue | null }> {
+  const sort = { by: 'createRevision', order: 'ascending' } as const;
+  const page = await client.rangePage(queueRange(name), { ...options, sort, limit: 1 });
+  return { revision: page.revision, owner: page.items[0] ?? null };
+}
+
+/** The keys of the owner of a name and of all clients that wait for it. */
+export function queueRange(name: Bytes): KeyRange {
+  return { prefix: queuePrefix(name) };
+}
+
+function queuePrefix(name: Bytes): Uint8Array {
+  const bytes = toBytes(name);
+  if (bytes.length === 0) throw new QuorateError('invalid-argument', 'the name is empty');
+  return concat(bytes, toBytes('/'));
+}
+
+function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
+  const joined = new Uint8Array(first.length + second.length);
+  joined.set(first);
+  joined.set(second, first.length);
+  return joined;
+}
+
+function lostOwnership(): QuorateError {
+  return new QuorateError(
+    'not-owner',
+    'the key of this owner no longer exists: its lease has ended, or the key was deleted',
+  );
+}

@@ -1,0 +1,294 @@
+import { hostname } from 'node:os';
+import type { CallOptions } from '../calls/caller.ts';
+import { compare, type Comparison, exists } from '../keys/compare.ts';
+import type { JobDefinition } from './job-definition.ts';
+import type { KeyRange } from '../keys/key-range.ts';
+import type { KeyValue } from '../key-value.ts';
+import type { Lease } from '../keys/lease.ts';
+import { operation, type OperationResult } from '../keys/operation.ts';
+import type { QueueClient } from '../coordination/ownership.ts';
+import { QuorateError } from '../quorate-error.ts';
+import type { WatchEvent } from '../keys/watch/watch-event.ts';
+
+/**
+ * The state of a due time that was claimed.
+ *
+ * - `running`: a process has claimed it, and runs the job or is about to. It is over when the key `running` is gone.
+ * - `succeeded`, `failed`: the run has ended.
+ * - `abandoned`: the run began, but its process died, lost the cluster or was closed before the end.
+ */
+export type RunState = 'running' | 'succeeded' | 'failed' | 'abandoned';
+
+/** What the store knows about the run of one due time. */
+export type RunRecord = {
+  readonly dueAt: Date;
+  readonly state: RunState;
+  /** 1 for the first run of this due time. */
+  readonly attempt: number;
+  /** The host and the process id of the last run. */
+  readonly process: string;
+  /** The id of the lease of the last run, in hexadecimal. */
+  readonly lease: string;
+  readonly startedAt: Date;
+  /** Null before the end, and if the run was abandoned. */
+  readonly endedAt: Date | null;
+  /** What a failed run has thrown. */
+  readonly error: string | null;
+};
+
+/** All that decides what happens next with a job, at one revision. */
+export type JobState = {
+  readonly revision: number;
+  /** Null if the job was never scheduled, or its keys were deleted. */
+  readonly definition: JobDefinition | null;
+  /** Whether somebody asked for a run now. */
+  readonly isRequested: boolean;
+  /** Whether a process runs the job and is alive. */
+  readonly isRunning: boolean;
+  /** The run of the latest due time that was claimed. */
+  readonly latestRun: RunRecord | null;
+};
+
+/** A run that this process has claimed. */
+export type Claim = { readonly run: RunRecord; readonly fencingToken: number };
+
+const errorMaxLength = 1_000;
+
+/**
+ * The keys of a job, whose values are JSON:
+ *
+ * - `schedule/NAME/job`: the expression and the rules.
+ * - `schedule/NAME/requested`: exists if somebody asked for a run now.
+ * - `schedule/NAME/running`: exists while a run lasts. It ends with the lease of the process.
+ * - `schedule/NAME/runs/TIME`: a `RunRecord`, for each due time that was claimed. The latest one is never removed,
+ *   because it says which due times have had their turn.
+ *
+ * A process decides by the state that it has read, and its transaction has the condition that nothing has changed since.
+ */
+export class JobRecords {
+  readonly #client: QueueClient;
+  readonly #prefix: string;
+
+  /** Throws `invalid-argument` if the name is not valid. */
+  constructor(client: QueueClient, name: string) {
+    if (typeof name !== 'string' || name === '' || name.includes('/')) {
+      const message = `the name of a job must be a text without "/", got ${JSON.stringify(name)}`;
+      throw new QuorateError('invalid-argument', message);
+    }
+    this.#client = client;
+    this.#prefix = `${jobsPrefix}${name}/`;
+  }
+
+  /** The keys that change when there may be something to do. */
+  get signals(): KeyRange {
+    return { from: this.#key('job'), to: this.#key('runs/') };
+  }
+
+  /** Whether an event among the signals only tells that a run has begun. */
+  isBeginning(event: WatchEvent): boolean {
+    return event.type === 'put' && event.keyText() === this.#key('running');
+  }
+
+  /** True in a transaction while the run with this token lasts. */
+  held(fencingToken: number): Comparison {
+    return compare(this.#key('running'), 'createRevision', '=', fencingToken);
+  }
+
+  async read(options: CallOptions = {}): Promise<JobState> {
+    const reads = [
+      operation.get(this.#key('job')),
+      operation.get(this.#key('requested')),
+      operation.get(this.#key('running')),
+      operation.range({ prefix: this.#key('runs/') }, { sort: { order: 'descending' }, limit: 1 }),
+    ];
+    const { revision, results } = await this.#client
+      .transaction()
+      .then(...reads)
+      .commit(options);
+    const [job, requested, running, latest] = results.map(firstOf);
+    return {
+      revision,
+      definition: job === undefined ? null : (parse(job) as JobDefinition),
+      isRequested: requested !== undefined,
+      isRunning: running !== undefined,
+      latestRun: latest === undefined ? null : toRunRecord(latest),
+    };
+  }
+
+  /** Reads the latest runs, the latest first. */
+  async runs(limit: number): Promise<readonly RunRecord[]> {
+    const range = { prefix: this.#key('runs/') };
+    const { items } = await this.#client.rangePage(range, { sort: { order: 'descending' }, limit });
+    return items.map(toRunRecord);
+  }
+
+  /** Resolves to false if the state has changed. */
+  async define(state: JobState, definition: JobDefinition): Promise<boolean> {
+    const put = operation.put(this.#key('job'), JSON.stringify(definition));
+    const { succeeded } = await this.#client.transaction().if(this.#unchanged(state)).then(put).commit();
+    return succeeded;
+  }
+
+  /** Asks the processes that have scheduled the job for a run. Resolves to false if there is no such job. */
+  async request(): Promise<boolean> {
+    const { succeeded } = await this.#client
+      .transaction()
+      .if(exists(this.#key('job')))
+      .then(operation.put(this.#key('requested'), '{}'))
+      .commit();
+    return succeeded;
+  }
+
+  /**
+   * Claims a due time. Resolves to null if the state has changed. It can be repeated with the same lease if the outcome
+   * is unknown. If it finds then that the lease has ended since the claim, it gives the claim back.
+   */
+  async claim(
+    state: JobState,
+    { dueAt, attempt }: Pick<RunRecord, 'dueAt' | 'attempt'>,
+    lease: Lease,
+    dateMs: number,
+  ): Promise<Claim | null> {
+    const owner = `${hostname()}:${process.pid}`;
+    const startedAt = new Date(dateMs);
+    const run: RunRecord = {
+      dueAt,
+      state: 'running',
+      attempt,
+      process: owner,
+      lease: lease.id.toString(16),
+      startedAt,
+      endedAt: null,
+      error: null,
+    };
+    const running = JSON.stringify({ dueAt, process: owner });
+    const writes = [
+      operation.put(this.#key('running'), running, { lease: lease.id }),
+      operation.delete(this.#key('requested')),
+      this.#put(run),
+    ];
+    const { succeeded, revision, results } = await this.#client
+      .transaction()
+      .if(this.#unchanged(state))
+      .then(...writes)
+      .else(operation.get(this.#key('running')), operation.get(this.#runKey(run)))
+      .commit();
+    if (succeeded) return { run, fencingToken: revision };
+    const [found, record] = results.map(firstOf);
+    if (found?.lease === lease.id) return { run, fencingToken: found.createRevision };
+    if (record !== undefined && isSameClaim(toRunRecord(record), run)) {
+      await this.unclaim({ run, fencingToken: record.modRevision }, state);
+    }
+    return null;
+  }
+
+  /** Gives back a claim whose run has not begun, as if it had never been made. */
+  async unclaim({ run, fencingToken }: Claim, state: JobState): Promise<void> {
+    const before =
+      run.attempt === 1
+        ? operation.delete(this.#runKey(run))
+        : this.#put({ ...run, attempt: run.attempt - 1 });
+    const request = state.isRequested ? [operation.put(this.#key('requested'), '{}')] : [];
+    await this.#client
+      .transaction()
+      .if(this.#isOurs(run, fencingToken))
+      .then(before, ...request)
+      .commit();
+  }
+
+  /** Records the end of a run, unless another process has found that the run was abandoned. */
+  async end(
+    { run, fencingToken }: Claim,
+    dateMs: number,
+    failure: { readonly error: unknown } | null,
+  ): Promise<void> {
+    const ended: RunRecord = {
+      ...run,
+      state: failure === null ? 'succeeded' : 'failed',
+      endedAt: new Date(dateMs),
+      error: failure === null ? null : textOf(failure.error).slice(0, errorMaxLength),
+    };
+    await this.#client.transaction().if(this.#isOurs(run, fencingToken)).then(this.#put(ended)).commit();
+  }
+
+  /** Records that the latest run was abandoned, if the state has not changed. */
+  async abandon(state: JobState, run: RunRecord): Promise<void> {
+    const abandoned = this.#put({ ...run, state: 'abandoned' });
+    await this.#client.transaction().if(this.#unchanged(state)).then(abandoned).commit();
+  }
+
+  /** Removes old runs, so that at most `historyMax` remain. */
+  async trim(historyMax: number): Promise<void> {
+    const prefix = this.#key('runs/');
+    const { more, items } = await this.#client.rangePage(
+      { prefix },
+      { keysOnly: true, sort: { order: 'descending' }, limit: historyMax },
+    );
+    const oldest = items.at(-1);
+    if (!more || oldest === undefined) return;
+    const old = { from: prefix, to: oldest.key };
+    await this.#client.transaction().then(operation.deleteRange(old)).commit();
+  }
+
+  /** True if no key of the job was put after the state was read. */
+  #unchanged({ revision }: JobState): Comparison {
+    return compare({ prefix: this.#prefix }, 'modRevision', '<', revision + 1);
+  }
+
+  /** True if the record of a run is as its claim has left it. */
+  #isOurs(run: RunRecord, fencingToken: number): Comparison {
+    return compare(this.#runKey(run), 'modRevision', '=', fencingToken);
+  }
+
+  #put(run: RunRecord): ReturnType<typeof operation.put> {
+    const { dueAt: _, ...value } = run;
+    return operation.put(this.#runKey(run), JSON.stringify(value));
+  }
+
+  #runKey({ dueAt }: RunRecord): string {
+    return this.#key(`runs/${dueAt.toISOString()}`);
+  }
+
+  #key(name: string): string {
+    return `${this.#prefix}${name}`;
+  }
+}
+
+export const jobsPrefix = 'schedule/';
+
+/** What was thrown, as text. Not every value has one. */
+export function textOf(thrown: unknown): string {
+  try {
+    return String(thrown);
+  } catch {
+    return 'a value that cannot be converted to text';
+  }
+}
+
+function firstOf(result: OperationResult): KeyValue | undefined {
+  return result.kind === 'range' ? result.items[0] : undefined;
+}
+
+function isSameClaim(found: RunRecord, { state, attempt, lease }: RunRecord): boolean {
+  return found.state === state && found.attempt === attempt && found.lease === lease;
+}
+
+function toRunRecord(entry: KeyValue): RunRecord {
+  const key = entry.keyText();
+  const value = parse(entry) as Record<'startedAt' | 'endedAt', string | null> & RunRecord;
+  return {
+    ...value,
+    dueAt: new Date(key.slice(key.lastIndexOf('/') + 1)),
+    startedAt: new Date(value.startedAt),
+    endedAt: value.endedAt === null ? null : new Date(value.endedAt),
+  };
+}
+
+function parse(entry: KeyValue): unknown {
+  try {
+    return entry.json();
+  } catch (error) {
+    const message = `the value of ${entry.keyText()} is not JSON, so somebody else has written it: delete the key`;
+    throw new QuorateError('failed-precondition', message, { cause: error });
+  }
+}

@@ -1,0 +1,122 @@
+import type { Caller } from '../calls/caller.ts';
+import { decodeText } from '../bytes.ts';
+import { integer } from '../calls/client-options.ts';
+import { defineJob, type JobDefinition, nextDueMs } from './job-definition.ts';
+import { JobRecords, jobsPrefix, type RunRecord } from './job-records.ts';
+import { noOptions, OptionNames } from '../options/option-names.ts';
+import type { QueueClient } from '../coordination/ownership.ts';
+import { QuorateError } from '../quorate-error.ts';
+import {
+  type JobFunction,
+  type JobOptions,
+  jobOptions,
+  ScheduledJob,
+  toLocalOptions,
+} from './scheduled-job.ts';
+
+/** A job as the store knows it. */
+export type JobStatus = Pick<JobDefinition, 'expression' | 'timeZone'> & {
+  readonly name: string;
+  /** Whether it runs now. */
+  readonly isRunning: boolean;
+  readonly latestRun: RunRecord | null;
+  /** The next due time, or one that has passed and has not had its turn. Null if there is none. */
+  readonly nextDueAt: Date | null;
+};
+
+const runsOptions = new OptionNames<{ limit?: number }>({ limit: true }, { spellings: { limit: ['count'] } });
+
+/** The jobs that any process has scheduled: `client.jobs`. `client.schedule` adds one. */
+export class Jobs {
+  readonly #client: QueueClient;
+  readonly #caller: Caller;
+
+  constructor(client: QueueClient, caller: Caller) {
+    this.#client = client;
+    this.#caller = caller;
+  }
+
+  /** See `QuorateClient.schedule`. */
+  async schedule(
+    name: string,
+    expression: string,
+    work: JobFunction,
+    options: JobOptions = {},
+  ): Promise<ScheduledJob> {
+    jobOptions.check('schedule', options, arguments[4]);
+    if (typeof work !== 'function') {
+      throw new QuorateError(
+        'invalid-argument',
+        'schedule takes a name, an expression, a function and options',
+      );
+    }
+    if (this.#caller.isClosed) {
+      throw new QuorateError(
+        'client-closed',
+        `the job ${name} cannot be scheduled, because the client was closed`,
+      );
+    }
+    const job = new ScheduledJob({
+      name,
+      client: this.#client,
+      caller: this.#caller,
+      records: new JobRecords(this.#client, name),
+      definition: await defineJob(expression, options, this.#dateMs()),
+      work,
+      options: toLocalOptions(name, options),
+    });
+    await job.start();
+    return job;
+  }
+
+  /** Lists all jobs. To forget a job that no process schedules any more, delete its keys. */
+  async list(): Promise<readonly JobStatus[]> {
+    noOptions.check('jobs.list', arguments[0], arguments[1]);
+    const jobs: JobStatus[] = [];
+    for (let from = jobsPrefix; ; ) {
+      // Read one key of each job, and skip its history.
+      const range = { from, to: afterSlash(jobsPrefix) };
+      const [first] = (await this.#client.rangePage(range, { limit: 1, keysOnly: true })).items;
+      if (first === undefined) return jobs;
+      const name = decodeText(first.key).slice(jobsPrefix.length).split('/', 1).join();
+      const status = await this.#status(name);
+      if (status !== null) jobs.push(status);
+      from = afterSlash(`${jobsPrefix}${name}/`);
+    }
+  }
+
+  /** The latest runs of a job, the latest first. */
+  async runs(name: string, options: { readonly limit?: number } = {}): Promise<readonly RunRecord[]> {
+    runsOptions.check('jobs.runs', options, arguments[2]);
+    return new JobRecords(this.#client, name).runs(integer('limit', options.limit ?? 100, 1));
+  }
+
+  /**
+   * Asks for a run as soon as possible, on one of the processes that have scheduled the job. Resolves when they are
+   * asked. Rejects with `failed-precondition` if there is no such job.
+   */
+  async runNow(name: string): Promise<void> {
+    noOptions.check('jobs.runNow', arguments[1], arguments[2]);
+    if (await new JobRecords(this.#client, name).request()) return;
+    throw new QuorateError('failed-precondition', `no process has scheduled a job called ${name}`);
+  }
+
+  async #status(name: string): Promise<JobStatus | null> {
+    const { definition, latestRun, isRunning } = await new JobRecords(this.#client, name).read();
+    if (definition === null) return null;
+    const { expression, timeZone } = definition;
+    const latestMs = latestRun?.dueAt.getTime() ?? Number.NEGATIVE_INFINITY;
+    const dueMs = await nextDueMs(definition, latestMs, this.#dateMs());
+    const nextDueAt = dueMs === Number.POSITIVE_INFINITY ? null : new Date(dueMs);
+    return { name, expression, timeZone, isRunning, latestRun, nextDueAt };
+  }
+
+  #dateMs(): number {
+    return this.#caller.settings.clock.dateMs();
+  }
+}
+
+/** The first text after all that begin with this one, which ends with "/". */
+function afterSlash(prefix: string): string {
+  return `${prefix.slice(0, -1)}0`;
+}

@@ -1,0 +1,341 @@
+import type { Caller } from '../calls/caller.ts';
+import { integer } from '../calls/client-options.ts';
+import type { Comparison } from '../keys/compare.ts';
+import {
+  type JobDefinition,
+  type JobRules,
+  hasSameRules,
+  isTooLate,
+  nextDueMs,
+  replaceDefinition,
+} from './job-definition.ts';
+import { type Claim, type JobRecords, type JobState, textOf } from './job-records.ts';
+import type { Lease } from '../keys/lease.ts';
+import { noOptions, OptionNames } from '../options/option-names.ts';
+import type { QueueClient } from '../coordination/ownership.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { hasMissedChanges } from '../keys/watch/restore-check.ts';
+
+/** What a job is told about its run. */
+export type JobRun = {
+  /** The time at which the run was due. For a run that somebody asked for: when it was claimed. */
+  readonly dueAt: Date;
+  /** 1, or more if earlier runs of this due time were abandoned. */
+  readonly attempt: number;
+  /** A number that is greater for each new run of the job. A resource that has seen a greater one must refuse this run. */
+  readonly fencingToken: number;
+  /** A condition for `transaction().if(run.held)`: true while the run lasts. */
+  readonly held: Comparison;
+  /**
+   * Aborted when the job or the client is closed, or when another process may be about to repeat the run. Stop then.
+   * A run that rejects afterwards counts as abandoned, and one that resolves counts as succeeded. It is also aborted
+   * after the end of every run.
+   */
+  readonly signal: AbortSignal;
+};
+
+export type JobOptions = JobRules & {
+  /** How long others wait after this process has died during a run, in seconds. Default 10. */
+  readonly ttlSeconds?: number;
+  /** How many runs the store remembers, from 2 to 1,000. Default 100. */
+  readonly historyMax?: number;
+  /**
+   * Called with what a run has thrown, and once with each problem that keeps the job from being scheduled. The job goes
+   * on when the problem is solved. Default: `process.emitWarning`.
+   */
+  readonly onError?: (error: unknown) => void;
+};
+
+export const jobOptions = new OptionNames<JobOptions>(
+  {
+    timeZone: true,
+    missed: true,
+    lateMaxMs: true,
+    attemptsMax: true,
+    ttlSeconds: true,
+    historyMax: true,
+    onError: true,
+  },
+  {
+    // Those of node-cron, cron, croner, BullMQ and Kubernetes.
+    spellings: {
+      timeZone: ['tz', 'zone', 'utcOffset'],
+      missed: ['catchUp', 'recoverMissedExecutions'],
+      lateMaxMs: ['startingDeadline'],
+      attemptsMax: ['attempts', 'retries', 'maxRetries'],
+      historyMax: ['history', 'removeOnComplete'],
+      onError: ['errorHandler', 'catch'],
+      runOnInit: ['immediately', 'immediate', 'runOnStart'],
+      maxRuns: ['maxExecutions', 'endDate', 'stopAt'],
+      startAt: ['startDate', 'paused'],
+    },
+    instead: {
+      runOnInit: 'Call client.jobs.runNow(name) afterwards.',
+      maxRuns: 'Close the job when it shall end.',
+      startAt: 'Schedule the job when it shall begin.',
+    },
+    notes: {
+      signal: 'Close the job to end it.',
+      start: 'A job begins when it is scheduled.',
+      attemptsMax: 'It counts runs whose process has died. A run that throws is not retried.',
+    },
+    callback: 'It takes a name, an expression, one function and options.',
+  },
+);
+
+/** May return a promise. The run lasts until it settles. */
+export type JobFunction = (run: JobRun) => unknown;
+
+/**
+ * Look at the time of day and the state at least this often. The clock may be set, the computer may sleep, and somebody
+ * may delete records, which are not watched.
+ */
+const glanceMs = 60_000;
+
+/** The options that concern this process alone. */
+type LocalOptions = Required<Omit<JobOptions, keyof JobRules>>;
+
+/** Fills in the defaults. Throws `invalid-argument`. */
+export function toLocalOptions(name: string, options: JobOptions): LocalOptions {
+  const { ttlSeconds = 10, historyMax = 100 } = options;
+  if (historyMax > 1_000) throw new QuorateError('invalid-argument', 'historyMax must be at most 1,000');
+  return {
+    ttlSeconds: integer('ttlSeconds', ttlSeconds, 1),
+    // If the latest run is given back, the one before must still say which due times have had their turn.
+    historyMax: integer('historyMax', historyMax, 2),
+    onError: options.onError ?? ((error) => process.emitWarning(`the job ${name}: ${textOf(error)}`)),
+  };
+}
+
+/**
+ * A job that this process has scheduled, and runs when it is the first to claim a due time. It keeps the process alive
+ * until it is closed.
+ *
+ * It repeats one turn: read the state of the job, and then either claim a run, settle a run whose process has died, or
+ * wait until there may be something to do.
+ */
+export class ScheduledJob implements AsyncDisposable {
+  readonly name: string;
+  readonly #client: QueueClient;
+  readonly #caller: Caller;
+  readonly #records: JobRecords;
+  #definition: JobDefinition;
+  readonly #work: JobFunction;
+  readonly #options: LocalOptions;
+  readonly #closing = new AbortController();
+  #isRegistered = false;
+  #ended: Promise<void> = Promise.resolve();
+  /** The number of failures since the last success, and the last one that was reported. */
+  #failures = 0;
+  #problem: string | null = null;
+
+  /** `Jobs.schedule` calls it. */
+  constructor(parts: {
+    readonly name: string;
+    readonly client: QueueClient;
+    readonly caller: Caller;
+    readonly records: JobRecords;
+    readonly definition: JobDefinition;
+    readonly work: JobFunction;
+    readonly options: LocalOptions;
+  }) {
+    this.name = parts.name;
+    this.#client = parts.client;
+    this.#caller = parts.caller;
+    this.#records = parts.records;
+    this.#definition = parts.definition;
+    this.#work = parts.work;
+    this.#options = parts.options;
+  }
+
+  /** Resolves when the store has the rules of the job, or when the first attempt to write them has failed. */
+  async start(): Promise<void> {
+    await this.#attempt(async () => this.#register());
+    this.#ended = this.#run();
+  }
+
+  /**
+   * Begins no further run. If one is running here, aborts its `signal` and waits until it has ended and that is
+   * recorded, so do not wait for `close` in the run itself. In an outage it tries to record the end until the lease of
+   * the run has ended. Close the job before the client, because a closed client cannot record the end. Idempotent.
+   */
+  async close(): Promise<void> {
+    noOptions.checkLeniently('job.close', arguments[0]);
+    this.#closing.abort(new QuorateError('cancelled', `the job ${this.name} was closed`));
+    await this.#ended;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  get #isOver(): boolean {
+    return this.#closing.signal.aborted || this.#caller.isClosed;
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#isOver) {
+      await this.#attempt(async () => (this.#isRegistered ? this.#takeTurn() : this.#register()));
+    }
+  }
+
+  /** Reports a failure and pauses after it, so that the next attempt can follow. Resolves to false then. */
+  async #attempt(step: () => Promise<void>): Promise<boolean> {
+    try {
+      await step();
+      this.#failures = 0;
+      this.#problem = null;
+      return true;
+    } catch (error) {
+      if (this.#isOver) return false;
+      const problem = error instanceof QuorateError ? error.code : textOf(error);
+      // It is no problem if the lease for a claim has ended during an outage.
+      if (problem !== this.#problem && problem !== 'lease-not-found') this.#report(error);
+      this.#problem = problem;
+      this.#failures += 1;
+      await this.#caller.pauseBefore(this.#failures, this.#closing.signal);
+      return false;
+    }
+  }
+
+  /** Writes the rules of the job, unless the store has the same. */
+  async #register(): Promise<void> {
+    for (;;) {
+      const state = await this.#records.read({ signal: this.#closing.signal });
+      const { definition } = state;
+      if (definition !== null && hasSameRules(definition, this.#definition)) break;
+      if (await this.#records.define(state, replaceDefinition(definition, this.#definition))) break;
+    }
+    this.#isRegistered = true;
+  }
+
+  async #takeTurn(): Promise<void> {
+    const state = await this.#records.read({ signal: this.#closing.signal });
+    const { definition, latestRun, isRunning, isRequested } = state;
+    const nowMs = this.#caller.settings.clock.dateMs();
+    if (definition === null) {
+      // Somebody has deleted the keys. Nothing says any more which due times have had their turn, so begin now.
+      this.#definition = { ...this.#definition, since: new Date(nowMs).toISOString() };
+      this.#isRegistered = false;
+      return;
+    }
+    if (isRunning) {
+      await this.#waitForNews(state, Number.POSITIVE_INFINITY);
+      return;
+    }
+    if (latestRun?.state === 'running') {
+      const { dueAt, attempt } = latestRun;
+      if (attempt < definition.attemptsMax && !isTooLate(definition, dueAt, nowMs)) {
+        await this.#claim(state, { dueAt, attempt: attempt + 1 });
+      } else {
+        await this.#records.abandon(state, latestRun);
+        await this.#records.trim(this.#options.historyMax);
+      }
+      return;
+    }
+    const latestMs = latestRun?.dueAt.getTime() ?? Number.NEGATIVE_INFINITY;
+    const dueMs = await nextDueMs(definition, latestMs, nowMs);
+    if (dueMs <= nowMs) await this.#claim(state, { dueAt: new Date(dueMs), attempt: 1 });
+    else if (isRequested)
+      await this.#claim(state, { dueAt: new Date(Math.max(nowMs, latestMs + 1)), attempt: 1 });
+    else await this.#waitForNews(state, dueMs);
+  }
+
+  /** Claims a due time under a new lease, and runs the job if no other process was faster. */
+  async #claim(state: JobState, due: Parameters<JobRecords['claim']>[1]): Promise<void> {
+    const { clock } = this.#caller.settings;
+    const { ttlSeconds, historyMax } = this.#options;
+    await using lease = await this.#client.grantLease({ ttlSeconds, signal: this.#closing.signal });
+    const claim = await this.#throughOutages(lease, async () =>
+      this.#records.claim(state, due, lease, clock.dateMs()),
+    );
+    if (claim === null) return;
+    // A process that was paused may not have been told yet that its lease has ended.
+    if (this.#closing.signal.aborted || lease.safeForMs === 0) {
+      await this.#settle(lease, async () => this.#records.unclaim(claim, state));
+      return;
+    }
+    const signal = AbortSignal.any([lease.lost, this.#closing.signal]);
+    const failure = await this.#perform(claim, signal);
+    // Leave an interrupted run as it is. The next process finds that it is over when the lease has ended.
+    if (failure !== null && signal.aborted) return;
+    const endedMs = clock.dateMs();
+    const isRecorded = await this.#settle(lease, async () => this.#records.end(claim, endedMs, failure));
+    // Record the failure first, because `onError` may end the process.
+    if (failure !== null) this.#report(failure.error);
+    if (isRecorded) await this.#records.trim(historyMax);
+  }
+
+  async #perform(
+    { run, fencingToken }: Claim,
+    signal: AbortSignal,
+  ): Promise<{ readonly error: unknown } | null> {
+    const { dueAt, attempt } = run;
+    const held = this.#records.held(fencingToken);
+    try {
+      await this.#work({ dueAt, attempt, fencingToken, held, signal });
+      return null;
+    } catch (error) {
+      return { error };
+    }
+  }
+
+  /** Waits until there may be something to do: at a time of day, or after a change of the job's state. */
+  async #waitForNews({ revision }: JobState, untilMs: number): Promise<void> {
+    const { clock } = this.#caller.settings;
+    const waitMs = Math.min(untilMs - clock.dateMs(), glanceMs);
+    if (waitMs <= 0) return;
+    const watch = this.#client.watch(this.#records.signals, {
+      startRevision: revision + 1,
+      signal: this.#closing.signal,
+    });
+    const cancelTimer = clock.setTimer(waitMs, () => void watch.close());
+    try {
+      for await (const event of watch) if (!this.#records.isBeginning(event)) return;
+    } catch (error) {
+      // After a compaction or a restore, read the state again.
+      if (!hasMissedChanges(error)) throw error;
+    } finally {
+      cancelTimer();
+      await watch.close();
+    }
+  }
+
+  /**
+   * Records what became of a claim. While the lease lasts, it tries again even if the cluster refuses that, because
+   * another process could repeat the run. Resolves to false if it gave up.
+   */
+  async #settle(lease: Lease, record: () => Promise<void>): Promise<boolean> {
+    for (;;) {
+      const isRecorded = await this.#attempt(async () => this.#throughOutages(lease, record));
+      if (isRecorded || lease.lost.aborted || this.#isOver) return isRecorded;
+    }
+  }
+
+  /**
+   * Repeats `work` until its outcome is known. It must be safe to do it twice. A job that is being closed gives up when
+   * the lease has ended.
+   */
+  async #throughOutages<Result>(lease: Lease, work: () => Promise<Result>): Promise<Result> {
+    const closing = this.#closing.signal;
+    for (let attempt = 1; ; attempt += 1) {
+      try {
+        return await work();
+      } catch (error) {
+        const mayPass = error instanceof QuorateError && (error.isOutage || error.outcome === 'unknown');
+        const isTooLate = closing.aborted && lease.lost.aborted;
+        if (!mayPass || isTooLate || this.#caller.isClosed) throw error;
+      }
+      await this.#caller.pauseBefore(attempt, lease.lost.aborted ? closing : lease.lost);
+    }
+  }
+
+  /** Calls `onError`. The job goes on if that throws. */
+  #report(error: unknown): void {
+    try {
+      this.#options.onError(error);
+    } catch (thrown) {
+      process.emitWarning(`onError of the job ${this.name} has thrown: ${textOf(thrown)}`);
+    }
+  }
+}

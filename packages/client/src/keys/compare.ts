@@ -1,0 +1,100 @@
+import {
+  Compare_CompareResult as CompareResult,
+  Compare_CompareTarget as CompareTarget,
+  type Compare as WireCompare,
+} from '@quorate/protocol/internal';
+import { type Bytes, toBytes } from '../bytes.ts';
+import { checkRange, type KeyRange, toKeyRange, toWireRange } from './key-range.ts';
+import { noOptions } from '../options/option-names.ts';
+import { QuorateError } from '../quorate-error.ts';
+
+export type CompareOperator = '=' | '!=' | '<' | '>';
+
+/** The properties that can be compared, with the types of their operands. */
+export type CompareOperands = {
+  readonly value: Bytes;
+  readonly version: number;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly lease: bigint;
+};
+
+export type CompareProperty = keyof CompareOperands;
+
+/** A condition of a transaction. `compare`, `exists` and `missing` make it. */
+export type Comparison = { readonly wire: WireCompare };
+
+/**
+ * A condition on one key, or on every key of a range: `compare('a', 'modRevision', '=', 7)`.
+ *
+ * For a key that does not exist, every property is 0, except the value: a comparison with the value is false, even
+ * `!=`. A condition on a range is true if it is true for every existing key, and so for an empty range.
+ */
+export function compare<Property extends CompareProperty>(
+  key: Bytes | KeyRange,
+  property: Property,
+  operator: CompareOperator,
+  operand: CompareOperands[Property],
+): Comparison {
+  noOptions.check('compare', arguments[4], arguments[5]);
+  const result = results[operator];
+  if (result === undefined) {
+    throw new QuorateError('invalid-argument', `not a comparison: ${JSON.stringify(operator)}; use = != < >`);
+  }
+  const target = targets[property];
+  if (target === undefined) {
+    const known = Object.keys(targets).join(', ');
+    throw new QuorateError('invalid-argument', `cannot compare ${JSON.stringify(property)}; use ${known}`);
+  }
+  const range = toKeyRange(key);
+  if (range === key) checkRange('compare', range);
+  return { wire: { ...toWireRange(range), result, target, targetUnion: toOperand(property, operand) } };
+}
+
+/** True if the key exists. */
+export function exists(key: Bytes): Comparison {
+  // `Array.from(keys, exists)` also passes an index.
+  noOptions.checkLeniently('exists', arguments[1]);
+  return compare(key, 'version', '>', 0);
+}
+
+/** True if the key does not exist. */
+export function missing(key: Bytes): Comparison {
+  noOptions.checkLeniently('missing', arguments[1]);
+  return compare(key, 'version', '=', 0);
+}
+
+const results: Readonly<Record<CompareOperator, CompareResult>> = {
+  '=': CompareResult.EQUAL,
+  '!=': CompareResult.NOT_EQUAL,
+  '<': CompareResult.LESS,
+  '>': CompareResult.GREATER,
+};
+
+const targets: Readonly<Record<CompareProperty, CompareTarget>> = {
+  value: CompareTarget.VALUE,
+  version: CompareTarget.VERSION,
+  createRevision: CompareTarget.CREATE,
+  modRevision: CompareTarget.MOD,
+  lease: CompareTarget.LEASE,
+};
+
+function toOperand(property: CompareProperty, operand: Bytes | number | bigint): WireCompare['targetUnion'] {
+  switch (property) {
+    case 'value':
+      return { $case: 'value', value: toBytes(operand as Bytes) };
+    case 'lease':
+      return { $case: 'lease', lease: operand as bigint };
+    case 'version':
+      return { $case: 'version', version: toInteger(operand) };
+    case 'createRevision':
+      return { $case: 'createRevision', createRevision: toInteger(operand) };
+    case 'modRevision':
+      return { $case: 'modRevision', modRevision: toInteger(operand) };
+  }
+}
+
+function toInteger(operand: unknown): number {
+  if (Number.isSafeInteger(operand)) return operand as number;
+  throw new QuorateError('invalid-argument', `expected an integer to compare with, got ${String(operand)}`);
+}

@@ -1,0 +1,141 @@
+import { type Bytes, toBytes } from '../bytes.ts';
+import { type OptionAdvice, OptionNames } from '../options/option-names.ts';
+import { QuorateError } from '../quorate-error.ts';
+
+/**
+ * A set of keys, in byte order.
+ *
+ * - `{ key }`: that key alone.
+ * - `{ prefix }`: every key that starts with these bytes. An empty prefix means every key.
+ * - `{ from, to }`: from `from` up to but not including `to`; without `to`, up to the last key.
+ */
+export type KeyRange =
+  | { readonly key: Bytes }
+  | { readonly prefix: Bytes }
+  | { readonly from: Bytes; readonly to?: Bytes };
+
+/** A range in etcd's messages. An empty `rangeEnd` means the single key, and "\0" means no upper bound. */
+export type WireRange = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
+
+const none = new Uint8Array(0);
+const zero = Uint8Array.of(0);
+
+const inOptions = 'Give it in the options, which are the next argument.';
+const rangeAdvice = {
+  spellings: {
+    prefix: ['startsWith', 'keyPrefix'],
+    from: ['start', 'startKey', 'fromKey', 'begin', 'gte', 'gt'],
+    to: ['end', 'endKey', 'toKey', 'rangeEnd', 'until', 'lt', 'lte'],
+  },
+  instead: {
+    limit: inOptions,
+    keysOnly: inOptions,
+    order: inOptions,
+    sort: inOptions,
+    revision: inOptions,
+    startRevision: inOptions,
+    only: inOptions,
+    previous: inOptions,
+  },
+  notes: { from: 'The range includes it.', to: 'The range ends before it.' },
+};
+const rangeNames = new OptionNames<{ key?: Bytes; prefix?: Bytes; from?: Bytes; to?: Bytes }>(
+  { key: true, prefix: true, from: true, to: true },
+  rangeAdvice,
+);
+
+/** For a function of one key, whose caller wants all keys with a prefix. */
+export const insteadOfPrefix = {
+  spellings: { prefix: ['recursive', 'recurse', 'isPrefix', 'rangeEnd', 'fromKey'] },
+  instead: { prefix: 'Give range, deleteRange or watch a range of keys in place of the key: { prefix }.' },
+} satisfies OptionAdvice;
+
+/** For a function that takes a key or a range. */
+export function toKeyRange(target: Bytes | KeyRange): KeyRange {
+  return typeof target === 'string' || target instanceof Uint8Array ? { key: target } : target;
+}
+
+/** Checks a range that a program gave to the function `where`. Throws `invalid-argument`. */
+export function checkRange(where: string, range: KeyRange): void {
+  if (typeof range === 'object' && range !== null && !ArrayBuffer.isView(range)) {
+    rangeNames.check(`the range of ${where}`, range);
+    const { key, prefix, from, to } = range as Readonly<Record<string, unknown>>;
+    const forms = [key, prefix, from ?? to].filter((part) => part !== undefined && part !== null);
+    if (forms.length === 1) return;
+  }
+  const message = `the range of ${where} must be one of { key }, { prefix }, { from } and { from, to }`;
+  throw new QuorateError('invalid-argument', message);
+}
+
+/** Checks the arguments of a function of a range and options. One object may serve as both. */
+export function checkRangeCall<Options extends object>(
+  names: OptionNames<Options>,
+  where: string,
+  range: KeyRange,
+  options: Options,
+  surplus: unknown,
+): void {
+  if (Object.is(range, options)) return;
+  checkRange(where, withoutOptions(range, options));
+  names.check(where, options, surplus);
+}
+
+/** What a range has beside its bounds is not lost if the options have it too. */
+function withoutOptions(range: KeyRange, options: object): KeyRange {
+  if (typeof range !== 'object' || range === null || typeof options !== 'object') return range;
+  const isOption = (name: string): boolean => name in rangeAdvice.instead && name in Object(options);
+  for (const name in range) {
+    if (isOption(name))
+      return Object.fromEntries(Object.entries(range).filter(([each]) => !isOption(each))) as KeyRange;
+  }
+  return range;
+}
+
+/** Translates a range. Throws `invalid-argument` if `from` is not below `to`. */
+export function toWireRange(range: KeyRange): WireRange {
+  if ('key' in range) return { key: toBytes(range.key), rangeEnd: none };
+  if ('prefix' in range) {
+    const prefix = toBytes(range.prefix);
+    return prefix.length === 0
+      ? { key: zero, rangeEnd: zero }
+      : { key: prefix, rangeEnd: afterPrefix(prefix) };
+  }
+  const from = toBytes(range.from);
+  const key = from.length === 0 ? zero : from;
+  if (range.to === undefined) return { key, rangeEnd: zero };
+  const to = toBytes(range.to);
+  // The API would take an empty end for a single key, and "\0" for no upper bound.
+  if (to.length === 0 || Buffer.compare(key, to) >= 0) {
+    throw new QuorateError('invalid-argument', 'the range is empty: `from` must be below `to`');
+  }
+  return { key, rangeEnd: to };
+}
+
+/** Translates a range back. What is a prefix is given as one, however it was written. */
+export function fromWireRange({ key, rangeEnd }: WireRange): KeyRange {
+  if (rangeEnd.length === 0) return { key };
+  const isOpen = Buffer.compare(rangeEnd, zero) === 0;
+  if (isOpen) return Buffer.compare(key, zero) <= 0 ? { prefix: '' } : { from: key };
+  return Buffer.compare(afterPrefix(key), rangeEnd) === 0 ? { prefix: key } : { from: key, to: rangeEnd };
+}
+
+/** The first key after all keys with this prefix: increments the last byte below 0xff. "\0" if there is none. */
+export function afterPrefix(prefix: Uint8Array): Uint8Array {
+  for (let index = prefix.length - 1; index >= 0; index -= 1) {
+    const byte = prefix[index] as number;
+    if (byte < 0xff) {
+      // Make a copy, because `slice` of a Buffer would share the caller's memory.
+      const end = Uint8Array.from(prefix.subarray(0, index + 1));
+      end[index] = byte + 1;
+      return end;
+    }
+  }
+  return zero;
+}
+
+/** The smallest key above `key`. */
+export function nextKey(key: Uint8Array): Uint8Array {
+  const next = new Uint8Array(key.length + 1);
+  next.set(key);
+  return next;
+}

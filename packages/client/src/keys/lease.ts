@@ -1,0 +1,184 @@
+import { type LeaseKeepAliveResponse, leaseService } from '@quorate/protocol/internal';
+import { callOptions } from '../calls/call-options.ts';
+import type { Caller, CallOptions } from '../calls/caller.ts';
+import type { Clock } from '../clock.ts';
+import { integer } from '../calls/client-options.ts';
+import { QuorateError } from '../quorate-error.ts';
+
+export type LeaseOptions = {
+  /** How long the lease lasts after its last renewal, in seconds. The cluster may raise it to its minimum. */
+  readonly ttlSeconds: number;
+  /** The lease's id. Default: the cluster chooses one. */
+  readonly id?: bigint;
+};
+
+/** The state of a lease in the cluster. */
+export type LeaseStatus = {
+  readonly id: bigint;
+  readonly ttlSeconds: number;
+  /** The remaining time in whole seconds. */
+  readonly remainingSeconds: number;
+  /** The keys that are attached to the lease. Empty unless they were requested. */
+  readonly keys: readonly Uint8Array[];
+};
+
+/** A lease is renewed after this part of its TTL. */
+const renewalPart = 1 / 3;
+/** The pause after a failed renewal, as a part of the TTL. */
+const retryPart = 1 / 20;
+/** The time limit of one renewal, and the longest pause between two renewals, in milliseconds. */
+const renewalMaxMs = 5_000;
+const pauseMaxMs = 60 * 60 * 1000;
+
+/**
+ * A lease that the client renews until it is revoked, the client is closed, no renewal succeeds for as long as the
+ * lease lasts, or a renewal shows that the cluster was restored from a backup.
+ *
+ * `lost` is aborted then, and code that relies on the lease must stop. It is aborted before the cluster ends the lease,
+ * if the clocks run at nearly the same rate and this process is not paused. Do not rely on that alone: docs/locks.md
+ * shows what is safe.
+ */
+export class Lease implements AsyncDisposable {
+  readonly id: bigint;
+  readonly ttlSeconds: number;
+  /**
+   * Aborted when the lease has ended or may have ended. The reason is a QuorateError, usually `lease-lost`. If renewals
+   * have failed, its `cause` is their error.
+   */
+  readonly lost: AbortSignal;
+  readonly #caller: Caller;
+  readonly #clock: Clock;
+  readonly #ended = new AbortController();
+  readonly #onEnd: () => void;
+  /** The cluster that granted the lease, or 0 if that is not known. */
+  readonly #clusterId: bigint;
+  /** The lease certainly lasts until this time. */
+  #safeUntilMs: number;
+  /** Why the renewals since the last successful one have failed. */
+  #failure: Error | null = null;
+  #cancelTimer: () => void = () => undefined;
+  #renewing: Promise<void> | null = null;
+
+  /** `QuorateClient.grantLease` calls it. `askedMs` is when the request was sent. `onEnd` is called once. */
+  constructor(
+    caller: Caller,
+    granted: { readonly id: bigint; readonly ttlSeconds: number; readonly askedMs: number },
+    onEnd: (lease: Lease) => void,
+  ) {
+    this.#caller = caller;
+    this.#clock = caller.settings.clock;
+    this.id = granted.id;
+    this.ttlSeconds = granted.ttlSeconds;
+    this.lost = this.#ended.signal;
+    this.#onEnd = () => onEnd(this);
+    this.#clusterId = caller.endpoints.lastSeen.clusterId;
+    this.#safeUntilMs = granted.askedMs + this.#ttlMs;
+    this.#schedule(this.#ttlMs * renewalPart);
+  }
+
+  /** How long the lease certainly lasts without another renewal, in milliseconds. */
+  get safeForMs(): number {
+    return this.lost.aborted ? 0 : Math.max(0, this.#safeUntilMs - this.#clock.nowMs());
+  }
+
+  /** Ends the lease, and deletes its keys. It is no error if the lease has already ended. */
+  async revoke(options: CallOptions = {}): Promise<void> {
+    callOptions.check('lease.revoke', options, arguments[1]);
+    this.#end(new QuorateError('lease-lost', 'the lease was revoked by its owner'));
+    await this.#renewing;
+    const method = leaseService.methods.leaseRevoke;
+    try {
+      await this.#caller.call(
+        { method, request: { ID: this.id }, kind: 'session-write', to: 'leader' },
+        options,
+      );
+    } catch (error) {
+      if (!(error instanceof QuorateError && error.code === 'lease-not-found')) throw error;
+    }
+  }
+
+  /** Revokes the lease. If that fails, the lease expires, because it is no longer renewed. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.revoke().catch(() => undefined);
+  }
+
+  /** Stops the renewals when the client is closed. */
+  abandon(): void {
+    this.#end(new QuorateError('client-closed', 'the client that kept the lease alive was closed'));
+  }
+
+  get #ttlMs(): number {
+    return this.ttlSeconds * 1000;
+  }
+
+  #schedule(delayMs: number): void {
+    // Never wait beyond the end of the lease, so that `lost` is aborted in time.
+    const waitMs = Math.max(0, Math.min(delayMs, this.safeForMs, pauseMaxMs));
+    this.#cancelTimer = this.#clock.setTimer(waitMs, () => {
+      if (this.safeForMs === 0) this.#end(notRenewed(this.#failure));
+      else this.#renewing ??= this.#renew().finally(() => (this.#renewing = null));
+    });
+  }
+
+  async #renew(): Promise<void> {
+    const askedMs = this.#clock.nowMs();
+    const attemptMs = Math.max(1_000, Math.min(this.#ttlMs * renewalPart, renewalMaxMs));
+    const timeoutMs = Math.max(1, Math.floor(Math.min(this.safeForMs, attemptMs)));
+    try {
+      const { header, TTL } = await renewLease(this.#caller, this.id, { signal: this.lost, timeoutMs });
+      if (this.#isOtherCluster(header?.clusterId ?? 0n)) {
+        // The backup may have the lease, but with other keys: a held lock is gone, and a released one is back.
+        this.#end(
+          new QuorateError('lease-lost', 'the cluster was restored or replaced since it granted the lease'),
+        );
+      } else if (TTL === 0) {
+        this.#end(new QuorateError('lease-lost', 'the lease has ended in the cluster'));
+      } else {
+        this.#failure = null;
+        this.#safeUntilMs = askedMs + TTL * 1000;
+        this.#schedule(this.#ttlMs * renewalPart);
+      }
+    } catch (error) {
+      // The last attempt has only the rest of the TTL, so its timeout must not hide the error before it.
+      const isTimeout = error instanceof QuorateError && error.code === 'deadline-exceeded';
+      if (!isTimeout || this.#failure === null) this.#failure = error as Error;
+      if (!this.lost.aborted) this.#schedule(this.#ttlMs * retryPart);
+    }
+  }
+
+  #isOtherCluster(clusterId: bigint): boolean {
+    return clusterId !== 0n && this.#clusterId !== 0n && clusterId !== this.#clusterId;
+  }
+
+  #end(reason: QuorateError): void {
+    if (this.lost.aborted) return;
+    this.#cancelTimer();
+    this.#ended.abort(reason);
+    this.#onEnd();
+  }
+}
+
+/** Renews a lease once. The response has its TTL in seconds, or 0 if there is no such lease. */
+export async function renewLease(
+  caller: Caller,
+  id: bigint,
+  options: CallOptions,
+): Promise<LeaseKeepAliveResponse> {
+  // The method takes a stream of requests, and one request with one answer is a valid stream.
+  const method = leaseService.methods.leaseKeepAlive;
+  return caller.call({ method, request: { ID: id }, kind: 'read', to: 'leader' }, options);
+}
+
+/** Makes the request for a new lease. Throws `invalid-argument`. */
+export function toLeaseRequest({ ttlSeconds, id = 0n }: LeaseOptions): { ID: bigint; TTL: number } {
+  return { ID: id, TTL: integer('ttlSeconds', ttlSeconds, 1) };
+}
+
+function notRenewed(cause: Error | null): QuorateError {
+  const start = 'the lease was not renewed in time';
+  if (cause === null) return new QuorateError('lease-lost', `${start}: this process was paused or too busy`);
+  const isDenied = cause instanceof QuorateError && cause.code === 'permission-denied';
+  const hint =
+    'Stop what relied on the lease. To renew a lease, a user needs permission to write all its keys.';
+  return new QuorateError('lease-lost', `${start}: ${cause.message}`, { cause, ...(isDenied && { hint }) });
+}

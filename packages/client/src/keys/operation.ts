@@ -1,0 +1,200 @@
+import {
+  DeleteRangeRequest,
+  type DeleteRangeResponse,
+  type PutRequest,
+  type RequestOp,
+  type ResponseOp,
+} from '@quorate/protocol/internal';
+import { type Bytes, toBytes } from '../bytes.ts';
+import type { Comparison } from './compare.ts';
+import { checkRangeCall, insteadOfPrefix, type KeyRange, toWireRange } from './key-range.ts';
+import { KeyValue } from '../key-value.ts';
+import { type NameList, OptionNames } from '../options/option-names.ts';
+import {
+  pageAdvice,
+  pageNames,
+  type PageOptions,
+  type RangePage,
+  type ReadOptions,
+  toRangePage,
+  toRangeRequest,
+} from './read-options.ts';
+import { QuorateError } from '../quorate-error.ts';
+
+/** The options of a put. */
+export type PutOptions = {
+  /** Attach the key to this lease. Default 0n, which means no lease. */
+  readonly lease?: bigint;
+  /** Return the previous entry. Default false. */
+  readonly previous?: boolean;
+  /** Keep the key attached to its lease. The key must exist. */
+  readonly keepLease?: boolean;
+};
+
+export type ExpiringPutOptions = {
+  /**
+   * Delete the key after this many seconds, unless it is put again. The cluster grants a new lease for it, atomically
+   * with the put. Cannot be combined with `lease` or `keepLease`. Only Quorate servers support it.
+   */
+  readonly ttlSeconds?: number;
+};
+
+/** The options of a deletion. */
+export type DeleteOptions = {
+  /** Return the deleted entries. Default false. */
+  readonly previous?: boolean;
+};
+
+export type DeleteResult = {
+  /** The revision of the store afterwards. It is a new one only if a key was deleted. */
+  readonly revision: number;
+  readonly deleted: number;
+  /** The deleted entries, if `previous` was set. */
+  readonly previous: readonly KeyValue[];
+};
+
+/** One operation of a transaction. The functions of `operation` make it. */
+export type Operation = { readonly wire: RequestOp; readonly isRead: boolean };
+
+/** The result of an operation, with the same kind. */
+export type OperationResult =
+  | { readonly kind: 'put'; readonly previous: KeyValue | null }
+  | { readonly kind: 'delete'; readonly deleted: number; readonly previous: readonly KeyValue[] }
+  | ({ readonly kind: 'range' } & RangePage)
+  | {
+      readonly kind: 'transaction';
+      readonly succeeded: boolean;
+      readonly results: readonly OperationResult[];
+    };
+
+/** The conditions and operations of an inner transaction. `Transaction` explains them. */
+export type TransactionParts = {
+  readonly conditions?: readonly Comparison[];
+  readonly success?: readonly Operation[];
+  readonly failure?: readonly Operation[];
+};
+
+export const putNames: NameList<PutOptions> = { lease: true, previous: true, keepLease: true };
+
+export const insteadOfTtl = {
+  ttlSeconds: 'Make a lease with client.createLease({ ttlSeconds }), and give { lease: lease.id }.',
+};
+
+/** Redis, Consul and etcd's v2 API have conditions as options of a write. */
+export const insteadOfCondition = Object.fromEntries(
+  ['NX', 'XX', 'condition', 'cas', 'prevExist', 'prevIndex', 'ifNotExists', 'ifExists'].map((name) => [
+    name,
+    'Write on a condition with client.transaction().if(...): see missing, exists and compare.',
+  ]),
+);
+
+const optionsOf = {
+  put: new OptionNames<PutOptions>(putNames, { instead: { ...insteadOfTtl, ...insteadOfCondition } }),
+  get: new OptionNames<PageOptions>(pageNames, insteadOfPrefix),
+  range: new OptionNames<PageOptions>(pageNames, pageAdvice),
+  delete: new OptionNames<DeleteOptions>({ previous: true }, insteadOfPrefix),
+  deleteRange: new OptionNames<DeleteOptions>({ previous: true }),
+  transaction: new OptionNames<TransactionParts>(
+    { conditions: true, success: true, failure: true },
+    { spellings: { conditions: ['if', 'compare', 'when'], success: ['then'], failure: ['else'] } },
+  ),
+} as const;
+
+/** Makes the operations of a transaction. */
+export const operation = {
+  put(key: Bytes, value: Bytes, options: PutOptions = {}): Operation {
+    optionsOf.put.check('operation.put', options, arguments[3]);
+    return {
+      wire: { request: { $case: 'requestPut', requestPut: toPutRequest(key, value, options) } },
+      isRead: false,
+    };
+  },
+
+  get(key: Bytes, options: ReadOptions = {}): Operation {
+    optionsOf.get.check('operation.get', options, arguments[2]);
+    return toRangeOperation({ key }, options);
+  },
+
+  range(range: KeyRange, options: PageOptions = {}): Operation {
+    checkRangeCall(optionsOf.range, 'operation.range', range, options, arguments[2]);
+    return toRangeOperation(range, options);
+  },
+
+  delete(key: Bytes, options: DeleteOptions = {}): Operation {
+    optionsOf.delete.check('operation.delete', options, arguments[2]);
+    return toDeleteOperation({ key }, options);
+  },
+
+  deleteRange(range: KeyRange, options: DeleteOptions = {}): Operation {
+    checkRangeCall(optionsOf.deleteRange, 'operation.deleteRange', range, options, arguments[2]);
+    return toDeleteOperation(range, options);
+  },
+
+  /** A transaction inside a transaction. Its conditions see the state before the outer transaction. */
+  transaction(parts: TransactionParts): Operation {
+    optionsOf.transaction.check('operation.transaction', parts, arguments[1]);
+    const { conditions = [], success = [], failure = [] } = parts;
+    const requestTxn = {
+      compare: conditions.map((condition) => condition.wire),
+      success: success.map((each) => each.wire),
+      failure: failure.map((each) => each.wire),
+    };
+    return {
+      wire: { request: { $case: 'requestTxn', requestTxn } },
+      isRead: [...success, ...failure].every((each) => each.isRead),
+    };
+  },
+} as const;
+
+function toRangeOperation(range: KeyRange, options: PageOptions): Operation {
+  const requestRange = toRangeRequest(range, options);
+  return { wire: { request: { $case: 'requestRange', requestRange } }, isRead: true };
+}
+
+function toDeleteOperation(range: KeyRange, options: DeleteOptions): Operation {
+  const requestDeleteRange = toDeleteRequest(range, options);
+  return { wire: { request: { $case: 'requestDeleteRange', requestDeleteRange } }, isRead: false };
+}
+
+export function toPutRequest(key: Bytes, value: Bytes, options: PutOptions): PutRequest {
+  return {
+    key: toBytes(key),
+    value: toBytes(value),
+    lease: options.lease ?? 0n,
+    prevKv: options.previous ?? false,
+    ignoreValue: false,
+    ignoreLease: options.keepLease ?? false,
+  };
+}
+
+export function toDeleteRequest(range: KeyRange, options: DeleteOptions): DeleteRangeRequest {
+  return DeleteRangeRequest.create({ ...toWireRange(range), prevKv: options.previous ?? false });
+}
+
+export function toDeleteResult({ header, deleted, prevKvs }: DeleteRangeResponse): DeleteResult {
+  return { revision: header?.revision ?? 0, deleted, previous: prevKvs.map((wire) => new KeyValue(wire)) };
+}
+
+export function toOperationResult(wire: ResponseOp): OperationResult {
+  const { response } = wire;
+  switch (response?.$case) {
+    case 'responsePut': {
+      const { prevKv } = response.responsePut;
+      return { kind: 'put', previous: prevKv === undefined ? null : new KeyValue(prevKv) };
+    }
+    case 'responseDeleteRange': {
+      const { deleted, prevKvs } = response.responseDeleteRange;
+      return { kind: 'delete', deleted, previous: prevKvs.map((each) => new KeyValue(each)) };
+    }
+    case 'responseRange':
+      return { kind: 'range', ...toRangePage(response.responseRange) };
+    case 'responseTxn': {
+      const { succeeded, responses } = response.responseTxn;
+      return { kind: 'transaction', succeeded, results: responses.map(toOperationResult) };
+    }
+    case undefined:
+      throw new QuorateError('server-error', 'the answer lacks the result of an operation', {
+        outcome: 'unknown',
+      });
+  }
+}

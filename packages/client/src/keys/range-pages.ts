@@ -1,0 +1,74 @@
+import { toCallOptions } from '../calls/call-options.ts';
+import type { CallOptions } from '../calls/caller.ts';
+import { type KeyRange, type WireRange, nextKey, toWireRange } from './key-range.ts';
+import type { KeyValue } from '../key-value.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { natural, type RangePage, type PageOptions, type ReadOptions } from './read-options.ts';
+
+/** The options of `range`. */
+export type RangeOptions = ReadOptions &
+  CallOptions & {
+    /** The most entries to return. Default: all. */
+    readonly limit?: number;
+    /** Leave out the values. */
+    readonly keysOnly?: boolean;
+    /** The order of the keys. Default `ascending`. */
+    readonly order?: 'ascending' | 'descending';
+    /** The most entries in one request, which limits the memory. Default 500. */
+    readonly pageSize?: number;
+  };
+
+/** Reads one page. */
+export type ReadPage = (range: KeyRange, options: PageOptions & CallOptions) => Promise<RangePage>;
+
+/**
+ * Reads a range page by page. It requests a page when the page before has been consumed. All pages are read at the
+ * revision of the first, so that the result is a snapshot. Fails with `compacted` if that revision is compacted
+ * meanwhile.
+ */
+export async function* readPages(
+  readPage: ReadPage,
+  range: KeyRange,
+  options: RangeOptions,
+): AsyncGenerator<KeyValue, void, undefined> {
+  const { order = 'ascending', keysOnly = false } = options;
+  const call = toCallOptions(options);
+  let rest: WireRange = toWireRange(range);
+  let left = options.limit === undefined ? Number.POSITIVE_INFINITY : natural('limit', options.limit);
+  let pageSize = Math.max(1, natural('pageSize', options.pageSize ?? 500));
+  let revision = natural('revision', options.revision);
+  let serializable = options.serializable ?? false;
+  while (left > 0) {
+    const limit = Math.min(pageSize, left);
+    const read = { limit, revision, serializable, keysOnly, sort: { order }, ...call };
+    const page = await readPage(toKeyRange(rest), read).catch((error: unknown) => {
+      if (!(error instanceof QuorateError)) throw error;
+      if (error.code === 'response-too-large' && limit > 1) return 'halve' as const;
+      // This page came from another member, which has not applied the revision yet. The leader has.
+      if (error.code === 'future-revision' && serializable && revision !== options.revision)
+        return 'ask-leader' as const;
+      throw error;
+    });
+    if (page === 'halve') {
+      pageSize = Math.ceil(limit / 2);
+      continue;
+    }
+    if (page === 'ask-leader') {
+      serializable = false;
+      continue;
+    }
+    yield* page.items;
+    const last = page.items.at(-1);
+    if (!page.more || last === undefined) return;
+    left -= page.items.length;
+    if (revision === 0) revision = page.revision;
+    rest = order === 'ascending' ? { ...rest, key: nextKey(last.key) } : { ...rest, rangeEnd: last.key };
+  }
+}
+
+/** Translates a range of the API to a `KeyRange`. */
+function toKeyRange(range: WireRange): KeyRange {
+  if (range.rangeEnd.length === 0) return { key: range.key };
+  const isOpen = range.rangeEnd.length === 1 && range.rangeEnd[0] === 0;
+  return isOpen ? { from: range.key } : { from: range.key, to: range.rangeEnd };
+}

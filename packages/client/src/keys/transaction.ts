@@ -1,0 +1,99 @@
+import { kvService } from '@quorate/protocol/internal';
+import { callOptions } from '../calls/call-options.ts';
+import type { CallOptions, Caller } from '../calls/caller.ts';
+import type { Comparison } from './compare.ts';
+import { type Operation, type OperationResult, toOperationResult } from './operation.ts';
+import { QuorateError } from '../quorate-error.ts';
+
+export type TransactionResult = {
+  /** True if all conditions were true and the operations of `then` ran. False if those of `else` ran. */
+  readonly succeeded: boolean;
+  /** The revision of the store after the transaction. All its changes have this revision. */
+  readonly revision: number;
+  /** The results of the operations that ran, in order. */
+  readonly results: readonly OperationResult[];
+};
+
+/**
+ * An atomic transaction. If all conditions are true, it runs the operations of `then`, otherwise those of `else`. All
+ * its changes have the same revision.
+ *
+ *     await client.transaction()
+ *       .if(compare('lock', 'version', '=', 0))
+ *       .then(operation.put('lock', 'mine'))
+ *       .else(operation.get('lock'))
+ *       .commit();
+ *
+ * It can have 128 conditions, and 128 operations in each list. It can change each key only once.
+ */
+export class Transaction {
+  readonly #caller: Caller;
+  readonly #conditions: Comparison[] = [];
+  readonly #success: Operation[] = [];
+  readonly #failure: Operation[] = [];
+
+  /** `QuorateClient.transaction` calls it. */
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  /** Adds conditions. Without conditions, the operations of `then` always run. */
+  if(...conditions: readonly Comparison[]): this {
+    this.#conditions.push(...checked('if', conditions));
+    return this;
+  }
+
+  /** Adds operations that run if all conditions are true. */
+  // Clients of etcd use the same name. The check below finds an `await` without `commit`.
+  // oxlint-disable-next-line unicorn/no-thenable
+  then(...operations: readonly Operation[]): this {
+    if (operations.some((each) => typeof each === 'function')) {
+      throw new QuorateError('invalid-argument', 'a transaction is not a promise: await its commit()');
+    }
+    this.#success.push(...checked('then', operations));
+    return this;
+  }
+
+  /** Adds operations that run if a condition is false. */
+  else(...operations: readonly Operation[]): this {
+    this.#failure.push(...checked('else', operations));
+    return this;
+  }
+
+  /**
+   * Runs the transaction. If it only reads, it is repeated like any read. Otherwise it is a write, and rejects with
+   * `unknown-outcome` if no answer comes. Also rejects with `too-many-operations` and `duplicate-key`.
+   */
+  async commit(options: CallOptions = {}): Promise<TransactionResult> {
+    callOptions.check('commit', options, arguments[1]);
+    const reads = [...this.#success, ...this.#failure].every((each) => each.isRead);
+    const response = await this.#caller.call(
+      {
+        method: kvService.methods.txn,
+        request: {
+          compare: this.#conditions.map((condition) => condition.wire),
+          success: this.#success.map((each) => each.wire),
+          failure: this.#failure.map((each) => each.wire),
+        },
+        kind: reads ? 'read' : 'session-write',
+        to: 'leader',
+      },
+      options,
+    );
+    return {
+      succeeded: response.succeeded,
+      revision: response.header?.revision ?? 0,
+      results: response.responses.map(toOperationResult),
+    };
+  }
+}
+
+/** Refuses what is no condition or operation, such as an array of them, options, or the promise of `client.put`. */
+function checked<Part extends Comparison | Operation>(
+  where: string,
+  parts: readonly Part[],
+): readonly Part[] {
+  if (parts.every((part) => part?.wire !== undefined)) return parts;
+  const makers = where === 'if' ? 'compare, exists and missing' : 'the functions of `operation`';
+  throw new QuorateError('invalid-argument', `each argument of ${where} must be a result of ${makers}`);
+}

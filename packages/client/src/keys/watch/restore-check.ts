@@ -1,0 +1,112 @@
+import { kvService, RangeRequest } from '@quorate/protocol/internal';
+import type { Caller } from '../../calls/caller.ts';
+import { QuorateError } from '../../quorate-error.ts';
+import type { ClusterRevision, Watcher } from './watcher.ts';
+
+/**
+ * Finds the watchers of a stream whose revisions belong to another history, because the cluster was restored from a
+ * backup or founded anew. Such a watcher would wait for a revision that means something else now, and miss all before it.
+ *
+ * Another cluster id proves that. A lower revision does not, because the member may lag behind: a linearizable read
+ * decides, one for many watchers.
+ */
+export class RestoreCheck {
+  readonly #caller: Caller;
+  readonly #endpoint: string;
+  readonly #signal: AbortSignal;
+  /** The watchers of another cluster id. They get no events. */
+  readonly #foreign = new Set<Watcher>();
+  /** The watchers that wait for a read. */
+  readonly #suspects = new Set<Watcher>();
+  #isReading = false;
+
+  /** `signal` is aborted when the stream has ended. */
+  constructor(caller: Caller, endpoint: string, signal: AbortSignal) {
+    this.#caller = caller;
+    this.#endpoint = endpoint;
+    this.#signal = signal;
+  }
+
+  /** A member of this cluster has created the watcher at this revision. */
+  created(watcher: Watcher, now: ClusterRevision): void {
+    const { seen } = watcher;
+    this.#caller.endpoints.lastSeen = now;
+    if (seen.clusterId !== 0n && now.clusterId !== 0n && seen.clusterId !== now.clusterId) {
+      if (watcher.next > now.revision) {
+        this.#fail(watcher);
+        return;
+      }
+      this.#foreign.add(watcher);
+    } else if (now.revision >= seen.revision) {
+      Object.assign(seen, now);
+      return;
+    }
+    this.#suspects.add(watcher);
+    if (!this.#isReading) void this.#readAll();
+  }
+
+  /** Whether the watcher may get a response with this revision. Otherwise it has failed. */
+  admits(watcher: Watcher, revision: number): boolean {
+    if (this.#foreign.has(watcher)) {
+      this.#fail(watcher);
+      return false;
+    }
+    watcher.seen.revision = Math.max(watcher.seen.revision, revision);
+    return true;
+  }
+
+  forget(watcher: Watcher): void {
+    this.#foreign.delete(watcher);
+    this.#suspects.delete(watcher);
+  }
+
+  async #readAll(): Promise<void> {
+    this.#isReading = true;
+    let failures = 0;
+    while (this.#suspects.size > 0 && !this.#signal.aborted && !this.#caller.isClosed) {
+      failures = (await this.#read()) ? 0 : failures + 1;
+      if (failures > 0) await this.#caller.pauseBefore(failures, this.#signal);
+    }
+    this.#isReading = false;
+  }
+
+  /** Decides about some suspects. Resolves to false if the read must be retried. */
+  async #read(): Promise<boolean> {
+    const foreign = [...this.#suspects].filter((watcher) => this.#foreign.has(watcher));
+    const watchers = foreign.length > 0 ? foreign : [...this.#suspects];
+    // What they see while the read is under way may be newer than its answer.
+    const seen = new Map(watchers.map((watcher) => [watcher, watcher.seen.revision]));
+    const latest = watchers.reduce((best, watcher) => (watcher.next > best.next ? watcher : best));
+    const revision = foreign.length > 0 ? latest.next : 0;
+    // The user may read this key, because it may watch it.
+    const request = RangeRequest.create({ key: latest.request.key, revision, countOnly: true });
+    const call = { method: kvService.methods.range, request, kind: 'read', to: 'leader' } as const;
+    let current = 0;
+    try {
+      current = (await this.#caller.call(call, { signal: this.#signal })).header?.revision ?? 0;
+    } catch (error) {
+      if (!(error instanceof QuorateError)) throw error;
+      if (error.code === 'compacted') {
+        // The restore has raised the revision, so the member ends these watchers with `compacted`.
+        for (const watcher of watchers) this.#suspects.delete(watcher);
+        return true;
+      }
+      if (error.code !== 'future-revision') return false;
+    }
+    for (const [watcher, before] of seen) {
+      if (this.#suspects.delete(watcher) && (foreign.length > 0 || current < before)) this.#fail(watcher);
+    }
+    return true;
+  }
+
+  #fail(watcher: Watcher): void {
+    if (this.#signal.aborted) return;
+    const message = `the cluster was restored or replaced since the watch saw revision ${watcher.seen.revision}`;
+    watcher.fail(new QuorateError('cluster-restored', message, { endpoint: this.#endpoint }));
+  }
+}
+
+/** Whether a watch has ended because it cannot deliver all changes. Its user reads the keys again, and watches anew. */
+export function hasMissedChanges(error: unknown): boolean {
+  return error instanceof QuorateError && (error.code === 'compacted' || error.code === 'cluster-restored');
+}

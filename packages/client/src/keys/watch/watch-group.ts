@@ -1,0 +1,182 @@
+import { grpcStatus } from '@quorate/grpc/client';
+import { watchService } from '@quorate/protocol/internal';
+import { type CallFailure, isStreamLimit } from '../../calls/call-failure.ts';
+import type { Caller, OpenedStream } from '../../calls/caller.ts';
+import type { Route } from '../../calls/endpoint-set.ts';
+import { loginsMax } from '../../calls/login.ts';
+import { QuorateError, type QuorateErrorCode } from '../../quorate-error.ts';
+import type { TransportFailure } from '../../transport/transport-failure.ts';
+import { WatchStream, type WatchStreamOwner } from './watch-stream.ts';
+import type { Watcher, WatcherGroup, WatcherOwner } from './watcher.ts';
+
+/** After these errors, waiting does not help a watch that was never served. */
+const lastingProblems: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
+  'tls-mismatch',
+  'unknown-authority',
+  'wrong-server-name',
+  'certificate-expired',
+  'certificate-required',
+  'too-many-watches',
+]);
+
+/** How a stream ended, and whether its member has served a watcher. */
+type StreamEnd = CallFailure & { readonly wasServed: boolean };
+
+/**
+ * Watchers that share a stream. When the stream fails, the group opens another one, so an outage costs one series of
+ * retries for all of them. The group ends for good when its last watcher has left.
+ */
+export class WatchGroup implements WatcherGroup, WatchStreamOwner {
+  readonly #caller: Caller;
+  readonly #owner: WatcherOwner;
+  readonly #watchers = new Set<Watcher>();
+  readonly #ended = new AbortController();
+  #stream: WatchStream | null = null;
+
+  private constructor(caller: Caller, owner: WatcherOwner) {
+    this.#caller = caller;
+    this.#owner = owner;
+  }
+
+  static start(caller: Caller, owner: WatcherOwner, first: Watcher): WatchGroup {
+    const group = new WatchGroup(caller, owner);
+    group.add(first);
+    group.#run().catch((cause: unknown) => {
+      const message = `the stream of the watch has failed: ${String(cause)}`;
+      group.#fail(
+        cause instanceof QuorateError ? cause : new QuorateError('server-error', message, { cause }),
+      );
+    });
+    return group;
+  }
+
+  get size(): number {
+    return this.#watchers.size;
+  }
+
+  /** Whether a new watcher is created with the token that the client uses now. */
+  get hasCurrentToken(): boolean {
+    const { login } = this.#caller.settings;
+    return this.#stream === null || (login.isReady && this.#stream.opened.token === login.token);
+  }
+
+  add(watcher: Watcher): void {
+    watcher.group = this;
+    watcher.unservedSinceMs = this.#caller.settings.clock.nowMs();
+    this.#watchers.add(watcher);
+    this.#stream?.add(watcher);
+  }
+
+  remove(watcher: Watcher): void {
+    watcher.group = null;
+    this.#watchers.delete(watcher);
+    if (this.#watchers.size === 0) {
+      this.#ended.abort();
+      this.reopen();
+    }
+    this.#stream?.remove(watcher);
+  }
+
+  /** Ends the stream. The watchers continue on a new one. */
+  reopen(): void {
+    this.#stream?.cancel();
+    this.#stream = null;
+  }
+
+  requestProgress(watcher: Watcher): void {
+    // A member reports no progress for a stream with a watcher that starts in the future.
+    for (const later of this.#stream?.startingAfter(watcher) ?? []) this.#move(later);
+    this.#stream?.requestProgress(watcher);
+  }
+
+  refusedUser(watcher: Watcher, reason: string, opened: OpenedStream): void {
+    // Before version 3.5, etcd says "permission denied" also if the token has ended: try another one first.
+    const isUncertain = opened.token !== null && watcher.logins === 0;
+    const details = isUncertain ? 'etcdserver: invalid auth token' : reason;
+    const stated = { isStated: true, statedOutcome: null, neverSent: false };
+    const failure = { grpcCode: grpcStatus.permissionDenied, details, ...stated };
+    const { advice, error } = this.#caller.streamFailed(opened, failure);
+    // The client may have had a newer token already, which is not known to be good either.
+    if (!this.#caller.settings.login.isReady || this.hasCurrentToken) watcher.logins += 1;
+    watcher.needsNewToken = true;
+    if (advice === 'log-in' && watcher.logins <= loginsMax) this.#move(watcher);
+    else watcher.fail(error);
+  }
+
+  #move(watcher: Watcher): void {
+    this.remove(watcher);
+    this.#owner.place(watcher, this);
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#ended;
+    const tried = new Set<Route>();
+    let pauses = 0;
+    let logins = 0;
+    /** Whether an endpoint that was tried since the last pause failed for a reason that may pass. */
+    let mayRecover = false;
+    while (!signal.aborted && !this.#caller.isClosed) {
+      const { advice, error, wasServed } = await this.#runStream(tried);
+      if (signal.aborted || this.#caller.isClosed) break;
+      if (wasServed) {
+        pauses = 0;
+        logins = 0;
+        tried.clear();
+      }
+      if (advice === 'log-in') logins += 1;
+      if (advice === 'give-up' || logins > loginsMax) throw error;
+      const nowMs = this.#caller.settings.clock.nowMs();
+      for (const watcher of this.#watchers) {
+        watcher.unservedSinceMs ??= nowMs;
+        if (nowMs - watcher.unservedSinceMs >= watcher.patienceMs) watcher.fail(error);
+      }
+      if (advice === 'log-in') continue;
+      mayRecover ||= !lastingProblems.has(error.code);
+      if (advice === 'next-endpoint' && tried.size < this.#caller.endpoints.routes.length) continue;
+      // Settings that have never worked are wrong. Later, somebody may be renewing the certificates.
+      if (!mayRecover) this.#fail(error, (watcher) => !watcher.wasServed);
+      mayRecover = false;
+      tried.clear();
+      pauses += 1;
+      await this.#caller.pauseBefore(pauses, signal);
+    }
+    if (!signal.aborted) throw new QuorateError('client-closed', 'the client was closed during the watch');
+  }
+
+  /** Watches at one endpoint until the stream ends. */
+  async #runStream(tried: Set<Route>): Promise<StreamEnd> {
+    const { signal } = this.#ended;
+    const opened = await this.#caller.openStream(watchService.methods.watch.path, tried, signal);
+    tried.add(opened.route);
+    if (opened.stream === null) return { ...opened.failure, wasServed: false };
+    const stream = new WatchStream(this.#caller, opened, this);
+    this.#stream = stream;
+    try {
+      for (const watcher of this.#watchers) stream.add(watcher);
+      const failure = signal.aborted ? null : await stream.run();
+      return { ...this.#judge(opened, failure, stream), wasServed: stream.wasServed };
+    } finally {
+      this.reopen();
+    }
+  }
+
+  #judge(opened: OpenedStream, failure: TransportFailure | null, stream: WatchStream): CallFailure {
+    const endpoint = opened.route.endpoint.address;
+    const advice = 'next-endpoint';
+    if (failure === null)
+      return { advice, error: new QuorateError('unavailable', `${endpoint} ended the watch`, { endpoint }) };
+    if (isStreamLimit(failure.details))
+      return { advice, error: new QuorateError('too-many-watches', failure.details, { endpoint }) };
+    const { error, ...judged } = this.#caller.streamFailed(opened, failure);
+    // One request that is too large ends the whole stream. The other watchers go on.
+    const culprit = error.code === 'request-too-large' ? stream.largestUnanswered() : null;
+    culprit?.fail(error);
+    // A member cancels its streams when it shuts down.
+    const goesOn = culprit !== null || failure.grpcCode === grpcStatus.cancelled;
+    return { error, advice: goesOn ? advice : judged.advice };
+  }
+
+  #fail(error: QuorateError, isAffected: (watcher: Watcher) => boolean = () => true): void {
+    for (const watcher of this.#watchers) if (isAffected(watcher)) watcher.fail(error);
+  }
+}

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { WatchCreateRequest } from '@quorate/protocol';
+import { Caller } from '../../calls/caller.ts';
+import { toSettings } from '../../calls/client-options.ts';
+import { toPut } from '../../testing/fake-watch.ts';
+import { WatchPool } from './watch-pool.ts';
+import { Watcher } from './watcher.ts';
+
+test('beyond 64 MiB in all queues, the watchers that fell behind first drop theirs and go back', () => {
+  // No watcher is started, so nothing connects.
+  const pool = new WatchPool(new Caller(toSettings({ endpoints: 'nowhere.invalid:1' })));
+  const request = WatchCreateRequest.create({ startRevision: 5 });
+  const seen = { clusterId: 0n, revision: 0 };
+  const watchers = Array.from({ length: 30 }, () => new Watcher(pool, request, 0, seen));
+  for (const watcher of watchers) watcher.receive([toPut('a@7')], 7, 3 * 2 ** 20);
+  assert.deepEqual(
+    watchers.map(({ next, queuedBytes }) => [next, queuedBytes > 0]),
+    watchers.map((_, index) => (index < 9 ? [5, false] : [8, true])),
+  );
+});
+
+test('other work gets a turn while very many watchers are closed', async () => {
+  const pool = new WatchPool(new Caller(toSettings({ endpoints: 'nowhere.invalid:1' })));
+  const request = WatchCreateRequest.create({ startRevision: 5 });
+  const watchers = Array.from(
+    { length: 2_000 },
+    () => new Watcher(pool, request, 0, { clusterId: 0n, revision: 0 }),
+  );
+  for (const watcher of watchers) watcher.receive([toPut('a@7')], 7, 0);
+  for (const watcher of watchers) pool.closeSoon(watcher);
+  const isOpen = ({ queuedBytes }: Watcher): boolean => queuedBytes > 0;
+  await new Promise(setImmediate);
+  assert.ok(watchers.some(isOpen));
+  for (let turn = 0; turn < 10; turn += 1) await new Promise(setImmediate);
+  assert.ok(!watchers.some(isOpen));
+});

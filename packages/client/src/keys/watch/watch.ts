@@ -1,0 +1,162 @@
+import {
+  WatchCreateRequest,
+  WatchCreateRequest_FilterType as FilterType,
+  recognizeAcrossCopies,
+} from '@quorate/protocol/internal';
+import { type Bytes, toBytes } from '../../bytes.ts';
+import type { Caller } from '../../calls/caller.ts';
+import { type KeyRange, toWireRange } from '../key-range.ts';
+import { noOptions } from '../../options/option-names.ts';
+import { QuorateError } from '../../quorate-error.ts';
+import { natural } from '../read-options.ts';
+import type { WatchBatch, WatchEvent } from './watch-event.ts';
+import type { WatchPool } from './watch-pool.ts';
+import { Watcher } from './watcher.ts';
+
+export type WatchOptions = {
+  /** The first revision to watch, in the past or in the future. Default: the next one. */
+  readonly startRevision?: number;
+  /** Include the state before each change. Default false. */
+  readonly previous?: boolean;
+  /** Watch only puts or only deletions. Default: both. */
+  readonly only?: 'puts' | 'deletions';
+  /** Let the server report progress from time to time, as batches without events. Default false. */
+  readonly progress?: boolean;
+  /** How long the watch may be without a member that serves it, in milliseconds. Default: without a limit. */
+  readonly patienceMs?: number;
+  /** Ends the watch with `cancelled` when aborted. */
+  readonly signal?: AbortSignal | undefined;
+};
+
+/**
+ * Delivers every change in a range of keys exactly once, in the order of revisions.
+ *
+ * Iterate either over the watch, for single events, or over `batches()`, for all events of a revision together. The
+ * watch starts with the iteration, and ends with it, with `close`, or with the client. If the connection breaks, or the
+ * member fails or loses its leader, the watch continues at another endpoint after the last event. The watches of a client
+ * share a few streams. A slow consumer delays no other: its watch pauses when 4 MiB wait for it, and continues later.
+ *
+ * If no member can be reached because of the settings for TLS, the watch fails, unless it was served before.
+ *
+ * The watch fails with `compacted` if the next changes have been compacted. `compactedRevision` of the error is then
+ * the oldest revision at which a new watch can start. A member that has not applied a compaction yet still delivers
+ * the changes before it.
+ *
+ * The watch fails with `cluster-restored` if the cluster has another id than before, or its revision went back. Read
+ * the keys again then, and start a new watch.
+ */
+export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
+  static {
+    recognizeAcrossCopies(Watch, 'Watch');
+  }
+
+  readonly #caller: Caller;
+  readonly #watcher: Watcher;
+  readonly #signal: AbortSignal | undefined;
+  readonly #batches: AsyncGenerator<WatchBatch, void, undefined>;
+  #revision: number;
+  #isEnded = false;
+  #endsWithClient = false;
+
+  /** `QuorateClient.watch` calls it. */
+  constructor(pool: WatchPool, target: Bytes | KeyRange, options: WatchOptions) {
+    const { only, patienceMs = Number.POSITIVE_INFINITY } = options;
+    const startRevision = natural('startRevision', options.startRevision);
+    const request = WatchCreateRequest.create({
+      ...toWireRange(isRange(target) ? target : { key: toBytes(target) }),
+      startRevision,
+      prevKv: options.previous ?? false,
+      progressNotify: options.progress ?? false,
+      filters: only === undefined ? [] : [only === 'puts' ? FilterType.NODELETE : FilterType.NOPUT],
+      fragment: true,
+    });
+    if (patienceMs !== Number.POSITIVE_INFINITY) natural('patienceMs', patienceMs);
+    this.#caller = pool.caller;
+    this.#revision = Math.max(0, startRevision - 1);
+    // A given revision belongs to the cluster that the client has heard from last.
+    const { clusterId, revision } = this.#caller.endpoints.lastSeen;
+    const seen = {
+      clusterId: this.#revision === 0 ? 0n : clusterId,
+      revision: Math.min(revision, this.#revision),
+    };
+    this.#watcher = new Watcher(pool, request, patienceMs, seen);
+    this.#signal = options.signal;
+    this.#batches = this.#run(pool);
+  }
+
+  /** All changes up to this revision have been delivered, or are in the current batch. 0 before the watch is served. */
+  get revision(): number {
+    return Math.max(this.#revision, this.#watcher.firstRevision - 1);
+  }
+
+  /** Yields the events of each revision together. Batches without events report progress. */
+  batches(): AsyncIterableIterator<WatchBatch> {
+    noOptions.check('watch.batches', arguments[0], arguments[1]);
+    return this.#batches;
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void, undefined> {
+    for await (const { events } of this.#batches) yield* events;
+  }
+
+  /** Requests a progress report, which `batches` yields as a batch without events. The request may be lost. */
+  requestProgress(): void {
+    this.#watcher.group?.requestProgress(this.#watcher);
+  }
+
+  /**
+   * Lets the iteration end without the error `client-closed` when the client is closed. It has no effect if the client is
+   * closed already, so that a loop that opens one watch after another still ends.
+   */
+  endWithClient(): this {
+    this.#endsWithClient ||= !this.#caller.isClosed;
+    return this;
+  }
+
+  /** Ends the watch and its iteration. */
+  async close(): Promise<void> {
+    this.#isEnded = true;
+    this.#watcher.close();
+    await this.#batches.return();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  async *#run(pool: WatchPool): AsyncGenerator<WatchBatch, void, undefined> {
+    const watcher = this.#watcher;
+    // A signal of its own, because one signal with the listeners of many watches is slow, and warns of a leak.
+    const signal = this.#signal === undefined ? undefined : AbortSignal.any([this.#signal]);
+    const onAbort = (): void => pool.closeSoon(watcher);
+    signal?.addEventListener('abort', onAbort);
+    try {
+      while (this.#goesOn()) {
+        const batches = await watcher.take();
+        for (const batch of batches) {
+          if (!this.#goesOn()) return;
+          this.#revision = batch.revision;
+          yield batch;
+        }
+      }
+    } finally {
+      signal?.removeEventListener('abort', onAbort);
+      watcher.close();
+    }
+  }
+
+  /** False if the watch has ended without an error. Throws `cancelled` or `client-closed`. */
+  #goesOn(): boolean {
+    if (this.#isEnded) return false;
+    if (this.#signal?.aborted === true) {
+      throw new QuorateError('cancelled', 'the watch was cancelled', { cause: this.#signal.reason });
+    }
+    if (!this.#caller.isClosed) return true;
+    if (this.#endsWithClient) return false;
+    throw new QuorateError('client-closed', 'the client was closed during the watch');
+  }
+}
+
+function isRange(target: Bytes | KeyRange): target is KeyRange {
+  return typeof target === 'object' && !(target instanceof Uint8Array);
+}

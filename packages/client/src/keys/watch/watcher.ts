@@ -1,0 +1,166 @@
+import { type Event, type WatchCreateRequest, WatchRequest } from '@quorate/protocol/internal';
+import type { QuorateError } from '../../quorate-error.ts';
+import { toBatches, type WatchBatch } from './watch-event.ts';
+
+/** A watcher leaves its stream when this much waits for its consumer, and returns when a quarter of it is left. */
+const queueMaxBytes = 4 * 1024 * 1024;
+/** The approximate memory for a response, and for each of its events, without keys and values. */
+const overheadBytes = 384;
+
+/** A revision that a cluster has had. Both are 0 if nothing is known. */
+export type ClusterRevision = { clusterId: bigint; revision: number };
+
+/** Has all watchers of a client. */
+export interface WatcherOwner {
+  /** Puts a watcher into a group, but not into `except`. */
+  place(watcher: Watcher, except?: WatcherGroup): void;
+  /** Counts the bytes that a watcher's queue has gained, or lost if they are negative. */
+  queued(watcher: Watcher, bytes: number): void;
+}
+
+/** Watchers that share a stream. */
+export interface WatcherGroup {
+  remove(watcher: Watcher): void;
+  requestProgress(watcher: Watcher): void;
+}
+
+/** The batches of one response, and the watcher's `next` before it. */
+type Queued = { readonly batches: readonly WatchBatch[]; readonly bytes: number; readonly from: number };
+
+/**
+ * The position of one watch, and the queue between its stream and its consumer.
+ *
+ * A stream never waits for a consumer, because other watchers share it. A watcher whose queue is full leaves the stream,
+ * and later continues at `next`.
+ */
+export class Watcher {
+  readonly request: WatchCreateRequest;
+  readonly patienceMs: number;
+  /** Null before the start, while the queue is too full, and after the end. */
+  group: WatcherGroup | null = null;
+  /** The next revision to receive. 0 means that it is not known yet, because the watch starts with the next change. */
+  next: number;
+  /** The revision at which the watch starts, or 0 likewise. */
+  firstRevision: number;
+  /** The history to which `next` belongs. */
+  readonly seen: ClusterRevision;
+  /** Since when it waits for a member. Null while one serves it. */
+  unservedSinceMs: number | null = null;
+  wasServed = false;
+  /** Whether a member has refused its token since it was last served, and how many logins that has caused. */
+  needsNewToken = false;
+  logins = 0;
+  readonly #owner: WatcherOwner;
+  #queue: Queued[] = [];
+  #queuedBytes = 0;
+  #consumer: ((batches: readonly WatchBatch[]) => void) | null = null;
+  #failure: QuorateError | null = null;
+  #isEnded = false;
+
+  constructor(owner: WatcherOwner, request: WatchCreateRequest, patienceMs: number, seen: ClusterRevision) {
+    this.#owner = owner;
+    this.request = request;
+    this.patienceMs = patienceMs;
+    this.next = request.startRevision;
+    this.firstRevision = request.startRevision;
+    this.seen = seen;
+  }
+
+  /** Whether the consumer waits, so that the next response does not enter the queue. */
+  get isAwaited(): boolean {
+    return this.#consumer !== null;
+  }
+
+  get queuedBytes(): number {
+    return this.#queuedBytes;
+  }
+
+  /**
+   * Starts or continues the watcher, and returns the batches of the next response. Resolves to none if the watcher ends
+   * meanwhile. After the last batches it throws the reason of the end, if there is one.
+   */
+  take(): readonly WatchBatch[] | Promise<readonly WatchBatch[]> {
+    const first = this.#queue.shift();
+    if (first !== undefined) this.#count(-first.bytes);
+    if (this.group === null && !this.#isEnded && this.#queuedBytes <= queueMaxBytes / 4)
+      this.#owner.place(this);
+    if (first !== undefined) return first.batches;
+    if (this.#failure !== null) throw this.#failure;
+    return new Promise((resolve) => {
+      this.#consumer = resolve;
+    });
+  }
+
+  /** The request that creates the watcher at `next`. */
+  createRequest(watchId: bigint): Uint8Array {
+    const createRequest = { ...this.request, watchId, startRevision: this.next };
+    return WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest } }).finish();
+  }
+
+  /** A member has created the watcher at this revision. */
+  created(revision: number): void {
+    this.unservedSinceMs = null;
+    this.wasServed = true;
+    this.needsNewToken = false;
+    this.logins = 0;
+    if (this.next !== 0) return;
+    this.next = revision + 1;
+    this.firstRevision = this.next;
+  }
+
+  /** Takes all events of a response, which had so many bytes. Without events it reports progress up to `revision`. */
+  receive(events: readonly Event[], revision: number, bytes: number): void {
+    const from = this.next;
+    // Ignore progress before the start of the watch: a member that lags behind may report it, and so does etcd before
+    // 3.6 if the start is in the future.
+    if (events.length === 0 && revision < from - 1) return;
+    const batches =
+      events.length === 0
+        ? [{ revision, events: [] }]
+        : toBatches(events).filter((batch) => batch.revision >= from);
+    const last = batches.at(-1);
+    if (last === undefined) return;
+    this.next = last.revision + 1;
+    if (this.#wake(batches)) return;
+    const queued = { batches, from, bytes: bytes + (events.length + 1) * overheadBytes };
+    this.#queue.push(queued);
+    this.#count(queued.bytes);
+    if (this.#queuedBytes >= queueMaxBytes) this.group?.remove(this);
+  }
+
+  /** Empties the queue and leaves the stream. The watcher receives the same again when its consumer returns. */
+  rewind(): void {
+    this.group?.remove(this);
+    this.next = this.#queue[0]?.from ?? this.next;
+    this.#queue = [];
+    this.#count(-this.#queuedBytes);
+  }
+
+  /** Ends the watcher. The consumer gets what is queued, and then the error. */
+  fail(error: QuorateError): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.#failure = error;
+    this.group?.remove(this);
+    this.#wake([]);
+  }
+
+  /** Ends the watcher, and drops what is queued. */
+  close(): void {
+    this.#isEnded = true;
+    this.rewind();
+    this.#wake([]);
+  }
+
+  #wake(batches: readonly WatchBatch[]): boolean {
+    const consumer = this.#consumer;
+    this.#consumer = null;
+    consumer?.(batches);
+    return consumer !== null;
+  }
+
+  #count(bytes: number): void {
+    this.#queuedBytes += bytes;
+    this.#owner.queued(this, bytes);
+  }
+}

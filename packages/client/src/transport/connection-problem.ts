@@ -1,0 +1,80 @@
+import type { QuorateErrorCode } from '../quorate-error.ts';
+
+/** Why there is no connection to an endpoint. Messages say `reason` after the endpoint "is not available". */
+export type ConnectionProblem = { readonly reason: string; readonly code: QuorateErrorCode };
+
+/**
+ * How far a connection came before it ended.
+ *
+ * - `plain`: nothing has come yet over a connection without TLS.
+ * - `handshake`: TLS has not begun yet.
+ * - `secured`: TLS has begun, but the member has sent nothing.
+ * - `greeted`: the member has taken calls.
+ */
+export type ConnectionStage = 'plain' | 'handshake' | 'secured' | 'greeted';
+
+const lost: ConnectionProblem = { reason: 'the connection was lost', code: 'unavailable' };
+
+const mismatch: ConnectionProblem = {
+  reason:
+    'it ended the connection at once, as members do if only one side speaks TLS, and proxies if their member is down',
+  code: 'tls-mismatch',
+};
+
+/** What it means if the server ends a connection without a word. */
+const silentEnds: Readonly<Record<ConnectionStage, ConnectionProblem>> = {
+  plain: mismatch,
+  handshake: mismatch,
+  secured: {
+    reason:
+      'it ended the connection after the TLS handshake, as members do without a certificate that they trust',
+    code: 'certificate-required',
+  },
+  greeted: lost,
+};
+
+const unknownHost: ConnectionProblem = { reason: 'its host name cannot be resolved', code: 'unavailable' };
+const unknownAuthority: ConnectionProblem = {
+  reason: 'its certificate is from an authority that is not trusted',
+  code: 'unknown-authority',
+};
+
+/** By the codes of Node.js and OpenSSL. */
+const problems: ReadonlyMap<string, ConnectionProblem> = new Map([
+  ['ECONNREFUSED', { reason: 'connection refused', code: 'unavailable' }],
+  ['EPIPE', lost],
+  ['ENOTFOUND', unknownHost],
+  ['EAI_AGAIN', unknownHost],
+  ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', unknownAuthority],
+  ['UNABLE_TO_GET_ISSUER_CERT', unknownAuthority],
+  ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', unknownAuthority],
+  ['SELF_SIGNED_CERT_IN_CHAIN', unknownAuthority],
+  ['DEPTH_ZERO_SELF_SIGNED_CERT', unknownAuthority],
+  ['CERT_SIGNATURE_FAILURE', unknownAuthority],
+  ['CERT_HAS_EXPIRED', { reason: 'its certificate has expired', code: 'certificate-expired' }],
+  ['CERT_NOT_YET_VALID', { reason: 'its certificate is not valid yet', code: 'certificate-expired' }],
+  [
+    'ERR_TLS_CERT_ALTNAME_INVALID',
+    { reason: 'its certificate is for other names and addresses', code: 'wrong-server-name' },
+  ],
+]);
+
+/** Explains why a connection ended. `error` is null if the server ended it without one. */
+export function explainEnd(error: NodeJS.ErrnoException | null, stage: ConnectionStage): ConnectionProblem {
+  // A member that has crashed resets connections, too.
+  if (error?.code === 'ECONNRESET' && stage === 'plain') return lost;
+  if (error === null || error.code === 'ECONNRESET') return silentEnds[stage];
+  const { code = '', message } = error;
+  const known = problems.get(code);
+  if (known !== undefined) return known;
+  if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(code)) {
+    return {
+      reason: 'it does not accept the client without a certificate that it trusts',
+      code: 'certificate-required',
+    };
+  }
+  if (message.includes('wrong version number')) {
+    return { reason: 'it does not speak TLS', code: 'tls-mismatch' };
+  }
+  return { reason: message === '' ? code : message, code: 'unavailable' };
+}

@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { toSettings } from '../calls/client-options.ts';
+import { parseEndpoint, parseEndpoints } from './endpoint.ts';
+
+test('parses endpoints with and without a scheme, with host names and IP addresses', () => {
+  const addresses = ['localhost:2379', 'http://10.0.0.1:1', 'http://db-1.example:65535/', '[::1]:2379'].map(
+    (text) => parseEndpoint(text).address,
+  );
+  assert.deepEqual(addresses, ['localhost:2379', '10.0.0.1:1', 'db-1.example:65535', '[::1]:2379']);
+});
+
+test('the error for a wrong endpoint quotes it', () => {
+  for (const text of [
+    '',
+    'localhost',
+    ':2379',
+    'h:0',
+    'h:65536',
+    'h:x',
+    '::1:2379',
+    'h:1/path',
+    'a b:1',
+    'u@h:1',
+  ]) {
+    assert.throws(() => parseEndpoint(text), { code: 'invalid-argument', message: /not an endpoint/ }, text);
+  }
+  assert.throws(() => parseEndpoint('unix://x:1'), {
+    code: 'invalid-argument',
+    message: /neither an http nor an https endpoint/,
+  });
+});
+
+test('https, or no scheme if the client has certificates, means TLS', () => {
+  const isSecure = (text: string, byDefault: boolean): boolean => parseEndpoint(text, byDefault).isSecure;
+  assert.deepEqual([isSecure('https://h:1', false), isSecure('h:1', true)], [true, true]);
+  assert.deepEqual([isSecure('http://h:1', true), isSecure('h:1', false)], [false, false]);
+});
+
+test('endpoints are a list or one string, and duplicates are removed', () => {
+  assert.equal(parseEndpoints('a:1, b:2,a:1,').length, 2);
+  assert.equal(parseEndpoints(['a:1', 'http://a:1']).length, 1);
+  assert.throws(() => parseEndpoints([]), { code: 'invalid-argument', message: 'no endpoint given' });
+});
+
+test('the error for a wrong option names it', () => {
+  const endpoints = 'a:1';
+  for (const [name, options] of Object.entries({
+    timeoutMs: { timeoutMs: 0 },
+    callsMax: { callsMax: 1.5 },
+    'retry.retriesMax': { retry: { retriesMax: -1 } },
+    'keepalive.timeMs': { keepalive: { timeMs: 100 } },
+    responseMaxBytes: { responseMaxBytes: Number.NaN },
+  })) {
+    assert.throws(() => toSettings({ endpoints, ...options }), {
+      code: 'invalid-argument',
+      message: new RegExp(`^${name} must be an integer`),
+    });
+  }
+});

@@ -1,0 +1,54 @@
+import { QuorateError } from '../quorate-error.ts';
+
+/** The address of one member's client port. */
+export type Endpoint = {
+  /** `host:port`, as in messages and results. An IPv6 address is in brackets. */
+  readonly address: string;
+  /** The host name or IP address, without brackets. */
+  readonly host: string;
+  readonly port: number;
+  /** Whether to connect by TLS. */
+  readonly isSecure: boolean;
+  /** @deprecated The address for gRPC's resolvers, `dns:///host:port`. Use `address`. */
+  readonly target: string;
+};
+
+const pattern = /^(?:([a-z][a-z0-9+.-]*):\/\/)?(\[[0-9a-f:.]+\]|[^\s/:@[\]?#]+):(\d{1,5})\/?$/i;
+
+/**
+ * Parses `host:port`, `http://host:port` or `https://host:port`. `isSecure` says what to do without a scheme. Throws
+ * `invalid-argument`.
+ */
+export function parseEndpoint(text: string, isSecure = false): Endpoint {
+  const match = pattern.exec(text.trim());
+  const [, scheme = isSecure ? 'https' : 'http', host, portText] = match ?? [];
+  const port = Number(portText);
+  if (host === undefined || !(port >= 1 && port <= 65_535)) {
+    throw new QuorateError('invalid-argument', `not an endpoint: ${JSON.stringify(text)}`, {
+      hint: 'Write host:port, http://host:port or https://host:port, for example 127.0.0.1:2379.',
+    });
+  }
+  const protocol = scheme.toLowerCase();
+  if (protocol !== 'http' && protocol !== 'https') {
+    throw new QuorateError('invalid-argument', `neither an http nor an https endpoint: ${text}`);
+  }
+  const address = `${host}:${port}`;
+  return {
+    address,
+    host: host.replace(/^\[|\]$/g, ''),
+    port,
+    isSecure: protocol === 'https',
+    target: `dns:///${address}`,
+  };
+}
+
+/**
+ * Parses a list of endpoints, or one string with commas between them, each like `parseEndpoint`. Throws
+ * `invalid-argument`.
+ */
+export function parseEndpoints(endpoints: string | readonly string[], isSecure = false): readonly Endpoint[] {
+  const texts = typeof endpoints === 'string' ? endpoints.split(',') : endpoints;
+  const parsed = texts.filter((text) => text.trim() !== '').map((text) => parseEndpoint(text, isSecure));
+  if (parsed.length === 0) throw new QuorateError('invalid-argument', 'no endpoint given');
+  return [...new Map(parsed.map((endpoint) => [endpoint.address, endpoint])).values()];
+}

@@ -1,0 +1,130 @@
+import { watchService } from '@quorate/protocol/internal';
+import { backoffDelayMs, type BackoffPolicy } from '../backoff.ts';
+import type { Endpoint } from './endpoint.ts';
+import {
+  type Connection,
+  type ConnectResult,
+  failedStream,
+  type MessageStream,
+  tokenKey,
+  type UnaryAttempt,
+  type UnaryResult,
+} from './connection.ts';
+import { NetworkStream } from './network-stream.ts';
+import type { NetworkSettings } from './network-settings.ts';
+import { Session } from './http2-connection.ts';
+import { type TransportFailure, unsent } from './transport-failure.ts';
+
+/** The pauses between attempts to connect. */
+const reconnectPauses: BackoffPolicy = { baseMs: 100, maxMs: 3_000 };
+
+/** A response beyond a lower `responseMaxBytes` ends only its watch, and not the stream that others share. */
+const watchResponseMaxBytes = 64 * 1024 * 1024;
+
+/**
+ * A connection over the network. It connects when it is first used and after it was lost. Between failed attempts it
+ * pauses, first for 100 ms and later for up to 3 s.
+ */
+export class NetworkConnection implements Connection {
+  readonly takesPutMany = true;
+  readonly #settings: NetworkSettings;
+  readonly #endpoint: Endpoint;
+  /**
+   * The open connections. New calls use the newest. A server that shuts down may still answer calls on an older one.
+   */
+  readonly #sessions = new Set<Session>();
+  #newest: Session | null = null;
+  /**
+   * The number of failed attempts since the last connection, and the earliest time of the next by `performance.now()`.
+   */
+  #failures = 0;
+  #retryAtMs = 0;
+  #closed = false;
+
+  constructor(endpoint: Endpoint, settings: NetworkSettings) {
+    this.#endpoint = endpoint;
+    this.#settings = settings;
+  }
+
+  get isReady(): boolean {
+    return this.#newest?.state === 'ready';
+  }
+
+  async connect(timeoutMs: number, signal: AbortSignal | undefined): Promise<ConnectResult> {
+    if (this.#closed || signal?.aborted === true) return 'gave-up';
+    if (this.isReady) return 'ready';
+    if (this.#newest?.state !== 'connecting' && performance.now() < this.#retryAtMs) return 'failed';
+    const session = this.#newest?.state === 'connecting' ? this.#newest : this.#open();
+    const isSettled = await settlesWithin(session.settled, timeoutMs, signal);
+    if (!isSettled || this.#closed) return 'gave-up';
+    return session.state === 'ready' ? 'ready' : 'failed';
+  }
+
+  forgetFailure(): void {
+    this.#retryAtMs = 0;
+  }
+
+  unary(attempt: UnaryAttempt): Promise<UnaryResult> {
+    const session = this.#session();
+    if (!(session instanceof Session)) return Promise.resolve({ ok: false, failure: session });
+    return session.operations.ask(attempt, this.#settings.login.token);
+  }
+
+  openStream(path: string, requireLeader: boolean): MessageStream {
+    const session = this.#session();
+    if (!(session instanceof Session)) return failedStream(session);
+    const { token } = this.#settings.login;
+    const fields = requireLeader ? ['hasleader', 'true'] : [];
+    if (token !== null) fields.push(tokenKey, token);
+    const { responseMaxBytes } = this.#settings;
+    const isShared = path === watchService.methods.watch.path;
+    const maxBytes = isShared ? Math.max(responseMaxBytes, watchResponseMaxBytes) : responseMaxBytes;
+    return new NetworkStream(session.call(path, fields, maxBytes), session);
+  }
+
+  close(): void {
+    this.#closed = true;
+    for (const session of this.#sessions) session.destroy();
+  }
+
+  #open(): Session {
+    const session = new Session(this.#endpoint, this.#settings);
+    this.#newest = session;
+    this.#sessions.add(session);
+    void session.settled.then(() => {
+      this.#failures = session.state === 'ready' ? 0 : this.#failures + 1;
+      if (this.#failures === 0) return;
+      const pauseMs = backoffDelayMs(this.#failures, reconnectPauses, this.#settings.random);
+      this.#retryAtMs = performance.now() + pauseMs;
+    });
+    void session.lost.then(() => this.#sessions.delete(session));
+    return session;
+  }
+
+  /** The session for a new call, or the reason why there is none. */
+  #session(): Session | TransportFailure {
+    if (this.#closed) return unsent({ reason: 'the client was closed', code: 'unavailable' });
+    const session = this.#newest;
+    if (session === null) return unsent({ reason: 'no connection', code: 'unavailable' });
+    return session.state === 'ready' ? session : unsent(session.problem);
+  }
+}
+
+/** Resolves to true when `settled` resolves, or to false if the time limit or an aborted signal comes first. */
+function settlesWithin(
+  settled: Promise<void>,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
+  return new Promise((resolve) => {
+    const finish = (isSettled: boolean): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', giveUp);
+      resolve(isSettled);
+    };
+    const giveUp = (): void => finish(false);
+    const timer = setTimeout(giveUp, timeoutMs);
+    signal?.addEventListener('abort', giveUp);
+    void settled.then(() => finish(true));
+  });
+}

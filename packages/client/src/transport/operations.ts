@@ -1,0 +1,44 @@
+import { OperationMethod, recognizeAcrossCopies } from '@quorate/protocol/internal';
+import type { OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
+import { requestsMaxBytes } from './operation-message.ts';
+import { type OperationConnection, OperationStream } from './operation-stream.ts';
+import { noOptions } from '../options/option-names.ts';
+
+/**
+ * The requests of a connection that travel together. The member knows their user by the token with which their stream is
+ * opened, so there is another stream after a login.
+ */
+export class Operations {
+  static {
+    recognizeAcrossCopies(Operations, 'Operations');
+  }
+
+  readonly #connection: OperationConnection;
+  #stream: OperationStream;
+
+  constructor(connection: OperationConnection) {
+    noOptions.check('Operations', arguments[1], arguments[2]);
+    this.#connection = connection;
+    this.#stream = new OperationStream(connection, null);
+  }
+
+  /** Sends a request with others if it can travel with them and the server takes that, and alone otherwise. */
+  ask(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
+    if (!isOperation(attempt) || !this.#mayTravel(attempt)) return this.#connection.askAlone(attempt, token);
+    if (this.#stream.token !== token) {
+      this.#stream.finish();
+      this.#stream = new OperationStream(this.#connection, token);
+    }
+    return this.#stream.ask(attempt);
+  }
+
+  /** A message that is too large for the member would end the stream, and with it all other requests. */
+  #mayTravel({ operation, body }: OperationAttempt): boolean {
+    if (operation === OperationMethod.PUT_MANY) return true; // It is no call. Without the service it fails.
+    return this.#stream.isSupported && body.length <= requestsMaxBytes;
+  }
+}
+
+function isOperation(attempt: UnaryAttempt): attempt is OperationAttempt {
+  return attempt.operation !== null;
+}

@@ -1,0 +1,66 @@
+import { type CallStatus, grpcStatus, localStatus } from '@quorate/grpc/client';
+import type { OperationFailure } from '@quorate/protocol';
+import type { ConnectionProblem } from './connection-problem.ts';
+import type { Outcome, QuorateErrorCode } from '../quorate-error.ts';
+
+/** The failure of one attempt. `judgeFailure` decides what it means for the call. */
+export type TransportFailure = {
+  /** The gRPC status code. */
+  readonly grpcCode: number;
+  /** The gRPC status message. */
+  readonly details: string;
+  /** True if the server sent the status. It is false if a proxy answered, or the client found out how the call ended. */
+  readonly isStated: boolean;
+  /** The value of the server's trailer `quorate-outcome`, or null. */
+  readonly statedOutcome: Outcome | null;
+  /** True if the server certainly did not process the request: it did not receive it, or says so. */
+  readonly neverSent: boolean;
+  /** The code of the error, if there was no connection to send the request on. */
+  readonly connectionCode?: QuorateErrorCode;
+};
+
+/** Translates the status of a failed call. */
+export function toFailure({ code, message, trailers, isUnprocessed }: CallStatus): TransportFailure {
+  const outcome = trailers?.get('quorate-outcome');
+  return {
+    grpcCode: code,
+    details: message,
+    isStated: trailers !== null,
+    statedOutcome: outcome === 'none' || outcome === 'unknown' ? outcome : null,
+    neverSent: isUnprocessed,
+  };
+}
+
+/** The failure of a request that was not sent, because there was no connection. */
+export function unsent({ reason, code }: ConnectionProblem): TransportFailure {
+  const failure = toFailure(localStatus(grpcStatus.unavailable, reason));
+  return { ...failure, neverSent: true, connectionCode: code };
+}
+
+/** The failure of an operation, as a member has stated it. */
+export function refusalOf({
+  code: grpcCode,
+  message: details,
+  mayHaveEffect,
+}: OperationFailure): TransportFailure {
+  const statedOutcome = mayHaveEffect ? 'unknown' : 'none';
+  return { grpcCode, details, isStated: true, statedOutcome, neverSent: false };
+}
+
+/** The messages of members that want another token, or one at all. They have not begun with the request then. */
+export const loginWanted: readonly string[] = [
+  'invalid auth token',
+  'revision of auth store is old',
+  'user name is empty',
+  'quorate: the login with which the stream was opened has ended',
+];
+
+/** Whether a member refused something only because of the token. */
+export function wantsLogin(message: string): boolean {
+  return loginWanted.includes(message.replace(/^etcdserver: /, ''));
+}
+
+/** Whether a member refused something because of its user. */
+export function isForUser(message: string): boolean {
+  return wantsLogin(message) || message === 'etcdserver: permission denied';
+}
