@@ -14,7 +14,7 @@ const replacements: Readonly<Record<string, (path: string) => Promise<string> | 
   'packages/kv/src/engine/start-thread.ts': (path) =>
     threads(path, {
       'engine/sqlite-checkpoint-worker': 'packages/kv/src/engine/sqlite-checkpoint-worker.ts',
-      'record-worker': 'packages/kv/src/record-worker.ts',
+      'snapshot/record-worker': 'packages/kv/src/snapshot/record-worker.ts',
     }),
   'packages/bench/src/thread.ts': (path) =>
     threads(path, {

@@ -87,7 +87,7 @@ export const authenticationMutations: readonly Mutation[] = [
     fault: 'whoever has a backup can make a token for any user',
     edits: [
       {
-        file: 'packages/kv/src/store-snapshot.ts',
+        file: 'packages/kv/src/snapshot/store-snapshot.ts',
         find: 'filter(({ name }) => name !== tokenKeyName)',
         replace: 'filter(() => true)',
       },

@@ -1,7 +1,7 @@
 import { type Mutation, simulate, tests } from './mutation.ts';
 
 const kv = 'packages/kv/src';
-const checkpointTests = tests(`${kv}/store-checkpoint.test.ts`);
+const checkpointTests = tests(`${kv}/index-checkpoint/store-checkpoint.test.ts`);
 
 /** Faults in the file from which a start loads the index. */
 export const checkpointMutations: readonly Mutation[] = [
@@ -22,7 +22,7 @@ export const checkpointMutations: readonly Mutation[] = [
     fault: 'a start uses an index file that was cut off, or that is older than the checkpoint',
     edits: [
       {
-        file: `${kv}/checkpoint/load-checkpoint.ts`,
+        file: `${kv}/index-checkpoint/load-checkpoint.ts`,
         find: '  return foundCrc === crc ? loader.index : null;',
         replace: '  return foundCrc === crc || foundCrc !== crc ? loader.index : null;',
       },
@@ -34,7 +34,7 @@ export const checkpointMutations: readonly Mutation[] = [
     fault: 'a start uses an index file with a flipped bit',
     edits: [
       {
-        file: `${kv}/checkpoint/checkpoint-part.ts`,
+        file: `${kv}/index-checkpoint/checkpoint-part.ts`,
         find: 'getUint32(0, true) === crc ? crc : null;',
         replace: 'getUint32(0, true);',
       },
@@ -46,7 +46,7 @@ export const checkpointMutations: readonly Mutation[] = [
     fault: 'a start does not see the first change after the checkpoint',
     edits: [
       {
-        file: `${kv}/restore-index.ts`,
+        file: `${kv}/index-checkpoint/restore-index.ts`,
         find: 'addNewer(view, checkpoint.nextPosition, index, leases)',
         replace: 'addNewer(view, checkpoint.nextPosition + 1, index, leases)',
       },

@@ -4,7 +4,10 @@ const replica = 'packages/replica/src';
 const leases = `${replica}/leases`;
 const kv = 'packages/kv/src';
 const leaseTests = `${leases}/*.test.ts`;
-const kvTests = ['packages/kv/src/leases.test.ts', 'packages/kv/src/store-model.property.test.ts'] as const;
+const kvTests = [
+  'packages/kv/src/leases/leases.test.ts',
+  'packages/kv/src/store-model.property.test.ts',
+] as const;
 
 /** Faults in keeping leases alive and in ending them. */
 export const leaseMutations: readonly Mutation[] = [
@@ -56,7 +59,7 @@ export const leaseMutations: readonly Mutation[] = [
       'the decision of a leader to end a lease counts in later terms, too, and is proposed again in them',
     edits: [
       {
-        file: 'packages/kv/src/lease-commands.ts',
+        file: 'packages/kv/src/apply/lease-commands.ts',
         find: 'if (expiredInTerm === 0 || expiredInTerm === term) {',
         replace: 'if (expiredInTerm <= term) {',
       },
@@ -116,7 +119,7 @@ export const leaseMutations: readonly Mutation[] = [
     fault: 'the end of a lease deletes all of its keys but the last',
     edits: [
       {
-        file: 'packages/kv/src/lease-commands.ts',
+        file: 'packages/kv/src/apply/lease-commands.ts',
         find: 'map.deleteKeys([...lease.keys].sort());\n    map.leases.remove(id);',
         replace:
           'map.deleteKeys([...lease.keys].sort().slice(0, -1));\n    for (const key of lease.keys) map.leases.detach(key);\n    map.leases.remove(id);',
@@ -129,7 +132,7 @@ export const leaseMutations: readonly Mutation[] = [
     fault: 'a put without a lease does not detach the key from the lease that it had',
     edits: [
       {
-        file: 'packages/kv/src/versioned-map.ts',
+        file: 'packages/kv/src/mvcc/versioned-map.ts',
         find: 'if (lease !== 0n || this.leases.hasKeys) this.leases.attach(',
         replace: 'if (lease !== 0n) this.leases.attach(',
       },
@@ -153,7 +156,7 @@ export const leaseMutations: readonly Mutation[] = [
     fault: 'a put that is granted its lease is under no lease',
     edits: [
       {
-        file: `${kv}/lease-commands.ts`,
+        file: `${kv}/apply/lease-commands.ts`,
         find: '  map.leases.grant(put.lease, ttl);\n  return executePut(map, put, answer);',
         replace:
           '  map.leases.grant(put.lease, ttl);\n  return executePut(map, { ...put, lease: 0n }, answer);',

@@ -1,7 +1,7 @@
 import { type Mutation, simulate, tests } from './mutation.ts';
 
 const kvTests = [
-  'packages/kv/src/transaction.test.ts',
+  'packages/kv/src/apply/transaction.test.ts',
   'packages/kv/src/store-model.property.test.ts',
 ] as const;
 
@@ -13,7 +13,7 @@ export const lockMutations: readonly Mutation[] = [
       'a comparison of the create revision holds for a key that does not exist, as when its lease has ended',
     edits: [
       {
-        file: 'packages/kv/src/comparison.ts',
+        file: 'packages/kv/src/reads/comparison.ts',
         find: 'return compare.target !== Target.VALUE && holdsFor(',
         replace: 'return compare.target === Target.CREATE || compare.target !== Target.VALUE && holdsFor(',
       },
@@ -25,7 +25,7 @@ export const lockMutations: readonly Mutation[] = [
     fault: 'a comparison of the create revision sees what a deleted key was before',
     edits: [
       {
-        file: 'packages/kv/src/comparison.ts',
+        file: 'packages/kv/src/reads/comparison.ts',
         find: 'const version = reader.versionAt(key, reader.revision);',
         replace:
           'const history = reader.map.index.get(key);\n    const version = reader.versionAt(key, reader.revision) ?? (compare.target === Target.CREATE ? (history?.at(history.modRevision - 1) ?? null) : null);',
@@ -38,12 +38,12 @@ export const lockMutations: readonly Mutation[] = [
     fault: 'a put names a lease that has ended, and is accepted: nobody ever deletes its key',
     edits: [
       {
-        file: 'packages/kv/src/write.ts',
+        file: 'packages/kv/src/apply/write.ts',
         find: 'request.lease !== 0n && map.leases.get(request.lease) === undefined',
         replace: 'request.lease < 0n',
       },
     ],
-    detectors: [simulate(100), tests('packages/kv/src/leases.test.ts')],
+    detectors: [simulate(100), tests('packages/kv/src/leases/leases.test.ts')],
   },
   {
     name: 'lock-without-fencing-outside',

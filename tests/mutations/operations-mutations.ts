@@ -14,19 +14,19 @@ export const operationsMutations: readonly Mutation[] = [
     fault: 'a put is executed although a member has no space',
     edits: [
       {
-        file: `${kv}/validation.ts`,
+        file: `${kv}/apply/validation.ts`,
         find: "    case 'put':\n    case 'putMany':\n    case 'putWithTtl':\n    case 'leaseGrant':\n      return true;",
         replace:
           "    case 'put':\n      return false;\n    case 'putMany':\n    case 'putWithTtl':\n    case 'leaseGrant':\n      return true;",
       },
     ],
-    detectors: [tests(`${kv}/alarm-table.test.ts`), tests(alarmTests)],
+    detectors: [tests(`${kv}/cluster/alarm-table.test.ts`), tests(alarmTests)],
   },
   {
     name: 'alarms-not-restored',
     fault: 'after a restart alarms are forgotten',
     edits: [{ file: `${kv}/store.ts`, find: '    this.#alarmTable.restore(facts);\n', replace: '' }],
-    detectors: [tests(`${kv}/alarm-table.test.ts`), tests(`${kv}/store-model.property.test.ts`)],
+    detectors: [tests(`${kv}/cluster/alarm-table.test.ts`), tests(`${kv}/store-model.property.test.ts`)],
   },
   {
     name: 'alarm-never-clears',
@@ -57,24 +57,24 @@ export const operationsMutations: readonly Mutation[] = [
     fault: 'the checksum of records depends on how far compaction has got, so that sound members differ',
     edits: [
       {
-        file: `${kv}/record-digest.ts`,
+        file: `${kv}/checksums/record-digest.ts`,
         find: "return isNeeded === true ? 'needed' : 'not-needed';",
         replace: "return isNeeded === undefined ? 'not-needed' : 'needed';",
       },
     ],
-    detectors: [tests(`${kv}/record-digest.test.ts`)],
+    detectors: [tests(`${kv}/checksums/record-digest.test.ts`)],
   },
   {
     name: 'checksum-without-values',
     fault: 'a value that the disk has changed is not found',
     edits: [
       {
-        file: `${kv}/record-digest.ts`,
+        file: `${kv}/checksums/record-digest.ts`,
         find: 'checksum), header), value);',
         replace: 'checksum), header), value.subarray(0, 0));',
       },
     ],
-    detectors: [tests(`${kv}/record-digest.test.ts`), tests(corruptionTests)],
+    detectors: [tests(`${kv}/checksums/record-digest.test.ts`), tests(corruptionTests)],
   },
   {
     name: 'half-accuses-the-rest',

@@ -14,7 +14,7 @@ export const permissionMutations: readonly Mutation[] = [
     fault: 'a command is executed by the permissions that the proposing member knew, not by those in the log',
     edits: [
       {
-        file: `${kv}/executor.ts`,
+        file: `${kv}/apply/executor.ts`,
         find: '      checkAuthor(auth, map.leases, body, author);\n    } catch',
         replace: '    } catch',
       },
@@ -26,12 +26,12 @@ export const permissionMutations: readonly Mutation[] = [
     fault: 'puts that come together are executed, whatever their user may write',
     edits: [
       {
-        file: `${kv}/executor.ts`,
+        file: `${kv}/apply/executor.ts`,
         find: '      checkAuthor(auth, map.leases, body, author);\n      this.validate(body);',
         replace: '      this.validate(body);',
       },
     ],
-    detectors: [tests(`${kv}/put-many.property.test.ts`)],
+    detectors: [tests(`${kv}/apply/put-many.property.test.ts`)],
   },
   {
     name: 'read-unchecked',
@@ -182,7 +182,7 @@ export const permissionMutations: readonly Mutation[] = [
     fault: 'a one-round-trip write is executed because some member had permitted it',
     edits: [
       {
-        file: `${kv}/executor.ts`,
+        file: `${kv}/apply/executor.ts`,
         find: '      checkAuthor(auth, map.leases, body, author);\n    } catch',
         replace: '      if (!isAcknowledged) checkAuthor(auth, map.leases, body, author);\n    } catch',
       },

@@ -30,7 +30,7 @@ export const sessionMutations: readonly Mutation[] = [
         replace: 'first - 1',
       },
     ],
-    detectors: [tests('packages/kv/src/put-many.property.test.ts'), simulate(100)],
+    detectors: [tests('packages/kv/src/apply/put-many.property.test.ts'), simulate(100)],
   },
   {
     name: 'session-high-water-mark',

@@ -2,11 +2,11 @@ import { type Mutation, simulate, tests } from './mutation.ts';
 
 const kv = 'packages/kv/src';
 const kvTests = [
-  `${kv}/store-snapshot.test.ts`,
-  `${kv}/store-installation.test.ts`,
+  `${kv}/snapshot/store-snapshot.test.ts`,
+  `${kv}/snapshot/store-installation.test.ts`,
   `${kv}/store-model.property.test.ts`,
 ];
-const streamTests = tests(`${kv}/snapshot-stream.test.ts`);
+const streamTests = tests(`${kv}/snapshot/snapshot-stream.test.ts`);
 const storage = 'packages/storage/src';
 const storageTests = [`${storage}/snapshot-directory.test.ts`];
 
@@ -41,7 +41,7 @@ export const snapshotContentMutations: readonly Mutation[] = [
     fault: 'a snapshot lacks records that were removed before another thread began to read them',
     edits: [
       {
-        file: `${kv}/record-worker.ts`,
+        file: `${kv}/snapshot/record-worker.ts`,
         find: ' && compactedRevision === state.compactedRevision;',
         replace: ';',
       },
@@ -53,7 +53,7 @@ export const snapshotContentMutations: readonly Mutation[] = [
     fault: 'when the thread that reads a snapshot dies, the next record is lost',
     edits: [
       {
-        file: `${kv}/store-snapshot.ts`,
+        file: `${kv}/snapshot/store-snapshot.ts`,
         find: 'next = lastPosition + 1;',
         replace: 'next = lastPosition + 2;',
       },
@@ -77,7 +77,7 @@ export const snapshotContentMutations: readonly Mutation[] = [
     fault: 'a snapshot leaves out what is needed at the compacted revision itself',
     edits: [
       {
-        file: `${kv}/store-snapshot.ts`,
+        file: `${kv}/snapshot/store-snapshot.ts`,
         find: 'isNeeded(modRevision, compactedRevision) === true',
         replace: 'isNeeded(modRevision, compactedRevision + 1) === true',
       },
@@ -89,7 +89,7 @@ export const snapshotContentMutations: readonly Mutation[] = [
     fault: 'a snapshot has records that compaction has made unneeded, so that it differs between members',
     edits: [
       {
-        file: `${kv}/store-snapshot.ts`,
+        file: `${kv}/snapshot/store-snapshot.ts`,
         find: '    if (this.isComplete) {',
         replace: '    if (this.#state.revision > 0) {',
       },
@@ -101,7 +101,7 @@ export const snapshotContentMutations: readonly Mutation[] = [
     fault: 'facts of the old content survive the installation of a snapshot',
     edits: [
       {
-        file: `${kv}/snapshot-installation.ts`,
+        file: `${kv}/snapshot/snapshot-installation.ts`,
         find: '  const removedFacts = namesOfFacts(engine).filter((name) => name !== markerName);',
         replace: '  const removedFacts = namesOfFacts(engine).slice(0, 0);',
       },
@@ -113,7 +113,7 @@ export const snapshotContentMutations: readonly Mutation[] = [
     fault: 'an interrupted installation is taken for a store',
     edits: [
       {
-        file: `${kv}/snapshot-installation.ts`,
+        file: `${kv}/snapshot/snapshot-installation.ts`,
         find: 'facts: [marker], removedFacts });',
         replace: 'facts: [marker].slice(1), removedFacts });',
       },

@@ -1,28 +1,28 @@
 import { type Mutation, simulate, tests } from './mutation.ts';
 
 const kv = 'packages/kv/src';
-const kvTests = `${kv}/*.test.ts`;
+const kvTests = `${kv}/**/*.test.ts`;
 
 /** Faults in the state machine. */
 export const storeMutations: readonly Mutation[] = [
   {
     name: 'cache-keeps-compacted-records',
     fault: 'the cache for lists fills with records that are compacted',
-    edits: [{ file: `${kv}/versioned-map.ts`, find: 'this.listed.clear();', replace: '' }],
-    detectors: [tests(`${kv}/list-cache.test.ts`)],
+    edits: [{ file: `${kv}/mvcc/versioned-map.ts`, find: 'this.listed.clear();', replace: '' }],
+    detectors: [tests(`${kv}/mvcc/list-cache.test.ts`)],
   },
   {
     name: 'count-of-another-revision',
     fault: 'a page of a list says how many keys there were at another revision',
-    edits: [{ file: `${kv}/count-cache.ts`, find: 'known.revision !== revision || ', replace: '' }],
-    detectors: [tests(`${kv}/count-cache.test.ts`)],
+    edits: [{ file: `${kv}/mvcc/count-cache.ts`, find: 'known.revision !== revision || ', replace: '' }],
+    detectors: [tests(`${kv}/mvcc/count-cache.test.ts`)],
   },
   {
     name: 'kept-answers-hold-lists',
     fault: 'an answer that is kept for a session keeps buffers with other records in memory',
     edits: [
       {
-        file: `${kv}/reader.ts`,
+        file: `${kv}/reads/reader.ts`,
         find: 'return this.#pinnedRevision === null ? null : this.map.listed;',
         replace: 'return this.map.listed;',
       },
@@ -34,12 +34,12 @@ export const storeMutations: readonly Mutation[] = [
     fault: 'a list contains bytes of other records, which have taken the place of the wanted one',
     edits: [
       {
-        file: `${kv}/list-cache.ts`,
+        file: `${kv}/mvcc/list-cache.ts`,
         find: 'if (start < this.#firstStart) return undefined;',
         replace: '',
       },
     ],
-    detectors: [tests(`${kv}/list-cache.test.ts`)],
+    detectors: [tests(`${kv}/mvcc/list-cache.test.ts`)],
   },
   {
     name: 'applied-index-apart',
@@ -87,7 +87,7 @@ export const storeMutations: readonly Mutation[] = [
     fault: 'deleting nothing makes a new revision',
     edits: [
       {
-        file: `${kv}/write.ts`,
+        file: `${kv}/apply/write.ts`,
         find: 'return { header: responseHeader(map.revision), deleted: deleted.length, prevKvs };',
         replace:
           'const extra = deleted.length === 0 ? 1 : 0;\n  return { header: responseHeader(map.revision + extra), deleted: deleted.length, prevKvs };',
@@ -100,13 +100,13 @@ export const storeMutations: readonly Mutation[] = [
     fault: 'a transaction inside of another one compares with what the outer one has changed',
     edits: [
       {
-        file: `${kv}/transaction.ts`,
+        file: `${kv}/apply/transaction.ts`,
         find: "? { $case: 'plan', plan: yield* decide(reader, operation.requestTxn) }",
         replace:
           "? { $case: 'plan', plan: Object.assign(yield* decide(reader, operation.requestTxn), { request: operation.requestTxn }) }",
       },
       {
-        file: `${kv}/transaction.ts`,
+        file: `${kv}/apply/transaction.ts`,
         find: 'responseTxn: execute(map, step.plan, answer) });',
         replace:
           'responseTxn: execute(map, readAtOnce(decide(answer.reader, step.plan.request)), answer) });',
@@ -119,18 +119,18 @@ export const storeMutations: readonly Mutation[] = [
     fault: 'a transaction that is refused half-way leaves its first changes behind',
     edits: [
       {
-        file: `${kv}/transaction.ts`,
+        file: `${kv}/apply/transaction.ts`,
         find: '  check(map, plan);\n  const response',
         replace: '  const response',
       },
       {
-        file: `${kv}/transaction.ts`,
+        file: `${kv}/apply/transaction.ts`,
         find: 'const responsePut = executePut(map, step.requestPut, answer);',
         replace:
           'checkPut(map, step.requestPut);\n        const responsePut = executePut(map, step.requestPut, answer);',
       },
       {
-        file: `${kv}/executor.ts`,
+        file: `${kv}/apply/executor.ts`,
         find: "      assert(!map.isChanging, 'a refused command has changed nothing');",
         replace: '      map.endStep();',
       },
@@ -142,7 +142,7 @@ export const storeMutations: readonly Mutation[] = [
     fault: 'a key that is created again goes on with its old version number',
     edits: [
       {
-        file: `${kv}/versioned-map.ts`,
+        file: `${kv}/mvcc/versioned-map.ts`,
         find: '    const exists = history !== undefined && !history.isDeleted;',
         replace: '    const exists = history !== undefined;',
       },
@@ -154,7 +154,7 @@ export const storeMutations: readonly Mutation[] = [
     fault: 'compaction removes the versions that are current at the compacted revision',
     edits: [
       {
-        file: `${kv}/key-history.ts`,
+        file: `${kv}/index/key-history.ts`,
         find: '    return modRevision >= compactedRevision || (nextRevision > compactedRevision && !isDeletion);',
         replace: '    return modRevision >= compactedRevision;',
       },
@@ -166,7 +166,7 @@ export const storeMutations: readonly Mutation[] = [
     fault: 'the compacted revision itself cannot be read any more',
     edits: [
       {
-        file: `${kv}/versioned-map.ts`,
+        file: `${kv}/mvcc/versioned-map.ts`,
         find: '    if (requested < this.#compacted) {',
         replace: '    if (requested <= this.#compacted) {',
       },
@@ -178,7 +178,7 @@ export const storeMutations: readonly Mutation[] = [
     fault: 'a range counts only the keys that it answers with',
     edits: [
       {
-        file: `${kv}/range.ts`,
+        file: `${kv}/reads/range.ts`,
         find: 'return { header, kvs, more: !request.countOnly && matches > kvs.length, count };',
         replace:
           'const answered = request.countOnly ? count : kvs.length;\n  return { header, kvs, more: !request.countOnly && matches > kvs.length, count: answered };',
@@ -204,11 +204,11 @@ export const storeMutations: readonly Mutation[] = [
     fault: 'every member builds the answer to a write, and does so again when it starts',
     edits: [
       {
-        file: `${kv}/command-answer.ts`,
+        file: `${kv}/apply/command-answer.ts`,
         find: 'this.#isBuilt = isAwaited;',
         replace: 'this.#isBuilt = isAwaited || !isAwaited;',
       },
     ],
-    detectors: [tests(`${kv}/write-weight.test.ts`)],
+    detectors: [tests(`${kv}/apply/write-weight.test.ts`)],
   },
 ];

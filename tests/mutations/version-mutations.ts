@@ -1,7 +1,7 @@
 import { type Mutation, simulate, tests } from './mutation.ts';
 
 const version = 'packages/replica/src/version';
-const table = 'packages/kv/src/cluster-version.ts';
+const table = 'packages/kv/src/commands/cluster-version.ts';
 const versionTests = tests(`${version}/cluster-version.test.ts`);
 const short = ['--duration', '4000', '--operations', '80', '--watchers', '0', '--lessors', '0'];
 const fromVersion1 = simulate(100, '--versions', '1', '--mode', 'pipelined', ...short);
@@ -111,7 +111,7 @@ export const versionMutations: readonly Mutation[] = [
     fault: 'a member forgets the raise when it starts again or installs a snapshot',
     edits: [
       {
-        file: 'packages/kv/src/version-table.ts',
+        file: 'packages/kv/src/cluster/version-table.ts',
         find: '    this.#formatVersion = decodeState(facts).formatVersion;\n',
         replace: '',
       },

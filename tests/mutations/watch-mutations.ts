@@ -46,20 +46,17 @@ export const watchMutations: readonly Mutation[] = [
     fault: 'a deletion at the very revision that is compacted is forgotten (as in etcd 18089 and 19179)',
     edits: [
       {
-        file: 'packages/kv/src/key-history.ts',
+        file: 'packages/kv/src/index/key-history.ts',
         find: 'return this.version !== 0 || modRevision >= compactedRevision;',
         replace: 'return this.version !== 0 || modRevision > compactedRevision;',
       },
       {
-        file: 'packages/kv/src/key-history.ts',
+        file: 'packages/kv/src/index/key-history.ts',
         find: 'return modRevision >= compactedRevision || (nextRevision',
         replace: 'return modRevision > compactedRevision || (nextRevision',
       },
     ],
-    detectors: [
-      simulate(60, '--scenario', 'watched-tombstone'),
-      tests(watchTests, 'packages/kv/src/*.test.ts'),
-    ],
+    detectors: [simulate(60, '--scenario', 'watched-tombstone'), tests('packages/kv/src/**/*.test.ts')],
   },
   {
     name: 'watch-revision-split',

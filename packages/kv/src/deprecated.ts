@@ -6,10 +6,10 @@ export {
 export {
   /** @deprecated `validateCommand` checks the time to live. */
   leaseTtlMaxSeconds,
-} from './lease-table.ts';
+} from './leases/lease-table.ts';
 export {
   /** @deprecated Use `summarizeSnapshot` or `restoredContent`. */
   SnapshotDecoder,
   /** @deprecated Use `summarizeSnapshot` or `restoredContent`. */
   type SnapshotPart,
-} from './snapshot-decoder.ts';
+} from './snapshot/snapshot-decoder.ts';

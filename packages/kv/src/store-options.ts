@@ -1,4 +1,4 @@
-import { type CheckpointOptions, defaultCheckpointOptions } from './checkpoint/index-checkpointer.ts';
+import { type CheckpointOptions, defaultCheckpointOptions } from './index-checkpoint/index-checkpointer.ts';
 import type { WatchOptions } from './watch/watch-hub.ts';
 
 export type StoreOptions = {

@@ -12,19 +12,24 @@ import type {
   VersionsRequest,
   VersionsResponse,
 } from '@quorate/protocol';
-import { AnswerMemory } from './answer-memory.ts';
+import { AnswerMemory } from './reads/answer-memory.ts';
 import type { AuthTable } from './auth/auth-table.ts';
 import { checkAuthor, checkReader } from './auth/command-rights.ts';
-import { listDeleted, listFolders, listVersions } from './browse.ts';
-import type { CommandBody } from './command.ts';
-import { executeRange, type RangePart, readPart } from './range.ts';
-import { Reader, type ReadLimits } from './reader.ts';
+import { listDeleted, listFolders, listVersions } from './reads/browse.ts';
+import type { CommandBody } from './commands/command.ts';
+import { executeRange, type RangePart, readPart } from './reads/range.ts';
+import { Reader, type ReadLimits } from './reads/reader.ts';
 import type { SlicedRead } from './sliced-read.ts';
-import { readTransaction } from './transaction.ts';
-import { isReadOnlyTransaction, limitOperations, validateRange, validateTransaction } from './validation.ts';
+import { readTransaction } from './apply/transaction.ts';
+import {
+  isReadOnlyTransaction,
+  limitOperations,
+  validateRange,
+  validateTransaction,
+} from './apply/validation.ts';
 import { StoreError } from './store-error.ts';
-import type { VersionedMap } from './versioned-map.ts';
-import { readsToWeigh, weigh } from './write-weight.ts';
+import type { VersionedMap } from './mvcc/versioned-map.ts';
+import { readsToWeigh, weigh } from './apply/write-weight.ts';
 
 const noBytes = new Uint8Array(0);
 

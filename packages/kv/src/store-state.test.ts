@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clusterVersionMax } from './cluster-version.ts';
+import { clusterVersionMax } from './commands/cluster-version.ts';
 import { EngineError } from './engine/engine-error.ts';
 import { decodeState, encodeState, initialState, type StoreState } from './store-state.ts';
 

@@ -1,4 +1,4 @@
-import { clusterVersionMax } from './cluster-version.ts';
+import { clusterVersionMax } from './commands/cluster-version.ts';
 import type { Fact } from './engine/engine.ts';
 import { EngineError } from './engine/engine-error.ts';
 

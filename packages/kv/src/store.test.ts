@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { PublishMember, RangeRequest } from '@quorate/protocol';
-import { type CommandBody, encodeCommand } from './command.ts';
+import { type CommandBody, encodeCommand } from './commands/command.ts';
 import type {
   Engine,
   EngineBatch,
@@ -14,7 +14,7 @@ import { EngineError } from './engine/engine-error.ts';
 import { MemoryEngine } from './engine/memory-engine.ts';
 import { SqliteEngine } from './engine/sqlite-engine.ts';
 import { Store } from './store.ts';
-import type { StoreEntry } from './store-entry.ts';
+import type { StoreEntry } from './commands/store-entry.ts';
 import { withDirectory } from './testing/engine-contract.ts';
 import { bytes, putRequest, StoreDriver } from './testing/store-driver.ts';
 

@@ -1,38 +1,42 @@
 import assert from 'node:assert/strict';
 import type * as wire from '@quorate/protocol';
-import { AlarmTable } from './alarm-table.ts';
+import { AlarmTable } from './cluster/alarm-table.ts';
 import { AuthTable, type StoreAuth } from './auth/auth-table.ts';
 import { checkAuthor } from './auth/command-rights.ts';
-import { type CommandBody, decodeCommand } from './command.ts';
-import type { AnswerReceiver } from './command-answer.ts';
-import type { Checkpoint } from './checkpoint/checkpoint-fact.ts';
-import { IndexCheckpointer } from './checkpoint/index-checkpointer.ts';
-import { Compactor, removalsAfter } from './compactor.ts';
-import { stateDigest } from './digest.ts';
+import { type CommandBody, decodeCommand } from './commands/command.ts';
+import type { AnswerReceiver } from './apply/command-answer.ts';
+import type { Checkpoint } from './index-checkpoint/checkpoint-metadata.ts';
+import { IndexCheckpointer } from './index-checkpoint/index-checkpointer.ts';
+import { Compactor, removalsAfter } from './compaction/compactor.ts';
+import { stateDigest } from './checksums/digest.ts';
 import type { Engine } from './engine/engine.ts';
 import { EngineError } from './engine/engine-error.ts';
-import { Executor } from './executor.ts';
-import { HistoryMeter } from './history-meter.ts';
-import { type MemberAttributes, MemberAttributesTable } from './member-attributes.ts';
-import { KeyIndex } from './key-index.ts';
-import { type Lease, LeaseTable } from './lease-table.ts';
-import { Reader } from './reader.ts';
-import { type DigestRange, RecordDigest } from './record-digest.ts';
-import { restoreIndex } from './restore-index.ts';
-import type { OperationCounts } from './operation-counts.ts';
+import { Executor } from './apply/executor.ts';
+import { HistoryMeter } from './compaction/history-meter.ts';
+import { type MemberAttributes, MemberAttributesTable } from './cluster/member-attributes.ts';
+import { KeyIndex } from './index/key-index.ts';
+import { type Lease, LeaseTable } from './leases/lease-table.ts';
+import { Reader } from './reads/reader.ts';
+import { type DigestRange, RecordDigest } from './checksums/record-digest.ts';
+import { restoreIndex } from './index-checkpoint/restore-index.ts';
+import type { OperationCounts } from './mvcc/operation-counts.ts';
 import { SessionTable } from './sessions/session-table.ts';
-import { discardPartlyInstalled, type EngineContent, installContent } from './snapshot-installation.ts';
+import {
+  discardPartlyInstalled,
+  type EngineContent,
+  installContent,
+} from './snapshot/snapshot-installation.ts';
 import { readAtOnce } from './sliced-read.ts';
 import { StoreError } from './store-error.ts';
 import { StoreReads } from './store-reads.ts';
 import type { StoreSizes } from './store-sizes.ts';
-import { StoreSnapshot } from './store-snapshot.ts';
-import type { ApplyResult, StoreEntry } from './store-entry.ts';
+import { StoreSnapshot } from './snapshot/store-snapshot.ts';
+import type { ApplyResult, StoreEntry } from './commands/store-entry.ts';
 import { defaultStoreOptions, type StoreOptions } from './store-options.ts';
 import { decodeState, encodeState, initialState } from './store-state.ts';
-import { limitOperations } from './validation.ts';
-import { VersionTable } from './version-table.ts';
-import { VersionedMap } from './versioned-map.ts';
+import { limitOperations } from './apply/validation.ts';
+import { VersionTable } from './cluster/version-table.ts';
+import { VersionedMap } from './mvcc/versioned-map.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 import type { WatchStream } from './watch/watch-stream.ts';
 

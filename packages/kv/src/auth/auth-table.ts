@@ -1,10 +1,10 @@
 import { auth, AuthSettings, type Author, RoleState, UserState } from '@quorate/protocol';
-import { ChangedFacts } from '../changed-facts.ts';
+import { ChangedFacts } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
 import { EngineError } from '../engine/engine-error.ts';
 import { toKeyRange } from '../key-range.ts';
 import { StoreError } from '../store-error.ts';
-import { thisMember } from '../this-member.ts';
+import { thisMember } from '../commands/this-member.ts';
 import { RangeSet } from './range-set.ts';
 import { allRights, GrantedRights, type Rights } from './rights.ts';
 import { type Permissions, rootName, type User } from './user.ts';

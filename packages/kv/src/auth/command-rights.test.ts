@@ -9,9 +9,9 @@ import {
   type RequestOp,
   TxnRequest,
 } from '@quorate/protocol';
-import type { CommandBody } from '../command.ts';
+import type { CommandBody } from '../commands/command.ts';
 import { assertRefused } from '../testing/assert-refused.ts';
-import { thisMember } from '../this-member.ts';
+import { thisMember } from '../commands/this-member.ts';
 import { bytes, deleteRequest, putRequest, rangeRequest, StoreDriver } from '../testing/store-driver.ts';
 
 const { READ, READWRITE, WRITE } = auth.Permission_Type;

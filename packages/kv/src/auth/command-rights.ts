@@ -7,9 +7,9 @@ import {
   type RequestOp,
   type TxnRequest,
 } from '@quorate/protocol';
-import type { CommandBody } from '../command.ts';
+import type { CommandBody } from '../commands/command.ts';
 import { toKeyRange } from '../key-range.ts';
-import type { LeaseTable } from '../lease-table.ts';
+import type { LeaseTable } from '../leases/lease-table.ts';
 import type { AuthTable } from './auth-table.ts';
 import { StoreError } from '../store-error.ts';
 import type { Rights } from './rights.ts';

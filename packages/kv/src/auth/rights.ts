@@ -1,5 +1,5 @@
 import type { KeyRange } from '../key-range.ts';
-import { type Lease, recentKeysOf } from '../lease-table.ts';
+import { type Lease, recentKeysOf } from '../leases/lease-table.ts';
 import type { RangeSet } from './range-set.ts';
 
 /** What one user may do. */

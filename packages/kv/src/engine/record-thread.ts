@@ -48,7 +48,7 @@ export class RecordThread {
   static start(file: string, state: RecordsOfState): RecordThread {
     const allowance = new Int32Array(new SharedArrayBuffer(4)).fill(waitingMax);
     const task: RecordTask = { file, state, allowance };
-    return new RecordThread(startThread('record-worker', task), allowance);
+    return new RecordThread(startThread('snapshot/record-worker', task), allowance);
   }
 
   private constructor(worker: Worker, allowance: Int32Array<SharedArrayBuffer>) {

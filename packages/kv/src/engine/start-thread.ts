@@ -2,7 +2,7 @@ import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 
 /** The scripts of threads in this package. */
-type Script = 'engine/sqlite-checkpoint-worker' | 'record-worker';
+type Script = 'engine/sqlite-checkpoint-worker' | 'snapshot/record-worker';
 
 /** Starts a thread. The package `quorate` contains the scripts instead: see release/inlined-files.ts. */
 export function startThread(script: Script, workerData: unknown): Worker {

@@ -1,5 +1,5 @@
 import type { KeptAnswer } from '@quorate/protocol';
-import type { CommandOutcome, CommandResponse } from '../command.ts';
+import type { CommandOutcome, CommandResponse } from '../commands/command.ts';
 import { responseHeader } from '../response-header.ts';
 import { isStoreErrorCode, StoreError } from '../store-error.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type SessionStamp, TxnRequest } from '@quorate/protocol';
-import type { CommandBody } from '../command.ts';
+import type { CommandBody } from '../commands/command.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { SqliteEngine } from '../engine/sqlite-engine.ts';
 import { readAtOnce } from '../sliced-read.ts';

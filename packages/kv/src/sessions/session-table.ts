@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type PutManyRequest, type SessionStamp, SessionState } from '@quorate/protocol';
-import type { CommandOutcome } from '../command.ts';
+import type { CommandOutcome } from '../commands/command.ts';
 import type { Fact } from '../engine/engine.ts';
 import { EngineError } from '../engine/engine-error.ts';
 import { firstOf, type SlicedRead } from '../sliced-read.ts';

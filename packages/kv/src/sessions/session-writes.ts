@@ -1,6 +1,6 @@
 import type { BatchedWrite, SessionStamp } from '@quorate/protocol';
-import { batchedWritesOf } from '../batched-writes.ts';
-import type { DecodedCommand } from '../command.ts';
+import { batchedWritesOf } from '../commands/batched-writes.ts';
+import type { DecodedCommand } from '../commands/command.ts';
 
 /** The places of a command's writes in the sessions of clients. Once it is applied, their repetitions have no effect. */
 export function sessionWritesOf({ body, session }: DecodedCommand): readonly SessionStamp[] {

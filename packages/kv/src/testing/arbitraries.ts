@@ -9,7 +9,7 @@ import {
   type TxnRequest,
 } from '@quorate/protocol';
 import fc from 'fast-check';
-import type { CommandBody } from '../command.ts';
+import type { CommandBody } from '../commands/command.ts';
 import { bytes } from './store-driver.ts';
 
 /**

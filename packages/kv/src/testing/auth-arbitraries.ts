@@ -6,7 +6,7 @@ import {
   type Author,
 } from '@quorate/protocol';
 import fc from 'fast-check';
-import type { CommandBody } from '../command.ts';
+import type { CommandBody } from '../commands/command.ts';
 import { type HistoryCommand, key, rangeEnd, sessionCommand } from './arbitraries.ts';
 
 type Change = NonNullable<AuthChange['change']>;

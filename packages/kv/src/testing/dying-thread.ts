@@ -1,6 +1,6 @@
 import type { EngineView, PositionedRecord } from '../engine/engine.ts';
 import type { EncodedRecords } from '../engine/record-thread.ts';
-import { recordChunks } from '../snapshot-encoder.ts';
+import { recordChunks } from '../snapshot/snapshot-encoder.ts';
 
 /** Simulates a `RecordThread` in this thread. It dies if it is to send more than `chunksMax` chunks. */
 export class DyingThread {

@@ -1,4 +1,4 @@
-import type { StoreSnapshot } from '../store-snapshot.ts';
+import type { StoreSnapshot } from '../snapshot/store-snapshot.ts';
 
 /** Returns chunks as a file reader does, which reuses its buffer. */
 export async function* asSource(chunks: Iterable<Uint8Array>): AsyncIterable<Uint8Array> {

@@ -16,7 +16,7 @@ import {
   TxnRequest,
   type TxnResponse,
 } from '@quorate/protocol';
-import { type CommandBody, type CommandResponse, encodeCommand } from '../command.ts';
+import { type CommandBody, type CommandResponse, encodeCommand } from '../commands/command.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { Store } from '../store.ts';
 import type { StoreOptions } from '../store-options.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Key } from '../key-range.ts';
-import { decodeHeader } from '../record.ts';
-import type { VersionedMap } from '../versioned-map.ts';
+import { decodeHeader } from '../mvcc/record.ts';
+import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import { Change } from './change.ts';
 
 /** The store's records as a log of changes, which is complete from the compacted revision on. */

@@ -1,6 +1,6 @@
 import { type Event, Event_EventType as EventType, type KeyValue } from '@quorate/protocol';
 import { type Key, toBytes } from '../key-range.ts';
-import type { RecordHeader } from '../record.ts';
+import type { RecordHeader } from '../mvcc/record.ts';
 
 /** Finds the state of a key before the change at a revision; null if there is none or if it is compacted. */
 export type FindPrevious = (key: Key, revision: number) => KeyValue | null;

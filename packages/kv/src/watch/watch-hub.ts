@@ -2,7 +2,7 @@ import type { Author, Event } from '@quorate/protocol';
 import type { AuthTable } from '../auth/auth-table.ts';
 import type { Rights } from '../auth/rights.ts';
 import { StoreError } from '../store-error.ts';
-import type { VersionedMap } from '../versioned-map.ts';
+import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import type { SingleEvent } from './change.ts';
 import { ChangeLog } from './change-log.ts';
 import { Cohorts, type SliceLimits, tell } from './cohorts.ts';

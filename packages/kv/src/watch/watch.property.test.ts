@@ -8,7 +8,7 @@ import {
   WatchCreateRequest_FilterType as FilterType,
 } from '@quorate/protocol';
 import fc from 'fast-check';
-import type { CommandBody } from '../command.ts';
+import type { CommandBody } from '../commands/command.ts';
 import type { KeyRange } from '../key-range.ts';
 import { StoreError } from '../store-error.ts';
 import { commandBody } from '../testing/arbitraries.ts';

@@ -6,8 +6,8 @@ import {
   type RequestOp,
   type TxnRequest,
 } from '@quorate/protocol';
-import { thisMember } from '../../this-member.ts';
-import type { CommandBody } from '../../command.ts';
+import { thisMember } from '../../commands/this-member.ts';
+import type { CommandBody } from '../../commands/command.ts';
 import { StoreError, type StoreErrorCode } from '../../store-error.ts';
 import { text } from './store-protocol.ts';
 

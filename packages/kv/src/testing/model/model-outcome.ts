@@ -1,4 +1,4 @@
-import type { CommandOutcome, CommandResponse } from '../../command.ts';
+import type { CommandOutcome, CommandResponse } from '../../commands/command.ts';
 import type { StoreErrorCode } from '../../store-error.ts';
 import type { StoreResult } from './store-operation.ts';
 import { type StoreResponse, toStoreResult } from './store-protocol.ts';

@@ -11,8 +11,8 @@ import {
   type RequestOp,
   TxnRequest,
 } from '@quorate/protocol';
-import { thisMember } from '../../this-member.ts';
-import type { CommandBody } from '../../command.ts';
+import { thisMember } from '../../commands/this-member.ts';
+import type { CommandBody } from '../../commands/command.ts';
 import { StoreError, type StoreErrorCode } from '../../store-error.ts';
 import { ModelAuth } from './model-auth.ts';
 import type { ModelOutcome, ModelReply } from './model-outcome.ts';

@@ -1,0 +1,242 @@
+import assert from 'node:assert/strict';
+import {
+  AlarmType,
+  type Author,
+  type BatchedWrite,
+  type PutManyRequest,
+  type SessionStamp,
+} from '@quorate/protocol';
+import type { AlarmTable } from '../cluster/alarm-table.ts';
+import { executeAuthChange } from '../auth/auth-change.ts';
+import type { AuthTable } from '../auth/auth-table.ts';
+import { checkAuthor } from '../auth/command-rights.ts';
+import { batchedWritesOf } from '../commands/batched-writes.ts';
+import type {
+  CommandBody,
+  CommandOutcome,
+  CommandResponse,
+  DecodedCommand,
+  PutOutcome,
+} from '../commands/command.ts';
+import { CommandAnswer } from './command-answer.ts';
+import { executeCheckpoint, executeGrant, executePutWithTtl, executeRevoke } from './lease-commands.ts';
+import type { MemberAttributesTable } from '../cluster/member-attributes.ts';
+import type { Reader } from '../reads/reader.ts';
+import { responseHeader } from '../response-header.ts';
+import { keptAnswerMaxBytes, type SessionTable } from '../sessions/session-table.ts';
+import { StoreError } from '../store-error.ts';
+import { executeTransaction } from './transaction.ts';
+import { takesSpace, validateCommand } from './validation.ts';
+import type { VersionTable } from '../cluster/version-table.ts';
+import type { VersionedMap } from '../mvcc/versioned-map.ts';
+import type { WatchHub } from '../watch/watch-hub.ts';
+import { checkPut, executeDeleteRange, executePut } from './write.ts';
+
+/** The content of the state machine, and its watchers. */
+export type StoreTables = {
+  readonly map: VersionedMap;
+  readonly members: MemberAttributesTable;
+  readonly alarms: AlarmTable;
+  readonly sessions: SessionTable;
+  readonly auth: AuthTable;
+  readonly versions: VersionTable;
+  readonly watches: WatchHub;
+};
+
+/** The log entry of a command, and who waits for its answer on this member. */
+export type Execution = {
+  readonly term: number;
+  readonly reader: Reader;
+  readonly isAwaited: boolean;
+  /** Whether the client already knows that the write is durable. Default false. */
+  readonly isAcknowledged?: boolean;
+};
+
+/** Executes the commands of the log. A command that is refused changes nothing but its session. */
+export class Executor {
+  readonly #tables: StoreTables;
+
+  constructor(tables: StoreTables) {
+    this.#tables = tables;
+  }
+
+  /**
+   * Throws a StoreError if a command can be refused before it is executed. A write that its client already knows to be
+   * durable is not refused for want of space.
+   */
+  validate(body: CommandBody, isAcknowledged = false): void {
+    validateCommand(body);
+    if (isAcknowledged) return;
+    if (this.#tables.alarms.isRaised(AlarmType.NOSPACE) && takesSpace(body)) throw new StoreError('no-space');
+  }
+
+  execute(command: DecodedCommand, execution: Execution): CommandOutcome {
+    const { body, session, author } = command;
+    this.#tables.versions.note(command);
+    if (body.$case === 'putMany') {
+      const outcomes = this.#refusesNone(body, author)
+        ? this.#putAll(body.putMany)
+        : batchedWritesOf(body.putMany, author ?? undefined).map((put) =>
+            toPutOutcome(this.#executeWrite(put, execution)),
+          );
+      return { ok: true, response: { $case: 'putMany', outcomes } };
+    }
+    if (body.$case !== 'writeBatch') return this.#executeOnce(body, session, author, execution);
+    const { writes, isAcknowledged } = body.writeBatch;
+    const one = { ...execution, isAcknowledged };
+    const outcomes = writes.map((write) => this.#executeWrite(write, one));
+    return { ok: true, response: { $case: 'writeBatch', outcomes } };
+  }
+
+  /** Whether all puts are new and will be executed, as is usual. Then they need not be checked one by one. */
+  #refusesNone(body: CommandBody & { readonly $case: 'putMany' }, author: Author | null): boolean {
+    const { sessions, auth, map } = this.#tables;
+    if (!sessions.admitsAll(body.putMany)) return false;
+    try {
+      checkAuthor(auth, map.leases, body, author);
+      this.validate(body);
+      return true;
+    } catch (error) {
+      if (error instanceof StoreError) return false;
+      throw error;
+    }
+  }
+
+  /** Returns the revisions. */
+  #putAll(request: PutManyRequest): number[] {
+    const { map, watches, sessions } = this.#tables;
+    const { keys, values } = request;
+    const revisions: number[] = [];
+    for (let place = 0; place < keys.length; place++) {
+      const position = map.nextPosition;
+      map.put(keys[place] as Uint8Array, values[place] as Uint8Array, 0n);
+      map.endStep();
+      watches.changed(position, position + 1);
+      revisions.push(map.revision);
+    }
+    map.operations.puts += keys.length;
+    sessions.keepAll(request, revisions);
+    return revisions;
+  }
+
+  #executeWrite({ operation, session, author }: BatchedWrite, execution: Execution): CommandOutcome {
+    if (operation === undefined) return { ok: false, error: new StoreError('key-not-found') };
+    return this.#executeOnce(operation, session ?? null, author ?? null, execution);
+  }
+
+  /** Executes a command, or returns its first answer if the client has sent it before. */
+  #executeOnce(
+    body: CommandBody,
+    stamp: SessionStamp | null,
+    author: Author | null,
+    execution: Execution,
+  ): CommandOutcome {
+    const { reader, isAwaited, isAcknowledged = false } = execution;
+    const { sessions, auth, map } = this.#tables;
+    try {
+      const first = stamp === null ? null : sessions.recall(stamp, isAcknowledged);
+      if (first !== null) return first;
+    } catch (error) {
+      return refusal(error);
+    }
+    try {
+      checkAuthor(auth, map.leases, body, author);
+    } catch (error) {
+      const refused = refusal(error);
+      // After another login the client may repeat the write. Any other refusal is final, as the client was told.
+      const isFinal = !refused.ok && refused.error.code !== 'auth-revision-old';
+      if (stamp !== null && isFinal) sessions.keep(stamp, refused, 0);
+      return refused;
+    }
+    if (stamp === null) return this.#attempt(body, execution, new CommandAnswer(reader, isAwaited, 0));
+    const answer = new CommandAnswer(reader, isAwaited, keptAnswerMaxBytes);
+    const outcome = this.#attempt(body, execution, answer);
+    sessions.keep(stamp, answer.isKept ? outcome : null, answer.keptBytes);
+    return outcome;
+  }
+
+  #attempt(body: CommandBody, { term, isAcknowledged }: Execution, answer: CommandAnswer): CommandOutcome {
+    const { map, watches } = this.#tables;
+    const firstRecord = map.nextPosition;
+    try {
+      this.validate(body, isAcknowledged);
+      const response = this.#run(body, term, answer);
+      map.endStep();
+      watches.changed(firstRecord, map.nextPosition);
+      return answer.isLost
+        ? { ok: false, error: new StoreError('answer-lost'), response }
+        : { ok: true, response };
+    } catch (error) {
+      const refused = refusal(error);
+      assert(!map.isChanging, 'a refused command has changed nothing');
+      return refused;
+    }
+  }
+
+  #run(body: CommandBody, term: number, answer: CommandAnswer): CommandResponse {
+    const { map, members, alarms, sessions, auth, versions } = this.#tables;
+    switch (body.$case) {
+      case 'put':
+        checkPut(map, body.put);
+        return { $case: 'put', put: executePut(map, body.put, answer) };
+      case 'deleteRange':
+        return { $case: 'deleteRange', deleteRange: executeDeleteRange(map, body.deleteRange, answer) };
+      case 'txn':
+        return { $case: 'txn', txn: executeTransaction(map, body.txn, answer) };
+      case 'compaction':
+        map.compact(body.compaction.revision);
+        return { $case: 'compaction', compaction: { header: responseHeader(map.revision) } };
+      case 'publishMember':
+        members.publish(body.publishMember);
+        return { $case: 'publishMember' };
+      case 'leaseGrant':
+        return { $case: 'leaseGrant', leaseGrant: executeGrant(map, body.leaseGrant) };
+      case 'leaseRevoke':
+        return { $case: 'leaseRevoke', leaseRevoke: executeRevoke(map, body.leaseRevoke, term) };
+      case 'leaseCheckpoint':
+        executeCheckpoint(map, body.leaseCheckpoint, term);
+        return { $case: 'leaseCheckpoint' };
+      case 'putWithTtl': {
+        const { put, ttl } = body.putWithTtl;
+        const putWithTtl = executePutWithTtl(map, body.putWithTtl, answer);
+        return { $case: 'putWithTtl', putWithTtl, lease: put?.lease ?? 0n, ttl };
+      }
+      case 'openSession':
+        sessions.open(body.openSession.id, body.openSession.idleMs);
+        return { $case: 'openSession' };
+      case 'closeSession':
+        sessions.close(body.closeSession.id);
+        return { $case: 'closeSession' };
+      case 'advanceSessionClock':
+        // What a leader has measured counts only in the log of its own term.
+        if (body.advanceSessionClock.term === term) sessions.advanceClock(body.advanceSessionClock.toMs);
+        return { $case: 'advanceSessionClock' };
+      case 'authChange':
+        if (body.authChange.change !== undefined) executeAuthChange(auth, body.authChange.change);
+        return { $case: 'authChange' };
+      case 'raiseVersion':
+        versions.raise(body.raiseVersion.version);
+        return { $case: 'raiseVersion' };
+      case 'writeBatch':
+      case 'putMany':
+        throw new RangeError('a batch contains no other batch');
+      case 'alarm': {
+        const raised = [...alarms.execute(body.alarm)];
+        return { $case: 'alarm', alarm: { header: responseHeader(map.revision), alarms: raised } };
+      }
+    }
+  }
+}
+
+/** A repetition gets the first answer to its number, which was no put if the client has used the number twice. */
+function toPutOutcome(outcome: CommandOutcome): PutOutcome {
+  if (!outcome.ok) return outcome.error;
+  const { response } = outcome;
+  return response.$case === 'put' ? (response.put.header?.revision ?? 0) : new StoreError('session-shared');
+}
+
+/** The outcome of a refused command. Throws any other error again. */
+function refusal(error: unknown): CommandOutcome {
+  if (!(error instanceof StoreError)) throw error;
+  return { ok: false, error };
+}

@@ -1,0 +1,68 @@
+import type {
+  CheckpointLeases,
+  LeaseGrantRequest,
+  LeaseGrantResponse,
+  LeaseRevokeResponse,
+  PutResponse,
+  PutWithTtl,
+  RevokeLease,
+} from '@quorate/protocol';
+import type { CommandAnswer } from './command-answer.ts';
+import { responseHeader } from '../response-header.ts';
+import { StoreError } from '../store-error.ts';
+import type { VersionedMap } from '../mvcc/versioned-map.ts';
+import { checkPutTo, executePut } from './write.ts';
+
+/** Throws `lease-exists`. */
+export function executeGrant(map: VersionedMap, { ID, TTL }: LeaseGrantRequest): LeaseGrantResponse {
+  map.leases.grant(ID, TTL);
+  return { header: responseHeader(map.revision), ID, TTL, error: '' };
+}
+
+/**
+ * Ends a lease and deletes its keys, in order and in one revision. Throws `lease-not-found`.
+ *
+ * A leader's decision that a lease has expired counts only in the log of the leader's own term. Otherwise a deposed
+ * leader's decision, which is proposed again to the new leader, could end a lease that was renewed since.
+ */
+export function executeRevoke(
+  map: VersionedMap,
+  { id, expiredInTerm }: RevokeLease,
+  term: number,
+): LeaseRevokeResponse {
+  if (expiredInTerm === 0 || expiredInTerm === term) {
+    const lease = map.leases.get(id);
+    if (lease === undefined) {
+      throw new StoreError('lease-not-found');
+    }
+    map.deleteKeys([...lease.keys].sort());
+    map.leases.remove(id);
+  }
+  return { header: responseHeader(map.revision) };
+}
+
+/**
+ * Stores the remaining times of leases. They count only in the log of the leader's own term, because the leases may
+ * have been renewed since a deposed leader measured them.
+ */
+export function executeCheckpoint(map: VersionedMap, checkpoint: CheckpointLeases, term: number): void {
+  if (checkpoint.term === term) {
+    for (const { id, remainingMs } of checkpoint.leases) {
+      map.leases.checkpoint(id, remainingMs);
+    }
+  }
+}
+
+/** Throws `lease-exists` or `key-not-found`, and changes nothing then. */
+export function executePutWithTtl(
+  map: VersionedMap,
+  { put, ttl }: Required<PutWithTtl>,
+  answer: CommandAnswer,
+): PutResponse {
+  if (put === undefined) {
+    throw new StoreError('key-not-provided');
+  }
+  checkPutTo(map, put);
+  map.leases.grant(put.lease, ttl);
+  return executePut(map, put, answer);
+}

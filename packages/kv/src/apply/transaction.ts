@@ -1,0 +1,140 @@
+import assert from 'node:assert/strict';
+import { RangeResponse, type ResponseOp, type TxnRequest, type TxnResponse } from '@quorate/protocol';
+import type { CommandAnswer } from './command-answer.ts';
+import { holds } from '../reads/comparison.ts';
+import { executeRange } from '../reads/range.ts';
+import type { Reader } from '../reads/reader.ts';
+import { responseHeader } from '../response-header.ts';
+import { readAtOnce, type SlicedRead } from '../sliced-read.ts';
+import { StoreError } from '../store-error.ts';
+import type { VersionedMap } from '../mvcc/versioned-map.ts';
+import { checkPut, executeDeleteRange, executePut } from './write.ts';
+
+/**
+ * Executes a valid transaction atomically. It evaluates all comparisons and checks all operations before it executes
+ * the first one, so a transaction that throws a StoreError has changed nothing.
+ */
+export function executeTransaction(
+  map: VersionedMap,
+  request: TxnRequest,
+  answer: CommandAnswer,
+): TxnResponse {
+  const plan = readAtOnce(decide(answer.reader, request));
+  check(map, plan);
+  const response = execute(map, plan, answer);
+  count(map, plan);
+  return { ...response, header: responseHeader(map.revision) };
+}
+
+/** Executes a read-only transaction. Throws a StoreError. */
+export function* readTransaction(reader: Reader, request: TxnRequest): SlicedRead<TxnResponse> {
+  const plan = yield* decide(reader, request);
+  count(reader.map, plan);
+  const response = yield* read(reader, plan);
+  return { ...response, header: responseHeader(reader.revision) };
+}
+
+/** As in etcd, a transaction with a single operation counts as that operation. */
+function count(map: VersionedMap, plan: Plan): void {
+  if (plan.steps.length > 1) map.operations.transactions += 1;
+}
+
+/** One operation that will be executed. */
+type Step =
+  | Exclude<NonNullable<TxnRequest['success'][number]['request']>, { $case: 'requestTxn' }>
+  | { readonly $case: 'plan'; readonly plan: Plan };
+
+/** A transaction after its comparisons, and those of nested transactions, were evaluated. */
+type Plan = { readonly succeeded: boolean; readonly steps: readonly Step[] };
+
+/** All comparisons see the state before the transaction, even in nested transactions that follow a put. */
+function* decide(reader: Reader, request: TxnRequest): SlicedRead<Plan> {
+  let succeeded = true;
+  for (const compare of request.compare) {
+    yield* reader.pause();
+    succeeded = yield* holds(reader, compare);
+    if (!succeeded) break;
+  }
+  const steps: Step[] = [];
+  for (const { request: operation } of succeeded ? request.success : request.failure) {
+    if (operation === undefined) throw new StoreError('key-not-found');
+    steps.push(
+      operation.$case === 'requestTxn'
+        ? { $case: 'plan', plan: yield* decide(reader, operation.requestTxn) }
+        : operation,
+    );
+  }
+  return { succeeded, steps };
+}
+
+function check(map: VersionedMap, plan: Plan): void {
+  for (const step of plan.steps) {
+    switch (step.$case) {
+      case 'requestRange':
+        map.resolveRevision(step.requestRange.revision);
+        break;
+      case 'requestPut':
+        checkPut(map, step.requestPut);
+        break;
+      case 'requestDeleteRange':
+        break;
+      case 'plan':
+        check(map, step.plan);
+        break;
+    }
+  }
+}
+
+/** Executes the operations. Each one sees the changes of the earlier ones. */
+function execute(map: VersionedMap, plan: Plan, answer: CommandAnswer): TxnResponse {
+  /** The answer to all puts that return no previous version. They have the same revision. */
+  let plainPut: ResponseOp | null = null;
+  const responses = plan.steps.map((step): ResponseOp => {
+    switch (step.$case) {
+      case 'requestRange': {
+        const responseRange = answer.part(RangeResponse.create(), (reader) =>
+          readAtOnce(executeRange(reader, step.requestRange)),
+        );
+        return respond({ $case: 'responseRange', responseRange });
+      }
+      case 'requestPut': {
+        const responsePut = executePut(map, step.requestPut, answer);
+        if (responsePut.prevKv !== undefined) return respond({ $case: 'responsePut', responsePut });
+        plainPut ??= respond({ $case: 'responsePut', responsePut });
+        return plainPut;
+      }
+      case 'requestDeleteRange':
+        return respond({
+          $case: 'responseDeleteRange',
+          responseDeleteRange: executeDeleteRange(map, step.requestDeleteRange, answer),
+        });
+      case 'plan':
+        return respond({ $case: 'responseTxn', responseTxn: execute(map, step.plan, answer) });
+    }
+  });
+  return toResponse(plan, responses);
+}
+
+function* read(reader: Reader, plan: Plan): SlicedRead<TxnResponse> {
+  const responses: ResponseOp[] = [];
+  for (const step of plan.steps) {
+    yield* reader.pause();
+    if (step.$case === 'requestRange') {
+      const responseRange = yield* executeRange(reader, step.requestRange);
+      responses.push(respond({ $case: 'responseRange', responseRange }));
+    } else {
+      assert(step.$case === 'plan', 'a transaction that writes must go through the log');
+      responses.push(respond({ $case: 'responseTxn', responseTxn: yield* read(reader, step.plan) }));
+    }
+  }
+  return toResponse(plan, responses);
+}
+
+/** As in etcd, the header of a nested transaction's answer has no revision. */
+function toResponse({ succeeded }: Plan, responses: ResponseOp[]): TxnResponse {
+  return { header: responseHeader(0), succeeded, responses };
+}
+
+function respond(response: NonNullable<ResponseOp['response']>): ResponseOp {
+  return { response };
+}

@@ -1,0 +1,56 @@
+import type { DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse } from '@quorate/protocol';
+import type { CommandAnswer } from './command-answer.ts';
+import { toKey, toKeyRange } from '../key-range.ts';
+import { responseHeader } from '../response-header.ts';
+import { StoreError } from '../store-error.ts';
+import type { VersionedMap } from '../mvcc/versioned-map.ts';
+
+/** Checks that a valid put can be executed now. Throws `lease-not-found` or `key-not-found`. */
+export function checkPut(map: VersionedMap, request: PutRequest): void {
+  if (request.lease !== 0n && map.leases.get(request.lease) === undefined) {
+    throw new StoreError('lease-not-found');
+  }
+  checkPutTo(map, request);
+}
+
+/** The part of `checkPut` that is about the key. */
+export function checkPutTo(map: VersionedMap, request: PutRequest): void {
+  if ((request.ignoreValue || request.ignoreLease) && map.current(toKey(request.key)) === null) {
+    throw new StoreError('key-not-found');
+  }
+}
+
+/** Executes a put that `checkPut` has passed. */
+export function executePut(map: VersionedMap, request: PutRequest, answer: CommandAnswer): PutResponse {
+  map.operations.puts += 1;
+  if (!request.prevKv && !request.ignoreValue && !request.ignoreLease) {
+    map.put(request.key, request.value, request.lease);
+    return { header: responseHeader(map.revision), prevKv: undefined };
+  }
+  const key = toKey(request.key);
+  const current = map.current(key);
+  const prevKv =
+    request.prevKv && current !== null
+      ? answer.part(undefined, (reader) => reader.answer(key, current, false))
+      : undefined;
+  const kept =
+    (request.ignoreValue || request.ignoreLease) && current !== null ? map.load(key, current) : undefined;
+  const value = request.ignoreValue && kept !== undefined ? kept.value : request.value;
+  const lease = request.ignoreLease && kept !== undefined ? kept.lease : request.lease;
+  map.put(request.key, value, lease);
+  return { header: responseHeader(map.revision), prevKv };
+}
+
+/** Executes a valid deletion. It makes no revision if there is nothing to delete. */
+export function executeDeleteRange(
+  map: VersionedMap,
+  request: DeleteRangeRequest,
+  answer: CommandAnswer,
+): DeleteRangeResponse {
+  map.operations.deletes += 1;
+  const deleted = map.delete(toKeyRange(request.key, request.rangeEnd));
+  const prevKvs = request.prevKv
+    ? answer.part([], (reader) => deleted.map(({ key, version }) => reader.answer(key, version, false)))
+    : [];
+  return { header: responseHeader(map.revision), deleted: deleted.length, prevKvs };
+}

@@ -1,0 +1,106 @@
+import {
+  type AlarmMember,
+  type AlarmRequest,
+  AlarmRequest_AlarmAction as AlarmAction,
+  AlarmResponse,
+  AlarmType,
+} from '@quorate/protocol';
+import type { Fact } from '../engine/engine.ts';
+import { EngineError } from '../engine/engine-error.ts';
+import { StoreError } from '../store-error.ts';
+
+const factName = 'alarms';
+const alarmTypes: ReadonlySet<number> = new Set(Object.values(AlarmType));
+const alarmActions: ReadonlySet<number> = new Set(Object.values(AlarmAction));
+/** The most alarms, which is more than a cluster ever has members. It limits invalid requests. */
+const alarmsMax = 1024;
+
+/** Throws `invalid-alarm` for an unknown action or type. */
+export function validateAlarm({ action, alarm }: AlarmRequest): void {
+  if (!alarmActions.has(action) || !alarmTypes.has(alarm)) throw new StoreError('invalid-alarm');
+}
+
+/**
+ * The raised alarms, each with a type and a member. The engine stores them as one fact. Only commands raise and clear
+ * them, so all members have the same alarms.
+ *
+ * Member 0 means the whole cluster when an alarm is raised, and every member when it is cleared.
+ */
+export class AlarmTable {
+  #alarms: readonly AlarmMember[] = [];
+  #isChanged = false;
+
+  /** All raised alarms, sorted by type and member. */
+  get all(): readonly AlarmMember[] {
+    return this.#alarms;
+  }
+
+  isRaised(type: AlarmType): boolean {
+    return this.#alarms.some(({ alarm }) => alarm === type);
+  }
+
+  /** Restores the alarms from an engine's facts. Throws an EngineError `damaged`. */
+  restore(facts: readonly Fact[]): void {
+    const content = facts.find((fact) => fact.name === factName)?.content;
+    this.#isChanged = false;
+    this.#alarms = [];
+    if (content === undefined) return;
+    try {
+      this.#alarms = AlarmResponse.decode(content).alarms;
+    } catch (cause) {
+      throw new EngineError('damaged', 'the alarms of the store are invalid', { cause });
+    }
+  }
+
+  /** Executes a valid request. Returns the alarms that it reads, raises or clears. */
+  execute({ action, memberID, alarm }: AlarmRequest): readonly AlarmMember[] {
+    switch (action) {
+      case AlarmAction.ACTIVATE:
+        return this.#raise(memberID, alarm);
+      case AlarmAction.DEACTIVATE:
+        return this.#clear(memberID, alarm);
+      case AlarmAction.GET:
+        return this.#alarms.filter((existing) => alarm === AlarmType.NONE || existing.alarm === alarm);
+    }
+  }
+
+  /** Returns the fact if it has changed since the last call. The caller must commit it. */
+  takeFacts(): readonly Fact[] {
+    if (!this.#isChanged) return [];
+    this.#isChanged = false;
+    const content = AlarmResponse.encode({ header: undefined, alarms: [...this.#alarms] }).finish();
+    return [{ name: factName, content }];
+  }
+
+  #raise(memberID: bigint, alarm: AlarmType): readonly AlarmMember[] {
+    if (alarm === AlarmType.NONE) return [];
+    const raised = { memberID, alarm };
+    if (!this.#alarms.some((existing) => isSame(existing, raised))) {
+      if (this.#alarms.length >= alarmsMax) throw new StoreError('invalid-alarm');
+      this.#replace([...this.#alarms, raised].toSorted(byTypeAndMember));
+    }
+    return [raised];
+  }
+
+  #clear(memberID: bigint, alarm: AlarmType): readonly AlarmMember[] {
+    const matches = (existing: AlarmMember): boolean =>
+      existing.alarm === alarm && (memberID === 0n || existing.memberID === memberID);
+    const cleared = this.#alarms.filter(matches);
+    if (cleared.length > 0) this.#replace(this.#alarms.filter((existing) => !matches(existing)));
+    return cleared;
+  }
+
+  #replace(alarms: readonly AlarmMember[]): void {
+    this.#alarms = alarms;
+    this.#isChanged = true;
+  }
+}
+
+function isSame(left: AlarmMember, right: AlarmMember): boolean {
+  return left.alarm === right.alarm && left.memberID === right.memberID;
+}
+
+function byTypeAndMember(left: AlarmMember, right: AlarmMember): number {
+  if (left.alarm !== right.alarm) return left.alarm - right.alarm;
+  return left.memberID < right.memberID ? -1 : 1;
+}

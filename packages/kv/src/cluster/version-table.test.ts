@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { AuthRoleAddRequest } from '@quorate/protocol';
+import { clusterVersionMax } from '../commands/cluster-version.ts';
+import { type CommandBody, decodeCommand, encodeCommand } from '../commands/command.ts';
+import { MemoryEngine } from '../engine/memory-engine.ts';
+import { restoredContent, summarizeSnapshot } from '../snapshot/snapshot-restoration.ts';
+import { Store } from '../store.ts';
+import { StoreDriver } from '../testing/store-driver.ts';
+
+const raise = (version: number): CommandBody => ({ $case: 'raiseVersion', raiseVersion: { version } });
+const openSession: CommandBody = { $case: 'openSession', openSession: { id: 1n, idleMs: 60_000 } };
+const roleAdd = AuthRoleAddRequest.create({ name: 'reader' });
+const addRole: CommandBody = { $case: 'authChange', authChange: { change: { $case: 'roleAdd', roleAdd } } };
+
+function chunksOf(store: Store): Uint8Array[] {
+  const snapshot = store.openSnapshot();
+  const chunks = [...snapshot.chunks()];
+  snapshot.close();
+  return chunks;
+}
+
+async function* streamOf(chunks: Uint8Array[]) {
+  yield* chunks;
+}
+
+function versionsOf({ versions }: Store) {
+  return [versions.clusterVersion, versions.formatVersion];
+}
+
+for (const [what, commands, expected] of [
+  ['keys', [], [1, 1]],
+  ['a session', [openSession], [2, 1]],
+  ['a role', [addRole], [2, 1]],
+  ['a raise', [raise(3)], [3, 3]],
+  ['a raise, and then a lower one', [raise(3), raise(2), openSession], [3, 3]],
+] as const) {
+  test(`a store with ${what} has the same version after a restart, in a snapshot and in a restored backup`, async () => {
+    const engine = new MemoryEngine();
+    const driver = new StoreDriver(Store.open(engine));
+    driver.put('key', 'value');
+    for (const command of commands) driver.apply(command);
+    assert.deepEqual(versionsOf(driver.store), expected);
+
+    const chunks = chunksOf(driver.store);
+    assert.deepEqual([...(chunks[0] ?? [])], [1, expected[1], 0, 0, 0], 'the first chunk has the format');
+    assert.deepEqual(versionsOf(Store.open(engine)), expected);
+
+    const restoration = { appliedIndex: 1, appliedTerm: 1, bumpRevision: 0, markCompacted: false };
+    const restored: Uint8Array[] = [];
+    for await (const chunk of restoredContent(() => streamOf(chunks), restoration)) restored.push(chunk);
+    assert.deepEqual(restored[0], chunks[0]);
+    assert.equal((await summarizeSnapshot(streamOf(restored))).formatVersion, expected[1]);
+    const other = Store.open(new MemoryEngine());
+    await other.install(streamOf(restored), async () => undefined);
+    assert.deepEqual(versionsOf(other), expected);
+  });
+}
+
+test('a raise beyond this release cannot be read, and the error says what to do', () => {
+  const data = encodeCommand({ requestId: undefined, body: raise(clusterVersionMax + 1) });
+  assert.throws(() => decodeCommand(data), /the cluster has version 4, .* up to 3: upgrade this member/);
+});

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { PutRequest } from '@quorate/protocol';
+import { clusterVersionMax, versionOfCommand, versionOfKind } from './cluster-version.ts';
+import { thisMember } from './this-member.ts';
+
+const list = readFileSync(new URL('../../../protocol/command-fields.txt', import.meta.url), 'utf8');
+const listed = Object.fromEntries(
+  [...list.matchAll(/^(\d+) quorate\.command\.v1\.Command (.+)$/gm)].flatMap(([, version, fields = '']) =>
+    fields
+      .split(' ')
+      .map((field) => [field.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()), Number(version)]),
+  ),
+);
+const { requestId, session, author, byMember, ...kinds } = listed;
+
+test('each kind of command has the version that the list of fields gives it', () => {
+  assert.deepEqual(versionOfKind, kinds);
+  assert.ok(Math.max(...Object.values(listed)) <= clusterVersionMax);
+});
+
+test('a session and a user need the versions of their fields', () => {
+  const put = { $case: 'put', put: PutRequest.create({}) } as const;
+  const stamp = { session: 1n, sequence: 1, firstIncomplete: 1, nonce: 0 };
+  assert.equal(versionOfCommand(put, { session: stamp }), session);
+  assert.equal(versionOfCommand(put, { author: { user: 'ada', revision: 1 } }), author);
+  assert.equal(versionOfCommand(put, { session: null, author: null }), requestId);
+  // The one field that version 1 may get: it skips it, and has no users for whom it would matter.
+  assert.deepEqual([byMember, versionOfCommand(put, { author: thisMember })], [2, 1]);
+});

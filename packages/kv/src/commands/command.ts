@@ -1,0 +1,116 @@
+import {
+  type AlarmResponse,
+  type Author,
+  BinaryReader,
+  Command,
+  type CompactionResponse,
+  type DeleteRangeResponse,
+  type LeaseGrantResponse,
+  type LeaseRevokeResponse,
+  type PutResponse,
+  type RequestId,
+  type SessionStamp,
+  type TxnResponse,
+} from '@quorate/protocol';
+import { clusterVersionMax } from './cluster-version.ts';
+import { thisMember } from './this-member.ts';
+import type { StoreError } from '../store-error.ts';
+
+/** The request in a command. */
+export type CommandBody = NonNullable<Command['body']>;
+
+/** The response to a command, with the same case. */
+export type CommandResponse =
+  | { readonly $case: 'put'; readonly put: PutResponse }
+  | { readonly $case: 'deleteRange'; readonly deleteRange: DeleteRangeResponse }
+  | { readonly $case: 'txn'; readonly txn: TxnResponse }
+  | { readonly $case: 'compaction'; readonly compaction: CompactionResponse }
+  | { readonly $case: 'publishMember' }
+  | { readonly $case: 'leaseGrant'; readonly leaseGrant: LeaseGrantResponse }
+  | { readonly $case: 'leaseRevoke'; readonly leaseRevoke: LeaseRevokeResponse }
+  | { readonly $case: 'leaseCheckpoint' }
+  /** `lease` was granted for `ttl` seconds. */
+  | {
+      readonly $case: 'putWithTtl';
+      readonly putWithTtl: PutResponse;
+      readonly lease: bigint;
+      readonly ttl: number;
+    }
+  | { readonly $case: 'openSession' }
+  | { readonly $case: 'closeSession' }
+  | { readonly $case: 'advanceSessionClock' }
+  | { readonly $case: 'authChange' }
+  | { readonly $case: 'raiseVersion' }
+  /** The outcomes of the writes, in their order. */
+  | { readonly $case: 'writeBatch'; readonly outcomes: readonly CommandOutcome[] }
+  | { readonly $case: 'putMany'; readonly outcomes: readonly PutOutcome[] }
+  | { readonly $case: 'alarm'; readonly alarm: AlarmResponse };
+
+/** How a command ended. */
+export type CommandOutcome =
+  | { readonly ok: true; readonly response: CommandResponse }
+  /** If the command was executed, but its answer is too large, there is a response without the large parts. */
+  | { readonly ok: false; readonly error: StoreError; readonly response?: CommandResponse };
+
+/** How a put of `put_many` ended: the revision that it has made, or why it was refused. */
+export type PutOutcome = number | StoreError;
+
+/**
+ * Encodes a command for the log. `session` is its place in a client's session, if it has one. `author` is the user in
+ * whose name it is executed, if users must log in, or `thisMember`.
+ */
+export function encodeCommand(command: {
+  readonly requestId: RequestId | undefined;
+  readonly body: CommandBody;
+  readonly session?: SessionStamp | undefined;
+  readonly author?: Author | undefined;
+}): Uint8Array {
+  const { requestId, body, session, author } = command;
+  return author === thisMember
+    ? Command.encode({ requestId, body, session, author: undefined, byMember: true }).finish()
+    : Command.encode({ requestId, body, session, author, byMember: false }).finish();
+}
+
+const requestIdTag = 10;
+const authChangeTag = 122;
+
+/** Whether an encoded command changes users, roles or permissions. That is told by its first fields. */
+export function isAuthChange(data: Uint8Array): boolean {
+  const reader = new BinaryReader(data);
+  let tag = reader.uint32();
+  if (tag === requestIdTag) {
+    reader.skip(tag);
+    tag = reader.uint32();
+  }
+  return tag === authChangeTag;
+}
+
+/** A command from the log. Its byte fields are views of `data`. */
+export type DecodedCommand = {
+  readonly requestId: RequestId | null;
+  readonly body: CommandBody;
+  readonly session: SessionStamp | null;
+  readonly author: Author | null;
+};
+
+/**
+ * Decodes a command. Throws an Error if this release does not know it. The caller must stop then, because a member that
+ * skipped the entry would differ from the others.
+ */
+export function decodeCommand(data: Uint8Array): DecodedCommand {
+  const { requestId, body, session, author = null, byMember } = Command.decode(data);
+  if (body === undefined) {
+    throw new Error('the log holds a command of a kind that this release does not know');
+  }
+  if (body.$case === 'raiseVersion' && body.raiseVersion.version > clusterVersionMax) {
+    throw new Error(
+      `the cluster has version ${body.raiseVersion.version}, and this release understands up to ${clusterVersionMax}: upgrade this member`,
+    );
+  }
+  return {
+    requestId: requestId ?? null,
+    body,
+    session: session ?? null,
+    author: byMember ? thisMember : author,
+  };
+}

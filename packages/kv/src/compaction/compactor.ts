@@ -1,0 +1,101 @@
+import type { Key } from '../key-range.ts';
+import type { VersionedMap } from '../mvcc/versioned-map.ts';
+
+const removalsPerEntry = 4;
+const removalsPerRecord = 2;
+const removalMaxRecords = 256;
+
+/**
+ * How many records may be removed after a batch was applied: some for each entry, and twice as many as were written, so
+ * that compaction is faster than writes. The limit keeps a single put fast.
+ */
+export function removalsAfter(entries: number, writtenRecords: number): number {
+  return Math.min(entries * removalsPerEntry + writtenRecords * removalsPerRecord, removalMaxRecords);
+}
+
+/**
+ * Removes the records that no readable revision needs after a compaction, a few at a time. Readers do not notice its
+ * progress, because old revisions are refused at once.
+ *
+ * It walks over the index in the order of the keys. If there is another compaction during a walk, another walk follows.
+ */
+export class Compactor {
+  readonly #map: VersionedMap;
+  /** The revision for which the current walk removes records; null between walks. */
+  #target: number | null = null;
+  /** The last key that the walk has finished. */
+  #cursor: Key | null = null;
+  #removed: number;
+  #lastRemovedDeletion = 0;
+
+  /** `removedRevision` is the revision of the last completed walk. */
+  constructor(map: VersionedMap, removedRevision: number) {
+    this.#map = map;
+    this.#removed = removedRevision;
+  }
+
+  get removedRevision(): number {
+    return this.#removed;
+  }
+
+  /** The highest position of a deletion that a step has returned; 0 if there was none. */
+  get lastRemovedDeletion(): number {
+    return this.#lastRemovedDeletion;
+  }
+
+  get isDone(): boolean {
+    return this.#removed === this.#map.compactedRevision;
+  }
+
+  /**
+   * Continues until it has found `maxRecords` records or visited `maxKeys` keys, and returns the positions of the
+   * records. They are no longer in the index. The caller must remove them from the engine before it stores
+   * `removedRevision`, or in the same transaction.
+   */
+  step(maxRecords: number, maxKeys: number): readonly number[] {
+    const positions: number[] = [];
+    if (this.isDone) {
+      return positions;
+    }
+    this.#target ??= this.#map.compactedRevision;
+    const gone: Key[] = [];
+    const outcome = this.#walk(this.#target, maxRecords, maxKeys, positions, gone);
+    for (const key of gone) {
+      this.#map.index.delete(key);
+    }
+    if (outcome === 'finished') {
+      this.#removed = this.#target;
+      this.#target = null;
+      this.#cursor = null;
+    }
+    return positions;
+  }
+
+  #walk(
+    target: number,
+    maxRecords: number,
+    maxKeys: number,
+    positions: number[],
+    gone: Key[],
+  ): 'finished' | 'paused' {
+    let keys = 0;
+    for (const [key, history] of this.#map.index.entriesAfter(this.#cursor)) {
+      if (positions.length >= maxRecords || keys >= maxKeys) {
+        return 'paused';
+      }
+      keys += 1;
+      const outcome = history.compact(target, maxRecords - positions.length, (position, isDeletion) => {
+        positions.push(position);
+        if (isDeletion) this.#lastRemovedDeletion = Math.max(this.#lastRemovedDeletion, position);
+      });
+      if (outcome === 'unfinished') {
+        return 'paused';
+      }
+      if (outcome === 'gone') {
+        gone.push(key);
+      }
+      this.#cursor = key;
+    }
+    return 'finished';
+  }
+}

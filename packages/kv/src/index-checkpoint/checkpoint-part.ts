@@ -1,0 +1,104 @@
+import { crc32 } from 'node:zlib';
+import { type KeyHistory, type KeyVersion, versionBytes } from '../index/key-history.ts';
+import { type Key, toKey } from '../key-range.ts';
+
+const crcBytes = 4;
+/** The length of the key, the number of versions, and the lease. */
+const entryBytes = 4 + 4 + 8;
+
+/** A part with its checksum, which includes those of all parts before it. */
+export type CheckpointPart = { readonly bytes: Uint8Array; readonly crc: number };
+
+/** Writes the entries of a part (DESIGN.md has the layout). An entry has some versions of a key, oldest first. */
+export class PartWriter {
+  /** What the part has so far. */
+  entries = 0;
+  versions = 0;
+  keyBytes = 0;
+  /** The revision of its last version. */
+  lastRevision = 0;
+  readonly #endPosition: number;
+  readonly #versionsMax: number;
+  #bytes: Buffer;
+  #view: DataView;
+  #length = crcBytes;
+
+  /** The part takes at most `versionsMax` versions, and only those with records before `endPosition`. */
+  constructor(endPosition: number, versionsMax: number) {
+    this.#endPosition = endPosition;
+    this.#versionsMax = versionsMax;
+    this.#bytes = Buffer.allocUnsafeSlow(2 * versionsMax * versionBytes);
+    this.#view = new DataView(this.#bytes.buffer);
+  }
+
+  get isFull(): boolean {
+    return this.versions === this.#versionsMax;
+  }
+
+  /** Adds the versions of a key after a revision, as far as there is room. `lease` is that of the key, or 0. */
+  add(key: Key, lease: bigint, history: KeyHistory, revision: number): void {
+    const room = this.#versionsMax - this.versions;
+    const at = this.#length;
+    this.#reserve(at + entryBytes + room * versionBytes + key.length);
+    const view = this.#view;
+    const count = history.copyVersions(revision, this.#endPosition, room, view, at + entryBytes);
+    if (count === 0) return;
+    view.setUint32(at, key.length, true);
+    view.setUint32(at + 4, count, true);
+    view.setBigInt64(at + 8, lease, true);
+    const keyAt = at + entryBytes + count * versionBytes;
+    this.#length = keyAt + this.#bytes.write(key, keyAt, 'latin1');
+    this.lastRevision = view.getFloat64(keyAt - versionBytes, true);
+    this.entries += 1;
+    this.versions += count;
+    this.keyBytes += key.length;
+  }
+
+  /** `previousCrc` is that of the part before, or 0. */
+  finish(previousCrc: number): CheckpointPart {
+    const bytes = this.#bytes.subarray(0, this.#length);
+    const crc = crc32(bytes.subarray(crcBytes), previousCrc);
+    this.#view.setUint32(0, crc, true);
+    return { bytes, crc };
+  }
+
+  #reserve(length: number): void {
+    if (length <= this.#bytes.length) return;
+    const larger = Buffer.allocUnsafeSlow(2 * length);
+    this.#bytes.copy(larger, 0, 0, this.#length);
+    this.#bytes = larger;
+    this.#view = new DataView(larger.buffer);
+  }
+}
+
+/** Returns the checksum of a part, or null if the part is damaged or does not follow `previousCrc`. */
+export function checkPart(part: Uint8Array, previousCrc: number): number | null {
+  if (part.length < crcBytes) return null;
+  const crc = crc32(part.subarray(crcBytes), previousCrc);
+  return new DataView(part.buffer, part.byteOffset).getUint32(0, true) === crc ? crc : null;
+}
+
+/** Takes the content of parts: the keys in their order, and the versions of each, oldest first. */
+export interface VersionReceiver {
+  add(key: Key, lease: bigint, version: KeyVersion): void;
+}
+
+/** Decodes a part that `checkPart` has accepted. */
+export function decodePart(part: Uint8Array, receiver: VersionReceiver): void {
+  const view = new DataView(part.buffer, part.byteOffset, part.length);
+  for (let start = crcBytes; start < part.length; ) {
+    const keyAt = start + entryBytes + view.getUint32(start + 4, true) * versionBytes;
+    const end = keyAt + view.getUint32(start, true);
+    const key = toKey(part, keyAt, end);
+    const lease = view.getBigInt64(start + 8, true);
+    for (let at = start + entryBytes; at < keyAt; at += versionBytes) {
+      receiver.add(key, lease, {
+        modRevision: view.getFloat64(at, true),
+        createRevision: view.getFloat64(at + 8, true),
+        version: view.getFloat64(at + 16, true),
+        position: view.getFloat64(at + 24, true),
+      });
+    }
+    start = end;
+  }
+}

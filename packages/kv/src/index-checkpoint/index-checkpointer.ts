@@ -1,0 +1,183 @@
+import type { Fact } from '../engine/engine.ts';
+import { EngineError } from '../engine/engine-error.ts';
+import type { IndexFile } from '../engine/index-file.ts';
+import { type Key, keysAfter } from '../key-range.ts';
+import { initialState } from '../store-state.ts';
+import type { VersionedMap } from '../mvcc/versioned-map.ts';
+import { type Checkpoint, checkpointFactName, encodeCheckpoint } from './checkpoint-metadata.ts';
+import { PartWriter } from './checkpoint-part.ts';
+
+/** When checkpoints are written, and how. */
+export type CheckpointOptions = {
+  /** A checkpoint is due when a start would read so many records, and a quarter of the index. */
+  readonly minRecords: number;
+  /** The most keys that are written at a time, and half of the most versions. */
+  readonly partMaxKeys: number;
+};
+
+/** A start reads so many records in a fifth of a second, and a part is written in one or two milliseconds. */
+export const defaultCheckpointOptions: CheckpointOptions = { minRecords: 50_000, partMaxKeys: 2048 };
+
+/** A checkpoint is due when this part of the index is not in the last one. */
+const outdatedPart = 1 / 4;
+/** A part ends with the key that exceeds this length of all keys together. */
+const partMaxKeyBytes = 1024 * 1024;
+/** How many keys may be visited for each one that can be written. Others are newer than the checkpoint. */
+const visitsPerKey = 4;
+
+/** A checkpoint that is being written. */
+type Unfinished = Checkpoint & {
+  /** How many versions were written. */
+  readonly versions: number;
+  /** The last key that was visited, or null. */
+  readonly after: Key | null;
+  /** The revision of the last version that was written, if `after` may have more of them. */
+  readonly cutAt: number | null;
+};
+
+/**
+ * Writes the index to a file from time to time, so that a start does not read the headers of all records.
+ *
+ * A checkpoint has all records before a position. A start adds the records after it. Meanwhile compaction may have
+ * removed some, and the index then has versions without a record. Nobody reads them, because their revisions are
+ * compacted, and the next compaction removes them from the index. There is one exception: if a deletion after the
+ * checkpoint is removed, the key would exist again. So that ends the checkpoint, in the same commit.
+ */
+export class IndexCheckpointer {
+  readonly #file: IndexFile | null;
+  readonly #options: CheckpointOptions;
+  #valid: Checkpoint | null;
+  #unfinished: Unfinished | null = null;
+  /** Whether the engine may have a fact about a checkpoint that is not valid any more. */
+  #mustForget = false;
+  /** After a failure the next attempt waits for this position. */
+  #notBefore = 0;
+  /** How many versions the last complete file has. 0 until this process has written one. */
+  #fileVersions = 0;
+
+  /** `valid` is the checkpoint from which the index was loaded, or null. */
+  constructor(file: IndexFile | null, options: CheckpointOptions, valid: Checkpoint | null) {
+    this.#file = file;
+    this.#options = options;
+    this.#valid = valid;
+    this.#mustForget = valid === null;
+  }
+
+  /** Whether a start would have to read many records. `minPart` is their smallest part of the index. */
+  isDue(map: VersionedMap, minPart = outdatedPart): boolean {
+    if (this.#file === null || map.nextPosition < this.#notBefore) return false;
+    if (this.#unfinished !== null) return true;
+    const unread = map.nextPosition - (this.#valid ?? initialState).nextPosition;
+    // A key may have many versions, and the file has all of them.
+    const versions = Math.max(map.index.size, this.#fileVersions);
+    return unread >= Math.max(this.#options.minRecords, versions * minPart);
+  }
+
+  /**
+   * Begins a checkpoint or writes the next part of it. Returns whether it is finished. It is valid after the next
+   * commit, which must contain `takeFacts`. An error of the file ends the checkpoint, but does no harm to the store.
+   */
+  step(map: VersionedMap, removedRevision: number): boolean {
+    const file = this.#file;
+    if (file === null) return true;
+    try {
+      if (this.#unfinished === null) file.begin();
+      const current = this.#unfinished ?? {
+        nextPosition: map.nextPosition,
+        removedRevision,
+        deletions: map.deletions,
+        crc: 0,
+        versions: 0,
+        after: null,
+        cutAt: null,
+      };
+      if (hasLostVersions(map, current)) {
+        this.abandon();
+        return false;
+      }
+      const { part, after, cutAt, isLast } = nextPart(map, current, this.#options.partMaxKeys);
+      const { bytes, crc } = part.finish(current.crc);
+      const versions = current.versions + part.versions;
+      if (part.entries > 0) file.append(bytes);
+      if (!isLast) {
+        this.#unfinished = { ...current, crc, versions, after, cutAt };
+        return false;
+      }
+      file.finish();
+      this.#valid = { ...current, crc };
+      this.#fileVersions = versions;
+      this.#unfinished = null;
+    } catch (error) {
+      if (!(error instanceof EngineError)) throw error;
+      // A full disk, for example, which also stops the commits of the engine. The store does not need the file.
+      this.abandon();
+      this.#notBefore = map.nextPosition + this.#options.minRecords;
+    }
+    return true;
+  }
+
+  /** Must be called before a commit removes the record of a deletion. */
+  removingDeletion(position: number): void {
+    if (this.#unfinished !== null && position >= this.#unfinished.nextPosition) this.abandon();
+    if (this.#valid === null || position < this.#valid.nextPosition) return;
+    this.#valid = null;
+    this.#mustForget = true;
+  }
+
+  /** The changes for a commit of all records of `map`. `appliedIndex` is that of the commit. */
+  takeFacts(
+    map: VersionedMap,
+    appliedIndex: number,
+  ): {
+    readonly facts: readonly Fact[];
+    readonly removedFacts: readonly string[];
+  } {
+    if (this.#valid !== null)
+      return { facts: [encodeCheckpoint(this.#valid, appliedIndex, map.deletions)], removedFacts: [] };
+    const removedFacts = this.#mustForget ? [checkpointFactName] : [];
+    this.#mustForget = false;
+    return { facts: [], removedFacts };
+  }
+
+  /** Gives up a checkpoint that is not finished. */
+  abandon(): void {
+    this.#unfinished = null;
+    this.#file?.close();
+  }
+}
+
+/**
+ * Whether compaction has removed versions of a key between two parts. The first part has the older ones. If a deletion
+ * after them is gone, the file would bring the key back. Versions are removed oldest first, so it is enough to look for
+ * the last one that was written.
+ */
+function hasLostVersions(map: VersionedMap, { after, cutAt }: Unfinished): boolean {
+  if (after === null || cutAt === null) return false;
+  return map.index.get(after)?.before(cutAt + 1)?.modRevision !== cutAt;
+}
+
+type NextPart = Pick<Unfinished, 'after' | 'cutAt'> & {
+  /** Empty if all visited keys are newer than the checkpoint. */
+  readonly part: PartWriter;
+  readonly isLast: boolean;
+};
+
+function nextPart(map: VersionedMap, { nextPosition, after, cutAt }: Unfinished, maxKeys: number): NextPart {
+  const part = new PartWriter(nextPosition, 2 * maxKeys);
+  if (after !== null && cutAt !== null) {
+    const history = map.index.get(after);
+    if (history !== undefined) part.add(after, map.leases.leaseOf(after), history, cutAt);
+  }
+  let last = after;
+  let visits = 0;
+  const next = map.index.visitHistories(keysAfter(after), (key, history) => {
+    const isFull = part.isFull || part.entries >= maxKeys || part.keyBytes >= partMaxKeyBytes;
+    if (isFull || visits === maxKeys * visitsPerKey) return false;
+    part.add(key, map.leases.leaseOf(key), history, 0);
+    last = key;
+    visits += 1;
+    return true;
+  });
+  if (part.isFull) return { part, after: last, cutAt: part.lastRevision, isLast: false };
+  return { part, after: last, cutAt: null, isLast: next === null };
+}

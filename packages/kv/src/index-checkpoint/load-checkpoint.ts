@@ -1,0 +1,52 @@
+import type { IndexFile } from '../engine/index-file.ts';
+import { HistoryTable, type KeyHistory, type KeyVersion } from '../index/key-history.ts';
+import { KeyIndex } from '../index/key-index.ts';
+import { KeyOrder } from '../index/key-order.ts';
+import type { Key } from '../key-range.ts';
+import { KeyTable } from '../index/key-table.ts';
+import type { LeaseTable } from '../leases/lease-table.ts';
+import type { Checkpoint } from './checkpoint-metadata.ts';
+import { checkPart, decodePart, type VersionReceiver } from './checkpoint-part.ts';
+
+/**
+ * Loads the index of a checkpoint, and attaches the keys to their leases. Returns null if the file does not have exactly
+ * the content of the checkpoint. Then `leases` must not be used any more.
+ */
+export function loadCheckpoint(file: IndexFile, { crc }: Checkpoint, leases: LeaseTable): KeyIndex | null {
+  const loader = new IndexLoader(leases);
+  let foundCrc = 0;
+  for (const part of file.parts()) {
+    const next = checkPart(part, foundCrc);
+    if (next === null) return null;
+    decodePart(part, loader);
+    foundCrc = next;
+  }
+  return foundCrc === crc ? loader.index : null;
+}
+
+/** Builds an index from the entries of a checkpoint, whose keys are in order. */
+class IndexLoader implements VersionReceiver {
+  readonly index: KeyIndex;
+  readonly #keys = new KeyTable();
+  readonly #histories = new HistoryTable();
+  readonly #order = new KeyOrder(this.#keys);
+  readonly #leases: LeaseTable;
+  /** The last key, to which the next entry may add more versions. */
+  #last: { readonly key: Key; readonly history: KeyHistory } | null = null;
+
+  constructor(leases: LeaseTable) {
+    this.#leases = leases;
+    this.index = new KeyIndex(this.#keys, this.#histories, this.#order);
+  }
+
+  add(key: Key, lease: bigint, added: KeyVersion): void {
+    if (this.#last?.key === key) {
+      this.#last.history.append(added.modRevision, added.createRevision, added.version, added.position);
+    } else {
+      const row = this.#keys.add(key);
+      this.#order.append(row);
+      this.#last = { key, history: this.#histories.begin(row, added) };
+    }
+    if (lease !== 0n) this.#leases.attach(key, lease);
+  }
+}

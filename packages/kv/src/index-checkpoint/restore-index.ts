@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict';
+import { type Checkpoint, decodeCheckpoint } from './checkpoint-metadata.ts';
+import { loadCheckpoint } from './load-checkpoint.ts';
+import type { EngineView, Fact } from '../engine/engine.ts';
+import type { IndexFile } from '../engine/index-file.ts';
+import type { KeyIndex } from '../index/key-index.ts';
+import { KeyIndexBuilder } from '../index/key-index-builder.ts';
+import { LeaseTable } from '../leases/lease-table.ts';
+import { decodeHeader } from '../mvcc/record.ts';
+import { decodeState } from '../store-state.ts';
+
+/** The index of an engine's records, and the leases with the keys that are attached to them. */
+export type RestoredIndex = {
+  readonly index: KeyIndex;
+  readonly leases: LeaseTable;
+  /** The checkpoint from which the index was loaded, or null. */
+  readonly checkpoint: Checkpoint | null;
+  /** Whether there should be a checkpoint, but its file cannot be used. */
+  readonly isFileDamaged: boolean;
+};
+
+/** Loads the index from its checkpoint and the newer records, or else builds it from all records. */
+export function restoreIndex(view: EngineView, file: IndexFile | null): RestoredIndex {
+  const facts = view.facts();
+  const checkpoint = decodeCheckpoint(facts, decodeState(facts).appliedIndex);
+  if (checkpoint !== null && file !== null) {
+    const leases = leasesOf(facts);
+    const index = loadCheckpoint(file, checkpoint, leases);
+    // If a deletion is missing, a release that does not know the file has removed it.
+    if (index !== null && addNewer(view, checkpoint.nextPosition, index, leases) === -checkpoint.deletions) {
+      return { index, leases, checkpoint, isFileDamaged: false };
+    }
+  }
+  const leases = leasesOf(facts);
+  const index = buildIndex(view, leases);
+  return { index, leases, checkpoint: null, isFileDamaged: checkpoint !== null };
+}
+
+function leasesOf(facts: readonly Fact[]): LeaseTable {
+  const leases = new LeaseTable();
+  leases.restore(facts);
+  return leases;
+}
+
+function buildIndex(view: EngineView, leases: LeaseTable): KeyIndex {
+  const builder = new KeyIndexBuilder();
+  for (const { position, header } of view.headers()) {
+    const { key, modRevision, createRevision, version, lease } = decodeHeader(header);
+    const isNewer = builder.add(key, { modRevision, createRevision, version, position });
+    assert(isNewer, 'the versions of a key come oldest first');
+    leases.attach(key, lease);
+  }
+  return builder.build();
+}
+
+/** Adds the records from a position on. Returns how many of them are deletions. */
+function addNewer(view: EngineView, firstPosition: number, index: KeyIndex, leases: LeaseTable): number {
+  let deletions = 0;
+  for (const { position, header } of view.headers(firstPosition)) {
+    const { key, modRevision, createRevision, version, lease } = decodeHeader(header);
+    const history = index.get(key);
+    if (history === undefined) {
+      index.insert(key, { modRevision, createRevision, version, position });
+    } else {
+      assert(history.modRevision < modRevision, 'the versions of a key come oldest first');
+      history.append(modRevision, createRevision, version, position);
+    }
+    leases.attach(key, lease);
+    if (version === 0) deletions += 1;
+  }
+  return deletions;
+}

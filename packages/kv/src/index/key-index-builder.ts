@@ -1,0 +1,48 @@
+import { HistoryTable, type KeyVersion } from './key-history.ts';
+import { KeyIndex } from './key-index.ts';
+import { KeyOrder } from './key-order.ts';
+import type { Key } from '../key-range.ts';
+import { KeyTable, noRow } from './key-table.ts';
+import { SortedRuns } from './sorted-runs.ts';
+
+/** Builds an index from many versions. Sorting the keys first makes it several times as fast. */
+export class KeyIndexBuilder {
+  readonly #keys = new KeyTable();
+  readonly #histories = new HistoryTable();
+  readonly #runs = new SortedRuns(this.#keys);
+
+  /** Adds a version. Returns false and does nothing if the key has a version as new as this one. */
+  add(key: Key, added: KeyVersion): boolean {
+    const found = this.#keys.find(key);
+    if (found === noRow) {
+      const row = this.#keys.add(key);
+      this.#histories.begin(row, added);
+      this.#runs.add(key, row);
+      return true;
+    }
+    const history = this.#histories.at(found);
+    const { modRevision, createRevision, version, position } = added;
+    if (history.modRevision >= modRevision) return false;
+    history.append(modRevision, createRevision, version, position);
+    return true;
+  }
+
+  /** Builds the index. */
+  build(): KeyIndex {
+    const steps = this.buildInSteps();
+    for (;;) {
+      const { done, value } = steps.next();
+      if (done === true) return value;
+    }
+  }
+
+  /** Builds the index in steps of a few milliseconds, and yields after each one. */
+  *buildInSteps(): Generator<void, KeyIndex> {
+    const order = new KeyOrder(this.#keys);
+    for (const rows of this.#runs.slices()) {
+      for (const row of rows) order.append(row);
+      yield;
+    }
+    return new KeyIndex(this.#keys, this.#histories, order);
+  }
+}

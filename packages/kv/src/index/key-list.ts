@@ -1,0 +1,67 @@
+import type { Key } from '../key-range.ts';
+import { PackedLists, partBits, partRows } from './packed-lists.ts';
+
+const placeMask = partRows - 1;
+
+/** The key of each row, as bytes outside of V8's heap. A million strings would cause long pauses of the garbage collector. */
+export class KeyList {
+  readonly #parts: PackedLists<Buffer>[] = [];
+
+  /** Makes a new string each time. */
+  get(row: number): Key {
+    const part = this.#partOf(row);
+    const place = row & placeMask;
+    return part.itemsOf(place).toString('latin1', part.startOf(place), part.endOf(place));
+  }
+
+  /**
+   * Negative if the key of a row is less than `key`, 0 if they are equal, and positive otherwise. The magnitude is one more
+   * than the number of bytes with which both begin. The caller may know that there are `equalBytes` of them.
+   */
+  compare(row: number, key: Key, equalBytes = 0): number {
+    const part = this.#partOf(row);
+    const place = row & placeMask;
+    const bytes = part.itemsOf(place);
+    const start = part.startOf(place);
+    const length = part.endOf(place) - start;
+    const common = Math.min(length, key.length);
+    for (let index = equalBytes; index < common; index++) {
+      const difference = (bytes[start + index] as number) - key.charCodeAt(index);
+      if (difference !== 0) return difference < 0 ? -index - 1 : index + 1;
+    }
+    return Math.sign(length - key.length) * (common + 1);
+  }
+
+  equals(row: number, key: Key | Uint8Array): boolean {
+    if (typeof key === 'string') return this.compare(row, key) === 0;
+    const part = this.#partOf(row);
+    const place = row & placeMask;
+    const bytes = part.itemsOf(place);
+    const start = part.startOf(place);
+    if (part.endOf(place) - start !== key.length) return false;
+    for (let index = 0; index < key.length; index++) if (bytes[start + index] !== key[index]) return false;
+    return true;
+  }
+
+  /** Sets the key of a row that has none. The row may be at most one after the last that was ever set. */
+  set(row: number, key: Key): void {
+    if (row >>> partBits === this.#parts.length) this.#parts.push(new PackedLists(allocate));
+    const part = this.#partOf(row);
+    const place = row & placeMask;
+    const start = part.extend(place, key.length);
+    part.itemsOf(place).write(key, start, 'latin1');
+  }
+
+  remove(row: number): void {
+    const part = this.#partOf(row);
+    part.dropBefore(row & placeMask, part.endOf(row & placeMask));
+  }
+
+  #partOf(row: number): PackedLists<Buffer> {
+    return this.#parts[row >>> partBits] as PackedLists<Buffer>;
+  }
+}
+
+function allocate(length: number): Buffer {
+  return Buffer.alloc(length);
+}

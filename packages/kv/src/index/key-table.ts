@@ -1,0 +1,247 @@
+import { KeyList } from './key-list.ts';
+import { type Key, toKey } from '../key-range.ts';
+
+/** A power of two. The lowest bits of a hash select the shard, the next ones the slot. */
+const shardCount = 256;
+const shardBits = 8;
+/** Up to so many keys one shard is enough. It needs far fewer lines of the processor's cache than many small ones. */
+const singleShardMaxKeys = 8192;
+const slotsMin = 8;
+/** The hash of an empty slot, which no key has. */
+const free = 0;
+/** Among a million ordinary keys none is this far from its first slot. */
+const defaultReach = 256;
+const noSlot = -1;
+const fnvPrime = 0x01000193;
+
+/** What `KeyTable.find` returns for a key that is not in the table. */
+export const noRow = -1;
+
+/**
+ * Gives each key a *row*: a small number, under which other data of the key is kept in lists and typed arrays. The rows
+ * of removed keys are used again.
+ *
+ * A row is found by a hash table. When it is large, it consists of many small tables, so that it never pauses for long
+ * when it grows. One large table would copy all entries each time it doubles.
+ *
+ * JavaScript's Map is no alternative, because V8 adds each string that is a Map's key to a global table. With a million
+ * keys the garbage collector needs 20 ms for that table in every full collection, and look-ups take twice as long.
+ */
+export class KeyTable {
+  #shards: readonly Shard[];
+  readonly #reach: number;
+  readonly #keys = new KeyList();
+  readonly #freeRows: number[] = [];
+  /** One more than the highest row that was ever used. */
+  #end = 0;
+
+  /** `reach` is the number of slots, from its first one on, in which an entry may be. */
+  constructor(reach = defaultReach) {
+    this.#reach = reach;
+    this.#shards = [new Shard(this.#keys, reach)];
+  }
+
+  /** The number of keys. */
+  get size(): number {
+    return this.#end - this.#freeRows.length;
+  }
+
+  /** The row of a key, or `noRow`. It is quicker to look for bytes than for a string. */
+  find(key: Key | Uint8Array): number {
+    const hash = hashOf(key);
+    return this.#shardOf(hash).find(key, hash);
+  }
+
+  /** The key of a row, which must be in use. */
+  keyOf(row: number): Key {
+    return this.#keys.get(row);
+  }
+
+  /** See `KeyList.compare`. This is quicker than `keyOf`. */
+  compare(row: number, key: Key, equalBytes = 0): number {
+    return this.#keys.compare(row, key, equalBytes);
+  }
+
+  /** Adds a key that is not in the table, and returns its row. */
+  add(key: Key): number {
+    if (this.#shards.length === 1 && this.size === singleShardMaxKeys) this.#divide();
+    const row = this.#freeRows.pop() ?? this.#end++;
+    this.#keys.set(row, key);
+    const hash = hashOf(key);
+    this.#shardOf(hash).add(key, hash, row);
+    return row;
+  }
+
+  /** Removes a key if it is in the table. Returns the row that it had, or `noRow`. */
+  remove(key: Key): number {
+    const hash = hashOf(key);
+    const row = this.#shardOf(hash).remove(key, hash);
+    if (row === noRow) return noRow;
+    this.#keys.remove(row);
+    this.#freeRows.push(row);
+    return row;
+  }
+
+  #shardOf(hash: number): Shard {
+    return this.#shards[hash & (this.#shards.length - 1)] as Shard;
+  }
+
+  /** Replaces the single shard. The table has never had more keys, so all rows are in use. */
+  #divide(): void {
+    this.#shards = Array.from({ length: shardCount }, () => new Shard(this.#keys, this.#reach));
+    for (let row = 0; row < this.#end; row++) {
+      const key = this.#keys.get(row);
+      const hash = hashOf(key);
+      this.#shardOf(hash).add(key, hash, row);
+    }
+  }
+}
+
+/**
+ * A hash table with open addressing and linear probing. An entry is in the first slot that was free, starting at its
+ * home slot, and there is no free slot between them. At most three quarters of the slots are used.
+ *
+ * An attacker could choose keys with close hashes, so that each look-up visits a long row of slots. So entries that
+ * find no slot within reach are in a Map, whose hashes are unpredictable. There are normally very few.
+ */
+class Shard {
+  readonly #keys: KeyList;
+  readonly #reach: number;
+  /** Two numbers for each slot: the hash of the key, and its row. */
+  #slots = new Int32Array(2 * slotsMin);
+  #mask = slotsMin - 1;
+  #count = 0;
+  #overflow: Map<Key, number> | null = null;
+
+  /** `keys` has the key of each row. */
+  constructor(keys: KeyList, reach: number) {
+    this.#keys = keys;
+    this.#reach = reach;
+  }
+
+  find(key: Key | Uint8Array, hash: number): number {
+    const slot = this.#slotOf(key, hash);
+    if (this.#isTaken(slot)) return this.#rowAt(slot);
+    return this.#overflow?.get(typeof key === 'string' ? key : toKey(key)) ?? noRow;
+  }
+
+  add(key: Key, hash: number, row: number): void {
+    const slot = this.#freeSlotFor(hash);
+    if (slot === noSlot) {
+      this.#addToOverflow(key, row);
+      return;
+    }
+    this.#fill(slot, hash, row);
+    this.#count += 1;
+    if (this.#count * 4 > (this.#mask + 1) * 3) this.#double();
+  }
+
+  /** Moves later entries up, as if the removed one had never existed. */
+  remove(key: Key, hash: number): number {
+    let gap = this.#slotOf(key, hash);
+    if (!this.#isTaken(gap)) {
+      const row = this.#overflow?.get(key) ?? noRow;
+      this.#overflow?.delete(key);
+      return row;
+    }
+    const removed = this.#rowAt(gap);
+    this.#count -= 1;
+    for (let slot = this.#after(gap); this.#hashAt(slot) !== free; slot = this.#after(slot)) {
+      if (((slot - gap) & this.#mask) >= this.#reach) break;
+      const home = this.#homeOf(this.#hashAt(slot));
+      // An entry must not move to a slot before its home slot.
+      if (((slot - home) & this.#mask) >= ((slot - gap) & this.#mask)) {
+        this.#fill(gap, this.#hashAt(slot), this.#rowAt(slot));
+        gap = slot;
+      }
+    }
+    this.#fill(gap, free, 0);
+    return removed;
+  }
+
+  /** The slot of the key, or the first free slot, or `noSlot` if both are out of reach. */
+  #slotOf(key: Key | Uint8Array, hash: number): number {
+    const slots = this.#slots;
+    const mask = this.#mask;
+    const reach = this.#reach;
+    let slot = this.#homeOf(hash);
+    for (let steps = 0; steps < reach; steps++) {
+      const found = slots[2 * slot];
+      if (found === free) return slot;
+      if (found === hash && this.#keys.equals(slots[2 * slot + 1] as number, key)) return slot;
+      slot = (slot + 1) & mask;
+    }
+    return noSlot;
+  }
+
+  #freeSlotFor(hash: number): number {
+    let slot = this.#homeOf(hash);
+    for (let steps = 0; steps < this.#reach; steps++) {
+      if (this.#hashAt(slot) === free) return slot;
+      slot = this.#after(slot);
+    }
+    return noSlot;
+  }
+
+  #isTaken(slot: number): boolean {
+    return slot !== noSlot && this.#hashAt(slot) !== free;
+  }
+
+  #addToOverflow(key: Key, row: number): void {
+    this.#overflow ??= new Map();
+    this.#overflow.set(key, row);
+  }
+
+  #homeOf(hash: number): number {
+    return (hash >>> shardBits) & this.#mask;
+  }
+
+  #after(slot: number): number {
+    return (slot + 1) & this.#mask;
+  }
+
+  #hashAt(slot: number): number {
+    return this.#slots[2 * slot] as number;
+  }
+
+  #rowAt(slot: number): number {
+    return this.#slots[2 * slot + 1] as number;
+  }
+
+  #fill(slot: number, hash: number, row: number): void {
+    this.#slots[2 * slot] = hash;
+    this.#slots[2 * slot + 1] = row;
+  }
+
+  #double(): void {
+    const old = this.#slots;
+    this.#slots = new Int32Array(old.length * 2);
+    this.#mask = old.length - 1;
+    for (let from = 0; from < old.length; from += 2) {
+      const hash = old[from] as number;
+      if (hash === free) continue;
+      const row = old[from + 1] as number;
+      const slot = this.#freeSlotFor(hash);
+      if (slot === noSlot) {
+        this.#addToOverflow(this.#keys.get(row), row);
+        this.#count -= 1;
+      } else {
+        this.#fill(slot, hash, row);
+      }
+    }
+  }
+}
+
+/** The hash of a key in 32 bits: FNV-1a, mixed as in MurmurHash3. */
+export function hashOf(key: Key | Uint8Array): number {
+  let hash = 0x811c9dc5 | 0;
+  if (typeof key === 'string') {
+    for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), fnvPrime);
+  } else {
+    for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ (key[at] as number), fnvPrime);
+  }
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
+  hash ^= hash >>> 16;
+  return hash === free ? 1 : hash;
+}

@@ -1,0 +1,191 @@
+import assert from 'node:assert/strict';
+import { ChangedFacts } from '../engine/changed-metadata.ts';
+import type { Fact } from '../engine/engine.ts';
+import { EngineError } from '../engine/engine-error.ts';
+import type { Key } from '../key-range.ts';
+import { ShardedMap } from './sharded-map.ts';
+import { StoreError } from '../store-error.ts';
+
+/** The largest time to live of a lease in seconds, as in etcd. */
+export const leaseTtlMaxSeconds = 9_000_000_000;
+
+/** The state machine's data of a lease. The leader, which has a clock, decides when the lease expires. */
+export type Lease = {
+  /** Never 0. */
+  readonly id: bigint;
+  /** The granted time to live, in whole seconds. A renewed lease lives that long again. */
+  readonly ttlSeconds: number;
+  /** The remaining time at the last checkpoint, from which a new leader continues, in milliseconds. */
+  readonly remainingMs: number;
+  /** The keys that are deleted when the lease ends, in no order. */
+  readonly keys: ReadonlySet<Key>;
+  /** How many keys were ever attached, and the last of them. */
+  readonly attachments: number;
+  readonly lastAttached: readonly Key[];
+};
+
+type MutableLease = Lease & {
+  remainingMs: number;
+  readonly keys: Set<Key>;
+  attachments: number;
+  lastAttached: Key[];
+};
+
+/** The most keys in `lastAttached`. They are removed in pieces of half that size. */
+const lastAttachedMax = 128;
+
+/**
+ * The keys that were attached to a lease since it had so many `attachments`, some of which may be detached again. If
+ * that is too long ago, or null, returns all keys.
+ */
+export function recentKeysOf(lease: Lease, attachments: number | null): Iterable<Key> {
+  const count = attachments === null ? Infinity : lease.attachments - attachments;
+  if (count === 0) return [];
+  return count <= lease.lastAttached.length ? lease.lastAttached.slice(-count) : lease.keys;
+}
+
+const factPrefix = 'lease/';
+const contentBytes = 2 * 8;
+
+/**
+ * All leases and the keys that are attached to them. A key is attached to at most one lease, which is that of its
+ * newest version.
+ *
+ * The engine stores each lease as a fact. It does not store the keys, because the record of each version contains its
+ * lease.
+ */
+export class LeaseTable {
+  readonly #leases = new Map<bigint, MutableLease>();
+  readonly #owners = new ShardedMap<MutableLease>();
+  #attachedKeys = 0;
+  readonly #changed = new ChangedFacts();
+
+  get size(): number {
+    return this.#leases.size;
+  }
+
+  /** Whether any lease has a key. */
+  get hasKeys(): boolean {
+    return this.#attachedKeys > 0;
+  }
+
+  get(id: bigint): Lease | undefined {
+    return this.#leases.get(id);
+  }
+
+  /** All leases, in the order in which they were granted. The table may change during the iteration, as a Map may. */
+  all(): Iterable<Lease> {
+    return this.#leases.values();
+  }
+
+  /** Restores the leases from facts, without their keys (see `attach`). Throws an EngineError `damaged`. */
+  restore(facts: readonly Fact[]): void {
+    for (const { name, content } of facts) {
+      if (name.startsWith(factPrefix)) {
+        const lease = decodeLease(name, content);
+        this.#leases.set(lease.id, lease);
+      }
+    }
+  }
+
+  /** Throws `lease-exists`. */
+  grant(id: bigint, ttlSeconds: number): void {
+    assert(id !== 0n, 'the id of a lease is chosen before it is granted');
+    assert(Number.isSafeInteger(ttlSeconds) && ttlSeconds > 0, 'a lease lives for a while');
+    if (this.#leases.has(id)) {
+      throw new StoreError('lease-exists');
+    }
+    const lease = newLease(id, ttlSeconds, ttlSeconds * 1000);
+    this.#leases.set(id, lease);
+    this.#remember(lease);
+  }
+
+  /** Removes a lease, whose keys must have been deleted. */
+  remove(id: bigint): void {
+    const lease = this.#leases.get(id);
+    assert(lease !== undefined && lease.keys.size === 0, 'a lease ends after its keys');
+    this.#leases.delete(id);
+    this.#changed.remove(factName(id));
+  }
+
+  /** Stores the remaining time of a lease. Does nothing if the lease has ended. */
+  checkpoint(id: bigint, remainingMs: number): void {
+    const lease = this.#leases.get(id);
+    if (lease !== undefined) {
+      lease.remainingMs = Math.min(remainingMs, lease.ttlSeconds * 1000);
+      this.#remember(lease);
+    }
+  }
+
+  /** Attaches a key to the lease of its new version; 0 means none. A lease that has ended counts as none. */
+  attach(key: Key, id: bigint): void {
+    const lease = id === 0n ? undefined : this.#leases.get(id);
+    const owner = this.#attachedKeys === 0 ? undefined : this.#owners.get(key);
+    if (owner === lease) return;
+    if (owner !== undefined) {
+      owner.keys.delete(key);
+      this.#owners.delete(key);
+      this.#attachedKeys -= 1;
+    }
+    if (lease !== undefined) {
+      lease.keys.add(key);
+      lease.attachments += 1;
+      if (lease.lastAttached.length === lastAttachedMax) {
+        lease.lastAttached = lease.lastAttached.slice(lastAttachedMax / 2);
+      }
+      lease.lastAttached.push(key);
+      this.#owners.set(key, lease);
+      this.#attachedKeys += 1;
+    }
+  }
+
+  /** The id of the lease to which a key is attached, or 0. */
+  leaseOf(key: Key): bigint {
+    return (this.#attachedKeys === 0 ? undefined : this.#owners.get(key))?.id ?? 0n;
+  }
+
+  /** Detaches a deleted key from its lease. */
+  detach(key: Key): void {
+    this.attach(key, 0n);
+  }
+
+  /** Hands over what the engine does not have, for it to commit at once. */
+  takeFacts(): ReturnType<ChangedFacts['take']> {
+    return this.#changed.take();
+  }
+
+  #remember(lease: Lease): void {
+    this.#changed.set(factName(lease.id), encodeLease(lease));
+  }
+}
+
+function newLease(id: bigint, ttlSeconds: number, remainingMs: number): MutableLease {
+  return { id, ttlSeconds, remainingMs, keys: new Set(), attachments: 0, lastAttached: [] };
+}
+
+function factName(id: bigint): string {
+  return `${factPrefix}${BigInt.asUintN(64, id).toString(16)}`;
+}
+
+function encodeLease({ ttlSeconds, remainingMs }: Lease): Uint8Array {
+  const content = new Uint8Array(contentBytes);
+  const view = new DataView(content.buffer);
+  view.setFloat64(0, ttlSeconds, true);
+  view.setFloat64(8, remainingMs, true);
+  return content;
+}
+
+function decodeLease(name: string, content: Uint8Array): MutableLease {
+  const digits = name.slice(factPrefix.length);
+  if (content.length !== contentBytes || !/^[\da-f]{1,16}$/.test(digits)) {
+    throw new EngineError('damaged', `the fact ${name} of the store is invalid`);
+  }
+  const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
+  const id = BigInt.asIntN(64, BigInt(`0x${digits}`));
+  const ttlSeconds = view.getFloat64(0, true);
+  const remainingMs = view.getFloat64(8, true);
+  if (!(ttlSeconds > 0 && remainingMs >= 0 && remainingMs <= ttlSeconds * 1000)) {
+    throw new EngineError('damaged', `the fact ${name} of the store is invalid`);
+  }
+  return newLease(id, ttlSeconds, remainingMs);
+}

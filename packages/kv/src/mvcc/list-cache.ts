@@ -1,0 +1,101 @@
+import type { StoredRecord } from '../engine/engine.ts';
+
+/** Records lie one behind the other in buffers of this size. */
+const bufferBytes = 64 * 1024;
+/** Longer records are not kept: the engine reads them about as quickly. */
+const recordMaxBytes = 16 * 1024;
+/** The lengths of a record's header and value, with 2 bytes each, stand before it. */
+const lengthsBytes = 4;
+/** The number of places for records. */
+const slotsCount = 2 ** 18;
+
+/**
+ * The records that long answers were made of, by position. Kubernetes lists the same objects again and again.
+ *
+ * They lie in few buffers, because millions of objects would cost the garbage collector more than the engine takes. Full
+ * buffers are given up in the order in which they were filled. They are never written again, because an answer may still
+ * need them.
+ */
+export class ListCache {
+  #buffers: Uint8Array<ArrayBuffer>[];
+  /** How many bytes were written so far, with the unused ends of buffers. */
+  #end = 0;
+  /** The position and the start of a record. A position has only one slot, so that nothing must be searched for. */
+  #positions = new Float64Array(0);
+  #starts = new Float64Array(0);
+
+  constructor(maxBytes: number) {
+    this.#buffers = new Array<Uint8Array<ArrayBuffer>>(Math.floor(maxBytes / bufferBytes));
+  }
+
+  get(position: number): StoredRecord | undefined {
+    const slot = position % slotsCount;
+    if (this.#positions[slot] !== position) return undefined;
+    const start = this.#starts[slot] as number;
+    if (start < this.#firstStart) return undefined;
+    const memory = this.#bufferOf(start);
+    const at = start % bufferBytes;
+    const header = at + lengthsBytes;
+    const value = header + readLength(memory, at);
+    return {
+      header: memory.subarray(header, value),
+      value: memory.subarray(value, value + readLength(memory, at + 2)),
+    };
+  }
+
+  /** Records of a position never change. */
+  add(position: number, { header, value }: StoredRecord): void {
+    const bytes = lengthsBytes + header.length + value.length;
+    if (bytes > recordMaxBytes || this.#buffers.length === 0) return;
+    const memory = this.#reserve(bytes);
+    const at = this.#end % bufferBytes;
+    writeLength(memory, at, header.length);
+    writeLength(memory, at + 2, value.length);
+    memory.set(header, at + lengthsBytes);
+    memory.set(value, at + lengthsBytes + header.length);
+    const slot = position % slotsCount;
+    this.#positions[slot] = position;
+    this.#starts[slot] = this.#end;
+    this.#end += bytes;
+  }
+
+  /** Gives up all records and their memory. */
+  clear(): void {
+    this.#buffers = new Array<Uint8Array<ArrayBuffer>>(this.#buffers.length);
+    this.#end = 0;
+    this.#positions = new Float64Array(0);
+    this.#starts = new Float64Array(0);
+  }
+
+  /** Where the oldest buffer begins. */
+  get #firstStart(): number {
+    return (Math.ceil(this.#end / bufferBytes) - this.#buffers.length) * bufferBytes;
+  }
+
+  #bufferOf(start: number): Uint8Array<ArrayBuffer> {
+    return this.#buffers[Math.floor(start / bufferBytes) % this.#buffers.length] as Uint8Array<ArrayBuffer>;
+  }
+
+  /** Returns the buffer with room for so many bytes at `#end`. */
+  #reserve(bytes: number): Uint8Array<ArrayBuffer> {
+    if (this.#end === 0) {
+      this.#positions = new Float64Array(slotsCount).fill(-1);
+      this.#starts = new Float64Array(slotsCount);
+    }
+    const used = this.#end % bufferBytes;
+    if (used > 0 && used + bytes <= bufferBytes) return this.#bufferOf(this.#end);
+    this.#end = Math.ceil(this.#end / bufferBytes) * bufferBytes;
+    const memory = new Uint8Array(bufferBytes);
+    this.#buffers[(this.#end / bufferBytes) % this.#buffers.length] = memory;
+    return memory;
+  }
+}
+
+function readLength(memory: Uint8Array, at: number): number {
+  return (memory[at] as number) | ((memory[at + 1] as number) << 8);
+}
+
+function writeLength(memory: Uint8Array, at: number, length: number): void {
+  memory[at] = length;
+  memory[at + 1] = length >>> 8;
+}

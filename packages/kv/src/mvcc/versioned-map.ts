@@ -1,0 +1,264 @@
+import assert from 'node:assert/strict';
+import type { KeyValue } from '@quorate/protocol';
+import { CountCache } from './count-cache.ts';
+import type { Engine, PositionedRecord, StoredRecord } from '../engine/engine.ts';
+import { EngineError } from '../engine/engine-error.ts';
+import type { KeyHistory, KeyVersion } from '../index/key-history.ts';
+import type { KeyIndex } from '../index/key-index.ts';
+import { type Key, type KeyRange, keysAfter, toBytes, toKey } from '../key-range.ts';
+import type { LeaseTable } from '../leases/lease-table.ts';
+import { ListCache } from './list-cache.ts';
+import { encodeHeader, leaseOf } from './record.ts';
+import { RecordCache } from './record-cache.ts';
+import { OperationCounts } from './operation-counts.ts';
+import { StoreError } from '../store-error.ts';
+
+const noBytes = new Uint8Array(0);
+
+/** A longer key in an answer is a view of the end of its header, because V8 would need a buffer for a copy. */
+const copiedKeyMaxBytes = 64;
+
+/** The memory for records that were read lately, and for those of long answers. */
+const cacheMaxBytes = 4 * 1024 * 1024;
+const listCacheMaxBytes = 64 * 1024 * 1024;
+
+/** The counters of a versioned map. Together with the records they are its state. */
+export type VersionedMapState = {
+  /** The current revision; 1 before the first change. */
+  readonly revision: number;
+  /** The oldest revision that can be read; 0 before the first compaction. */
+  readonly compactedRevision: number;
+  /** Where the next record goes. */
+  readonly nextPosition: number;
+};
+
+/**
+ * A map from keys to values with a history: each change makes a new revision, and older revisions stay readable until
+ * they are compacted.
+ *
+ * Changes are made in *steps*. All changes of a step have the same revision, which becomes the current one at the end
+ * of the step. New records stay here until `takeRecords` returns them for a commit, so that one transaction of the
+ * engine may include many steps.
+ */
+export class VersionedMap {
+  readonly index: KeyIndex;
+  /** The leases and their keys, which follow every change. */
+  readonly leases: LeaseTable;
+  readonly operations: OperationCounts;
+  readonly #engine: Engine;
+  /** The records that were read lately, and those of long answers. */
+  readonly latest: RecordCache;
+  readonly listed: ListCache;
+  readonly counted = new CountCache();
+  #currentRevision: number;
+  #compacted: number;
+  /** The position of the first record that the engine does not have yet. */
+  #pendingPosition: number;
+  #pendingRecords: PositionedRecord[] = [];
+  #pendingRecordBytes = 0;
+  #takenRecordBytes = 0;
+  #stepHasChanges = false;
+  #deletionCount = 0;
+  /** Null until somebody asks. */
+  #keyCount: number | null = null;
+
+  /** `index` and `leases` must belong to the engine's records. */
+  constructor(
+    engine: Engine,
+    index: KeyIndex,
+    leases: LeaseTable,
+    state: VersionedMapState,
+    operations = new OperationCounts(),
+  ) {
+    this.#engine = engine;
+    // An engine in memory is as quick, and its records are parts of larger pieces.
+    this.latest = new RecordCache(engine.isPersistent ? cacheMaxBytes : 0);
+    this.listed = new ListCache(engine.isPersistent ? listCacheMaxBytes : 0);
+    this.operations = operations;
+    this.index = index;
+    this.leases = leases;
+    this.#currentRevision = state.revision;
+    this.#compacted = state.compactedRevision;
+    this.#pendingPosition = state.nextPosition;
+  }
+
+  /** The current revision. After a change in a step it is that of the step. */
+  get revision(): number {
+    return this.#stepHasChanges ? this.#currentRevision + 1 : this.#currentRevision;
+  }
+
+  /** Whether the current step has changed something. */
+  get isChanging(): boolean {
+    return this.#stepHasChanges;
+  }
+
+  /** The number of keys that were deleted since this object was created. */
+  get deletions(): number {
+    return this.#deletionCount;
+  }
+
+  /** The number of keys that exist. The first use goes through the index, and changes keep the number from then on. */
+  get existingKeys(): number {
+    this.#keyCount ??= this.index.count(keysAfter(null), this.revision, Infinity).count;
+    return this.#keyCount;
+  }
+
+  get compactedRevision(): number {
+    return this.#compacted;
+  }
+
+  get nextPosition(): number {
+    return this.#pendingPosition + this.#pendingRecords.length;
+  }
+
+  /** The number of bytes that `takeRecords` would return. */
+  get pendingBytes(): number {
+    return this.#pendingRecordBytes;
+  }
+
+  /** The bytes of all records that were written since this object was created. */
+  get writtenBytes(): number {
+    return this.#takenRecordBytes + this.#pendingRecordBytes;
+  }
+
+  /** The revision to read for a requested one; 0 means the current one. Throws `future-revision` or `compacted`. */
+  resolveRevision(requested: number): number {
+    if (requested <= 0) {
+      return this.revision;
+    }
+    if (requested > this.revision) {
+      throw new StoreError('future-revision');
+    }
+    if (requested < this.#compacted) {
+      throw new StoreError('compacted');
+    }
+    return requested;
+  }
+
+  /** The key's newest version, or null if the key does not exist. */
+  current(key: Key): KeyVersion | null {
+    const history = this.index.get(key);
+    return history === undefined || history.isDeleted ? null : history;
+  }
+
+  /** Reads the record of a version from a cache if it is there, and puts it there otherwise. */
+  load(key: Key, version: KeyVersion, cache: RecordCache | ListCache | null = this.latest): KeyValue {
+    const record = this.#record(version.position, cache);
+    // The header of a pending record shares its buffer, all of which a kept answer would hold.
+    const isCopied = key.length <= copiedKeyMaxBytes || version.position >= this.#pendingPosition;
+    return {
+      key: isCopied ? toBytes(key) : record.header.subarray(-key.length),
+      createRevision: version.createRevision,
+      modRevision: version.modRevision,
+      version: version.version,
+      value: record.value,
+      lease: leaseOf(record.header),
+    };
+  }
+
+  /** Ends a step, whose revision becomes the current one. */
+  endStep(): void {
+    this.#currentRevision = this.revision;
+    this.#stepHasChanges = false;
+  }
+
+  put(key: Uint8Array, value: Uint8Array, lease: bigint): void {
+    const history = this.index.get(key);
+    const exists = history !== undefined && !history.isDeleted;
+    const modRevision = this.#currentRevision + 1;
+    const createRevision = exists ? history.createRevision : modRevision;
+    const version = exists ? history.version + 1 : 1;
+    const position = this.#append(encodeHeader({ modRevision, createRevision, version, lease }, key), value);
+    if (history === undefined) {
+      this.index.insert(toKey(key), { modRevision, createRevision, version, position });
+    } else {
+      assert(history.modRevision < modRevision, 'a key changes at most once in a revision');
+      history.append(modRevision, createRevision, version, position);
+    }
+    if (!exists && this.#keyCount !== null) this.#keyCount += 1;
+    if (lease !== 0n || this.leases.hasKeys) this.leases.attach(toKey(key), lease);
+  }
+
+  /** Deletes all keys of a range. Returns the keys that existed, in order, with their last versions. */
+  delete(range: KeyRange): readonly { readonly key: Key; readonly version: KeyVersion }[] {
+    const found: { key: Key; history: KeyHistory; version: KeyVersion }[] = [];
+    this.index.visitHistories(range, (key, history) => {
+      if (!history.isDeleted) {
+        found.push({ key, history, version: history.newest() });
+      }
+      return true;
+    });
+    for (const { key, history } of found) {
+      this.#addDeletion(key, history);
+    }
+    return found;
+  }
+
+  /** Deletes keys, which must exist. */
+  deleteKeys(keys: readonly Key[]): void {
+    for (const key of keys) {
+      const history = this.index.get(key);
+      assert(history !== undefined && !history.isDeleted, 'a key that is to be deleted exists');
+      this.#addDeletion(key, history);
+    }
+  }
+
+  /** Makes revisions before `revision` unreadable. Throws `compacted` or `future-revision`. */
+  compact(revision: number): void {
+    if (revision <= this.#compacted) {
+      throw new StoreError('compacted');
+    }
+    if (revision > this.#currentRevision) {
+      throw new StoreError('future-revision');
+    }
+    this.#compacted = revision;
+    // Otherwise it would fill with records that nobody can read any more, however small the store is.
+    this.listed.clear();
+  }
+
+  /** Returns the records that the engine does not have yet. The caller must commit them. */
+  takeRecords(): readonly PositionedRecord[] {
+    const taken = this.#pendingRecords;
+    this.#pendingPosition += this.#pendingRecords.length;
+    this.#pendingRecords = [];
+    this.#takenRecordBytes += this.#pendingRecordBytes;
+    this.#pendingRecordBytes = 0;
+    return taken;
+  }
+
+  #addDeletion(key: Key, history: KeyHistory): void {
+    const modRevision = this.#currentRevision + 1;
+    assert(history.modRevision < modRevision, 'a key changes at most once in a revision');
+    const header = encodeHeader({ modRevision, createRevision: 0, version: 0, lease: 0n }, toBytes(key));
+    history.append(modRevision, 0, 0, this.#append(header, noBytes));
+    this.leases.detach(key);
+    this.#deletionCount += 1;
+    if (this.#keyCount !== null) this.#keyCount -= 1;
+  }
+
+  /** The record at a position; null if compaction has removed it. */
+  recordAt(position: number): StoredRecord | null {
+    return position >= this.#pendingPosition
+      ? (this.#pendingRecords[position - this.#pendingPosition] ?? null)
+      : this.#engine.read(position);
+  }
+
+  #append(header: Uint8Array, value: Uint8Array): number {
+    const position = this.nextPosition;
+    this.#pendingRecords.push({ position, header, value });
+    this.#pendingRecordBytes += header.length + value.length;
+    this.#stepHasChanges = true;
+    return position;
+  }
+
+  #record(position: number, cache: RecordCache | ListCache | null): StoredRecord {
+    const known = cache?.get(position);
+    if (known !== undefined) return known;
+    const record = this.recordAt(position);
+    if (record === null) {
+      throw new EngineError('damaged', `the engine lost the record at position ${position}`);
+    }
+    if (position < this.#pendingPosition) cache?.add(position, record);
+    return record;
+  }
+}

@@ -1,0 +1,110 @@
+import type {
+  DeletedRequest,
+  DeletedResponse,
+  ListEntry,
+  ListRequest,
+  ListResponse,
+  PastVersion,
+  VersionsRequest,
+  VersionsResponse,
+} from '@quorate/protocol';
+import { type Key, type KeyRange, toBytes, toKey, toKeyRange } from '../key-range.ts';
+import type { Reader } from './reader.ts';
+import { responseHeader } from '../response-header.ts';
+import type { SlicedRead } from '../sliced-read.ts';
+
+const defaultLimit = 1_000;
+const entryOverheadBytes = 256;
+const noKey = new Uint8Array(0);
+
+/** Lists keys and folders: see browse.proto. A folder is skipped as soon as its first key was found. */
+export function* listFolders(reader: Reader, request: ListRequest): SlicedRead<ListResponse> {
+  const limit = request.limit || defaultLimit;
+  const separator = toKey(request.separator);
+  const entries: ListEntry[] = [];
+  let rest: KeyRange | null = toKeyRange(request.key, request.rangeEnd);
+  while (rest !== null) {
+    const found: { folder: Key | null } = { folder: null };
+    const stoppedAt: Key | null = yield* reader.walk(
+      rest,
+      reader.revision,
+      (key, { modRevision, version }) => {
+        if (entries.length === limit) return false;
+        found.folder = folderOf(key, separator, request.prefixLength);
+        reader.hold(entryOverheadBytes + key.length);
+        if (found.folder === null) {
+          entries.push({ key: toBytes(key), isFolder: false, modRevision, version });
+          return true;
+        }
+        entries.push({ key: toBytes(found.folder), isFolder: true, modRevision: 0, version: 0 });
+        return false;
+      },
+    );
+    if (stoppedAt !== null && found.folder === null) {
+      return { header: responseHeader(reader.revision), entries, next: toBytes(stoppedAt) };
+    }
+    rest = found.folder === null ? null : after(found.folder, rest);
+    yield* reader.pause();
+  }
+  return { header: responseHeader(reader.revision), entries, next: noKey };
+}
+
+/** The part of a key that names its folder, or null. Separators that follow the prefix belong to the name. */
+function folderOf(key: Key, separator: Key, prefixLength: number): Key | null {
+  if (separator === '') return null;
+  let start = prefixLength;
+  while (key.startsWith(separator, start)) start += separator.length;
+  const place = key.indexOf(separator, start);
+  return place === -1 ? null : key.slice(0, place + separator.length);
+}
+
+/** The part of a range after all keys of a folder. */
+function after(folder: Key, { end }: KeyRange): KeyRange | null {
+  const place = folder.search(/[^\xff]\xff*$/);
+  if (place === -1) return null;
+  const start = folder.slice(0, place) + String.fromCharCode(folder.charCodeAt(place) + 1);
+  return end !== null && start >= end ? null : { start, end };
+}
+
+/** Lists the versions of a key: see browse.proto. */
+export function* listVersions(reader: Reader, request: VersionsRequest): SlicedRead<VersionsResponse> {
+  const { compactedRevision } = reader.map;
+  const limit = request.limit || defaultLimit;
+  const key = toKey(request.key);
+  const versions: PastVersion[] = [];
+  let next = reader.versionBefore(key, request.before || Infinity);
+  // A version is readable at the revision before the next one.
+  let readableTo = request.before ? request.before - 1 : reader.revision;
+  while (next !== null && readableTo >= compactedRevision && versions.length < limit) {
+    const { modRevision, createRevision, version } = next;
+    const readableRevision = version === 0 ? 0 : Math.max(modRevision, compactedRevision);
+    reader.hold(entryOverheadBytes);
+    versions.push({ modRevision, createRevision, version, readableRevision });
+    readableTo = modRevision - 1;
+    yield* reader.pause();
+    next = reader.versionBefore(key, modRevision);
+  }
+  const more = next !== null && readableTo >= compactedRevision;
+  return { header: responseHeader(reader.revision), versions, more, compactedRevision };
+}
+
+/** Lists deleted keys: see browse.proto. */
+export function* listDeleted(reader: Reader, request: DeletedRequest): SlicedRead<DeletedResponse> {
+  const { compactedRevision } = reader.map;
+  const limit = request.limit || defaultLimit;
+  const keys: DeletedResponse['keys'] = [];
+  const stoppedAt = yield* reader.walkAll(toKeyRange(request.key, request.rangeEnd), (key, history) => {
+    if (keys.length === limit) return false;
+    const { modRevision, isDeleted } = history;
+    if (isDeleted && modRevision > compactedRevision && history.at(modRevision - 1) !== null) {
+      reader.hold(entryOverheadBytes + key.length);
+      keys.push({ key: toBytes(key), deletedRevision: modRevision });
+    }
+    return true;
+  });
+  return {
+    header: responseHeader(reader.revision),
+    keys,
+    next: stoppedAt === null ? noKey : toBytes(stoppedAt),
+  };
+}

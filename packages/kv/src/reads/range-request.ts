@@ -1,0 +1,40 @@
+import {
+  type RangeRequest,
+  RangeRequest_SortOrder as SortOrder,
+  RangeRequest_SortTarget as SortTarget,
+} from '@quorate/protocol';
+import type { KeyVersion } from '../index/key-history.ts';
+
+/** The most keys in the answer. */
+export function limitOf(request: RangeRequest): number {
+  return request.limit > 0 ? request.limit : Infinity;
+}
+
+/** Whether the keys of the answer are in the order of the index. */
+export function isKeyAscending(request: RangeRequest): boolean {
+  return request.sortTarget === SortTarget.KEY && request.sortOrder !== SortOrder.DESCEND;
+}
+
+/** The direction of the order, which is ascending by default. */
+export function directionOf(request: RangeRequest): 1 | -1 {
+  return request.sortOrder === SortOrder.DESCEND ? -1 : 1;
+}
+
+/** Whether the answer has all keys of the range, apart from the limit. */
+export function isUnbounded(request: RangeRequest): boolean {
+  return (
+    request.minModRevision === 0 &&
+    request.maxModRevision === 0 &&
+    request.minCreateRevision === 0 &&
+    request.maxCreateRevision === 0
+  );
+}
+
+export function isWithinBounds(request: RangeRequest, { modRevision, createRevision }: KeyVersion): boolean {
+  return (
+    (request.minModRevision === 0 || modRevision >= request.minModRevision) &&
+    (request.maxModRevision === 0 || modRevision <= request.maxModRevision) &&
+    (request.minCreateRevision === 0 || createRevision >= request.minCreateRevision) &&
+    (request.maxCreateRevision === 0 || createRevision <= request.maxCreateRevision)
+  );
+}

@@ -1,0 +1,91 @@
+import type { KeyValue, RangeRequest, RangeResponse } from '@quorate/protocol';
+import type { CountCache } from '../mvcc/count-cache.ts';
+import type { KeyVersion } from '../index/key-history.ts';
+import { isSingleKey, type Key, toBytes, toKey, toKeyRange } from '../key-range.ts';
+import { isKeyAscending, isUnbounded, isWithinBounds, limitOf } from './range-request.ts';
+import type { Reader } from './reader.ts';
+import { responseHeader } from '../response-header.ts';
+import type { SlicedRead } from '../sliced-read.ts';
+import { readSorted } from './sorted-range.ts';
+
+/** `count` keys exist, `matches` of them are within the request's bounds, and `kvs` are in the answer. */
+type Findings = { readonly kvs: KeyValue[]; readonly matches: number; readonly count: number };
+
+/**
+ * Executes a RangeRequest. Throws a StoreError: `future-revision`, `compacted`, `answer-too-large`.
+ *
+ * It visits all keys of the range, because the answer contains their number, unless `counted` knows most of them. Commands
+ * do without that, because they must cost the same on every member. It reads only the values in the answer, unless that
+ * is sorted by value.
+ */
+export function* executeRange(
+  reader: Reader,
+  request: RangeRequest,
+  counted: CountCache | null = null,
+): SlicedRead<RangeResponse> {
+  reader.map.operations.ranges += 1;
+  // Clients start to watch at the next revision, so this must be the revision that is read, not a later one.
+  const header = responseHeader(reader.revision);
+  const revision = reader.resolveRevision(request.revision);
+  const { kvs, matches, count } =
+    request.countOnly || isKeyAscending(request)
+      ? yield* readInOrder(reader, request, revision, counted)
+      : yield* readSorted(reader, request, revision);
+  return { header, kvs, more: !request.countOnly && matches > kvs.length, count };
+}
+
+function* readInOrder(
+  reader: Reader,
+  request: RangeRequest,
+  revision: number,
+  counted: CountCache | null,
+): SlicedRead<Findings> {
+  const kvsMax = request.countOnly ? 0 : limitOf(request);
+  const kvs: KeyValue[] = [];
+  let matches = 0;
+  let count = 0;
+  const visit = (key: Key, version: KeyVersion): boolean => {
+    count += 1;
+    if (isWithinBounds(request, version)) {
+      matches += 1;
+      if (kvs.length < kvsMax) kvs.push(reader.answer(key, version, request.keysOnly));
+    }
+    return true;
+  };
+  if (isSingleKey(request.rangeEnd)) {
+    const key = toKey(request.key);
+    const version = reader.versionAt(key, revision);
+    if (version !== null) visit(key, version);
+  } else {
+    const range = toKeyRange(request.key, request.rangeEnd);
+    const isRestCounted = isUnbounded(request);
+    const start = yield* reader.walk(range, revision, (key, version) => {
+      return isRestCounted && kvs.length === kvsMax ? false : visit(key, version);
+    });
+    if (start !== null) {
+      const after = { start, end: range.end };
+      const rest = yield* counted?.count(reader, after, revision) ?? reader.count(after, revision);
+      matches += rest;
+      count += rest;
+    }
+  }
+  return { kvs, matches, count };
+}
+
+/** Some keys of a range, and the key after them; null if there is none. */
+export type RangePart = { readonly kvs: readonly KeyValue[]; readonly next: Uint8Array | null };
+
+/**
+ * Reads the first keys of a range in order, up to the request's limit, and until they take `maxBytes`. It returns at
+ * least one, and does not visit the keys after them. Throws as `executeRange` does.
+ */
+export function* readPart(reader: Reader, request: RangeRequest, maxBytes: number): SlicedRead<RangePart> {
+  const revision = reader.resolveRevision(request.revision);
+  const kvs: KeyValue[] = [];
+  const next = yield* reader.walk(toKeyRange(request.key, request.rangeEnd), revision, (key, version) => {
+    if (kvs.length === limitOf(request) || reader.heldBytes >= maxBytes) return false;
+    kvs.push(reader.answer(key, version, request.keysOnly));
+    return true;
+  });
+  return { kvs, next: next === null ? null : toBytes(next) };
+}

@@ -1,0 +1,207 @@
+import type { KeyValue } from '@quorate/protocol';
+import type { AnswerMemory } from './answer-memory.ts';
+import type { KeyHistory, KeyVersion } from '../index/key-history.ts';
+import { type Key, type KeyRange, toBytes } from '../key-range.ts';
+import type { ListCache } from '../mvcc/list-cache.ts';
+import type { RecordCache } from '../mvcc/record-cache.ts';
+import type { SlicedRead } from '../sliced-read.ts';
+import { StoreError } from '../store-error.ts';
+import type { VersionedMap } from '../mvcc/versioned-map.ts';
+
+/** The costs of reading. The unit is a visited key of a range, which takes about 0.1 us. */
+const singleKeyCost = 16;
+const recordCost = 64;
+const bytesPerCost = 64;
+/** About a millisecond. */
+const sliceMaxCost = 8192;
+/** The cost after which counting looks whether the slice is over. */
+const countMaxCost = 1024;
+
+/** The limits of one request. */
+export type ReadLimits = {
+  /** The most memory for the answer, in bytes: see `hold`. */
+  readonly heldMaxBytes: number;
+  /** The most slices of reading, of about a millisecond each. Only reads that pause check it. */
+  readonly slicesMax: number;
+};
+
+/** An answer that has become longer than this is a list. */
+const listMinBytes = 16 * 1024;
+
+const noBytes = new Uint8Array(0);
+/** The memory for an entry of an answer without its key and value. */
+const entryOverheadBytes = 256;
+
+/**
+ * One request's view of a map, and a count of what it has read.
+ *
+ * A read in slices must see one state although there are writes meanwhile, so it is pinned to the revision at its
+ * start. A command is executed at once and sees its own changes.
+ */
+export class Reader {
+  readonly map: VersionedMap;
+  readonly #pinnedRevision: number | null;
+  readonly #memory: AnswerMemory | null;
+  readonly #limits: ReadLimits;
+  #heldBytes = 0;
+  #totalCost = 0;
+  #sliceEndCost = sliceMaxCost;
+
+  /** Creates a reader for a read in slices. */
+  static pinned(map: VersionedMap, memory: AnswerMemory, limits: ReadLimits): Reader {
+    return new Reader(map, map.revision, memory, limits);
+  }
+
+  /** Creates a reader for a command or a read without pauses. */
+  static live(map: VersionedMap, heldMaxBytes: number): Reader {
+    return new Reader(map, null, null, { heldMaxBytes, slicesMax: Infinity });
+  }
+
+  private constructor(
+    map: VersionedMap,
+    pinnedRevision: number | null,
+    memory: AnswerMemory | null,
+    limits: ReadLimits,
+  ) {
+    this.map = map;
+    this.#pinnedRevision = pinnedRevision;
+    this.#memory = memory;
+    this.#limits = limits;
+  }
+
+  /** The current revision in the view of this request. */
+  get revision(): number {
+    return this.#pinnedRevision ?? this.map.revision;
+  }
+
+  /** The revision to read for a requested one; 0 means the current one. Throws `future-revision` or `compacted`. */
+  resolveRevision(requested: number): number {
+    return requested <= 0 ? this.revision : this.map.resolveRevision(requested);
+  }
+
+  /** A key's version at a revision, or null if it did not exist. Valid until the next pause. */
+  versionAt(key: Key, revision: number): KeyVersion | null {
+    this.#totalCost += singleKeyCost;
+    return this.map.index.get(key)?.at(revision) ?? null;
+  }
+
+  /** The newest version or deletion of a key that was made before a revision, or null. Valid until the next pause. */
+  versionBefore(key: Key, revision: number): KeyVersion | null {
+    this.#totalCost += singleKeyCost;
+    return this.map.index.get(key)?.before(revision) ?? null;
+  }
+
+  canRead(revision: number): boolean {
+    return revision <= this.revision && revision >= this.map.compactedRevision;
+  }
+
+  /** The memory of the answer so far. */
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  /** Counts memory for the answer or for data that it is made from. Throws `answer-too-large` beyond the limit. */
+  hold(bytes: number): void {
+    this.#heldBytes += bytes;
+    this.#memory?.add(bytes);
+    if (this.#heldBytes > this.#limits.heldMaxBytes) throw new StoreError('answer-too-large');
+  }
+
+  release(bytes: number): void {
+    this.#heldBytes -= bytes;
+    this.#memory?.add(-bytes);
+  }
+
+  /** Returns an entry of the answer. With `keysOnly` it has no value and no lease, as in etcd. */
+  answer(key: Key, version: KeyVersion, keysOnly: boolean): KeyValue {
+    const { modRevision, createRevision, version: count } = version;
+    const entry = keysOnly
+      ? { key: toBytes(key), createRevision, modRevision, version: count, value: noBytes, lease: 0n }
+      : this.load(key, version);
+    this.hold(entryBytes(entry));
+    return entry;
+  }
+
+  /** A long list must not displace what is read often. */
+  get #cache(): RecordCache | ListCache | null {
+    if (this.#heldBytes < listMinBytes) return this.map.latest;
+    // The answer to a command may be kept for long, and with each part of it a whole buffer of the cache for lists.
+    return this.#pinnedRevision === null ? null : this.map.listed;
+  }
+
+  load(key: Key, version: KeyVersion): KeyValue {
+    const loaded = this.map.load(key, version, this.#cache);
+    this.#totalCost += recordCost + loaded.value.length / bytesPerCost;
+    return loaded;
+  }
+
+  /**
+   * Calls `visit` for each key of a range that existed at a revision, in order, until it returns false. Returns the key
+   * for which it did, or null. The versions are valid until the next pause.
+   */
+  *walk(
+    range: KeyRange,
+    revision: number,
+    visit: (key: Key, version: KeyVersion) => boolean,
+  ): SlicedRead<Key | null> {
+    return yield* this.walkAll(range, (key, history) => {
+      const version = history.at(revision);
+      return version === null || visit(key, version);
+    });
+  }
+
+  /** The same for all keys in the index, even deleted ones, and with all of their versions. */
+  *walkAll(range: KeyRange, visit: (key: Key, history: KeyHistory) => boolean): SlicedRead<Key | null> {
+    let { start } = range;
+    this.#totalCost += singleKeyCost;
+    for (;;) {
+      let isRefused = false;
+      const stoppedAt = this.map.index.visitHistories({ start, end: range.end }, (key, history) => {
+        if (this.#isSliceOver) return false;
+        this.#totalCost += 1;
+        isRefused = !visit(key, history);
+        return !isRefused;
+      });
+      if (stoppedAt === null || isRefused) return stoppedAt;
+      yield* this.pause();
+      start = stoppedAt;
+    }
+  }
+
+  /** Counts the keys of a range that existed at a revision. */
+  *count(range: KeyRange, revision: number): SlicedRead<number> {
+    let sum = 0;
+    for (let start: Key | null = range.start; start !== null; ) {
+      const { count, cost, next } = this.map.index.count({ start, end: range.end }, revision, countMaxCost);
+      sum += count;
+      this.#totalCost += singleKeyCost + cost;
+      start = next;
+      yield* this.pause();
+    }
+    return sum;
+  }
+
+  /** The same without a pause. Null if that takes more than a slice. */
+  countFew(range: KeyRange, revision: number): number | null {
+    const { count, cost, next } = this.map.index.count(range, revision, sliceMaxCost);
+    this.#totalCost += singleKeyCost + cost;
+    return next === null ? count : null;
+  }
+
+  /** Pauses if this slice has cost enough. Throws `reads-too-much` beyond the limit. */
+  *pause(): SlicedRead<void> {
+    if (!this.#isSliceOver) return;
+    if (this.#totalCost >= this.#limits.slicesMax * sliceMaxCost) throw new StoreError('reads-too-much');
+    this.#sliceEndCost = this.#totalCost + sliceMaxCost;
+    do yield;
+    while (this.#memory?.hasRoomFor(this) === false);
+  }
+
+  get #isSliceOver(): boolean {
+    return this.#totalCost >= this.#sliceEndCost;
+  }
+}
+
+export function entryBytes({ key, value }: KeyValue): number {
+  return entryOverheadBytes + key.length + value.length;
+}

@@ -1,0 +1,86 @@
+import { type KeyValue, type RangeRequest, RangeRequest_SortTarget as SortTarget } from '@quorate/protocol';
+import type { KeyVersion } from '../index/key-history.ts';
+import { type Key, toKeyRange } from '../key-range.ts';
+import { directionOf, isWithinBounds, limitOf } from './range-request.ts';
+import { entryBytes, type Reader } from './reader.ts';
+import type { SlicedRead } from '../sliced-read.ts';
+import { sortInSlices } from './sliced-sort.ts';
+
+const noBytes = new Uint8Array(0);
+/** How much more than the answer is collected before the surplus is sorted out. */
+const surplusMaxBytes = 4 * 1024 * 1024;
+
+/** The memory for a candidate without its record. */
+const candidateBytes = 128;
+
+/** A key that may be in the answer, with its record if the order depends on that. */
+type Candidate = KeyVersion & { readonly key: Key; readonly kv: KeyValue | null };
+
+/** Reads a range in another order than that of the index. It needs little more memory than the answer. */
+export function* readSorted(
+  reader: Reader,
+  request: RangeRequest,
+  revision: number,
+): SlicedRead<{ kvs: KeyValue[]; matches: number; count: number }> {
+  const limit = limitOf(request);
+  const range = toKeyRange(request.key, request.rangeEnd);
+  let candidates: Candidate[] = [];
+  let matches = 0;
+  let count = 0;
+  for (let start: Key | null = range.start; start !== null; ) {
+    const sortedBytes = reader.heldBytes;
+    start = yield* reader.walk({ start, end: range.end }, revision, (key, version) => {
+      if (candidates.length > limit && reader.heldBytes >= sortedBytes + surplusMaxBytes) return false;
+      count += 1;
+      if (isWithinBounds(request, version)) {
+        matches += 1;
+        candidates.push(collect(reader, request, key, version));
+      }
+      return true;
+    });
+    const sorted = yield* sortInSlices(candidates, orderOf(request));
+    candidates = sorted.slice(0, limit);
+    for (const candidate of sorted.slice(limit)) reader.release(sizeOf(candidate));
+  }
+  const kvs: KeyValue[] = [];
+  for (const candidate of candidates) {
+    kvs.push(toEntry(reader, request, candidate));
+    yield* reader.pause();
+  }
+  return { kvs, matches, count };
+}
+
+function collect(reader: Reader, { sortTarget }: RangeRequest, key: Key, version: KeyVersion): Candidate {
+  const { modRevision, createRevision, version: count, position } = version;
+  const kv = sortTarget === SortTarget.VALUE ? reader.load(key, version) : null;
+  const candidate = { key, modRevision, createRevision, version: count, position, kv };
+  reader.hold(sizeOf(candidate));
+  return candidate;
+}
+
+function sizeOf({ kv }: Candidate): number {
+  return kv === null ? candidateBytes : candidateBytes + entryBytes(kv);
+}
+
+function toEntry(reader: Reader, { keysOnly }: RangeRequest, candidate: Candidate): KeyValue {
+  const { key, kv } = candidate;
+  if (kv === null) return reader.answer(key, candidate, keysOnly);
+  return keysOnly ? { ...kv, value: noBytes, lease: 0n } : kv;
+}
+
+/** Equal items stay in ascending order of their keys, in both directions. */
+function orderOf(request: RangeRequest): (a: Candidate, b: Candidate) => number {
+  const direction = directionOf(request);
+  switch (request.sortTarget) {
+    case SortTarget.KEY:
+      return (a, b) => (a.key < b.key ? -direction : direction);
+    case SortTarget.VERSION:
+      return (a, b) => direction * (a.version - b.version);
+    case SortTarget.CREATE:
+      return (a, b) => direction * (a.createRevision - b.createRevision);
+    case SortTarget.MOD:
+      return (a, b) => direction * (a.modRevision - b.modRevision);
+    case SortTarget.VALUE:
+      return (a, b) => direction * Buffer.compare(a.kv?.value ?? noBytes, b.kv?.value ?? noBytes);
+  }
+}

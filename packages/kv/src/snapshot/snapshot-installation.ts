@@ -1,0 +1,150 @@
+import type { Checkpoint } from '../index-checkpoint/checkpoint-metadata.ts';
+import type { Engine, Fact, PositionedRecord } from '../engine/engine.ts';
+import type { KeyIndex } from '../index/key-index.ts';
+import { KeyIndexBuilder } from '../index/key-index-builder.ts';
+import { LeaseTable } from '../leases/lease-table.ts';
+import { decodeHeader, type RecordHeader } from '../mvcc/record.ts';
+import { damaged, SnapshotDecoder } from './snapshot-decoder.ts';
+import { decodeState, stateFactName } from '../store-state.ts';
+
+/**
+ * This fact exists from before the first old record is removed until all new records are there. An engine with it
+ * contains parts of both, and is treated as empty.
+ */
+const markerName = 'installing';
+
+/** The number of records that one step removes. */
+const removalMaxRecords = 500;
+/** The number of positions that are read at a time. */
+const positionsMax = 2000;
+
+/** The part of an engine's content that a store has in memory. */
+export type EngineContent = {
+  readonly facts: readonly Fact[];
+  /** The leases of the facts, with the keys of the records. */
+  readonly leases: LeaseTable;
+  readonly index: KeyIndex;
+  /** The checkpoint from which the index was loaded, if it was. */
+  readonly checkpoint: Checkpoint | null;
+};
+
+/** Removes all content of an engine if the installation of a snapshot was interrupted. */
+export function discardPartlyInstalled(engine: Engine): void {
+  if (!namesOfFacts(engine).includes(markerName)) return;
+  for (const _ of emptyEngine(engine));
+  engine.commit({ records: [], removedPositions: [], facts: [], removedFacts: [markerName] });
+}
+
+/** Removes everything except the marker, with one commit in each step of the iteration. */
+function* emptyEngine(engine: Engine): Generator<void, void> {
+  const removedFacts = namesOfFacts(engine).filter((name) => name !== markerName);
+  const marker = { name: markerName, content: new Uint8Array(0) };
+  yield engine.commit({ records: [], removedPositions: [], facts: [marker], removedFacts });
+  for (;;) {
+    const positions = firstPositions(engine);
+    if (positions.length === 0) return;
+    for (let at = 0; at < positions.length; at += removalMaxRecords) {
+      const removedPositions = positions.slice(at, at + removalMaxRecords);
+      yield engine.commit({ records: [], removedPositions, facts: [], removedFacts: [] });
+    }
+  }
+}
+
+/**
+ * Replaces an engine's content by that of a snapshot. It calls `begun` before the first change; an earlier failure
+ * changes nothing. It awaits `pause` between slices of a few milliseconds.
+ *
+ * Each slice is a commit, and the last one completes the content. If a crash or a power failure loses the last commits,
+ * the engine has the marker of a partial installation, or still the old content.
+ */
+export async function installContent(
+  engine: Engine,
+  source: AsyncIterable<Uint8Array>,
+  pause: () => Promise<void>,
+  begun: () => void,
+): Promise<EngineContent> {
+  const decoder = new SnapshotDecoder();
+  const builder = new KeyIndexBuilder();
+  const leases = new LeaseTable();
+  const facts: Fact[] = [];
+  for await (const chunk of source) {
+    const part = decoder.decode(chunk);
+    switch (part.kind) {
+      case 'start':
+        begun();
+        await drain(emptyEngine(engine), pause);
+        break;
+      case 'facts': {
+        const more = part.facts.map(({ name, content }) => ({ name, content: content.slice() }));
+        leases.restore(more);
+        facts.push(...more);
+        break;
+      }
+      case 'records':
+        for (const record of part.records) addRecord(builder, leases, record);
+        engine.commit({ records: part.records, removedPositions: [], facts: [], removedFacts: [] });
+        break;
+      case 'end':
+        break;
+    }
+    await pause();
+  }
+  decoder.expectEnd();
+  if (!facts.some(({ name }) => name === stateFactName)) throw damaged('it has no state');
+  decodeState(facts);
+  const index = await drain(builder.buildInSteps(), pause);
+  engine.commit({ records: [], removedPositions: [], facts, removedFacts: [markerName] });
+  return { facts, leases, index, checkpoint: null };
+}
+
+/** Runs all steps, and returns the result. */
+async function drain<Result>(steps: Iterator<void, Result>, pause: () => Promise<void>): Promise<Result> {
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done === true) return value;
+    await pause();
+  }
+}
+
+function namesOfFacts(engine: Engine): readonly string[] {
+  const view = engine.openView();
+  try {
+    return view.facts().map(({ name }) => name);
+  } finally {
+    view.close();
+  }
+}
+
+function firstPositions(engine: Engine): readonly number[] {
+  const view = engine.openView();
+  try {
+    const positions: number[] = [];
+    for (const { position } of view.headers()) {
+      positions.push(position);
+      if (positions.length === positionsMax) break;
+    }
+    return positions;
+  } finally {
+    view.close();
+  }
+}
+
+function addRecord(
+  builder: KeyIndexBuilder,
+  leases: LeaseTable,
+  { header, position }: PositionedRecord,
+): void {
+  const { key, modRevision, createRevision, version, lease } = decode(header);
+  if (!builder.add(key, { modRevision, createRevision, version, position })) {
+    throw damaged('the versions of a key are in the wrong order');
+  }
+  leases.attach(key, lease);
+}
+
+function decode(header: Uint8Array): RecordHeader {
+  try {
+    return decodeHeader(header);
+  } catch (error) {
+    throw damaged('it has a record that cannot be read', error);
+  }
+}

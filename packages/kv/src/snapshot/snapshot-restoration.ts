@@ -1,0 +1,137 @@
+import type { Fact, PositionedRecord } from '../engine/engine.ts';
+import type { Key } from '../key-range.ts';
+import { decodeHeader } from '../mvcc/record.ts';
+import { SnapshotDecoder } from './snapshot-decoder.ts';
+import { endChunk, type EncodedCounts, factChunks, recordChunks, startChunk } from './snapshot-encoder.ts';
+import { decodeState, encodeState, type StoreState } from '../store-state.ts';
+
+/** The figures of a snapshot's content. */
+export type SnapshotSummary = Pick<
+  StoreState,
+  'formatVersion' | 'appliedIndex' | 'appliedTerm' | 'revision' | 'compactedRevision'
+> & {
+  /** The number of keys at its revision. */
+  readonly keys: number;
+  /** The number of changes, including older versions and deletions. */
+  readonly records: number;
+  readonly leases: number;
+};
+
+/** How a snapshot's content changes when a new cluster starts with it. */
+export type Restoration = {
+  /** The index and the term of the log entry up to which the restored state goes. */
+  readonly appliedIndex: number;
+  readonly appliedTerm: number;
+  /** A number that is added to the revision, so that it is higher than any that a client has seen. */
+  readonly bumpRevision: number;
+  /** Removes older versions. Clients that watch from an old revision learn that it is compacted. */
+  readonly markCompacted: boolean;
+};
+
+/** Reads a snapshot's content and counts it. Rejects with a SnapshotError or an error of `content`. */
+export async function summarizeSnapshot(content: AsyncIterable<Uint8Array>): Promise<SnapshotSummary> {
+  const facts: Fact[] = [];
+  const live = new LiveKeys();
+  let records = 0;
+  await readSnapshot(content, {
+    facts: (found) => void facts.push(...found),
+    records: (found) => {
+      records += found.length;
+      live.note(found);
+    },
+  });
+  const { formatVersion, appliedIndex, appliedTerm, revision, compactedRevision } = decodeState(facts);
+  const leases = facts.filter(({ name }) => name.startsWith('lease/')).length;
+  const keys = live.count;
+  return { formatVersion, appliedIndex, appliedTerm, revision, compactedRevision, keys, records, leases };
+}
+
+/**
+ * Converts a snapshot's content for a new cluster: it keeps keys and leases, and removes the data about the old
+ * members. It calls `open` twice if older versions are removed. Rejects as `summarizeSnapshot` does.
+ */
+export async function* restoredContent(
+  open: () => AsyncIterable<Uint8Array>,
+  restoration: Restoration,
+): AsyncGenerator<Uint8Array, void> {
+  const kept = restoration.markCompacted ? await findLiveKeys(open()) : null;
+  const counts: EncodedCounts = { facts: 0, records: 0 };
+  const decoder = new SnapshotDecoder();
+  for await (const chunk of open()) {
+    const part = decoder.decode(chunk);
+    if (part.kind === 'start') {
+      yield startChunk(part.formatVersion);
+    } else if (part.kind === 'facts') {
+      yield* factChunks(restoredFacts(part.facts, restoration), counts);
+    } else if (part.kind === 'records') {
+      yield* recordChunks(kept === null ? part.records : kept.filter(part.records), counts);
+    }
+  }
+  decoder.expectEnd();
+  yield endChunk(counts);
+}
+
+function restoredFacts(facts: readonly Fact[], restoration: Restoration): readonly Fact[] {
+  return facts
+    .filter(({ name }) => !name.startsWith('member/') && name !== 'alarms')
+    .map((fact) => (fact.name === 'state' ? restoredState(fact, restoration) : fact));
+}
+
+function restoredState(fact: Fact, restoration: Restoration): Fact {
+  const { appliedIndex, appliedTerm, bumpRevision, markCompacted } = restoration;
+  const state = decodeState([fact]);
+  const revision = state.revision + bumpRevision;
+  const compactedRevision = markCompacted ? revision : state.compactedRevision;
+  const removedRevision = compactedRevision;
+  return encodeState({ ...state, appliedIndex, appliedTerm, revision, compactedRevision, removedRevision });
+}
+
+async function findLiveKeys(content: AsyncIterable<Uint8Array>): Promise<LiveKeys> {
+  const live = new LiveKeys();
+  await readSnapshot(content, { facts: () => undefined, records: (found) => live.note(found) });
+  return live;
+}
+
+type SnapshotReader = {
+  readonly facts: (facts: readonly Fact[]) => void;
+  readonly records: (records: readonly PositionedRecord[]) => void;
+};
+
+async function readSnapshot(content: AsyncIterable<Uint8Array>, reader: SnapshotReader): Promise<void> {
+  const decoder = new SnapshotDecoder();
+  for await (const chunk of content) {
+    const part = decoder.decode(chunk);
+    // Copy the facts, because the chunk's memory may be reused.
+    if (part.kind === 'facts') reader.facts(part.facts.map(copyOf));
+    else if (part.kind === 'records') reader.records(part.records);
+  }
+  decoder.expectEnd();
+}
+
+function copyOf({ name, content }: Fact): Fact {
+  return { name, content: content.slice() };
+}
+
+/** The keys that exist after the last record, with the positions of their newest versions. */
+class LiveKeys {
+  readonly #positions = new Map<Key, number>();
+
+  get count(): number {
+    return this.#positions.size;
+  }
+
+  note(records: readonly PositionedRecord[]): void {
+    for (const { position, header } of records) {
+      const { key, version } = decodeHeader(header);
+      if (version === 0) this.#positions.delete(key);
+      else this.#positions.set(key, position);
+    }
+  }
+
+  /** Returns the records of newest versions. */
+  filter(records: readonly PositionedRecord[]): readonly PositionedRecord[] {
+    return records.filter(
+      ({ position, header }) => this.#positions.get(decodeHeader(header).key) === position,
+    );
+  }
+}

@@ -1,0 +1,150 @@
+import { tokenKeyName } from '../auth/auth-table.ts';
+import { checkpointFactName } from '../index-checkpoint/checkpoint-metadata.ts';
+import type { EngineView, Fact, PositionedRecord } from '../engine/engine.ts';
+import type { KeyIndex } from '../index/key-index.ts';
+import { decodeHeader } from '../mvcc/record.ts';
+import {
+  encodeSnapshot,
+  endChunk,
+  type EncodedCounts,
+  factChunks,
+  recordChunks,
+  startChunk,
+} from './snapshot-encoder.ts';
+import { decodeState, encodeState, type StoreState } from '../store-state.ts';
+
+/**
+ * The content of a store at one moment, while the store continues. It is the same, byte for byte, for all stores that
+ * have applied the same entries, whatever their engine and the progress of compaction.
+ *
+ * While a snapshot is open, the engine keeps removed records, and compaction may have to wait. So write it to a file at
+ * once, and close it.
+ */
+export class StoreSnapshot {
+  readonly #view: EngineView;
+  readonly #index: KeyIndex;
+  readonly #state: StoreState;
+  readonly #released: () => void;
+  /** Reads the records of a stream, unless the choice among them needs the index. */
+  #thread: ReturnType<NonNullable<EngineView['encodeInThread']>> = null;
+  #startFailure: Error | null = null;
+  #isClosed = false;
+
+  /**
+   * The snapshot owns `view`. `index` is that of the store, and may receive later changes. Unless `isComplete`, it must
+   * keep all versions until `released` is called.
+   */
+  constructor(view: EngineView, index: KeyIndex, released: () => void) {
+    this.#view = view;
+    this.#index = index;
+    this.#state = decodeState(view.facts());
+    this.#released = released;
+  }
+
+  /** The index and the term of the last applied log entry. */
+  get appliedIndex(): number {
+    return this.#state.appliedIndex;
+  }
+
+  get appliedTerm(): number {
+    return this.#state.appliedTerm;
+  }
+
+  get revision(): number {
+    return this.#state.revision;
+  }
+
+  get compactedRevision(): number {
+    return this.#state.compactedRevision;
+  }
+
+  /** Whether compaction was complete, so that the snapshot contains every record of the engine. */
+  get isComplete(): boolean {
+    return this.#state.removedRevision === this.#state.compactedRevision;
+  }
+
+  /**
+   * The content (DESIGN.md, "Snapshots") for `Store.install`. Each step reads the records of one chunk of about 64 KiB.
+   * Pause between steps to let other work run. Each call returns the same chunks.
+   */
+  chunks(): Iterable<Uint8Array> {
+    return encodeSnapshot(this.#state.formatVersion, this.#facts(), this.#records());
+  }
+
+  /**
+   * The same chunks, for which another thread reads the records if the engine has one. Can be read once. Ends early if the
+   * snapshot is closed meanwhile.
+   */
+  stream(): AsyncGenerator<Uint8Array, void> {
+    return this.#stream(this.#facts());
+  }
+
+  /** The same for a backup. It lacks the key for tokens, with which a thief of the backup could act as any user. */
+  backupStream(): AsyncGenerator<Uint8Array, void> {
+    return this.#stream(this.#facts().filter(({ name }) => name !== tokenKeyName));
+  }
+
+  async *#stream(facts: readonly Fact[]): AsyncGenerator<Uint8Array, void> {
+    if (this.isComplete) this.#startThread();
+    const counts: EncodedCounts = { facts: 0, records: 0 };
+    yield startChunk(this.#state.formatVersion);
+    yield* factChunks(facts, counts);
+    let next = 1;
+    if (this.#thread !== null) {
+      for await (const { chunk, records, lastPosition } of this.#thread.chunks()) {
+        counts.records = records;
+        next = lastPosition + 1;
+        yield chunk;
+      }
+    }
+    if (this.#isClosed) return;
+    // The records that no other thread has read: usually all or none.
+    yield* recordChunks(this.#records(next), counts);
+    yield endChunk(counts);
+  }
+
+  #startThread(): void {
+    try {
+      this.#thread = this.#view.encodeInThread?.(this.#state) ?? null;
+    } catch (error) {
+      this.#startFailure = error instanceof Error ? error : new Error(String(error));
+    }
+  }
+
+  /** The error of another thread that should have read the records for `stream`, or null. It does no harm. */
+  get threadFailure(): Error | null {
+    return this.#thread?.failure ?? this.#startFailure;
+  }
+
+  /** Ends the snapshot, whose chunks cannot be read any more. May be called again. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    void this.#thread?.close();
+    this.#view.close();
+    this.#released();
+  }
+
+  /** The facts, sorted by name so that all members have the same order. */
+  #facts(): readonly Fact[] {
+    const state = encodeState({ ...this.#state, removedRevision: this.#state.compactedRevision });
+    return this.#view
+      .facts()
+      .filter(({ name }) => name !== checkpointFactName)
+      .map((fact) => (fact.name === state.name ? state : fact))
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** The needed records. Their choice does not depend on the progress of compaction. */
+  *#records(firstPosition = 1): Iterable<PositionedRecord> {
+    if (this.isComplete) {
+      yield* this.#view.records(firstPosition);
+      return;
+    }
+    const { compactedRevision } = this.#state;
+    for (const record of this.#view.records(firstPosition)) {
+      const { key, modRevision } = decodeHeader(record.header);
+      if (this.#index.get(key)?.isNeeded(modRevision, compactedRevision) === true) yield record;
+    }
+  }
+}
