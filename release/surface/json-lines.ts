@@ -36,7 +36,7 @@ type Writer = {
 
 const writers: readonly Writer[] = [
   { kind: 'json', files: /^cli\//, callee: /^writeJson$/, argument: 1 },
-  { kind: 'json', files: /^cli\/src\/commands\/get/, callee: /^JSON\.stringify$/, argument: 0 },
+  { kind: 'json', files: /^cli\/.*\/commands\/get/, callee: /^JSON\.stringify$/, argument: 0 },
   { kind: 'http', files: /^server\/src\/http\//, callee: /^json$/, argument: 1 },
   { kind: 'http', files: /^server\/src\/gateway\//, callee: /^failureOf$/, argument: -1, within: '.body' },
   { kind: 'http', files: /^server\/src\/gateway\//, callee: /^streamFailureOf$/, argument: -1 },
@@ -73,7 +73,7 @@ function writtenBy(call: CallExpression, file: string, command: string, checker:
   const source = /([\w-]+)\.ts$/.exec(file)?.[1] ?? file;
   const place = `json ${source}${command === ` ${source}` ? '' : command}`;
   // A long list is written in pieces of text.
-  if (callee === 'write' && file.startsWith('cli/src/commands/')) {
+  if (callee === 'write' && file.startsWith('cli/src/command-line/commands/')) {
     return (call.getText().match(/(?<=[{,]")\w+(?=":)/g) ?? []).map((field) => `${place} .${field}`);
   }
   const writer = writers.find((each) => each.files.test(file) && each.callee.test(callee));

@@ -5,8 +5,8 @@
 const groupSizes: readonly (readonly [path: string, files: number])[] = [
   // They change or examine their whole process.
   ['tests/system/host-process.test.ts', 1],
-  ['packages/cli/src/heap-tuning.test.ts', 1],
-  ['packages/cli/src/up/stop-signals.test.ts', 1],
+  ['packages/cli/src/command-line/serve/heap-tuning.test.ts', 1],
+  ['packages/cli/src/command-line/up/stop-signals.test.ts', 1],
 
   ['tests/compatibility/', 3],
   ['tests/system/', 4],

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { Program } from './context.ts';
-import { exitCodes } from './exit-code.ts';
-import { runQuorate } from './run.ts';
+import type { Program } from './command-line/context.ts';
+import { exitCodes } from './command-line/exit-code.ts';
+import { runQuorate } from './command-line/run.ts';
 
 // The reader of the output, such as `head`, may close the pipe early. That is no error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
-import { clientVariables } from '../client-variables.ts';
-import { exitCodes } from '../exit-code.ts';
-import { buildProgram } from '../program.ts';
+import { clientVariables } from '../command-line/connection/client-variables.ts';
+import { exitCodes } from '../command-line/exit-code.ts';
+import { buildProgram } from '../command-line/program.ts';
 
 /** What the command offers, from its own declarations, for the list of the public surface. */
 export async function surfaceLines(): Promise<string[]> {

@@ -1,0 +1,88 @@
+import { type ClusterVersion, type QuorateClient, QuorateError } from '@quorate/client';
+import type { Command } from 'commander';
+import { CliError } from '../cli-error.ts';
+import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { formatTable } from '../format/table.ts';
+import { formatId } from '../format/units.ts';
+import { nameOf, stageOf } from '../format/upgrade.ts';
+import { write, writeJson } from '../output.ts';
+
+type VersionOptions = ConnectionOptions & { readonly json?: boolean };
+
+const description = `Shows or raises the cluster version, which says what the members may write to their log and their disks.
+
+After an upgrade the cluster keeps its version, so that members can go back to the earlier release. The version rises by itself when all members have run the new release for --cluster-version-delay, unless one has --hold-cluster-version.`;
+
+const showDescription = `Prints the cluster version, and for each member its release, the highest version that it understands, and whether it holds the version back.
+
+With --json, "stage" is complete, mixed (some members run an earlier release), waiting (some do not answer), held or pending (the version will rise by itself).`;
+
+const raiseDescription = `Raises the cluster version to the highest that all members understand, even if some have --hold-cluster-version.
+
+This closes the way back: earlier releases refuse the data directories and all later backups. Take a backup first. The command fails if a member runs an earlier release or does not answer.`;
+
+/** `quorate cluster-version` */
+export function addClusterVersion(program: Command, { context, clients }: CommandParts): void {
+  const { signal, stdout } = context;
+  const parent = program
+    .command('cluster-version')
+    .summary('show or raise the cluster version')
+    .description(description);
+  const show = parent
+    .command('show', { isDefault: true })
+    .summary('print the cluster version and the releases (the default)')
+    .description(showDescription)
+    .allowExcessArguments(false)
+    .option('--json', 'print JSON, with ids in hexadecimal');
+  withConnection(show).action(async (options: VersionOptions) => {
+    const found = await clients.use(options, context, async (client) => read(client, signal));
+    if (options.json === true) await writeJson(stdout, toJson(found));
+    else await write(stdout, toText(found));
+  });
+  const raise = parent
+    .command('raise')
+    .summary('raise the cluster version, which closes the way back')
+    .description(raiseDescription)
+    .option('--json', 'print JSON');
+  withConnection(raise).action(async (options: VersionOptions) => {
+    const { previous, version } = await clients.use(options, context, async (client) => ({
+      previous: (await read(client, signal)).version,
+      version: await client.raiseClusterVersion({ signal }),
+    }));
+    const text =
+      version === previous
+        ? `the cluster version is ${version} already\n`
+        : `raised the cluster version from ${previous} to ${version}\nThe way back is closed: earlier releases refuse the data directories and new backups.\n`;
+    if (options.json === true) await writeJson(stdout, { version, previous });
+    else await write(stdout, text);
+  });
+}
+
+async function read(client: QuorateClient, signal: AbortSignal | undefined): Promise<ClusterVersion> {
+  try {
+    return await client.clusterVersion({ signal });
+  } catch (error) {
+    if (!(error instanceof QuorateError) || error.code !== 'unimplemented') throw error;
+    throw new CliError(`${error.endpoint} has no cluster version: it runs etcd, or Quorate 0.1`, {
+      hint: 'Give the endpoint of an upgraded member. "quorate status" shows what each member runs.',
+      cause: error,
+    });
+  }
+}
+
+function toText(found: ClusterVersion): string {
+  const rows = found.members.map((member) => {
+    const { id, release, versionMax, isHolding } = member;
+    if (release === null) return [nameOf(member), formatId(id), 'no answer'];
+    return [nameOf(member), formatId(id), release, String(versionMax ?? 'below 3'), isHolding ? 'yes' : 'no'];
+  });
+  const { text, advice } = stageOf(found);
+  const table = formatTable(['NAME', 'ID', 'RELEASE', 'HIGHEST VERSION', 'HOLDS'], rows);
+  return `${table}cluster version ${text}\n${advice === null ? '' : `${advice}\n`}`;
+}
+
+function toJson(found: ClusterVersion): Record<string, unknown> {
+  const { version, members, delayMs } = found;
+  const { stage } = stageOf(found);
+  return { version, stage, delayMs, members: members.map((each) => ({ ...each, id: formatId(each.id) })) };
+}

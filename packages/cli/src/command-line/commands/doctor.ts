@@ -1,0 +1,95 @@
+import { type Alarm, type CallOptions, type QuorateClient, QuorateError } from '@quorate/client';
+import type { Command } from 'commander';
+import { CliError } from '../cli-error.ts';
+import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import type { Context } from '../context.ts';
+import { checkCluster } from '../doctor/cluster-checks.ts';
+import type { ExaminedMember, Finding } from '../doctor/examination.ts';
+import { checkMember } from '../doctor/member-checks.ts';
+import { checkClusterVersion } from '../doctor/version-check.ts';
+import { formatTable } from '../format/table.ts';
+import { counted, formatId, parseDuration } from '../format/units.ts';
+import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
+import { styled, write, writeJson } from '../output.ts';
+import { readClusterVersion } from '../connection/read-cluster-version.ts';
+
+type DoctorOptions = ConnectionOptions & { readonly json?: boolean };
+
+const description = `Checks a cluster and prints how to repair what is wrong.
+
+The command checks the leader, the quorum, the releases, the cluster version and the alarms. For each member it checks the free space, the time of a disk flush, the connections to the other members, and the offset of the clocks. Each member examines its own host. The exit code is 1 if a check has failed, and 0 if there are only warnings.`;
+
+/** `quorate doctor` */
+export function addDoctor(program: Command, { context, clients }: CommandParts): void {
+  const command = program
+    .command('doctor')
+    .summary('find out what is wrong with a cluster')
+    .description(description)
+    .option('--json', 'print JSON');
+  withConnection(command).action(async (options: DoctorOptions) => {
+    const call = { timeoutMs: parseDuration(options.timeout ?? '5s'), signal: context.signal };
+    const open: OpenClient = (endpoint) => clients.open({ ...options, endpoints: endpoint }, context);
+    const { members, alarms } = await clients.use(options, context, async (client) => {
+      const located = await locateMembers(client, { signal: context.signal });
+      const examined = await Promise.all(located.map((member) => examine(member, call, open)));
+      // Listing the alarms needs a leader, and would wait for one until the timeout.
+      const isLeaderless = examined.every(({ status }) => status === null || status.leader === 0n);
+      return { members: examined, alarms: isLeaderless ? null : await findAlarms(client, context) };
+    });
+    const nameOf = (id: bigint): string =>
+      members.find(({ member }) => member.id === id)?.name ?? formatId(id);
+    const answering = members.flatMap(({ endpoint, status }) => (status === null ? [] : (endpoint ?? [])));
+    const version = await readClusterVersion(answering, open, call);
+    const findings = [
+      ...checkCluster(members, alarms),
+      ...checkClusterVersion(version),
+      ...members.flatMap((member) => checkMember(member, nameOf)),
+    ];
+    if (options.json === true) await writeJson(context.stdout, { findings });
+    else await write(context.stdout, report(findings, context));
+    const failures = findings.filter(({ severity }) => severity === 'failure').length;
+    if (failures > 0) throw new CliError(`${counted(failures, 'check')} failed`, { isReported: true });
+  });
+}
+
+/** Opens a client for these endpoints. */
+type OpenClient = (endpoint: string) => Promise<QuorateClient>;
+
+async function examine(located: LocatedMember, call: CallOptions, open: OpenClient): Promise<ExaminedMember> {
+  const examined = { ...located, status: null, diagnosis: null };
+  const { endpoint } = located;
+  if (endpoint === null) return examined;
+  let { status }: Pick<ExaminedMember, 'status'> = examined;
+  try {
+    await using client = await open(endpoint);
+    status = await client.status(endpoint, call);
+    return { ...examined, status, diagnosis: await client.diagnose(endpoint, call) };
+  } catch (error) {
+    if (!(error instanceof QuorateError) && !(error instanceof CliError)) throw error;
+    return { ...examined, status, problem: error.message };
+  }
+}
+
+async function findAlarms(client: QuorateClient, { signal }: Context): Promise<readonly Alarm[] | null> {
+  try {
+    return await client.alarms({ signal });
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    return null;
+  }
+}
+
+const marks = { ok: ['green', 'ok'], warning: ['yellow', 'warning'], failure: ['red', 'FAILED'] } as const;
+
+function report(findings: readonly Finding[], { stdout }: Context): string {
+  const rows = findings.map(({ check, member, severity, text }) => {
+    const [colour, word] = marks[severity];
+    return [check, member ?? '', styled(stdout, colour, word), text];
+  });
+  const advised = findings.filter(({ advice }) => advice !== null);
+  const advice = advised.map(({ check, member, advice: what }) => {
+    return `${member === null ? check : `${member}, ${check}`}: ${what}\n`;
+  });
+  const table = formatTable(['CHECK', 'MEMBER', 'RESULT', 'FOUND'], rows);
+  return advice.length === 0 ? table : `${table}\nWhat to do:\n${advice.join('')}`;
+}

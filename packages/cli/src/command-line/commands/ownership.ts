@@ -1,0 +1,194 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { hostname } from 'node:os';
+import type { Bytes, Leadership, Lock, QuorateClient } from '@quorate/client';
+import type { Command } from 'commander';
+import { CliError, usageError } from '../cli-error.ts';
+import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import type { Context } from '../context.ts';
+import { printable } from '@quorate/protocol/printable';
+import { parseDuration, parseTtl } from '../format/units.ts';
+import { Interruption } from '../interruption.ts';
+import { write } from '../output.ts';
+import { type EscapeOptions, toBytes, withEscapes } from './key-range.ts';
+import { waitForOwnership } from './ownership-wait.ts';
+
+type OwnershipOptions = ConnectionOptions &
+  EscapeOptions & {
+    readonly ttl?: string;
+    readonly wait?: string;
+    readonly listen?: boolean;
+  };
+
+const lockDescription = `Acquires a lock, holds it while a command runs, and releases it.
+
+While it waits, it prints who holds the lock. If it is interrupted before it has acquired the lock, the exit code is 1.
+
+Without COMMAND it prints the key of the lock, and holds the lock until it is interrupted. The key exists as long as the lock is held.
+
+COMMAND gets the key in QUORATE_LOCK_KEY and the fencing token in QUORATE_LOCK_REVISION (also in ETCD_LOCK_KEY and ETCD_LOCK_REV). Its exit code becomes the exit code of quorate. If the lock is lost or quorate is interrupted, COMMAND receives SIGTERM. Write -- before COMMAND if it has options.
+
+A lock alone cannot prevent that two processes act at the same time. The resource that COMMAND changes should check the fencing token: see docs/locks.md.`;
+
+const electDescription = `Takes part in an election, and leads until it is interrupted.
+
+While it waits, it prints who leads. When it leads, it prints its key and its proposal. If it is interrupted before it leads, the exit code is 1.
+
+With --listen it does not take part. It prints the key and the proposal of each leader until it is interrupted.`;
+
+/** `quorate lock` */
+export function addLock(program: Command, { context, clients }: CommandParts): void {
+  const command = program
+    .command('lock')
+    .summary('hold a lock while a command runs')
+    .description(lockDescription)
+    .argument('<name>', 'the name of the lock')
+    .argument('[command...]', 'the command to run while the lock is held');
+  withOwnership(command).action(async (nameText: string, words: string[], options: OwnershipOptions) => {
+    const name = toBytes(nameText, options);
+    const holder = `process ${process.pid} on ${hostname()}`;
+    await clients.use(options, context, async (client) => {
+      using interruption = new Interruption(context);
+      const { signal } = interruption;
+      await using lock = await waitForOwnership(
+        { client, name, value: holder, title: `the lock ${printable(Buffer.from(name))}` },
+        async () => client.lock(name, { ...toWaitOptions(options), holder, signal }),
+        interruption,
+        context,
+      );
+      if (words.length > 0) await runHolding(lock, words, interruption, context);
+      else await hold(lock, `${printable(lock.key)}\n`, interruption, context);
+    });
+  });
+}
+
+/** `quorate elect` */
+export function addElect(program: Command, { context, clients }: CommandParts): void {
+  const command = program
+    .command('elect')
+    .summary('take part in an election, or watch it')
+    .description(electDescription)
+    .argument('<name>', 'the name of the election')
+    .argument('[proposal]', 'the value that others see while this process leads')
+    .option('-l, --listen', 'print each leader, without taking part');
+  withOwnership(command).action(
+    async (nameText: string, proposalText: string | undefined, options: OwnershipOptions) => {
+      if ((proposalText === undefined) !== (options.listen === true)) {
+        throw usageError('elect needs either a proposal or --listen');
+      }
+      const name = toBytes(nameText, options);
+      const proposal = proposalText === undefined ? undefined : toBytes(proposalText, options);
+      await clients.use(options, context, async (client) => {
+        using interruption = new Interruption(context);
+        if (proposal === undefined) await listen(client, name, interruption, context);
+        else await lead(client, name, proposal, options, interruption, context);
+      });
+    },
+  );
+}
+
+function withOwnership(command: Command): Command {
+  return withConnection(
+    withEscapes(command)
+      .option('--ttl <duration>', 'how long ownership lasts if this process dies (default: 10s)')
+      .option('--wait <duration>', 'give up after waiting for this time (default: wait without a limit)'),
+  );
+}
+
+function toWaitOptions({ ttl, wait }: OwnershipOptions): { ttlSeconds?: number; waitMs?: number } {
+  return {
+    ...(ttl === undefined ? {} : { ttlSeconds: parseTtl('--ttl', ttl) }),
+    ...(wait === undefined ? {} : { waitMs: parseDuration(wait) }),
+  };
+}
+
+async function lead(
+  client: QuorateClient,
+  name: Bytes,
+  proposal: Bytes,
+  options: OwnershipOptions,
+  interruption: Interruption,
+  context: Context,
+): Promise<void> {
+  const { signal } = interruption;
+  await using leadership = await waitForOwnership(
+    { client, name, value: proposal, title: `the leadership of ${printable(Buffer.from(name))}` },
+    async () => client.campaign(name, proposal, { ...toWaitOptions(options), signal }),
+    interruption,
+    context,
+  );
+  const announcement = `${printable(leadership.key)}\n${printable(Buffer.from(proposal))}\n`;
+  await hold(leadership, announcement, interruption, context);
+}
+
+async function listen(
+  client: QuorateClient,
+  name: Bytes,
+  { signal }: Interruption,
+  { stdout }: Context,
+): Promise<void> {
+  try {
+    for await (const { key, entry } of client.observe(name, { signal })) {
+      await write(stdout, `${printable(key)}\n${printable(entry.value)}\n`);
+    }
+  } catch (error) {
+    // The user ends `--listen` by an interrupt: that is no failure.
+    if (!signal.aborted) throw error;
+  }
+}
+
+/** Prints the announcement, and waits until an interrupt or until the ownership is lost. */
+async function hold(
+  { lost }: Lock | Leadership,
+  announcement: string,
+  { signal }: Interruption,
+  { stdout }: Context,
+): Promise<void> {
+  await write(stdout, announcement);
+  const end = AbortSignal.any([signal, lost]);
+  if (!end.aborted) await once(end, 'abort');
+  if (lost.aborted) throw lost.reason;
+}
+
+/** Runs a command while the lock is held, with the key and the fencing token in its environment. */
+async function runHolding(
+  lock: Lock,
+  words: readonly string[],
+  { signal }: Interruption,
+  context: Context,
+): Promise<void> {
+  const [command = '', ...args] = words;
+  const key = printable(lock.key);
+  const revision = `${lock.fencingToken}`;
+  const child = spawn(command, args, {
+    cwd: context.directory,
+    env: {
+      ...context.environment,
+      QUORATE_LOCK_KEY: key,
+      QUORATE_LOCK_REVISION: revision,
+      ETCD_LOCK_KEY: key,
+      ETCD_LOCK_REV: revision,
+    },
+    stdio: ['inherit', 'pipe', 'pipe'],
+  });
+  child.stdout.pipe(context.stdout, { end: false });
+  child.stderr.pipe(context.stderr, { end: false });
+  const stop = (): void => void child.kill('SIGTERM');
+  lock.lost.addEventListener('abort', stop, { once: true });
+  signal.addEventListener('abort', stop, { once: true });
+  // Either signal may have been aborted while the command started.
+  if (lock.lost.aborted || signal.aborted) stop();
+  try {
+    const [code] = (await once(child, 'close')) as [number | null];
+    if (lock.lost.aborted) throw lock.lost.reason;
+    if (code !== 0) throw new CliError('', { exitCode: code ?? 1, isReported: true });
+  } catch (error) {
+    if (error instanceof Error && 'syscall' in error) {
+      throw usageError(`cannot run ${JSON.stringify(command)}: ${error.message}`);
+    }
+    throw error;
+  } finally {
+    lock.lost.removeEventListener('abort', stop);
+    signal.removeEventListener('abort', stop);
+  }
+}

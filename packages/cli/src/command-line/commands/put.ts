@@ -1,0 +1,63 @@
+import type { Command } from 'commander';
+import { readValue } from '../byte-source.ts';
+import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { entryToJson } from '../format/entry-json.ts';
+import { parseTtl } from '../format/units.ts';
+import { printable } from '@quorate/protocol/printable';
+import { write, writeJson } from '../output.ts';
+import { parseLeaseId } from './lease.ts';
+import { type EscapeOptions, toBytes, withEscapes } from './key-range.ts';
+
+type PutOptions = ConnectionOptions &
+  EscapeOptions & {
+    readonly file?: string;
+    readonly ttl?: string;
+    readonly lease?: string;
+    readonly prev?: boolean;
+    readonly json?: boolean;
+  };
+
+/** `quorate put` */
+export function addPut(program: Command, { context, clients }: CommandParts): void {
+  const command = program
+    .command('put')
+    .summary('set a key')
+    .description('Sets the value of a key. The value comes from an argument, a file or standard input.')
+    .argument('<key>', 'the key')
+    .argument('[value]', 'the value; if it is - or missing, standard input is read')
+    .option('-f, --file <path>', 'read the value from a file; - means standard input')
+    .option('--ttl <duration>', 'delete the key after this time: 60, 60s or 1h (creates a lease)')
+    .option('--lease <id>', 'attach the key to this lease, and so delete it when the lease ends')
+    .option('--prev', 'also print the value that the key had before')
+    .option('--json', 'print JSON');
+  withConnection(withEscapes(command)).action(
+    async (key: string, argument: string | undefined, options: PutOptions) => {
+      const given = argument === undefined || argument === '-' ? argument : toBytes(argument, options);
+      const value = await readValue(given, options.file, context);
+      const { revision, previous } = await clients.use(options, context, (client) =>
+        client.put(toBytes(key, options), value, {
+          ...toLeaseOptions(options),
+          previous: options.prev ?? false,
+          signal: context.signal,
+        }),
+      );
+      if (options.json === true) {
+        const before =
+          options.prev === true ? { previous: previous === null ? null : entryToJson(previous) } : {};
+        await writeJson(context.stdout, { revision, ...before });
+        return;
+      }
+      await write(context.stdout, `OK, revision ${revision}\n`);
+      if (options.prev !== true) return;
+      const before = previous === null ? 'there was no value before' : `before: ${printable(previous.value)}`;
+      await write(context.stdout, `${before}\n`);
+    },
+  );
+}
+
+function toLeaseOptions({ ttl, lease }: PutOptions): { ttlSeconds?: number; lease?: bigint } {
+  return {
+    ...(ttl === undefined ? {} : { ttlSeconds: parseTtl('--ttl', ttl) }),
+    ...(lease === undefined ? {} : { lease: parseLeaseId(lease) }),
+  };
+}

@@ -1,0 +1,93 @@
+import { createInterface } from 'node:readline/promises';
+import { resolve } from 'node:path';
+import { forceNewCluster, type LostQuorum } from '@quorate/server';
+import { StorageError } from '@quorate/storage';
+import { NodeFileSystem } from '@quorate/storage/node';
+import type { Command } from 'commander';
+import { CliError, usageError } from '../cli-error.ts';
+import type { CommandParts } from '../connection/connection.ts';
+import type { Context } from '../context.ts';
+import { formatId } from '../format/units.ts';
+import { write, writeJson } from '../output.ts';
+
+type RecoverOptions = {
+  readonly forceNewCluster?: boolean;
+  readonly dataDir: string;
+  readonly yes?: boolean;
+  readonly json?: boolean;
+};
+
+const description = `Makes one member of a cluster that has lost its majority for good the only member of a new cluster.
+
+This is the last resort. If a majority of the members can be started again, start them. If there is a recent backup, restoring it may lose less.
+
+Acknowledged writes that this member does not have are lost. Writes that were never acknowledged may take effect. Choose the member with the highest APPLIED and COMMITTED in "quorate status", or the longest log.
+
+Stop the member first. The command changes its data directory, and asks before it does so. The member keeps its name, its keys and its revisions. The cluster gets a new id, so that it refuses members of the old cluster that come back. Start the member as before. Then delete the data of the other members, and add them with "quorate member add".`;
+
+/** `quorate recover` */
+export function addRecover(program: Command, { context }: CommandParts): void {
+  program
+    .command('recover')
+    .summary('start a new cluster from one member, if the majority is lost for good')
+    .description(description)
+    .requiredOption('--force-new-cluster', 'confirm that a new cluster is to be made')
+    .requiredOption('--data-dir <dir>', 'the data directory of the member that remains')
+    .option('--yes', 'do not ask for confirmation')
+    .option('--json', 'print JSON')
+    .action(async (options: RecoverOptions) => recover(options, context));
+}
+
+async function recover(options: RecoverOptions, context: Context): Promise<void> {
+  const path = resolve(context.directory, options.dataDir);
+  try {
+    const forced = await forceNewCluster({
+      fileSystem: new NodeFileSystem(),
+      path,
+      random: { integer: (bound) => Math.floor(Math.random() * bound) },
+      confirm: async (lost) => {
+        await write(context.stderr, warning(lost));
+        return options.yes === true || ask(context);
+      },
+    });
+    if (forced === null) throw new CliError('nothing was changed');
+    const clusterId = formatId(forced.clusterId);
+    if (options.json === true) {
+      await writeJson(context.stdout, { ...forced, memberId: formatId(forced.memberId), clusterId });
+      return;
+    }
+    const text = `${forced.name} is the only member of the new cluster ${clusterId}: start it as before, then add the others as new members\n`;
+    await write(context.stdout, text);
+  } catch (error) {
+    if (error instanceof StorageError) throw new CliError(error.message, { cause: error });
+    throw error;
+  }
+}
+
+function warning({ name, members, lastIndex, commitIndex }: LostQuorum): string {
+  const others = members.filter((member) => member !== name);
+  return [
+    `${name} will become the only member of a new cluster. Before you confirm:`,
+    `- ${others.length === 0 ? 'It had no other members.' : `${others.join(' and ')} must never run with their present data again.`}`,
+    `- Its log ends with entry ${lastIndex}. Later writes are lost, even acknowledged ones.`,
+    `- ${uncertainty(lastIndex - commitIndex)}`,
+    '',
+  ].join('\n');
+}
+
+function uncertainty(uncertain: number): string {
+  if (uncertain === 0) return 'All of its entries are known to be committed.';
+  const entries = uncertain === 1 ? 'its last entry was' : `its last ${uncertain} entries were`;
+  return `It is not known whether ${entries} committed: writes that were never acknowledged may take effect.`;
+}
+
+async function ask({ stdin, stderr }: Context): Promise<boolean> {
+  if (stdin.isTTY !== true)
+    throw usageError('standard input is no terminal, so the command cannot ask: confirm with --yes');
+  const prompt = createInterface({ input: stdin, output: stderr });
+  try {
+    return (await prompt.question('Type "yes" to continue: ')).trim() === 'yes';
+  } finally {
+    prompt.close();
+  }
+}

@@ -1,0 +1,266 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { createLogger, etcdVersion, type RunningServer, ServerError, startServer } from '@quorate/server';
+import {
+  ConfigurationError,
+  configFileOption,
+  configurationHelp,
+  flagOf,
+  options as serverOptions,
+  type ParsedConfiguration,
+  parseConfiguration,
+  type ServerConfiguration,
+} from '@quorate/server/configuration';
+import { withOrigins } from '@quorate/server/internal/origins';
+import { type Command, Option } from 'commander';
+import { CliError, usageError } from '../cli-error.ts';
+import { helpWidth } from '../command-setup.ts';
+import { clientVariables } from '../connection/client-variables.ts';
+import type { CommandParts } from '../connection/connection.ts';
+import type { Context } from '../context.ts';
+import { type ExitCode, exitCodes } from '../exit-code.ts';
+import { letHeapGrow, tuneHeapForRequests } from '../serve/heap-tuning.ts';
+import { LoggedWarnings } from '../serve/logged-warnings.ts';
+import { SelfAdmission, type SelfAdmissionOptions } from '../../self-admission/self-admission.ts';
+import { StatefulSet } from '../../self-admission/stateful-set.ts';
+import { reportToServiceManager } from '../serve/service-manager.ts';
+import {
+  leaveSupervisor,
+  type MemberReport,
+  reportToSupervisor,
+  superviseMember,
+} from '../up/supervision.ts';
+import { StopSignals } from '../up/stop-signals.ts';
+import { readVersion } from '../../version.ts';
+
+type ServeOptions = Readonly<Record<string, string | boolean | undefined>>;
+
+/** A flag that is no option of the member. */
+const statefulSetFlag = '--stateful-set';
+
+const description = `Runs one member of a cluster until SIGINT (Ctrl-C) or SIGTERM stops it.
+
+Each option can also be set by an environment variable or in the configuration file. A flag overrides the variable, and the variable overrides the file. Start all members of a new cluster with the same --initial-cluster.`;
+
+/** `quorate serve` */
+export function addServe(program: Command, parts: CommandParts): void {
+  const { context } = parts;
+  const command = program.command('serve').summary('run one member').description(description);
+  // The server declares these options and formats their help.
+  for (const each of [...Object.values(serverOptions), configFileOption]) {
+    const { isSwitch, placeholder } = each.type;
+    const flag = `${flagOf(each)} ${isSwitch === true ? `[${placeholder}]` : `<${placeholder}>`}`;
+    command.addOption(new Option(flag, each.summary).hideHelp());
+  }
+  command
+    .option('--version', 'print the versions in the format of etcd, and exit')
+    .option(
+      `${statefulSetFlag} <name>`,
+      'on Kubernetes: leave the cluster when this StatefulSet is scaled down past this pod',
+    )
+    .addOption(new Option('--supervised', 'end with the process that started this one').hideHelp())
+    .addHelpText('after', () => `\nMember options:\n${configurationHelp(helpWidth(context))}`)
+    // The server reports unknown options itself.
+    .allowUnknownOption()
+    .allowExcessArguments()
+    .action(async () => {
+      const given = command.opts<ServeOptions>();
+      if (given['version'] === true) {
+        context.stdout.write(versionText());
+        return;
+      }
+      const flags = command.options.flatMap((option) => {
+        const value = given[option.attributeName()];
+        const isOwn = option.isBoolean() || option.long === statefulSetFlag;
+        return value === undefined || isOwn ? [] : [`${option.long ?? ''}=${value}`];
+      });
+      await serve([...flags, ...command.args], given, parts);
+    });
+}
+
+/** Versions in the format of `etcd --version`. Programs read the first line. */
+function versionText(): string {
+  const { version, platform, arch } = process;
+  return `etcd Version: ${etcdVersion}
+Quorate Version: ${readVersion()}
+Node.js Version: ${version}
+OS/Arch: ${platform}/${arch}
+`;
+}
+
+async function serve(flags: readonly string[], given: ServeOptions, parts: CommandParts): Promise<void> {
+  tuneHeapForRequests();
+  const { context } = parts;
+  const isSupervised = given['supervised'] === true;
+  const { configuration, warnings } = configure(flags, context);
+  const statefulSet = statefulSetOf(given['statefulSet'], configuration, context);
+  const logger = createLogger(configuration, context.stderr);
+  for (const warning of warnings) logger.warn({}, warning);
+  using _warnings = new LoggedWarnings(logger);
+  using signals = new StopSignals();
+  // A second signal ends the process at once. No write is lost, because the log is durable.
+  void signals.second.then(() => process.exit(1));
+  const stopWanted = isSupervised ? superviseMember(signals) : signals.first;
+  const run = async (until: Promise<void>): Promise<void> =>
+    runMember(configuration, logger, until, isSupervised ? reportToSupervisor : null);
+  try {
+    if (configuration.initialClusterState === 'auto') {
+      await runSelfAdmitted(run, stopWanted, { configuration, logger, statefulSet }, parts);
+    } else {
+      await run(stopWanted);
+    }
+  } finally {
+    if (isSupervised) leaveSupervisor();
+  }
+}
+
+/** Runs a member that joins and leaves its cluster by itself. */
+async function runSelfAdmitted(
+  run: (until: Promise<void>) => Promise<void>,
+  stopWanted: Promise<void>,
+  options: Pick<SelfAdmissionOptions, 'logger' | 'statefulSet'> & {
+    readonly configuration: ServerConfiguration;
+  },
+  { context, clients }: CommandParts,
+): Promise<void> {
+  if (options.configuration.forceNewCluster) {
+    throw usageError(
+      'force-new-cluster cannot be combined with initial-cluster-state auto, because members with the same configuration would found a cluster each',
+      'Stop the members, and run "quorate recover --force-new-cluster" on the data directory of one of them.',
+    );
+  }
+  if ((context.environment[clientVariables.endpoints] ?? '') === '') {
+    throw usageError(
+      'initial-cluster-state auto needs members that can add this one',
+      `Set ${clientVariables.endpoints} to the client addresses of the founding members.`,
+    );
+  }
+  const stopping = new AbortController();
+  void stopWanted.then(() => stopping.abort());
+  await using client = await clients.open({}, context);
+  const admission = new SelfAdmission({ ...options, client, stopping: stopping.signal });
+  const mayStop = stopWanted.then(async () => admission.leaveIfFinal());
+  await admission.keepRunning(async () => run(mayStop));
+}
+
+function statefulSetOf(
+  name: string | boolean | undefined,
+  { name: member, initialClusterState }: ServerConfiguration,
+  { environment }: Context,
+): StatefulSet | null {
+  if (typeof name !== 'string') return null;
+  const statefulSet = new StatefulSet(name, { environment });
+  if (initialClusterState !== 'auto') {
+    throw usageError(`${statefulSetFlag} means nothing without --initial-cluster-state=auto`);
+  }
+  if (statefulSet.ordinalOf(member) === null) {
+    throw usageError(
+      `${member} is no pod of the StatefulSet ${name}`,
+      `Set --name to the name of the pod, such as ${name}-0.`,
+    );
+  }
+  return statefulSet;
+}
+
+function configure(flags: readonly string[], context: Context): ParsedConfiguration {
+  try {
+    return parseConfiguration({
+      flags,
+      environment: memberEnvironment(context),
+      readFile: (path) => readFileSync(resolve(context.directory, path)),
+      hasData: (dataDir) => existsSync(resolve(dataDir, 'identity.json')),
+    });
+  } catch (error) {
+    if (!(error instanceof ConfigurationError)) throw error;
+    throw new CliError(error.message, { exitCode: exitCodes.usage.code, cause: error });
+  }
+}
+
+type Report = (report: MemberReport) => void;
+
+/** Runs a member until `stopWanted` resolves. Rejects if it cannot start, or had to stop itself. */
+async function runMember(
+  configuration: ServerConfiguration,
+  logger: ReturnType<typeof createLogger>,
+  stopWanted: Promise<void>,
+  report: Report | null,
+): Promise<void> {
+  const starting = new AbortController();
+  void stopWanted.then(() => starting.abort());
+  let server: RunningServer;
+  try {
+    server = await startServer(configuration, {
+      logger,
+      version: readVersion(),
+      signal: starting.signal,
+    });
+  } catch (error) {
+    if (starting.signal.aborted) return;
+    report?.({ kind: 'refused', message: messageOf(error) });
+    throw error instanceof ServerError
+      ? new CliError(withOrigins(error.message, configuration.origins), {
+          cause: error,
+          exitCode: exitCodeFor(error),
+        })
+      : error;
+  }
+  letHeapGrow();
+  report?.({ kind: 'up' });
+  if (report === null) reportToServiceManager(logger);
+  const watch = report === null ? null : watchLeader(server, report);
+  const failure = await Promise.race([server.failed, stopWanted.then(() => null)]);
+  if (failure !== null) report?.({ kind: 'failed', message: messageOf(failure) });
+  if (watch !== null) clearInterval(watch);
+  const closeFailure = await closeServer(server);
+  if (failure !== null && closeFailure !== null) {
+    // One cause, such as a full disk, often stops the member and then also keeps it from closing: report the first
+    // error.
+    logger.warn({ err: closeFailure }, `could not close everything: ${closeFailure.message}`);
+  }
+  const cause = failure ?? closeFailure;
+  if (cause === null) return;
+  throw new CliError(`the member had to stop: ${messageOf(cause)}`, { cause, exitCode: exitCodeFor(cause) });
+}
+
+/** The variables without those of clients, which would look like misspelt ones. */
+function memberEnvironment({ environment }: Context): Context['environment'] {
+  const others = new Set<string>(Object.values(clientVariables));
+  return Object.fromEntries(Object.entries(environment).filter(([name]) => !others.has(name)));
+}
+
+/** Closes the server. Resolves to the error if that fails, else to null. */
+async function closeServer(server: RunningServer): Promise<Error | null> {
+  try {
+    await server.close();
+    return null;
+  } catch (error) {
+    return error instanceof Error ? error : new Error(String(error));
+  }
+}
+
+/** How often `watchLeader` reads the member's status. */
+const watchIntervalMs = 100;
+
+/** Reports the leader that the member knows, now and after each change. */
+function watchLeader(server: RunningServer, report: Report): NodeJS.Timeout {
+  let last = '';
+  const look = (): void => {
+    const { leader, term } = server.status();
+    const now = `${leader} ${term}`;
+    if (now === last) return;
+    last = now;
+    report({ kind: 'leader', leader: leader === null ? null : leader.toString(16), term });
+  };
+  look();
+  return setInterval(look, watchIntervalMs);
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** Gives a service manager a special exit code when it must not start the member again. */
+function exitCodeFor(error: Error): ExitCode {
+  const mustNotRun = 'code' in error && (error.code === 'removed' || error.code === 'data-lost');
+  return mustNotRun ? exitCodes.mustNotRun.code : exitCodes.error.code;
+}

@@ -1,0 +1,159 @@
+import {
+  type CallOptions,
+  type MemberStatus,
+  parseEndpoint,
+  type QuorateClient,
+  QuorateError,
+} from '@quorate/client';
+import type { Command } from 'commander';
+import { CliError } from '../cli-error.ts';
+import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import type { Context } from '../context.ts';
+import { exitCodes } from '../exit-code.ts';
+import { formatTable } from '../format/table.ts';
+import { formatBytes, formatId, parseDuration } from '../format/units.ts';
+import { stageOf } from '../format/upgrade.ts';
+import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
+import { styled, write, writeJson } from '../output.ts';
+import { readClusterVersion, type ReadVersion } from '../connection/read-cluster-version.ts';
+
+type StatusOptions = ConnectionOptions & { readonly json?: boolean };
+
+/** A member of the cluster, and its answer. */
+type Report = {
+  readonly id: bigint;
+  readonly name: string;
+  /** Null if the member cannot be asked. */
+  readonly endpoint: string | null;
+  readonly status: MemberStatus | null;
+  /** The release of Quorate that it runs; null if it is another server. */
+  readonly release: string | null;
+  /** Why `status` is null; null if it is not. */
+  readonly problem: string | null;
+};
+
+const description = `Shows the role, the log position and the data size of every member.
+
+The command gets the list of members from the given endpoints, and then asks each member. VERSION is the member's release of Quorate, and a line below the table has the cluster version. With --json, "clusterVersion" has that version, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 4 if no member leads.`;
+
+/** `quorate status` */
+export function addStatus(program: Command, { context, clients }: CommandParts): void {
+  const command = program
+    .command('status')
+    .summary('show the state of every member')
+    .description(description)
+    .option('--json', 'print JSON, with ids in hexadecimal');
+  withConnection(command).action(async (options: StatusOptions) => {
+    // A short timeout: one member that does not answer must not delay the table for long.
+    const call = { timeoutMs: parseDuration(options.timeout ?? '3s'), signal: context.signal };
+    const members = await clients.use(options, context, (client) => locateMembers(client, call));
+    const open = (endpoints: string): Promise<QuorateClient> =>
+      clients.open({ ...options, endpoints }, context);
+    const reports = await Promise.all(members.map((member) => ask(member, call, open)));
+    const urls = members.flatMap(({ endpoint }, at) =>
+      reports[at]?.release === null ? [] : (endpoint ?? []),
+    );
+    const version = await readClusterVersion(urls, open, call);
+    const clusterVersion = version.found?.version ?? null;
+    if (options.json === true)
+      await writeJson(context.stdout, { members: reports.map(toJson), clusterVersion });
+    else await write(context.stdout, toTable(reports, context) + versionLine(version));
+    if (reports.some((report) => report.status?.isLeader === true)) return;
+    throw new CliError('no member leads', {
+      exitCode: exitCodes.unavailable.code,
+      hint: 'A majority of the members must be up to elect a leader.',
+    });
+  });
+}
+
+async function ask(
+  { member: { id }, name, endpoint: url, problem }: LocatedMember,
+  call: CallOptions,
+  open: (url: string) => Promise<QuorateClient>,
+): Promise<Report> {
+  const silent = { id, name, status: null, release: null };
+  if (url === null) return { ...silent, endpoint: null, problem };
+  const endpoint = endpointName(url);
+  try {
+    await using client = await open(url);
+    const [status, release] = await Promise.all([client.status(url, call), client.release(url, call)]);
+    return { id, name, endpoint, status, release, problem: null };
+  } catch (error) {
+    if (!(error instanceof QuorateError) && !(error instanceof CliError)) throw error;
+    return { ...silent, endpoint, problem: error.message };
+  }
+}
+
+function endpointName(url: string): string {
+  try {
+    return parseEndpoint(url).address;
+  } catch {
+    // A member may advertise a URL that this client cannot use: print it unchanged.
+    return url;
+  }
+}
+
+function toTable(reports: readonly Report[], { stdout }: Context): string {
+  const headings = [
+    'NAME',
+    'ID',
+    'ENDPOINT',
+    'VERSION',
+    'ROLE',
+    'TERM',
+    'COMMITTED',
+    'APPLIED',
+    'REVISION',
+    'DB SIZE',
+  ];
+  const rows = reports.map(({ id, name, endpoint, status, release }) => {
+    if (status === null) {
+      return [name, formatId(id), endpoint ?? '', '', styled(stdout, 'red', 'unreachable')];
+    }
+    const role = roleOf(status);
+    return [
+      name,
+      formatId(id),
+      endpoint ?? '',
+      release ?? `etcd ${status.version}`,
+      role === 'leader' ? styled(stdout, 'green', role) : role,
+      String(status.term),
+      String(status.commitIndex),
+      String(status.appliedIndex),
+      String(status.revision),
+      formatBytes(status.databaseBytes),
+    ];
+  });
+  const remarks = reports.flatMap(({ name, status, problem }) => [
+    ...(problem === null ? [] : [`${name}: ${problem}\n`]),
+    ...(status?.errors ?? []).map((each) => `${name}: ${each}\n`),
+  ]);
+  return formatTable(headings, rows) + remarks.join('');
+}
+
+function versionLine({ found, problem }: ReadVersion): string {
+  if (found === null) return problem === null ? '' : `cluster version unknown: ${problem}\n`;
+  const { stage, text } = stageOf(found);
+  return `cluster version ${stage === 'complete' ? found.version : text}\n`;
+}
+
+function toJson({ id, name, endpoint, status, release, problem }: Report): Record<string, unknown> {
+  if (status === null) return { name, id: formatId(id), endpoint, error: problem };
+  const { memberId, clusterId, leader, ...rest } = status;
+  return {
+    name,
+    id: formatId(memberId),
+    clusterId: formatId(clusterId),
+    role: roleOf(status),
+    leader: leader === 0n ? null : formatId(leader),
+    release,
+    ...rest,
+    endpoint,
+  };
+}
+
+function roleOf(status: MemberStatus): string {
+  if (status.isLeader) return 'leader';
+  if (status.isLearner) return 'learner';
+  return status.leader === 0n ? 'no leader' : 'follower';
+}

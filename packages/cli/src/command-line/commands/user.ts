@@ -1,0 +1,124 @@
+import { decodeTextFile } from '@quorate/protocol/internal';
+import type { Command } from 'commander';
+import { readAll } from '../byte-source.ts';
+import { usageError } from '../cli-error.ts';
+import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import type { Context } from '../context.ts';
+import { formatTable } from '../format/table.ts';
+import { write, writeJson } from '../output.ts';
+import { askPassword, readPassword, splitUser } from '../connection/password.ts';
+import { addAccessChange, addNameList } from './access-change.ts';
+
+type PasswordOptions = ConnectionOptions & { readonly newPasswordFile?: string };
+
+const passwordSources =
+  'The new password is asked for at a terminal. Otherwise it is the first line of standard input, or comes from a file.';
+
+/** `quorate user` */
+export function addUser(program: Command, parts: CommandParts): void {
+  const user = program
+    .command('user')
+    .summary('manage users')
+    .description('Manages the users of the cluster. Their roles say what they may do: see "quorate role".');
+  addAdd(user, parts);
+  addPasswd(user, parts);
+  addAccessChange(user, parts, {
+    usage: 'delete <name>',
+    summary: 'delete a user',
+    apply: (client, [name = ''], call) => client.users.remove(name, call),
+    done: ([name]) => `${name} is deleted`,
+  });
+  addNameList(user, parts, 'users');
+  addGet(user, parts);
+  addAccessChange(user, parts, {
+    usage: 'grant-role <name> <role>',
+    summary: 'give a role to a user',
+    apply: (client, [name = '', role = ''], call) => client.users.grantRole(name, role, call),
+    done: ([name, role]) => `${name} has the role ${role}`,
+  });
+  addAccessChange(user, parts, {
+    usage: 'revoke-role <name> <role>',
+    summary: 'take a role from a user',
+    apply: (client, [name = '', role = ''], call) => client.users.revokeRole(name, role, call),
+    done: ([name, role]) => `${name} no longer has the role ${role}`,
+  });
+}
+
+function addAdd(user: Command, { context, clients }: CommandParts): void {
+  const command = user
+    .command('add')
+    .summary('add a user')
+    .description(`Adds a user, who may do nothing without a role. ${passwordSources}`)
+    .argument('<name>', 'the name of the user')
+    .option('--no-password', 'let the user log in only by a certificate for this name')
+    .option('--new-password-file <file>', 'the file with the password of the new user');
+  withConnection(command).action(
+    async (text: string, options: PasswordOptions & { readonly password: boolean }) => {
+      // As etcdctl allows it.
+      const { name, password: given } = splitUser(text);
+      if (given !== null && !options.password) {
+        throw usageError('a password cannot be combined with --no-password');
+      }
+      const password = options.password ? (given ?? (await newPassword(name, options, context))) : null;
+      const rest = { signal: context.signal, ...(password === null ? {} : { password }) };
+      await clients.use(options, context, (client) => client.users.add(name, rest));
+      await write(context.stdout, `${name} is added\n`);
+    },
+  );
+}
+
+function addPasswd(user: Command, { context, clients }: CommandParts): void {
+  const command = user
+    .command('passwd')
+    .summary('change the password of a user')
+    .description(`Changes the password of a user, who then has to log in again. ${passwordSources}`)
+    .argument('<name>', 'the name of the user')
+    .option('--new-password-file <file>', 'the file with the new password');
+  withConnection(command).action(async (name: string, options: PasswordOptions) => {
+    const password = await newPassword(name, options, context);
+    const call = { signal: context.signal };
+    await clients.use(options, context, (client) => client.users.changePassword(name, password, call));
+    await write(context.stdout, `${name} has a new password\n`);
+  });
+}
+
+function addGet(user: Command, { context, clients }: CommandParts): void {
+  const command = user
+    .command('get')
+    .summary('list the roles of a user')
+    .description('Lists the roles of a user. Everybody may ask for their own.')
+    .argument('<name>', 'the name of the user')
+    .option('--json', 'print JSON');
+  withConnection(command).action(
+    async (name: string, options: ConnectionOptions & { readonly json?: boolean }) => {
+      const call = { signal: context.signal };
+      const roles = await clients.use(options, context, (client) => client.users.roles(name, call));
+      if (options.json === true) await writeJson(context.stdout, { name, roles });
+      else
+        await write(
+          context.stdout,
+          formatTable(
+            ['ROLE'],
+            roles.map((role) => [role]),
+          ),
+        );
+    },
+  );
+}
+
+/** A password that is to be set. At a terminal it must be typed twice, because nobody sees it. */
+async function newPassword(name: string, options: PasswordOptions, context: Context): Promise<string> {
+  const { newPasswordFile } = options;
+  if (newPasswordFile !== undefined) return readPassword(newPasswordFile, context);
+  if (context.ask !== undefined || context.scriptLine !== undefined) {
+    throw usageError('the shell cannot ask for a new password', 'Give --new-password-file FILE.');
+  }
+  if (context.stdin.isTTY === true) {
+    return askPassword([`New password of ${name}: `, 'Type it again: '], context);
+  }
+  const { text, problem } = decodeTextFile(await readAll(context.stdin));
+  if (problem !== null) context.stderr.write(`quorate: warning: the new password ${problem}\n`);
+  const [line = ''] = text.split('\n', 1);
+  if (line !== '') return line;
+  throw usageError('no new password given', 'Write it to standard input, or give --new-password-file FILE.');
+}

@@ -1,0 +1,108 @@
+import type { KeyRange, QuorateClient, WatchBatch, WatchEvent, WatchOptions } from '@quorate/client';
+import type { Command } from 'commander';
+import { usageError } from '../cli-error.ts';
+import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import type { Context } from '../context.ts';
+import { entryToJson } from '../format/entry-json.ts';
+import { printable } from '@quorate/protocol/printable';
+import { parseCount, parseDuration } from '../format/units.ts';
+import { styled, write, writeJson } from '../output.ts';
+import { type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
+
+type WatchCommandOptions = ConnectionOptions &
+  KeyRangeOptions & {
+    readonly rev?: string;
+    readonly prevKv?: boolean;
+    readonly only?: string;
+    readonly progress?: boolean;
+    readonly count?: string;
+    readonly json?: boolean;
+  };
+
+const description = `Prints changes of one key or several keys, until it is interrupted.
+
+Each line has one change: the revision, "put" or "delete", the key, and for a put the value, separated by tabs. Bytes that are not printable are written as \\n, \\t, \\\\ and \\xNN. With --prev-kv, a line "before: VALUE" follows if the key had a value. With --json, each line is an object with all events of one revision.
+
+If the connection breaks or the member fails, the watch continues at another member without missing a change. It fails if it finds no member for the time of --timeout, or if the next changes have been compacted.`;
+
+/** `quorate watch` */
+export function addWatch(program: Command, { context, clients }: CommandParts): void {
+  const command = program.command('watch').summary('print changes as they happen').description(description);
+  withKeyRange(command)
+    .option('--rev <revision>', 'start with this revision, in the past or in the future')
+    .option('--prev, --prev-kv', 'also print the values before the changes')
+    .option('--only <kind>', 'print only puts, or only deletions')
+    .option('--progress', 'also print from time to time the revision up to which all changes were printed')
+    .option('--count <n>', 'end after this many changes')
+    .option('--json', 'print JSON, with keys and values in base64 and as text');
+  withConnection(command).action(
+    async (key: string | undefined, end: string | undefined, options: WatchCommandOptions) => {
+      const range = toKeyRange(key, end, options);
+      const watched = toWatchOptions(options);
+      await clients.use(options, context, (client) => watch(client, range, watched, options, context));
+    },
+  );
+}
+
+async function watch(
+  client: QuorateClient,
+  range: KeyRange,
+  watched: WatchOptions,
+  options: WatchCommandOptions,
+  { stdout, signal }: Context,
+): Promise<void> {
+  const countMax =
+    options.count === undefined ? Number.POSITIVE_INFINITY : parseCount('--count', options.count, 1);
+  await using changes = client.watch(range, watched);
+  // The user ends a watch in the shell by an interrupt: that is no failure.
+  const stop = (): void => void changes.close();
+  signal?.addEventListener('abort', stop, { once: true });
+  let count = 0;
+  for await (const batch of changes.batches()) {
+    const events = batch.events.slice(0, countMax - count);
+    if (events.length > 0 || options.progress === true) {
+      if (options.json === true) await writeJson(stdout, toJson({ ...batch, events }));
+      else await print({ ...batch, events }, stdout);
+    }
+    count += events.length;
+    if (count >= countMax) break;
+  }
+  signal?.removeEventListener('abort', stop);
+}
+
+async function print({ revision, events }: WatchBatch, stdout: Context['stdout']): Promise<void> {
+  if (events.length === 0) await write(stdout, `${revision}\tprogress\n`);
+  for (const event of events) {
+    const type = styled(stdout, event.type === 'put' ? 'green' : 'red', event.type);
+    const key = styled(stdout, 'cyan', printable(event.key));
+    const value = event.type === 'put' ? `\t${printable(event.entry.value)}` : '';
+    await write(stdout, `${revision}\t${type}\t${key}${value}\n`);
+    if (event.previous !== null) await write(stdout, `before: ${printable(event.previous.value)}\n`);
+  }
+}
+
+function toJson({ revision, events }: WatchBatch): object {
+  return { revision, events: events.map(eventToJson) };
+}
+
+function eventToJson({ type, entry, previous }: WatchEvent): object {
+  return {
+    type,
+    entry: entryToJson(entry),
+    ...(previous === null ? {} : { previous: entryToJson(previous) }),
+  };
+}
+
+function toWatchOptions(options: WatchCommandOptions): WatchOptions {
+  const { only } = options;
+  if (only !== undefined && only !== 'puts' && only !== 'deletions') {
+    throw usageError(`--only cannot be ${JSON.stringify(only)}`, 'Write puts or deletions.');
+  }
+  return {
+    ...(options.rev === undefined ? {} : { startRevision: parseCount('--rev', options.rev, 1) }),
+    ...(only === undefined ? {} : { only }),
+    previous: options.prevKv ?? false,
+    progress: options.progress ?? false,
+    patienceMs: parseDuration(options.timeout ?? '5s'),
+  };
+}

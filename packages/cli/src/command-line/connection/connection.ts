@@ -1,0 +1,193 @@
+import { resolve } from 'node:path';
+import type { QuorateClient, TlsOptions } from '@quorate/client';
+import type { Command } from 'commander';
+import { usageError } from '../cli-error.ts';
+import { clientVariables } from './client-variables.ts';
+import { defaultClientPort, endpointsIn, findLocalCluster } from './cluster-note.ts';
+import type { Context } from '../context.ts';
+import { parseDuration } from '../format/units.ts';
+import type { KnownUser, LoginOptions, Passwords } from './password.ts';
+
+/** The options for access to a cluster that does not let everybody in. */
+export type AccessOptions = LoginOptions & {
+  readonly cacert?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly serverName?: string;
+  readonly insecureSkipTlsVerify?: boolean;
+};
+
+/** The options of every command that sends requests to a cluster. */
+export type ConnectionOptions = AccessOptions & {
+  readonly endpoints?: string;
+  readonly timeout?: string;
+};
+
+/** What the client needs for access. */
+export type Access = { readonly tls?: TlsOptions; readonly user?: KnownUser };
+
+export const connectionOptionNames: readonly (keyof ConnectionOptions)[] = [
+  'endpoints',
+  'timeout',
+  'cacert',
+  'cert',
+  'key',
+  'serverName',
+  'insecureSkipTlsVerify',
+  'user',
+  'passwordFile',
+];
+
+const defaultEndpoints = `127.0.0.1:${defaultClientPort}`;
+
+/** The number of retries after a pause. It is small, so that a command soon reports that no member answers. */
+const retriesMax = 3;
+
+/** Opens clients for the commands of one command line, or of a shell. */
+export interface ClientSource {
+  /** Calls `work` with a client for these options. Closes the client afterwards, unless the shell keeps it. */
+  use<Result>(
+    options: ConnectionOptions,
+    context: Context,
+    work: (client: QuorateClient) => Promise<Result>,
+  ): Promise<Result>;
+  /** Opens another client, for example to a single member. The caller closes it. */
+  open(options: ConnectionOptions, context: Context): Promise<QuorateClient>;
+}
+
+/** Adds the options for the connection to a cluster. */
+export function withConnection(command: Command): Command {
+  command
+    .optionsGroup('Connection:')
+    .option('-e, --endpoints <list>', endpointsHelp)
+    .option('--timeout <duration>', 'give up after this time: 500ms, 5s, 1m (default: 5s)');
+  return withAccess(command);
+}
+
+/** Adds the options for certificates and for the user who logs in. */
+export function withAccess(command: Command): Command {
+  return command
+    .optionsGroup('Connection:')
+    .option('--cacert <file>', 'use TLS, and trust members with a certificate from this authority')
+    .option('--cert <file>', 'the certificate of the client, if the members want one')
+    .option('--key <file>', 'the key of that certificate')
+    .option('--server-name <name>', 'the name in the certificates of members (default: the host)')
+    .option('--insecure-skip-tls-verify', 'accept every certificate: others may read and change everything')
+    .option('--user <name>', userHelp)
+    .option('--password-file <file>', 'the file with the password of the user');
+}
+
+/** Allows the same options before the name of the command, as in etcdctl. Options after the name take precedence. */
+export function takeConnectionFromProgram(program: Command): void {
+  withConnection(program.enablePositionalOptions()).hook('preAction', (_program, command) => {
+    for (const name of connectionOptionNames) {
+      const value: unknown = program.getOptionValue(name);
+      if (value !== undefined && command.getOptionValue(name) === undefined) {
+        command.setOptionValue(name, value);
+      }
+    }
+  });
+}
+
+const userHelp =
+  'log in as this user (default: $QUORATE_USER). The password is asked for, or comes from a file or $QUORATE_PASSWORD. NAME:PASSWORD works, too, but others on this machine may see it, and the shell keeps it';
+
+const endpointsHelp = `members to talk to: host:port or URLs, separated by commas (default: $QUORATE_ENDPOINTS, the members of a running "quorate up", or ${defaultEndpoints})`;
+
+/** The endpoints from the option, the environment variable, a local cluster or the default. */
+export function endpointsOf(options: ConnectionOptions, context: Context): string {
+  const given = options.endpoints ?? (context.environment[clientVariables.endpoints] || undefined);
+  if (given !== undefined) return given;
+  const local = findLocalCluster(context);
+  return local === null ? defaultEndpoints : endpointsIn(local);
+}
+
+/** The options for TLS from the command line and the environment, if there are any. */
+function tlsOf(options: AccessOptions, { environment, directory }: Context): { readonly tls?: TlsOptions } {
+  const file = (option: string | undefined, variable: string): string | undefined => {
+    const path = option ?? (environment[variable] || undefined);
+    return path === undefined ? undefined : resolve(directory, path);
+  };
+  const given = {
+    ca: file(options.cacert, clientVariables.cacert),
+    cert: file(options.cert, clientVariables.cert),
+    key: file(options.key, clientVariables.key),
+    serverName: options.serverName,
+    skipVerification: options.insecureSkipTlsVerify,
+  };
+  const tls = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
+  return Object.keys(tls).length === 0 ? {} : { tls };
+}
+
+/** Opens a new client for each command. */
+export class ClientPerCommand implements ClientSource {
+  #passwords: Passwords | null = null;
+
+  async use<Result>(
+    options: ConnectionOptions,
+    context: Context,
+    work: (client: QuorateClient) => Promise<Result>,
+  ): Promise<Result> {
+    await using client = await this.open(options, context);
+    return await work(client);
+  }
+
+  /** Rejects with a usage error if an endpoint or a certificate is not valid. */
+  async open(options: ConnectionOptions, context: Context): Promise<QuorateClient> {
+    return openClient(options, await this.accessOf(options, context), context);
+  }
+
+  /** The certificates of the client, and the user who logs in. */
+  async accessOf(options: ConnectionOptions, context: Context): Promise<Access> {
+    const tls = tlsOf(options, context);
+    const name = options.user ?? context.environment[clientVariables.user] ?? '';
+    if (name === '') return tls;
+    // Import it here, because most commands ask for no password.
+    const password = await import('./password.ts');
+    this.#passwords ??= new password.Passwords();
+    const isWrong = (user: KnownUser): Promise<boolean> =>
+      isWrongPassword(options, { ...tls, user }, context);
+    return { ...tls, user: await this.#passwords.userOf(name, options.passwordFile, context, isWrong) };
+  }
+}
+
+async function openClient(
+  options: ConnectionOptions,
+  access: Access,
+  context: Context,
+): Promise<QuorateClient> {
+  // Import the client here, because members and the help do not need it.
+  const { QuorateClient, QuorateError } = await import('@quorate/client');
+  const timeoutMs = parseDuration(options.timeout ?? '5s');
+  try {
+    return new QuorateClient({
+      endpoints: endpointsOf(options, context),
+      timeoutMs,
+      retry: { retriesMax },
+      ...access,
+    });
+  } catch (error) {
+    if (error instanceof QuorateError) throw usageError(error.message, error.hint ?? undefined);
+    throw error;
+  }
+}
+
+async function isWrongPassword(
+  options: ConnectionOptions,
+  access: Access,
+  context: Context,
+): Promise<boolean> {
+  const { QuorateError } = await import('@quorate/client');
+  await using client = await openClient(options, access, context);
+  try {
+    await client.authentication.status({ signal: context.signal });
+    return false;
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    // The command reports any other error itself, if it meets it.
+    return error.code === 'wrong-password';
+  }
+}
+
+/** The parameters for adding a command. */
+export type CommandParts = { readonly context: Context; readonly clients: ClientSource };

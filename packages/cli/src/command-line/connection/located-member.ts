@@ -1,0 +1,67 @@
+import { type CallOptions, type ClusterMember, type QuorateClient, QuorateError } from '@quorate/client';
+import { formatId } from '../format/units.ts';
+
+/** A member of the cluster, and where clients reach it. */
+export type LocatedMember = {
+  readonly member: ClusterMember;
+  /** Its name, or its id until it has told the cluster its name. */
+  readonly name: string;
+  /** A URL or `host:port`. Null if the member cannot be asked. */
+  readonly endpoint: string | null;
+  /** Why it cannot be asked, or null. */
+  readonly problem: string | null;
+};
+
+/**
+ * Lists all members of the cluster, sorted by name. Any member can answer, even when no member leads. A member that has
+ * just started may not have published its URLs yet: the endpoints of the client are asked for its id.
+ *
+ * If all endpoints of the client use TLS, members are asked only by TLS, because others could read the password.
+ */
+export async function locateMembers(
+  client: QuorateClient,
+  call: CallOptions,
+): Promise<readonly LocatedMember[]> {
+  const members = await client.members({ ...call, serializable: true });
+  const needsTls = client.endpoints.every((endpoint) => endpoint.startsWith('https:'));
+  const urlOf = ({ clientUrls }: ClusterMember): string | undefined =>
+    clientUrls.find((url) => !needsTls || url.startsWith('https:'));
+  const isComplete = members.every((member) => urlOf(member) !== undefined);
+  const found = isComplete ? new Map<bigint, string>() : await identifyEndpoints(client, call);
+  return members
+    .map((member) => {
+      const endpoint = urlOf(member) ?? found.get(member.id) ?? null;
+      return {
+        member,
+        name: member.name === '' ? formatId(member.id) : member.name,
+        endpoint,
+        problem: endpoint === null ? reasonForSilence(member) : null,
+      };
+    })
+    .toSorted((left, right) => left.name.localeCompare(right.name));
+}
+
+function reasonForSilence({ clientUrls }: ClusterMember): string {
+  return clientUrls.length === 0
+    ? 'the cluster does not know its client URLs: it has never started, or has not reached the other members yet'
+    : `it advertises only ${clientUrls.join(', ')}, and is not asked without TLS`;
+}
+
+/** Maps the ids of the members that answer to the client's endpoints. */
+async function identifyEndpoints(
+  client: QuorateClient,
+  call: CallOptions,
+): Promise<ReadonlyMap<bigint, string>> {
+  const found = new Map<bigint, string>();
+  const identify = async (endpoint: string): Promise<void> => {
+    try {
+      const { memberId } = await client.status(endpoint, call);
+      found.set(memberId, endpoint);
+    } catch (error) {
+      // No member answers at this endpoint.
+      if (!(error instanceof QuorateError)) throw error;
+    }
+  };
+  await Promise.all(client.endpoints.map(identify));
+  return found;
+}

@@ -1,0 +1,49 @@
+import type { QuorateClient } from '@quorate/client';
+import {
+  type ClientSource,
+  ClientPerCommand,
+  type ConnectionOptions,
+  connectionOptionNames,
+} from '../connection/connection.ts';
+import type { Context } from '../context.ts';
+
+/**
+ * Keeps the client of the last command open for the next command, so that the shell does not connect again for each
+ * line. The options of the shell are the defaults for all its commands.
+ */
+export class ShellClients implements ClientSource, AsyncDisposable {
+  readonly #defaults: ConnectionOptions;
+  readonly #source = new ClientPerCommand();
+  #kept: { readonly key: string; readonly client: QuorateClient } | null = null;
+
+  constructor(defaults: ConnectionOptions) {
+    this.#defaults = defaults;
+  }
+
+  async use<Result>(
+    given: ConnectionOptions,
+    context: Context,
+    work: (client: QuorateClient) => Promise<Result>,
+  ): Promise<Result> {
+    const key = keyOf({ ...this.#defaults, ...given });
+    if (this.#kept?.key !== key) {
+      await this.#kept?.client.close();
+      this.#kept = null;
+      this.#kept = { key, client: await this.open(given, context) };
+    }
+    return work(this.#kept.client);
+  }
+
+  open(given: ConnectionOptions, context: Context): Promise<QuorateClient> {
+    return this.#source.open({ ...this.#defaults, ...given }, context);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#kept?.client.close();
+  }
+}
+
+/** The options of a command that concern its connection, as text. */
+function keyOf(options: ConnectionOptions): string {
+  return JSON.stringify(connectionOptionNames.map((name) => options[name]));
+}
