@@ -219,7 +219,11 @@ export class Store {
         if (entry.index <= this.#applied.index) continue;
         assert(entry.index === this.#applied.index + 1, 'entries are applied without a gap');
         if (entry.data !== null) {
-          results.push(this.#applyCommand(entry, entry.data, reader, receiver));
+          const command = entry.decoded ?? decodeCommand(entry.data);
+          const { requestId } = command;
+          const isAwaited = receiver.awaits(requestId);
+          const outcome = this.#executor.execute(command, { term: entry.term, reader, isAwaited });
+          results.push({ index: entry.index, requestId, command, outcome });
         }
         this.#applied = { index: entry.index, term: entry.term };
         this.#uncommittedEntries += 1;
@@ -507,19 +511,6 @@ export class Store {
     } finally {
       await this.#engine.close();
     }
-  }
-
-  #applyCommand(
-    { index, term, decoded }: StoreEntry,
-    data: Uint8Array,
-    reader: Reader,
-    receiver: AnswerReceiver,
-  ): ApplyResult {
-    const command = decoded ?? decodeCommand(data);
-    const { requestId } = command;
-    const isAwaited = receiver.awaits(requestId);
-    const outcome = this.#executor.execute(command, { term, reader, isAwaited });
-    return { index, requestId, command, outcome };
   }
 
   #stepCompaction(maxRecords: number): void {
