@@ -1,4 +1,4 @@
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate as nextLoopTurn } from 'node:timers/promises';
 
 /** The time and the timers of the client. Tests use another clock. */
 export type Clock = {
@@ -14,6 +14,12 @@ export type Clock = {
    */
   shareTurn?(): Promise<void> | null;
 };
+
+/** Calls `callback` after this turn of the event loop, or of the simulator, whose clock has `defer`. */
+export function defer(clock: Clock & { defer?(callback: () => void): void }, callback: () => void): void {
+  if (clock.defer === undefined) setImmediate(callback);
+  else clock.defer(callback);
+}
 
 /** Returns a number in [0, 1), for jitter. Tests use fixed numbers. */
 export type Random = () => number;
@@ -34,7 +40,7 @@ export const systemClock: Clock = {
   shareTurn: () => {
     steps += 1;
     if (steps >= stepsPerTurn) {
-      nextTurn ??= setImmediate().then(() => {
+      nextTurn ??= nextLoopTurn().then(() => {
         steps = 0;
         nextTurn = null;
       });

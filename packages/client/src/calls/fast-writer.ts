@@ -97,12 +97,16 @@ export class FastWriter {
     for (const connection of this.#connections.values()) connection.close();
   }
 
+  /** A client with a `connect` of its own reaches only its endpoints, unless its connections say otherwise. */
+  get #reachesVoters(): boolean {
+    const connection = this.#endpoints.routes[0]?.connection ?? {};
+    return this.#settings.connect === null || 'reachesAllMembers' in connection;
+  }
+
   /** Asks for the voters in the background. */
   #describe(): void {
     const nowMs = this.#settings.clock.nowMs();
-    // A client within a member's process has a connection to that member only.
-    if (this.#settings.connect !== null || this.#describing !== null || nowMs < this.#nextDescriptionMs)
-      return;
+    if (!this.#reachesVoters || this.#describing !== null || nowMs < this.#nextDescriptionMs) return;
     this.#nextDescriptionMs = nowMs + describeIntervalMs;
     this.#describing = this.#learnVoters()
       // Without voters that can be understood and reached, the leader is asked for everything.
@@ -135,7 +139,8 @@ export class FastWriter {
     this.#forgetVoters();
     if (!isOffered) return;
     const ids = voters.map(({ id }) => id);
-    const streams = addresses.map((address) => new RecordStream(this.#connectionTo(address), ids));
+    const { clock } = this.#settings;
+    const streams = addresses.map((address) => new RecordStream(this.#connectionTo(address), ids, clock));
     this.#voters = { description, streams, needed, token };
   }
 
@@ -149,14 +154,17 @@ export class FastWriter {
     const { address } = endpoint;
     const route = this.#endpoints.routes.find((each) => each.endpoint.address === address);
     if (route !== undefined) return route.connection;
-    const known = this.#connections.get(address) ?? new NetworkConnection(endpoint, this.#settings);
+    const known =
+      this.#connections.get(address) ??
+      this.#settings.connect?.(endpoint, this.#settings.login) ??
+      new NetworkConnection(endpoint, this.#settings);
     this.#connections.set(address, known);
     return known;
   }
 
   /** Microseconds since 1970, and more than the last time. */
   #nextTimestamp(): number {
-    this.#lastTimestamp = Math.max(Date.now() * 1000, this.#lastTimestamp + 1);
+    this.#lastTimestamp = Math.max(Math.floor(this.#settings.clock.dateMs() * 1000), this.#lastTimestamp + 1);
     return this.#lastTimestamp;
   }
 }

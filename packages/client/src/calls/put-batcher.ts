@@ -7,6 +7,7 @@ import {
   PutRequest,
   WireError,
 } from '@quorate/protocol/internal';
+import { defer } from '../clock.ts';
 import type { CallLimiter } from './call-limiter.ts';
 import type { Settings } from './client-options.ts';
 import type { UnaryResult } from '../transport/connection.ts';
@@ -120,7 +121,7 @@ export class PutBatcher {
   #open(): PutBatch {
     if (!this.#isSendScheduled) {
       this.#isSendScheduled = true;
-      setImmediate(() => {
+      defer(this.#parts.settings.clock, () => {
         this.#isSendScheduled = false;
         this.#send();
       });

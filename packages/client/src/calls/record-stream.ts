@@ -1,4 +1,5 @@
 import { type FastWrite, fastWritesService, RecordRequest, RecordResponse } from '@quorate/protocol/internal';
+import { type Clock, defer } from '../clock.ts';
 import type { Connection, MessageStream } from '../transport/connection.ts';
 
 /** A write with its place in the client's session. */
@@ -26,15 +27,17 @@ const writesMax = 1024;
 export class RecordStream {
   readonly #connection: Connection;
   readonly #voters: readonly bigint[];
+  readonly #clock: Clock;
   #stream: MessageStream | null = null;
   #isClosed = false;
   #unsent: (PlacedWrite & { readonly resolve: Waiting['resolve'] })[] = [];
   /** The messages without an answer, in their order. */
   #sent: (readonly Waiting[])[] = [];
 
-  constructor(connection: Connection, voters: readonly bigint[]) {
+  constructor(connection: Connection, voters: readonly bigint[], clock: Clock) {
     this.#connection = connection;
     this.#voters = voters;
+    this.#clock = clock;
   }
 
   /** Whether the voter can be asked at once. Otherwise this connects for the next time. */
@@ -46,7 +49,7 @@ export class RecordStream {
 
   record(write: PlacedWrite): Promise<Acknowledgement> {
     return new Promise((resolve) => {
-      if (this.#unsent.length === 0) setImmediate(() => this.#send());
+      if (this.#unsent.length === 0) defer(this.#clock, () => this.#send());
       this.#unsent.push({ ...write, resolve });
     });
   }

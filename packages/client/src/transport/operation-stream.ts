@@ -1,5 +1,6 @@
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
 import { kvService, OperationMethod, type OperationResult, ResultBatch } from '@quorate/protocol/internal';
+import { type Clock, defer, systemClock } from '../clock.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { OperationMessage, operationsMax } from './operation-message.ts';
 import { isForUser, refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
@@ -39,21 +40,24 @@ export interface OperationConnection {
  */
 export class OperationStream {
   readonly #connection: OperationConnection;
+  readonly #clock: Clock;
   /** The token of the user whose requests these are, or null. */
   readonly token: string | null;
   #isFinished = false;
-  /** When to try the stream again after the server lacked it, by `performance.now()`. */
+  /** When to try the stream again after the server lacked it, by the clock. */
   #retryAtMs: number | null = null;
   #stream: MessageStream | null = null;
   readonly #waiting = new WaitingOperations();
   #unsent: number[] = [];
   /** Whether the unsent operations wait for room in the stream. */
   #isHeld = false;
-  /** Fires when the first operation may have to be given up, at `#timerMs` by `performance.now()`. */
-  #timer: NodeJS.Timeout | undefined;
+  /** Fires when the first operation may have to be given up, at `#timerMs` by the clock. */
+  #cancelTimer: (() => void) | null = null;
   #timerMs = Infinity;
 
-  constructor(connection: OperationConnection, token: string | null) {
+  /** Only a simulated connection has a clock of its own. */
+  constructor(connection: OperationConnection & { readonly clock?: Clock }, token: string | null) {
+    this.#clock = connection.clock ?? systemClock;
     this.#connection = connection;
     this.token = token;
   }
@@ -66,13 +70,13 @@ export class OperationStream {
 
   /** False for a while if the server has no such service, like etcd. The requests so far were then sent again, each alone. */
   get isSupported(): boolean {
-    if (this.#retryAtMs !== null && performance.now() >= this.#retryAtMs) this.#retryAtMs = null;
+    if (this.#retryAtMs !== null && this.#clock.nowMs() >= this.#retryAtMs) this.#retryAtMs = null;
     return this.#retryAtMs === null;
   }
 
   ask(attempt: OperationAttempt): Promise<UnaryResult> {
     const { promise, resolve } = Promise.withResolvers<UnaryResult>();
-    const endMs = performance.now() + attempt.timeoutMs;
+    const endMs = this.#clock.nowMs() + attempt.timeoutMs;
     const id = this.#waiting.add(new WaitingOperation(attempt, endMs, resolve));
     if (endMs < this.#timerMs) this.#setTimer(endMs);
     this.#enqueue(id, attempt.operation);
@@ -85,15 +89,16 @@ export class OperationStream {
 
   /** `Infinity` stops the timer. */
   #setTimer(ms: number): void {
-    clearTimeout(this.#timer);
+    this.#cancelTimer?.();
     this.#timerMs = ms;
-    if (ms === Infinity) return;
-    this.#timer = setTimeout(() => this.#endLate(), Math.max(0, Math.ceil(ms - performance.now())));
-    this.#timer.unref(); // While operations wait, the stream keeps the process running.
+    this.#cancelTimer =
+      ms === Infinity
+        ? null
+        : this.#clock.setTimer(Math.ceil(ms - this.#clock.nowMs()), () => this.#endLate());
   }
 
   #endLate(): void {
-    for (const id of this.#waiting.late(performance.now())) {
+    for (const id of this.#waiting.late(this.#clock.nowMs())) {
       const timeoutMs = Math.round(this.#waiting.get(id)?.attempt.timeoutMs ?? 0);
       this.#giveUp(id, grpcStatus.deadlineExceeded, `no answer within ${timeoutMs} ms`);
     }
@@ -111,7 +116,7 @@ export class OperationStream {
       // waited for its puts already.
       this.#send();
     } else if (count === 1) {
-      setImmediate(() => this.#send());
+      defer(this.#clock, () => this.#send());
     }
   }
 
@@ -191,7 +196,7 @@ export class OperationStream {
   /** Ends all operations, because the stream has ended. Some may have been executed, whatever the server says. */
   #fail(ended: TransportFailure): void {
     const isUnknownService = ended.grpcCode === grpcStatus.unimplemented;
-    if (isUnknownService) this.#retryAtMs = performance.now() + streamRetryMs;
+    if (isUnknownService) this.#retryAtMs = this.#clock.nowMs() + streamRetryMs;
     // A member that refuses the user has looked at no request. It ends streams that it has served as unavailable.
     const isUnseen = isForUser(ended.details) && ended.grpcCode !== grpcStatus.unavailable;
     const failure: TransportFailure =
@@ -205,5 +210,7 @@ export class OperationStream {
 
   #giveUp(id: number, code: number, message: string): void {
     this.#settle(id, { ok: false, failure: toFailure(localStatus(code, message)) });
+    // The timer must not keep the process running for nothing.
+    if (this.#waiting.size === 0) this.#setTimer(Infinity);
   }
 }

@@ -3,7 +3,7 @@ import type { OperationAttempt, UnaryResult } from './connection.ts';
 /** A class, because it waits for an answer: see `PreparedCall`. */
 export class WaitingOperation {
   readonly attempt: OperationAttempt;
-  /** When it is given up, by `performance.now()`. */
+  /** When it is given up, by the clock of its stream. */
   readonly endMs: number;
   readonly resolve: (result: UnaryResult | Promise<UnaryResult>) => void;
 
