@@ -13,7 +13,7 @@ import { TestCluster } from './harness/test-cluster.ts';
 test('a member that lost its disk can return only as a new member', async () => {
   await using cluster = await TestCluster.start();
   await using newcomers = await Newcomers.prepare(cluster, 1);
-  const writer = new BackgroundWriter(newcomers.client, 'load');
+  const writer = new BackgroundWriter(newcomers.client, 'load', 1);
   await writer.progress(20);
   const wiped = cluster.member(1);
   await wiped.kill();
@@ -72,7 +72,7 @@ test('leaders stop one after the other, and no request of any client fails', asy
   await using cluster = await TestCluster.start();
   const clients = Array.from({ length: 4 }, () => cluster.connect());
   try {
-    const writers = clients.map((client, index) => new BackgroundWriter(client, `client-${index}`));
+    const writers = clients.map((client, index) => new BackgroundWriter(client, `client-${index}`, 1));
     await Promise.all(writers.map((writer) => writer.progress(10)));
     for (let round = 0; round < 3; round += 1) {
       const leader = await cluster.leader();

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { posix } from 'node:path';
 import { API } from 'typescript/unstable/sync';
 import type { SourceFile } from 'typescript/unstable/ast';
 
@@ -12,6 +13,7 @@ import type { SourceFile } from 'typescript/unstable/ast';
  */
 export class SourceParser {
   readonly #files = new Map<string, string>();
+  readonly #directories = new Set<string>();
   readonly #api: API;
   #projects = 0;
 
@@ -21,7 +23,7 @@ export class SourceParser {
       fs: {
         readFile: (path) => this.#files.get(path) ?? null,
         fileExists: (path) => this.#files.has(path),
-        directoryExists: (path) => [...this.#files.keys()].some((file) => file.startsWith(`${path}/`)),
+        directoryExists: (path) => this.#directories.has(path),
         getAccessibleEntries: () => ({ files: [], directories: [] }),
         realpath: (path) => path,
       },
@@ -38,6 +40,11 @@ export class SourceParser {
     this.#files.set(configuration, JSON.stringify({ compilerOptions, files: [...sources.keys()] }));
     for (const [path, text] of sources) {
       this.#files.set(`${root}/${path}`, text);
+    }
+    this.#directories.clear();
+    for (const file of this.#files.keys()) {
+      for (let path = posix.dirname(file); path !== '/'; path = posix.dirname(path))
+        this.#directories.add(path);
     }
     const snapshot = this.#api.updateSnapshot({ openProjects: [configuration] });
     const project = snapshot.getProject(configuration);

@@ -9,7 +9,7 @@ const memberId = fc.bigInt({ min: 1n, max: 0xffff_ffff_ffff_ffffn }) as fc.Arbit
 const address = fc.record(
   {
     id: memberId,
-    name: fc.string({ unit: 'grapheme' }),
+    name: fc.string({ unit: fc.constantFrom('a', 'Z', '0', ' ', '\0', 'é', 'e\u0301', '€', '語', '😀') }),
     peerUrls: fc.array(fc.webUrl()),
     becomesVoter: fc.constant(true as const),
   },

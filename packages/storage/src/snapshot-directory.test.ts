@@ -31,7 +31,7 @@ function headerOf(index: number, term = 2): SnapshotHeader {
 /** Content that differs from one snapshot to the next. */
 function contentOf(index: number, blocks = 5, bytes = 700): readonly Uint8Array[] {
   return Array.from({ length: blocks }, (_, block) =>
-    Uint8Array.from({ length: bytes + block }, (_unused, at) => index * 7 + block * 3 + at),
+    new Uint8Array(bytes + block).map((_unused, at) => index * 7 + block * 3 + at),
   );
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { anyCharacter } from '@quorate/protocol/testing';
 import { SortedRuns } from './sorted-runs.ts';
 
 /** All keys in the order of the result. */
@@ -22,7 +23,7 @@ function numbers(count: number, of: (number: number) => number): string[] {
 
 test('keys are sorted for any order of addition', () => {
   fc.assert(
-    fc.property(fc.uniqueArray(fc.string({ maxLength: 4, unit: 'binary' })), (keys) => {
+    fc.property(fc.uniqueArray(fc.string({ maxLength: 4, unit: anyCharacter })), (keys) => {
       assert.deepEqual(sorted(keys), keys.toSorted(byCodeUnits));
     }),
   );

@@ -23,7 +23,10 @@ import type { StoreOptions } from '../store-options.ts';
 
 /** Converts text with one byte for each character, so that tests can write any byte as `\x00` to `\xff`. */
 export function bytes(text: string): Uint8Array {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+  // Uint8Array.from would take most of the time of a test with many puts.
+  const data = new Uint8Array(text.length);
+  for (let at = 0; at < text.length; at += 1) data[at] = text.charCodeAt(at);
+  return data;
 }
 
 export function text(data: Uint8Array): string {

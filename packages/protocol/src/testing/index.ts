@@ -22,4 +22,5 @@ export const messageLike: fc.Arbitrary<Buffer> = fc.letrec<{ message: Buffer; fi
       return Buffer.concat([Buffer.from(head), content]);
     }),
 })).message;
+export { anyCharacter } from './any-character.ts';
 export { savedForms } from './saved-forms.ts';

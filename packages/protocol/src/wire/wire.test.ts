@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { anyCharacter } from '../testing/any-character.ts';
 import { BinaryReader } from './binary-reader.ts';
 import { BinaryWriter } from './binary-writer.ts';
 import { WireError } from './wire-error.ts';
@@ -17,7 +18,7 @@ test('reading returns the written values', () => {
       fc.maxSafeInteger(),
       fc.maxSafeNat(),
       fc.integer(),
-      fc.string({ unit: 'binary' }),
+      fc.string({ unit: anyCharacter }),
       fc.uint8Array({ maxLength: 300 }),
       fc.boolean(),
       (uint64, int64, integer, natural, int32, text, data, flag) => {

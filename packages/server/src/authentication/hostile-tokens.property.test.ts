@@ -6,6 +6,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { ManualClock } from '@quorate/replica/testing';
 import fc from 'fast-check';
+import { anyCharacter } from '@quorate/protocol/testing';
 import { JwtTokens } from './jwt-tokens.ts';
 import { SimpleTokens } from './simple-tokens.ts';
 import type { Tokens } from './token-issuer.ts';
@@ -44,7 +45,7 @@ describe('whatever a stranger sends as a token, nobody is logged in', () => {
       fc.uint8Array({ maxLength: 100 }).map(encoded),
     );
     const token = fc.oneof(
-      fc.string({ unit: 'binary', maxLength: 300 }),
+      fc.string({ unit: anyCharacter, maxLength: 300 }),
       fc.uint8Array({ maxLength: 200 }).map(encoded),
       fc.array(part, { minLength: 2, maxLength: 4 }).map((parts) => parts.join('.')),
     );

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from 'fast-check';
+import { anyCharacter } from '@quorate/protocol/testing';
 import { unescape } from '../text/words.ts';
 import { isPlainText, printable } from '@quorate/protocol/printable';
 import { formatTable } from './table.ts';
@@ -19,7 +20,7 @@ test('unescape restores any printed bytes', () => {
     fc.property(
       fc.oneof(
         fc.uint8Array(),
-        fc.string({ unit: 'binary' }).map((text) => Buffer.from(text)),
+        fc.string({ unit: anyCharacter }).map((text) => Buffer.from(text)),
       ),
       (bytes) => {
         const line = printable(bytes);

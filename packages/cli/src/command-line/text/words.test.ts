@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from 'fast-check';
+import { anyCharacter } from '@quorate/protocol/testing';
 import { fromByteString, toByteString } from './byte-string.ts';
 import { splitWords, toWord } from './words.ts';
 
@@ -28,7 +29,7 @@ test('any bytes can be written as a word', () => {
   const back = (bytes: Uint8Array): unknown =>
     splitWords(`get ${toWord(bytes)} next`).map((word) => word.bytes);
   fc.assert(
-    fc.property(fc.oneof(fc.uint8Array(), fc.string({ unit: 'grapheme' })), (given) => {
+    fc.property(fc.oneof(fc.uint8Array(), fc.string({ unit: anyCharacter })), (given) => {
       const bytes = Buffer.from(given as string);
       assert.deepEqual(back(bytes), [Buffer.from('get'), bytes, Buffer.from('next')]);
     }),
