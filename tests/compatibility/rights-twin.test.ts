@@ -11,7 +11,7 @@ type Call = readonly [string, string, Readonly<Record<string, unknown>>];
 
 /**
  * Only what etcd 3.4 and 3.7 answer alike. The refusals that 3.7 has added for leases are in
- * packages/server/src/api/access/lease-rights.test.ts.
+ * packages/server/src/api/lease-rights.test.ts.
  */
 const conversation: readonly Call[] = [
   ['', 'auth/user/add', { name: 'root', password: 'secret' }],

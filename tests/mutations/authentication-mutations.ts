@@ -1,12 +1,12 @@
 import { type Mutation, tests } from './mutation.ts';
 
 const folder = 'packages/server/src/authentication';
-const access = 'packages/server/src/api/access/access-control.ts';
-const api = 'packages/server/src/api';
-const leaseRights = `${api}/access/lease-rights.ts`;
-const leaseTests = tests(`${api}/access/lease-rights.test.ts`);
-const waitingTests = tests(`${api}/concurrency/waiting-call.test.ts`);
-const accessTests = tests('packages/server/src/api/access/access-control.test.ts');
+const access = 'packages/api/src/pipeline/access-control.ts';
+const api = 'packages/api/src';
+const leaseRights = `${api}/auth/lease-rights.ts`;
+const leaseTests = tests('packages/server/src/api/lease-rights.test.ts');
+const waitingTests = tests('packages/server/src/api/waiting-call.test.ts');
+const accessTests = tests('packages/server/src/api/access-control.test.ts');
 
 /** Faults in how a member finds out who somebody is, and whether this user may call a method. */
 export const authenticationMutations: readonly Mutation[] = [
@@ -21,7 +21,7 @@ export const authenticationMutations: readonly Mutation[] = [
     fault: 'a member decodes the request of a caller without a login, who can so exhaust its memory',
     edits: [
       {
-        file: 'packages/server/src/api/bind-method.ts',
+        file: 'packages/api/src/pipeline/bind-method.ts',
         find: 'const isOpen = access.isOpen(path);',
         replace: 'const isOpen = access.isOpen(path); form.decode();',
       },
@@ -99,24 +99,24 @@ export const authenticationMutations: readonly Mutation[] = [
     fault: 'anyone can make a token for any user',
     edits: [
       {
-        file: `${folder}/simple-tokens.ts`,
+        file: `${api}/auth/simple-tokens.ts`,
         find: 'if (!timingSafeEqual(sign(key, content), bytes.subarray(-signatureBytes))) return null;',
         replace: 'timingSafeEqual(sign(key, content), bytes.subarray(-signatureBytes));',
       },
     ],
-    detectors: [tests(`${folder}/simple-tokens.test.ts`, `${folder}/hostile-tokens.property.test.ts`)],
+    detectors: [tests(`${api}/auth/simple-tokens.test.ts`, `${folder}/hostile-tokens.property.test.ts`)],
   },
   {
     name: 'token-outlives-its-key',
     fault: 'a token that was used is valid after the cluster has changed its key',
     edits: [
       {
-        file: `${folder}/simple-tokens.ts`,
+        file: `${api}/auth/simple-tokens.ts`,
         find: '    this.#known.clear();\n',
         replace: '',
       },
     ],
-    detectors: [tests(`${folder}/simple-tokens.test.ts`)],
+    detectors: [tests(`${api}/auth/simple-tokens.test.ts`)],
   },
   {
     name: 'token-with-any-method',
@@ -131,23 +131,23 @@ export const authenticationMutations: readonly Mutation[] = [
     fault: 'the time of a login tells whether a user exists',
     edits: [
       {
-        file: `${folder}/password-hash.ts`,
+        file: `${api}/auth/password-hash.ts`,
         find: 'const { cost, salt, hash } = decode(encoded ?? this.#nobody);',
         replace: 'if (encoded === null) return false;\n    const { cost, salt, hash } = decode(encoded);',
       },
     ],
-    detectors: [tests(`${folder}/password-hash.test.ts`)],
+    detectors: [tests(`${api}/auth/password-hash.test.ts`)],
   },
   {
     name: 'user-locked-out-by-strangers',
     fault: 'a stranger who guesses for a user keeps the user out everywhere',
     edits: [
       {
-        file: `${folder}/login-attempts.ts`,
+        file: `${api}/auth/login-attempts.ts`,
         find: 'if (this.#familiar.get(place) === undefined) {',
         replace: 'if (place !== user) {',
       },
     ],
-    detectors: [tests(`${folder}/login-attempts.test.ts`)],
+    detectors: [tests(`${api}/auth/login-attempts.test.ts`)],
   },
 ];

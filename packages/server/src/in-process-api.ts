@@ -1,10 +1,13 @@
+import {
+  ApiError,
+  type ApiMethod,
+  CallStatistics,
+  type Credentials,
+  LoginAttempts,
+  PasswordHashes,
+  SimpleTokens,
+} from '@quorate/api/internal';
 import type { Clock, Logger, Random, Replica } from '@quorate/replica';
-import { ApiError } from './api/api-error.ts';
-import type { ApiMethod } from './api/api-method.ts';
-import { CallStatistics } from './api/call-statistics.ts';
-import { LoginAttempts } from './authentication/login-attempts.ts';
-import { type Credentials, PasswordHashes } from './authentication/password-hash.ts';
-import { SimpleTokens } from './authentication/simple-tokens.ts';
 import { ClientInterface } from './client-interface.ts';
 import { markPublished } from './joining/mark-published.ts';
 import { Publication } from './publication.ts';

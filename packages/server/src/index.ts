@@ -1,10 +1,12 @@
-export { ApiError } from './api/api-error.ts';
-export type { ApiMethod } from './api/api-method.ts';
-export type { IncomingCall } from './api/call-context.ts';
-export { etcdVersion } from './api/etcd-version.ts';
+export {
+  ApiError,
+  type ApiMethod,
+  etcdVersion,
+  type IncomingCall,
+  statusNumbers,
+} from '@quorate/api/internal';
 export { openBackupFile, saveBackup, type SavedBackup } from './backup/backup-file.ts';
 export { type RestoredBackup, restoreBackup, type RestoreOptions } from './backup/restore-backup.ts';
-export { statusNumbers } from './api/status-numbers.ts';
 export { discardMemberData, ownerOf } from './joining/discard-member-data.ts';
 export { createLogger, type LogStream } from './logging/create-logger.ts';
 export type { RunningServer } from './running-server.ts';

@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RecordingLogger, SoloMember } from '@quorate/api/testing';
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
 import { Publication } from './publication.ts';
-import { RecordingLogger } from './testing/recording-logger.ts';
-import { SoloMember } from './testing/solo-member.ts';
 import { until } from './testing/until.ts';
 
 const clientUrls = ['http://10.0.0.1:2379'];

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
+import { RecordingLogger } from '@quorate/api/testing';
 import { EngineError } from '@quorate/kv';
 import { RepairingServer } from './repairing-server.ts';
 import type { RunningServer } from './running-server.ts';
-import { RecordingLogger } from './testing/recording-logger.ts';
 
 /** A server that runs until it is told that it has failed. */
 class SimulatedServer implements RunningServer {

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
+import type { ApiMethod } from '@quorate/api/internal';
 import { isStateDamage, type Logger, type ReplicaStatus } from '@quorate/replica';
-import type { ApiMethod } from './api/api-method.ts';
 import type { RunningServer } from './running-server.ts';
 
 /** After this time without damage, in milliseconds, the number of repairs starts from 0 again. */

@@ -1,5 +1,5 @@
+import type { ApiMethod } from '@quorate/api/internal';
 import type { ReplicaStatus } from '@quorate/replica';
-import type { ApiMethod } from './api/api-method.ts';
 import type { PeerConnection } from './peer/tcp-peer-transport.ts';
 
 /** A running member. */

@@ -7,6 +7,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import { RecordingLogger } from '@quorate/api/testing';
 import { MemberAddRequest, PutRequest, RangeRequest } from '@quorate/protocol';
 import { DataDirectory } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
@@ -20,7 +21,6 @@ import type { RunningServer } from './running-server.ts';
 import { startServer } from './server.ts';
 import { ServerError } from './server-error.ts';
 import { TestClient } from './testing/test-client.ts';
-import { RecordingLogger } from './testing/recording-logger.ts';
 import { until } from './testing/until.ts';
 
 const directories: string[] = [];

@@ -1,12 +1,15 @@
+import {
+  type Authentication,
+  CallStatistics,
+  ClusterReports,
+  LoginAttempts,
+  PasswordHashes,
+} from '@quorate/api/internal';
 import { AutoCompaction, type Logger, type Replica, ReplicaError } from '@quorate/replica';
 import { CleanupStack } from '@quorate/replica/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
-import { CallStatistics } from './api/call-statistics.ts';
 import { AuditLog } from './authentication/audit-log.ts';
-import type { Authentication } from './authentication/authentication.ts';
-import { LoginAttempts } from './authentication/login-attempts.ts';
 import { openTokens } from './authentication/open-tokens.ts';
-import { PasswordHashes } from './authentication/password-hash.ts';
 import { BackupSchedule } from './backup/backup-schedule.ts';
 import { ClientInterface, type ClientInterfaceOptions, clientConnectionsMax } from './client-interface.ts';
 import { isLocal, networkUrls, parseUrl } from './configuration/network-address.ts';
@@ -26,7 +29,6 @@ import { DiskSpace, type Space } from './platform/disk-space.ts';
 import { SystemClock } from './platform/system-clock.ts';
 import { SystemRandom } from './platform/system-random.ts';
 import { Publication } from './publication.ts';
-import { ClusterReports } from './reports/cluster-reports.ts';
 import { Course } from './reports/course.ts';
 import { OwnState } from './reports/own-state.ts';
 import { RepairingServer } from './repairing-server.ts';

@@ -12,8 +12,9 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   storage: ['raft'],
   kv: ['protocol'],
   replica: ['storage', 'kv'],
-  server: ['replica', 'protocol', 'grpc', 'certificates', 'console'],
-  simulator: ['replica'],
+  api: ['replica'],
+  server: ['api', 'grpc', 'certificates', 'console'],
+  simulator: ['api', 'client'],
   client: ['protocol', 'grpc'],
   bench: ['client'],
   playground: ['raft'],
@@ -26,7 +27,7 @@ const bundledPackages: ReadonlySet<string> = new Set(['console']);
 
 /** What the tests of a package may import in addition. */
 const testArrows: Readonly<Record<string, readonly string[]>> = {
-  client: ['certificates'],
+  client: ['certificates', 'api', 'replica'],
 };
 
 /**

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { listQueues } from '@quorate/api/internal';
+import { SoloMember } from '@quorate/api/testing';
 import { auth as authMessages, AuthUserAddRequest, PutRequest } from '@quorate/protocol';
 import { SystemClock } from '../platform/system-clock.ts';
-import { SoloMember } from '../testing/solo-member.ts';
 import { TestFrontend } from '../testing/test-frontend.ts';
-import { listQueues } from './concurrency/queue-list.ts';
 
 /** Counts how often somebody lets other work go first. */
 class CountingClock extends SystemClock {

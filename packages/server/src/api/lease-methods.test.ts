@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { SoloMember } from '@quorate/api/testing';
 import { type CommandBody, encodeCommand } from '@quorate/kv';
 import {
   ExpiringPutRequest,
@@ -11,7 +12,6 @@ import {
   TxnRequest,
 } from '@quorate/protocol';
 import { ManualClock } from '@quorate/replica/testing';
-import { SoloMember } from '../testing/solo-member.ts';
 import { TestFrontend } from '../testing/test-frontend.ts';
 
 const { leaseKeepAlive } = leaseService.methods;

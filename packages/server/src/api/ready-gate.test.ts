@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ApiError, type IncomingCall, ReadyGate, StreamContext } from '@quorate/api/internal';
 import {
   healthService,
   kvService,
@@ -13,10 +14,6 @@ import {
 } from '@quorate/protocol';
 import { ManualClock } from '@quorate/replica/testing';
 import { TestFrontend } from '../testing/test-frontend.ts';
-import { ApiError } from './api-error.ts';
-import type { IncomingCall } from './call-context.ts';
-import { ReadyGate } from './ready-gate.ts';
-import { StreamContext } from './stream-context.ts';
 
 const notReady =
   'unavailable: quorate: the member has not caught up with its cluster yet; retry, or use another member';

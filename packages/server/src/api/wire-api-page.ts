@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
+import { accessRules, methodDescriptions, storeErrors } from '@quorate/api/internal';
 import { gatewayRoutes } from '@quorate/protocol/json';
-import { accessRules } from './access/access-rules.ts';
-import { methodDescriptions } from './api.ts';
-import { storeErrors } from './error-table.ts';
 
 const protoFolder = 'packages/protocol/proto/quorate/';
 const root = new URL('../../../../', import.meta.url);

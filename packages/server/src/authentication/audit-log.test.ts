@@ -4,10 +4,10 @@ import { mkdtemp, mkdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, test } from 'node:test';
+import type { AuditEvent } from '@quorate/api/internal';
+import { RecordingLogger } from '@quorate/api/testing';
 import { ManualClock } from '@quorate/replica/testing';
-import { RecordingLogger } from '../testing/recording-logger.ts';
 import { until } from '../testing/until.ts';
-import type { AuditEvent } from './audit-event.ts';
 import { AuditLog } from './audit-log.ts';
 
 describe('the audit log', () => {

@@ -1,7 +1,7 @@
+import { type AuditedCalls, type AuditEvent, auditLine, isAudited } from '@quorate/api/internal';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import { open } from 'node:fs/promises';
 import { ServerError } from '../server-error.ts';
-import { type AuditedCalls, type AuditEvent, auditLine, isAudited } from './audit-event.ts';
 
 export type AuditLogOptions = {
   readonly path: string;

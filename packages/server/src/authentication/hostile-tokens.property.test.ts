@@ -4,12 +4,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { SimpleTokens, type Tokens } from '@quorate/api/internal';
 import { ManualClock } from '@quorate/replica/testing';
 import fc from 'fast-check';
 import { anyCharacter } from '@quorate/protocol/testing';
 import { JwtTokens } from './jwt-tokens.ts';
-import { SimpleTokens } from './simple-tokens.ts';
-import type { Tokens } from './token-issuer.ts';
 
 const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 1_000);
 const clock = new ManualClock();

@@ -4,11 +4,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { RecordingLogger } from '@quorate/api/testing';
 import { savedForms } from '@quorate/protocol/testing';
 import { ManualClock } from '@quorate/replica/testing';
 import { type JWTPayload, SignJWT } from 'jose';
 import { authToken } from '../configuration/auth-token.ts';
-import { RecordingLogger } from '../testing/recording-logger.ts';
 import { readJwtKeys } from './jwt-keys.ts';
 import { JwtTokens } from './jwt-tokens.ts';
 

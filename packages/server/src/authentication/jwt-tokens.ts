@@ -1,10 +1,15 @@
+import {
+  AuthenticationError,
+  knownTokensMax,
+  RecentEntries,
+  type TokenClaims,
+  tokenMaxLength,
+  type Tokens,
+} from '@quorate/api/internal';
 import type { Clock, Logger } from '@quorate/replica';
 import { errors, jwtVerify, SignJWT } from 'jose';
 import type { AuthToken } from '../configuration/auth-token.ts';
-import { AuthenticationError } from './authentication-error.ts';
 import { type JwtKeys, readJwtKeys, unusableTokenKey } from './jwt-keys.ts';
-import { RecentEntries } from './recent-entries.ts';
-import { knownTokensMax, type TokenClaims, tokenMaxLength, type Tokens } from './token-issuer.ts';
 
 /**
  * JSON Web Tokens with etcd's claims: `username`, `revision` and `exp`. Other programs can check them with the public

@@ -1,7 +1,6 @@
+import { SimpleTokens, type TokenKeys, type Tokens } from '@quorate/api/internal';
 import type { Clock, Logger } from '@quorate/replica';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
-import { SimpleTokens, type TokenKeys } from './simple-tokens.ts';
-import type { Tokens } from './token-issuer.ts';
 
 /**
  * Makes the tokens that the configuration asks for. `keys` is for simple tokens only. Rejects with a ServerError,

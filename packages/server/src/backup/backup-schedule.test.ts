@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { RecordingLogger, SoloMember } from '@quorate/api/testing';
 import { PutRequest } from '@quorate/protocol';
 import { seededRandom } from '@quorate/raft/testing';
 import { ManualClock } from '@quorate/replica/testing';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
-import { RecordingLogger } from '../testing/recording-logger.ts';
-import { SoloMember } from '../testing/solo-member.ts';
 import { BackupSchedule } from './backup-schedule.ts';
 
 const intervalMs = 3_600_000;

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, test } from 'node:test';
+import { openBackup } from '@quorate/api/internal';
+import { SoloMember } from '@quorate/api/testing';
 import { encodeCommand, MemoryEngine, Store, summarizeSnapshot } from '@quorate/kv';
 import { DyingThread } from '@quorate/kv/testing';
 import { AuthUserAddRequest, PutRequest } from '@quorate/protocol';
@@ -9,9 +11,7 @@ import { ManualClock } from '@quorate/replica/testing';
 import { type FileSystem, SnapshotDirectory, WriteAheadLog } from '@quorate/storage';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 import { clusterIdentity } from '../configuration/cluster-identity.ts';
-import { SoloMember } from '../testing/solo-member.ts';
 import { openBackupFile, saveBackup } from './backup-file.ts';
-import { openBackup } from './backup-stream.ts';
 import { restoreBackup, type RestoreOptions } from './restore-backup.ts';
 
 const file = '/backups/daily.snapshot';

@@ -94,6 +94,16 @@ export function parseAdvertisedUrl(url: string): string {
   return first;
 }
 
+/** The same, but null for a malformed URL. */
+export function normalizedUrl(url: string): string | null {
+  try {
+    return parseAdvertisedUrl(url);
+  } catch (error) {
+    if (error instanceof MalformedValue) return null;
+    throw error;
+  }
+}
+
 function urlList(
   check: (url: string, address: NetworkAddress) => void,
   protocol?: 'memcached',

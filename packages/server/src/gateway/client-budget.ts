@@ -1,5 +1,4 @@
-import { replicaFailure } from '../api/error-table.ts';
-import type { Connection, FairPool } from '../api/fair-pool.ts';
+import { type Connection, type FairPool, replicaFailure } from '@quorate/api/internal';
 
 /** One connection's share of the memory for requests that are being received or executed. */
 export class ClientBudget {

@@ -2,21 +2,16 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { describe, test } from 'node:test';
+import { RecordingLogger, SoloMember, testAccess } from '@quorate/api/testing';
+import { type BidiHandler, bidiStream, bindMethod, CallStatistics, StreamLimit } from '@quorate/api/internal';
 import { kvService, WatchResponse, watchService } from '@quorate/protocol';
 import { ReplicaError } from '@quorate/replica';
-import { type BidiHandler, bidiStream } from '../api/api-method.ts';
-import { bindMethod } from '../api/bind-method.ts';
-import { CallStatistics } from '../api/call-statistics.ts';
-import { StreamLimit } from '../api/stream-limit.ts';
 import { HttpServer } from '../http/http-server.ts';
 import { Listener } from '../listen/listener.ts';
 import { SystemClock } from '../platform/system-clock.ts';
-import { RecordingLogger } from '../testing/recording-logger.ts';
 import { TestFrontend } from '../testing/test-frontend.ts';
 import { until } from '../testing/until.ts';
 import { Gateway } from './gateway.ts';
-import { testAccess } from '../testing/test-authentication.ts';
-import { SoloMember } from '../testing/solo-member.ts';
 
 const { watch } = watchService.methods;
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { ApiError, type ApiMethod, FairPool, toApiError } from '@quorate/api/internal';
 import type { JoinedMessages, MethodDescription } from '@quorate/protocol';
 import {
   fromJson,
@@ -10,10 +11,6 @@ import {
   parseJson,
 } from '@quorate/protocol/json';
 import { type Clock, ReadTurns } from '@quorate/replica';
-import { ApiError } from '../api/api-error.ts';
-import type { ApiMethod } from '../api/api-method.ts';
-import { toApiError } from '../api/error-table.ts';
-import { FairPool } from '../api/fair-pool.ts';
 import { ClientBudget, Reservation } from './client-budget.ts';
 import { HttpCall } from './http-call.ts';
 import { failureOf, streamFailureOf } from './http-failure.ts';

@@ -1,7 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Connection, IncomingCall } from '@quorate/api/internal';
 import { parseGrpcTimeout } from '@quorate/grpc/server';
-import type { IncomingCall } from '../api/call-context.ts';
-import type { Connection } from '../api/fair-pool.ts';
 
 /**
  * A call over HTTP/1.1. Its metadata are the headers that etcd's gateway passes on: `Authorization`, and those with the

@@ -1,6 +1,5 @@
 import { STATUS_CODES } from 'node:http';
-import type { ApiError, StatusName } from '../api/api-error.ts';
-import { statusNumbers } from '../api/status-numbers.ts';
+import { type ApiError, type StatusName, statusNumbers } from '@quorate/api/internal';
 
 /** The HTTP status of each gRPC status, as in grpc-gateway. */
 const httpStatuses: Readonly<Record<StatusName, number>> = {

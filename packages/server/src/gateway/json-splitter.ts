@@ -1,4 +1,4 @@
-import { ApiError } from '../api/api-error.ts';
+import { ApiError } from '@quorate/api/internal';
 import { ByteQueue } from './byte-queue.ts';
 
 const quote = 0x22;

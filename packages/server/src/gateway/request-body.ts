@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
+import { ApiError } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
-import { ApiError } from '../api/api-error.ts';
 import { ByteQueue } from './byte-queue.ts';
 import { type ClientBudget, Reservation } from './client-budget.ts';
 import { JsonSplitter } from './json-splitter.ts';

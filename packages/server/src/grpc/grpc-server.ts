@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { ApiError, type ApiMethod, FairPool, replicaFailure } from '@quorate/api/internal';
 import {
   type CallHandler,
   MessageError,
@@ -9,10 +10,6 @@ import {
 } from '@quorate/grpc/server';
 import type { JoinedMessages } from '@quorate/protocol';
 import type { Clock, Timer } from '@quorate/replica';
-import { ApiError } from '../api/api-error.ts';
-import type { ApiMethod } from '../api/api-method.ts';
-import { replicaFailure } from '../api/error-table.ts';
-import { FairPool } from '../api/fair-pool.ts';
 import { carryCertifiedName } from '../tls/certified-name.ts';
 import { errorStatus } from './grpc-status.ts';
 import { RequestStream } from './request-stream.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ApiError } from '../api/api-error.ts';
+import { ApiError } from '@quorate/api/internal';
 import { errorStatus } from './grpc-status.ts';
 
 test('a failure is told by number, text and outcome', () => {

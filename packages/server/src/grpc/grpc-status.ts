@@ -1,6 +1,5 @@
+import { type ApiError, statusNumbers } from '@quorate/api/internal';
 import type { ServerStatus } from '@quorate/grpc/server';
-import type { ApiError } from '../api/api-error.ts';
-import { statusNumbers } from '../api/status-numbers.ts';
 
 /** The trailing metadata of a failed call that says what is known of its effect: `none` or `unknown`. */
 export const outcomeKey = 'quorate-outcome';

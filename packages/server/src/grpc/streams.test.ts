@@ -3,22 +3,23 @@ import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import { RecordingLogger, SoloMember, testAccess } from '@quorate/api/testing';
+import {
+  type BidiHandler,
+  bidiStream,
+  bindMethod,
+  CallStatistics,
+  type Guard,
+  replicaFailure,
+  StreamLimit,
+} from '@quorate/api/internal';
 import { type ClientDuplexStream, type StatusObject, status } from '@grpc/grpc-js';
 import { WatchRequest, WatchResponse, watchService } from '@quorate/protocol';
-import { type BidiHandler, bidiStream } from '../api/api-method.ts';
-import { bindMethod } from '../api/bind-method.ts';
-import { CallStatistics } from '../api/call-statistics.ts';
-import { replicaFailure } from '../api/error-table.ts';
-import type { Guard } from '../api/guard.ts';
-import { StreamLimit } from '../api/stream-limit.ts';
 import { Listener } from '../listen/listener.ts';
 import { SystemClock } from '../platform/system-clock.ts';
-import { RecordingLogger } from '../testing/recording-logger.ts';
 import { TestClient } from '../testing/test-client.ts';
 import { until } from '../testing/until.ts';
 import { GrpcServer } from './grpc-server.ts';
-import { testAccess } from '../testing/test-authentication.ts';
-import { SoloMember } from '../testing/solo-member.ts';
 
 const { watch } = watchService.methods;
 type WatchHandler = BidiHandler<WatchRequest, WatchResponse>;

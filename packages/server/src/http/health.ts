@@ -1,11 +1,8 @@
+import { alarmName, type HealthCounts, type Member, type ReadyGate } from '@quorate/api/internal';
 import { thisMember } from '@quorate/kv';
 import { AlarmType, RangeRequest } from '@quorate/protocol';
 import { isVoter } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
-import { alarmName } from '../api/alarm-name.ts';
-import type { HealthCounts } from '../api/health-counts.ts';
-import type { Member } from '../api/member.ts';
-import type { ReadyGate } from '../api/ready-gate.ts';
 import { type Answer, json, plainText } from './answer.ts';
 
 export type HealthOptions = {

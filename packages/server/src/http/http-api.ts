@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { etcdVersion } from '../api/etcd-version.ts';
+import { etcdVersion } from '@quorate/api/internal';
 import type { Gateway } from '../gateway/gateway.ts';
 import type { MetricsText } from '../metrics/member-registry.ts';
 import { type Answer, json } from './answer.ts';

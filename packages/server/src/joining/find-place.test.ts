@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { after, describe, test } from 'node:test';
+import { RecordingLogger } from '@quorate/api/testing';
 import { type Configuration, type MemberAddress, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import { clusterIdentity, foundingConfiguration } from '../configuration/cluster-identity.ts';
 import type { FoundingMember } from '../configuration/founding-members.ts';
@@ -11,7 +12,6 @@ import { NewMemberAnswers } from '../peer/new-member-answers.ts';
 import { PlainLinks } from '../peer/peer-links.ts';
 import { portOf } from '../peer/testing/peer-host.ts';
 import { SystemClock } from '../platform/system-clock.ts';
-import { RecordingLogger } from '../testing/recording-logger.ts';
 import { until } from '../testing/until.ts';
 import { findPlace } from './find-place.ts';
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { after, describe, test } from 'node:test';
+import { RecordingLogger } from '@quorate/api/testing';
 import { type Configuration, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import { PlainLinks } from '../peer/peer-links.ts';
 import { SystemClock } from '../platform/system-clock.ts';
 import { encodeFrame } from '../peer/frame.ts';
 import { type ClusterDescription, encodeDescription } from '../peer/inquiry.ts';
 import { portOf } from '../peer/testing/peer-host.ts';
-import { RecordingLogger } from '../testing/recording-logger.ts';
 import { joinCluster } from './join-cluster.ts';
 
 const own = 'http://127.0.0.1:9';

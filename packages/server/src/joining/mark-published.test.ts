@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SoloMember } from '@quorate/api/testing';
 import { ReplicaError } from '@quorate/replica';
 import { toMemberId } from '@quorate/raft';
 import { ManualClock } from '@quorate/replica/testing';
 import type { Identity } from '@quorate/storage';
-import { SoloMember } from '../testing/solo-member.ts';
 import { markPublished } from './mark-published.ts';
 
 const call = { deadlineMs: 1_000 };

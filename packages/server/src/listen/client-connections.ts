@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { FairPool } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
-import { FairPool } from '../api/fair-pool.ts';
 import { sniffProtocol } from './protocol-sniffer.ts';
 
 /** Serves one protocol on accepted connections. */

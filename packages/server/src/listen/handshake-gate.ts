@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
-import { ApiError } from '../api/api-error.ts';
-import type { ReadyGate } from '../api/ready-gate.ts';
+import { ApiError, type ReadyGate } from '@quorate/api/internal';
 import type { ProtocolServer } from './client-connections.ts';
 
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Socket } from 'node:net';
 import { test } from 'node:test';
+import { RecordingLogger } from '@quorate/api/testing';
 import { ManualClock } from '@quorate/replica/testing';
-import { RecordingLogger } from '../testing/recording-logger.ts';
 import { RefusalLog, remoteOf } from './refusal-log.ts';
 
 test('strangers cannot fill the log', async () => {

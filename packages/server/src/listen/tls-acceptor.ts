@@ -1,8 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
+import { FairPool } from '@quorate/api/internal';
 import type { Clock, Logger } from '@quorate/replica';
-import { FairPool } from '../api/fair-pool.ts';
 import type { TlsParameters, TransportSecurity } from '../configuration/transport-security.ts';
 import { commonNameOf, describeCertificate } from '../tls/certificate-names.ts';
 import { certificateRefusal, explainVerification } from '../tls/certificate-refusal.ts';

@@ -1,6 +1,5 @@
+import { type IncomingCall, toApiError } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
-import type { IncomingCall } from '../api/call-context.ts';
-import { toApiError } from '../api/error-table.ts';
 import type {
   ArithmeticCommand,
   Command,

@@ -1,10 +1,9 @@
 import type { Socket } from 'node:net';
+import { type IncomingCall, toApiError } from '@quorate/api/internal';
 import { StoreError } from '@quorate/kv';
 import type { Author } from '@quorate/protocol';
 import type { CancelSignal, Timer } from '@quorate/replica';
-import type { IncomingCall } from '../api/call-context.ts';
 import { ClientBudget, Reservation } from '../gateway/client-budget.ts';
-import { toApiError } from '../api/error-table.ts';
 import { carryCertifiedName, certifiedNameOf } from '../tls/certified-name.ts';
 import type { Command, StorageCommand } from './command.ts';
 import { type ItemCommand, failure } from './command-executor.ts';

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { ApiError, type ApiMethod, type IncomingCall, type Member } from '@quorate/api/internal';
 import { type KeyRange, type SlicedRead, StoreError, toBytes, toKeyRange } from '@quorate/kv';
 import {
   Compare,
@@ -17,10 +18,6 @@ import {
   TxnRequest,
 } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
-import { ApiError } from '../api/api-error.ts';
-import type { ApiMethod } from '../api/api-method.ts';
-import type { IncomingCall } from '../api/call-context.ts';
-import type { Member } from '../api/member.ts';
 import type { StoredExpiry } from './expiry.ts';
 import { decodeContent, encodeContent, type Item, type ItemContent } from './item.ts';
 import { inOneStep, type ItemChange, type ItemWrite } from './item-change.ts';

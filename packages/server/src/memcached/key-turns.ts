@@ -1,4 +1,4 @@
-import { replicaFailure } from '../api/error-table.ts';
+import { replicaFailure } from '@quorate/api/internal';
 
 /** The most changes of a key at a time, running or waiting. More would wait longer than their clients. */
 const changesMax = 1_000;

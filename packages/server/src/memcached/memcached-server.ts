@@ -1,10 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { type ApiMethod, FairPool, type Member, type Tokens } from '@quorate/api/internal';
 import type { Clock, Logger } from '@quorate/replica';
-import type { ApiMethod } from '../api/api-method.ts';
-import { FairPool } from '../api/fair-pool.ts';
-import type { Member } from '../api/member.ts';
-import type { Tokens } from '../authentication/token-issuer.ts';
 import { CommandExecutor } from './command-executor.ts';
 import { Connection } from './connection.ts';
 import { ItemStore } from './item-store.ts';

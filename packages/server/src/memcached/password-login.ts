@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
+import type { ApiMethod, IncomingCall, Tokens } from '@quorate/api/internal';
 import { AuthenticateRequest, type AuthenticateResponse, type Author, authService } from '@quorate/protocol';
-import type { ApiMethod } from '../api/api-method.ts';
-import type { IncomingCall } from '../api/call-context.ts';
-import type { Tokens } from '../authentication/token-issuer.ts';
 
 /**
  * Finds out who sends a name and a password, with a space between them. Like other logins, it is in the audit log, and

@@ -1,5 +1,4 @@
-import { ApiError } from '../api/api-error.ts';
-import { authErrors, replicaErrors, storeErrors } from '../api/error-table.ts';
+import { ApiError, authErrors, replicaErrors, storeErrors } from '@quorate/api/internal';
 import type { MetaReply } from './command.ts';
 
 /** What a meta command may ask to learn about an item. */

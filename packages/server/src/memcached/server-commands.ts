@@ -1,8 +1,5 @@
+import { ApiError, type IncomingCall, type Member, toApiError } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
-import { ApiError } from '../api/api-error.ts';
-import type { IncomingCall } from '../api/call-context.ts';
-import { toApiError } from '../api/error-table.ts';
-import type { Member } from '../api/member.ts';
 import type { Command } from './command.ts';
 import { type Answer, failure } from './command-executor.ts';
 import type { ItemStore } from './item-store.ts';

@@ -1,8 +1,5 @@
+import type { ApiMethod, FairPool, Member, Tokens } from '@quorate/api/internal';
 import type { Clock, Logger } from '@quorate/replica';
-import type { ApiMethod } from '../api/api-method.ts';
-import type { FairPool } from '../api/fair-pool.ts';
-import type { Member } from '../api/member.ts';
-import type { Tokens } from '../authentication/token-issuer.ts';
 import type { CommandExecutor } from './command-executor.ts';
 import type { ItemStore } from './item-store.ts';
 import type { ServerCommands } from './server-commands.ts';

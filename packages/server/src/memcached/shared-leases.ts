@@ -1,7 +1,6 @@
+import { type Member, toApiError } from '@quorate/api/internal';
 import { thisMember } from '@quorate/kv';
 import type { Timer } from '@quorate/replica';
-import { toApiError } from '../api/error-table.ts';
-import type { Member } from '../api/member.ts';
 
 /** The most items that share a lease. They are deleted in one step when it ends, which delays other requests. */
 const itemsMax = 1_000;

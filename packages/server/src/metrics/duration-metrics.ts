@@ -1,7 +1,6 @@
+import { doublings, handlingBuckets, methodLabels, requestBuckets } from '@quorate/api/internal';
 import { authService, kvService, leaseService, maintenanceService } from '@quorate/protocol';
 import { formatMemberId } from '@quorate/raft';
-import { handlingBuckets, methodLabels, requestBuckets } from '../api/call-statistics.ts';
-import { doublings } from '../platform/histogram.ts';
 import type { MetricSources } from './member-metrics.ts';
 import type { HistogramMetric, HistogramSample } from './metric.ts';
 

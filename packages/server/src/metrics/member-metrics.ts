@@ -1,12 +1,17 @@
+import {
+  alarmName,
+  type CallStatistics,
+  etcdVersion,
+  type Histogram,
+  type MethodCount,
+  methodLabels,
+  runningOf,
+  type StatusName,
+} from '@quorate/api/internal';
 import type { Store } from '@quorate/kv';
 import { formatMemberId, isVoter } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
-import { alarmName } from '../api/alarm-name.ts';
-import { type CallStatistics, type MethodCount, methodLabels, runningOf } from '../api/call-statistics.ts';
-import { etcdVersion } from '../api/etcd-version.ts';
-import type { StatusName } from '../api/api-error.ts';
 import type { PeerConnection } from '../peer/tcp-peer-transport.ts';
-import type { Histogram } from '../platform/histogram.ts';
 import type { Expiry } from '../tls/credentials.ts';
 import type { Space } from '../platform/disk-space.ts';
 import type { Sample, SampledMetric } from './metric.ts';

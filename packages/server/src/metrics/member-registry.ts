@@ -1,5 +1,5 @@
+import { doublings, fineDurationBounds, Histogram } from '@quorate/api/internal';
 import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
-import { doublings, fineDurationBounds, Histogram } from '../platform/histogram.ts';
 import { histogramText } from './histogram-text.ts';
 import type { CommitMeter } from './measured-engine.ts';
 import type { WriteMeter } from './measured-file-system.ts';

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { doublings, Histogram } from '@quorate/api/internal';
 import type { LogIndex, Message } from '@quorate/raft';
 import type {
   CallSending,
@@ -10,7 +11,6 @@ import type {
   Random,
   Timer,
 } from '@quorate/replica';
-import { doublings, Histogram } from '../platform/histogram.ts';
 import { Backoff } from './backoff.ts';
 import type { BatchEncoder } from './batch-encoder.ts';
 import { encodeCall } from './call-codec.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RecordingLogger } from '@quorate/api/testing';
 import { toLogIndex, toMemberId, toTerm } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import { DataDirectory, WriteAheadLog } from '@quorate/storage';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
-import { RecordingLogger } from '../testing/recording-logger.ts';
 import { restartAlone } from './restart-alone.ts';
 
 const dataDir = '/data';

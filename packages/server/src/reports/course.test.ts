@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { fineDurationBounds, Histogram } from '@quorate/api/internal';
 import { toMemberId, toTerm } from '@quorate/raft';
 import { ManualClock } from '@quorate/replica/testing';
-import { fineDurationBounds, Histogram } from '../platform/histogram.ts';
 import { Course, samplesMax } from './course.ts';
 
 test('it has a sample for every two seconds, and forgets those older than ten minutes', async () => {

@@ -1,6 +1,6 @@
+import type { Histogram } from '@quorate/api/internal';
 import type { Sample } from '@quorate/protocol';
 import type { Clock, Replica, Timer } from '@quorate/replica';
-import type { Histogram } from '../platform/histogram.ts';
 import { IntervalDurations } from './interval-durations.ts';
 
 /** What the samples are made of. All of it is counted for metrics anyway. */

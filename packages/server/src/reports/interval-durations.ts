@@ -1,5 +1,5 @@
+import type { Histogram } from '@quorate/api/internal';
 import type { Durations } from '@quorate/protocol';
-import type { Histogram } from '../platform/histogram.ts';
 
 /** Describes the durations that a histogram has counted since the last call of `next`. The histogram has seconds. */
 export class IntervalDurations {

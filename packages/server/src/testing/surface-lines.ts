@@ -1,5 +1,5 @@
+import { methodDescriptions } from '@quorate/api/internal';
 import { gatewayRoutes } from '@quorate/protocol/json';
-import { methodDescriptions } from '../api/api.ts';
 import { etcdFileSections } from '../configuration/etcd-file-sections.ts';
 import { etcdFlags } from '../configuration/etcd-flags.ts';
 import { environmentVariableOf, etcdVariableOf, flagOf } from '../configuration/option.ts';

@@ -1,19 +1,14 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { RecordingLogger, soloApiOptions, SoloMember } from '@quorate/api/testing';
+import { type AuditEvent, CallStatistics } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
-import { CallStatistics } from '../api/call-statistics.ts';
-import type { AuditEvent } from '../authentication/audit-event.ts';
 import { ClientInterface } from '../client-interface.ts';
 import { ConsolePages } from '../http/console-pages.ts';
 import type { WebAccessOptions } from '../http/web-access.ts';
 import { Listener } from '../listen/listener.ts';
 import { MemberRegistry } from '../metrics/member-registry.ts';
 import { SystemClock } from '../platform/system-clock.ts';
-import { noDiagnosis } from './no-diagnosis.ts';
-import { reportsOf } from './reports-of.ts';
-import { RecordingLogger } from './recording-logger.ts';
-import { SoloMember } from './solo-member.ts';
-import { testAuthentication } from './test-authentication.ts';
 import { TestClient } from './test-client.ts';
 
 const anyHost: WebAccessOptions = { allowedOrigins: [], allowedHosts: ['*'] };
@@ -55,22 +50,13 @@ export class TestFrontend implements AsyncDisposable {
     this.listener = listener;
     this.member = new SoloMember(clock);
     this.clients = new ClientInterface({
-      member: this.member,
-      clock,
+      ...soloApiOptions(this.member),
       logger: this.logger,
-      times: { timeoutMaxMs: 7_000, answerReserveMs: 150 },
-      requestMaxBytes: 1.5 * 1024 * 1024,
-      electionTimeoutMs: 1_000,
-      watchProgressIntervalMs: 10_000,
-      random: { integer: () => 0 },
       statistics: this.statistics,
       metrics: async () => this.metrics.read(),
-      diagnosis: noDiagnosis,
-      reports: reportsOf(this.member),
       console: new ConsolePages(),
       webAccess,
       memcachedPrefix: 'memcached/',
-      authentication: testAuthentication(this.member, clock),
       audit: { record: (event) => this.audited.push(event) },
     });
     listener.serve((socket) => this.clients.accept(socket));

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
+import { RecordingLogger } from '@quorate/api/testing';
 import type { LogIndex, MemberId, Message } from '@quorate/raft';
 import { toLogIndex, toMemberId } from '@quorate/raft';
 import {
@@ -12,7 +13,6 @@ import {
 import type { TlsAcceptor } from '../../listen/tls-acceptor.ts';
 import { SystemClock } from '../../platform/system-clock.ts';
 import { SystemRandom } from '../../platform/system-random.ts';
-import { RecordingLogger } from '../../testing/recording-logger.ts';
 import { type PeerLinks, PlainLinks } from '../peer-links.ts';
 import { memberNames, TcpPeerTransport } from '../tcp-peer-transport.ts';
 import { defaultTransportLimits, type TransportLimits } from '../transport-limits.ts';

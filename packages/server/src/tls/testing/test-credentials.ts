@@ -2,11 +2,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { RecordingLogger } from '@quorate/api/testing';
 import { CertificateAuthority, type CertifiedKey, type ValidTime } from '@quorate/certificates';
 import { ManualClock } from '@quorate/replica/testing';
 import { NodeFileSystem } from '@quorate/storage/node';
 import type { TransportSecurity } from '../../configuration/transport-security.ts';
-import { RecordingLogger } from '../../testing/recording-logger.ts';
 import { until } from '../../testing/until.ts';
 import { CurrentCredentials } from '../current-credentials.ts';
 

@@ -1,0 +1,78 @@
+import type { OperationResult, ResultBatch } from '@quorate/protocol';
+import { Wakeup } from '../calls/wakeup.ts';
+
+/** The most bytes of responses in a message. One response may be larger. */
+const messageMaxBytes = 1024 * 1024;
+/** While results with this many bytes wait for the client, no further reads are executed. */
+const waitingMaxBytes = 4 * 1024 * 1024;
+
+/** Results that were not sent yet. */
+export class ResultQueue {
+  readonly #results: OperationResult[] = [];
+  readonly #added = new Wakeup();
+  #awaitingRoom: (() => void)[] = [];
+  #bytes = 0;
+  #end: { readonly error: Error | null } | null = null;
+
+  add(result: OperationResult): void {
+    if (this.#end !== null) return;
+    this.#results.push(result);
+    this.#bytes += result.response.length;
+    this.#added.wake();
+  }
+
+  /** Resolves when there is room for the result of another read. */
+  async room(): Promise<void> {
+    while (this.#bytes >= waitingMaxBytes) {
+      await new Promise<void>((resolve) => {
+        this.#awaitingRoom.push(resolve);
+      });
+    }
+  }
+
+  /** Ends the queue after its last result. What is added later is dropped. */
+  end(): void {
+    this.#end ??= { error: null };
+    this.#added.wake();
+  }
+
+  /** The same, with an error. */
+  fail(cause: unknown): void {
+    this.#end ??= { error: cause instanceof Error ? cause : new Error(String(cause)) };
+    this.#added.wake();
+  }
+
+  /** Drops everything, because nobody takes results any more. */
+  abandon(): void {
+    this.end();
+    this.#results.length = 0;
+    this.#taken(this.#bytes);
+  }
+
+  /** Takes the results that are ready, or waits for some. Returns null at the end. Throws the error of `fail`. */
+  async next(): Promise<ResultBatch | null> {
+    while (this.#results.length === 0) {
+      if (this.#end !== null) {
+        if (this.#end.error !== null) throw this.#end.error;
+        return null;
+      }
+      await this.#added.wait();
+    }
+    let count = 0;
+    let bytes = 0;
+    for (const { response } of this.#results) {
+      if (count > 0 && bytes + response.length > messageMaxBytes) break;
+      bytes += response.length;
+      count += 1;
+    }
+    this.#taken(bytes);
+    return { results: this.#results.splice(0, count) };
+  }
+
+  #taken(bytes: number): void {
+    this.#bytes -= bytes;
+    const waiting = this.#awaitingRoom;
+    this.#awaitingRoom = [];
+    for (const resolve of waiting) resolve();
+  }
+}

@@ -1,0 +1,71 @@
+import type { Author } from '@quorate/protocol';
+import type { Call, Clock } from '@quorate/replica';
+import type { ApiError } from '../errors/api-error.ts';
+import type { CallTimes, IncomingCall } from './call-context.ts';
+import type { Connection } from './fair-pool.ts';
+
+/**
+ * What a handler knows about its stream. A stream has no deadline, but each request to the replica on its behalf has
+ * one.
+ */
+export class StreamContext {
+  /**
+   * Aborted when the stream is over for any reason. The handler must then return, and what it still yields is dropped.
+   */
+  readonly signal: AbortSignal;
+  /** The user who has opened the stream. Known before the handler runs, and undefined if nobody has to log in. */
+  author: Author | undefined = undefined;
+  readonly #incoming: IncomingCall;
+  readonly #clock: Clock;
+  readonly #times: CallTimes;
+  readonly #controller = new AbortController();
+  #reason: ApiError | null = null;
+
+  constructor(incoming: IncomingCall, clock: Clock, times: CallTimes) {
+    this.#incoming = incoming;
+    this.#clock = clock;
+    this.#times = times;
+    this.signal = this.#controller.signal;
+    if (incoming.signal.aborted) this.#controller.abort();
+    else incoming.signal.addEventListener('abort', this.#abandon, { once: true });
+  }
+
+  /**
+   * The error by which the server ended the stream. Null if the stream is open, or if the client or the handler ended
+   * it.
+   */
+  get failure(): ApiError | null {
+    return this.#reason;
+  }
+
+  get connection(): Connection {
+    return this.#incoming.connection;
+  }
+
+  metadata(name: string): string | null {
+    return this.#incoming.metadata(name);
+  }
+
+  /** For one request to the replica. It is abandoned when the stream is over. */
+  call(): Call {
+    const deadlineMs = this.#clock.monotonicMs() + this.#times.timeoutMaxMs;
+    return { deadlineMs, signal: this.signal, caller: this.connection, author: this.author };
+  }
+
+  /** Ends the stream with an error for the client. Does nothing if the stream is over. */
+  fail(failure: ApiError): void {
+    if (this.signal.aborted) return;
+    this.#reason = failure;
+    this.#controller.abort(failure);
+  }
+
+  /** Called when the handler has returned. */
+  close(): void {
+    this.#incoming.signal.removeEventListener('abort', this.#abandon);
+    this.#controller.abort();
+  }
+
+  readonly #abandon = (): void => {
+    this.#controller.abort();
+  };
+}

@@ -1,0 +1,37 @@
+import { firstRaisedVersion } from '@quorate/kv/internal';
+import { type MemberVersions, versionsService } from '@quorate/protocol';
+import type { Call } from '@quorate/replica';
+import { type HandledMethod, unary } from '../method.ts';
+import type { Member } from '../member.ts';
+
+/** Quorate's own Versions service, which shows and raises the cluster version. */
+export function versionMethods(member: Member): readonly HandledMethod[] {
+  const { get, raise } = versionsService.methods;
+  return [
+    unary(get, async ({ linearizable }, context) => {
+      if (linearizable) await member.linearize(context, () => []);
+      const members = await askMembers(member, context);
+      const { current, policy } = member.clusterVersion;
+      return { clusterVersion: current, members, delayMs: policy.delayMs };
+    }),
+    unary(raise, async (_request, context) => ({
+      clusterVersion: await member.clusterVersion.raise(context),
+    })),
+  ];
+}
+
+async function askMembers(member: Member, call: Call): Promise<MemberVersions[]> {
+  const asked = await member.clusterVersion.members(call);
+  const published = member.store.memberAttributes();
+  const { addresses } = member.status().configuration;
+  return asked
+    .map(({ id, announced }) => ({
+      id,
+      name: published.get(id)?.name ?? addresses.find((address) => address.id === id)?.name ?? '',
+      release: announced?.release ?? '',
+      // Earlier releases count as version 1, although some of them understand version 2.
+      versionMax: announced !== null && announced.versionMax >= firstRaisedVersion ? announced.versionMax : 0,
+      isHolding: announced?.isHolding ?? false,
+    }))
+    .toSorted((one, other) => (one.name < other.name ? -1 : 1));
+}

@@ -1,0 +1,235 @@
+import { StoreError, type StoreErrorCode } from '@quorate/kv';
+import { ReplicaError, type ReplicaErrorCode } from '@quorate/replica';
+import { AuthenticationError, type AuthenticationErrorCode } from './authentication-error.ts';
+import { ApiError, type Outcome, type StatusName } from './api-error.ts';
+
+/** One error as clients see it. */
+export type WireError = {
+  readonly status: StatusName;
+  /** The exact text of etcd, because its clients compare it. */
+  readonly message: string;
+  readonly outcome: Outcome;
+};
+
+/** Errors of the state machine. */
+export const storeErrors: Readonly<Record<StoreErrorCode, WireError>> = {
+  'key-not-provided': refused('invalid-argument', 'etcdserver: key is not provided'),
+  'key-not-found': refused('invalid-argument', 'etcdserver: key not found'),
+  'value-provided': refused('invalid-argument', 'etcdserver: value is provided'),
+  'lease-provided': refused('invalid-argument', 'etcdserver: lease is provided'),
+  'too-many-operations': refused('invalid-argument', 'etcdserver: too many operations in txn request'),
+  'duplicate-key': refused('invalid-argument', 'etcdserver: duplicate key given in txn request'),
+  compacted: refused('out-of-range', 'etcdserver: mvcc: required revision has been compacted'),
+  'future-revision': refused('out-of-range', 'etcdserver: mvcc: required revision is a future revision'),
+  'invalid-sort-option': refused('invalid-argument', 'etcdserver: invalid sort option'),
+  'lease-not-found': refused('not-found', 'etcdserver: requested lease not found'),
+  'lease-exists': refused('failed-precondition', 'etcdserver: lease already exists'),
+  'lease-ttl-too-large': refused('out-of-range', 'etcdserver: too large lease TTL'),
+  installing: refused('unavailable', 'etcdserver: the member is installing a snapshot'),
+  'no-space': refused('resource-exhausted', 'etcdserver: mvcc: database space exceeded'),
+  // etcd has no such limit.
+  'answer-too-large': refused(
+    'resource-exhausted',
+    'quorate: the answer is too large; ask for less with a limit, or for keys only',
+  ),
+  'reads-too-much': refused(
+    'resource-exhausted',
+    'quorate: the transaction compares or reads too many keys; use shorter ranges, or read outside of it',
+  ),
+  'answer-lost': {
+    status: 'resource-exhausted',
+    message: 'quorate: the request has been executed, but its answer is too large to be given',
+    outcome: 'unknown',
+  },
+  'invalid-alarm': refused('invalid-argument', 'etcdserver: unknown alarm'),
+  // etcd has no such sessions.
+  'session-expired': refused(
+    'failed-precondition',
+    'quorate: the session has ended, or never existed; open another one',
+  ),
+  'session-exists': refused('failed-precondition', 'quorate: the session already exists'),
+  'session-shared': refused(
+    'failed-precondition',
+    'quorate: another request has this number in the session; each client needs a session of its own',
+  ),
+  'request-finished': {
+    status: 'failed-precondition',
+    message: 'quorate: the client has said that it no longer awaits the answer to this request',
+    outcome: 'unknown',
+  },
+  'too-many-sessions': refused('resource-exhausted', 'quorate: too many sessions are open'),
+  'too-many-answers': refused(
+    'resource-exhausted',
+    'quorate: too many answers are kept for this client; say which ones it has received',
+  ),
+  'permission-denied': refused('permission-denied', 'etcdserver: permission denied'),
+  'auth-revision-old': refused('invalid-argument', 'etcdserver: revision of auth store is old'),
+  'root-user-missing': refused('failed-precondition', 'etcdserver: root user does not exist'),
+  'root-role-missing': refused('failed-precondition', 'etcdserver: root user does not have root role'),
+  'user-name-empty': refused('invalid-argument', 'etcdserver: user name is empty'),
+  'user-exists': refused('failed-precondition', 'etcdserver: user name already exists'),
+  'user-not-found': refused('failed-precondition', 'etcdserver: user name not found'),
+  'role-name-empty': refused('invalid-argument', 'etcdserver: role name is empty'),
+  'role-exists': refused('failed-precondition', 'etcdserver: role name already exists'),
+  'role-not-found': refused('failed-precondition', 'etcdserver: role name not found'),
+  'role-not-granted': refused('failed-precondition', 'etcdserver: role is not granted to the user'),
+  'permission-not-given': refused('invalid-argument', 'etcdserver: permission not given'),
+  'permission-not-granted': refused(
+    'failed-precondition',
+    'etcdserver: permission is not granted to the role',
+  ),
+  'invalid-auth-change': refused('invalid-argument', 'etcdserver: invalid auth management'),
+  // etcd has no such limits.
+  'auth-limit': refused(
+    'resource-exhausted',
+    'quorate: the name is longer than 256 bytes, or there are too many users, roles or permissions',
+  ),
+};
+
+/** Errors of the replica. */
+export const replicaErrors: Readonly<Record<ReplicaErrorCode, WireError>> = {
+  'no-leader': refused('unavailable', 'etcdserver: no leader'),
+  'unknown-outcome': {
+    status: 'unavailable',
+    message: 'etcdserver: request timed out, possibly due to previous leader failure',
+    outcome: 'unknown',
+  },
+  'timed-out': refused('unavailable', 'etcdserver: request timed out'),
+  overloaded: refused('resource-exhausted', 'etcdserver: too many requests'),
+  'request-too-large': refused('invalid-argument', 'etcdserver: request is too large'),
+  cancelled: { status: 'cancelled', message: 'etcdserver: request canceled', outcome: 'unknown' },
+  stopped: refused('unavailable', 'etcdserver: server stopped'),
+  'not-leader': refused('failed-precondition', 'etcdserver: not leader'),
+  'bad-transferee': refused('failed-precondition', 'etcdserver: bad leader transferee'),
+  corrupt: refused('data-loss', 'etcdserver: corrupt cluster'),
+  // etcd has no such error. Its leader queues changes and lets clients wait.
+  'change-running': refused('unavailable', 'etcdserver: another change of membership is in progress'),
+  'member-exists': refused('failed-precondition', 'etcdserver: member ID already exist'),
+  'peer-url-exists': refused('failed-precondition', 'etcdserver: Peer URLs already exists'),
+  'member-not-found': refused('not-found', 'etcdserver: member not found'),
+  'not-a-learner': refused('failed-precondition', 'etcdserver: can only promote a learner member'),
+  'learner-not-in-sync': refused(
+    'failed-precondition',
+    'etcdserver: can only promote a learner member which is in sync with leader',
+  ),
+  'too-many-learners': refused('failed-precondition', 'etcdserver: too many learner members in cluster'),
+  // etcd has no such limit.
+  'too-many-members': refused('failed-precondition', 'etcdserver: too many members in cluster'),
+  'not-enough-started-members': refused(
+    'failed-precondition',
+    'etcdserver: re-configuration failed due to not enough started members',
+  ),
+  'unhealthy-cluster': refused('unavailable', 'etcdserver: unhealthy cluster'),
+  // Clients fall back after this status, as they do with etcd and with earlier releases.
+  'cluster-version-too-low': refused(
+    'unimplemented',
+    'quorate: the cluster version is too low for this; upgrade all members, then run "quorate cluster-version raise"',
+  ),
+  'cannot-raise-version': refused(
+    'failed-precondition',
+    'quorate: the cluster version stays, because a member is too old or does not answer',
+  ),
+  learner: refused('failed-precondition', 'etcdserver: rpc not supported for learner'),
+  removed: refused('unavailable', 'etcdserver: server stopped'),
+  'data-lost': refused('unavailable', 'etcdserver: server stopped'),
+  'inconsistent-data': refused('data-loss', 'etcdserver: corrupt cluster'),
+};
+
+export type ConcurrencyErrorCode =
+  | 'session-expired'
+  | 'not-elected'
+  | 'nobody-elected'
+  | 'leader-not-provided';
+
+/** Errors of locks and elections. Like etcd's, they have the status `unknown`. */
+export const concurrencyErrors: Readonly<Record<ConcurrencyErrorCode, WireError>> = {
+  'session-expired': refused('unknown', 'mutex: session is expired'),
+  'not-elected': refused('unknown', 'election: not leader'),
+  'nobody-elected': refused('unknown', 'election: no leader'),
+  'leader-not-provided': refused('unknown', '"leader" field must be provided'),
+};
+
+export type AuthErrorCode =
+  | 'authentication-disabled'
+  | 'authentication-failed'
+  | 'not-logged-in'
+  | 'invalid-token'
+  | 'login-ended';
+
+/** Errors when a user logs in. */
+export const authErrors: Readonly<Record<AuthErrorCode, WireError>> = {
+  'authentication-disabled': refused('failed-precondition', 'etcdserver: authentication is not enabled'),
+  'authentication-failed': refused(
+    'invalid-argument',
+    'etcdserver: authentication failed, invalid user ID or password',
+  ),
+  'not-logged-in': refused('invalid-argument', 'etcdserver: user name is empty'),
+  'invalid-token': refused('unauthenticated', 'etcdserver: invalid auth token'),
+  // Clients open a stream again after this status, and log in for that.
+  'login-ended': refused('unavailable', 'quorate: the login with which the stream was opened has ended'),
+};
+
+/** Errors of passwords, tokens and logins. etcd has none of them; their messages say what to do. */
+const authenticationStatuses: Readonly<Record<AuthenticationErrorCode, StatusName>> = {
+  'no-token-key': 'unavailable',
+  'verify-only': 'failed-precondition',
+  'user-name-too-long': 'invalid-argument',
+  'empty-password': 'invalid-argument',
+  'too-many-passwords': 'resource-exhausted',
+  'too-many-attempts': 'resource-exhausted',
+};
+
+export type StreamErrorCode = 'too-many-streams' | 'too-many-streams-over-connection';
+
+/** Errors when a stream is opened. etcd has no such limits. */
+export const streamErrors: Readonly<Record<StreamErrorCode, WireError>> = {
+  'too-many-streams': refused(
+    'resource-exhausted',
+    'quorate: too many streams are open at this member, and this client has its share of them',
+  ),
+  'too-many-streams-over-connection': refused(
+    'resource-exhausted',
+    'quorate: too many streams are open over this connection; end some, or open another connection',
+  ),
+};
+
+/** Translates an error for the client. Returns null if it is a fault of the server. */
+export function toApiError(error: unknown): ApiError | null {
+  if (error instanceof ApiError) return error;
+  if (error instanceof StoreError) return fromTable(storeErrors[error.code], error);
+  if (error instanceof ReplicaError) {
+    const entry = replicaErrors[error.code];
+    // This message names the members in the way, and no client compares it.
+    const keepsMessage = error.code === 'cannot-raise-version';
+    return fromTable(keepsMessage ? { ...entry, message: `quorate: ${error.message}` } : entry, error);
+  }
+  if (error instanceof AuthenticationError) {
+    return new ApiError(authenticationStatuses[error.code], `quorate: ${error.message}`, 'none', error);
+  }
+  return null;
+}
+
+/** Makes the error for a code, where the API itself detects the problem. */
+export function replicaFailure(code: ReplicaErrorCode): ApiError {
+  return fromTable(replicaErrors[code]);
+}
+
+export function concurrencyFailure(code: ConcurrencyErrorCode): ApiError {
+  return fromTable(concurrencyErrors[code]);
+}
+
+export function authFailure(code: AuthErrorCode): ApiError {
+  return fromTable(authErrors[code]);
+}
+
+export function streamFailure(code: StreamErrorCode): ApiError {
+  return fromTable(streamErrors[code]);
+}
+
+function fromTable(entry: WireError, cause?: unknown): ApiError {
+  return new ApiError(entry.status, entry.message, entry.outcome, cause);
+}
+
+function refused(status: StatusName, message: string): WireError {
+  return { status, message, outcome: 'none' };
+}

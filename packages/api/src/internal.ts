@@ -1,0 +1,47 @@
+// What the server and the simulator need. It promises nothing to other programs.
+export { Api, type ApiOptions, methodDescriptions } from './api.ts';
+export { type AuditedCalls, type AuditEvent, auditLine, isAudited } from './audit/audit-event.ts';
+export { subjectOf } from './audit/audited-subject.ts';
+export type { Authentication } from './auth/authentication.ts';
+export { LoginAttempts } from './auth/login-attempts.ts';
+export { type Credentials, PasswordHashes } from './auth/password-hash.ts';
+export { RecentEntries } from './auth/recent-entries.ts';
+export { SimpleTokens, type TokenKeys } from './auth/simple-tokens.ts';
+export { knownTokensMax, type TokenClaims, tokenMaxLength, type Tokens } from './auth/token-issuer.ts';
+export type { IncomingCall } from './calls/call-context.ts';
+export { type Connection, FairPool } from './calls/fair-pool.ts';
+export { StreamContext } from './calls/stream-context.ts';
+export { listQueues } from './concurrency/queue-list.ts';
+export { ApiError, type StatusName } from './errors/api-error.ts';
+export { AuthenticationError } from './errors/authentication-error.ts';
+export {
+  authErrors,
+  replicaErrors,
+  replicaFailure,
+  storeErrors,
+  streamErrors,
+  toApiError,
+} from './errors/error-table.ts';
+export { statusNumbers } from './errors/status-numbers.ts';
+export { etcdVersion } from './etcd-version.ts';
+export { alarmName } from './maintenance/alarm-name.ts';
+export { type BackedUpMember, openBackup } from './maintenance/backup-stream.ts';
+export type { Member } from './member.ts';
+export { type ApiMethod, type BidiHandler, bidiStream } from './method.ts';
+export {
+  CallStatistics,
+  handlingBuckets,
+  type MethodCount,
+  methodLabels,
+  requestBuckets,
+  runningOf,
+} from './metrics/call-statistics.ts';
+export { HealthCounts } from './metrics/health-counts.ts';
+export { doublings, fineDurationBounds, Histogram } from './metrics/histogram.ts';
+export { AccessControl } from './pipeline/access-control.ts';
+export { accessRules } from './pipeline/access-rules.ts';
+export { bindMethod } from './pipeline/bind-method.ts';
+export type { Guard } from './pipeline/guard.ts';
+export { ReadyGate } from './pipeline/ready-gate.ts';
+export { StreamLimit } from './pipeline/stream-limit.ts';
+export { ClusterReports } from './reports/cluster-reports.ts';

@@ -1,0 +1,79 @@
+import { isUnbounded } from '@quorate/kv';
+import { validateRange } from '@quorate/kv/internal';
+import {
+  type KeyValue,
+  type RangeRequest,
+  RangeRequest_SortOrder as SortOrder,
+  RangeRequest_SortTarget as SortTarget,
+  type RangeStreamResponse,
+} from '@quorate/protocol';
+import { type Call, streamRange } from '@quorate/replica';
+import { ApiError } from '../errors/api-error.ts';
+import { keysOf, readRange } from './kv-reads.ts';
+import { headerAt, type Member } from '../member.ts';
+import type { StreamContext } from '../calls/stream-context.ts';
+
+/** The size of one part of the answer in bytes. A part may exceed it by one value. */
+const partMaxBytes = 256 * 1024;
+/** The most that the revisions, the version and the lease of a key add to a part. */
+const numbersMaxBytes = 48;
+
+/**
+ * Answers a range in parts. Each part is read when the client has room for it. Only the last one has a header, a count
+ * and `more`, because clients merge the parts. Like etcd, it refuses requests with another sort order than that of
+ * the keys, or with bounds of revisions. Clients then use Range.
+ */
+export async function* answerRangeStream(
+  member: Member,
+  request: RangeRequest,
+  context: StreamContext,
+): AsyncGenerator<RangeStreamResponse> {
+  validateRange(request);
+  refuseUnordered(request);
+  if (!request.serializable) await member.linearize(context.call(), () => keysOf(request));
+  const call = { ...context.call(), deadlineMs: Infinity };
+  if (request.sortTarget !== SortTarget.KEY) {
+    yield* answerSorted(member, request, call);
+    return;
+  }
+  for await (const { kvs, end } of streamRange(member, request, partMaxBytes, call)) {
+    const header = end === null ? undefined : headerAt(member, end.revision);
+    yield {
+      rangeResponse: { header, kvs: [...kvs], more: end?.more ?? false, count: end?.count ?? 0 },
+    };
+  }
+}
+
+/**
+ * A sort target without an order means an ascending order, and etcd accepts it here. Sorting needs all keys, so the range
+ * is read at once, within the limits of Range.
+ */
+async function* answerSorted(
+  member: Member,
+  request: RangeRequest,
+  call: Call,
+): AsyncGenerator<RangeStreamResponse> {
+  const response = await readRange(member, request, call);
+  let kvs: KeyValue[] = [];
+  let bytes = 0;
+  for (const kv of response.kvs) {
+    if (bytes >= partMaxBytes) {
+      yield { rangeResponse: { header: undefined, kvs, more: false, count: 0 } };
+      kvs = [];
+      bytes = 0;
+    }
+    kvs.push(kv);
+    bytes += kv.key.length + kv.value.length + numbersMaxBytes;
+  }
+  yield { rangeResponse: { ...response, kvs } };
+}
+
+function refuseUnordered(request: RangeRequest): void {
+  const isSorted =
+    request.sortOrder !== SortOrder.NONE &&
+    (request.sortOrder !== SortOrder.ASCEND || request.sortTarget !== SortTarget.KEY);
+  if (isSorted || !isUnbounded(request)) {
+    const message = 'RangeStream answers in the order of the keys and without bounds of revisions; use Range';
+    throw new ApiError('unimplemented', message, 'none');
+  }
+}

@@ -1,0 +1,80 @@
+import { type Key, type SlicedRead, toBytes } from '@quorate/kv';
+import { leasesService, type LeaseSummary } from '@quorate/protocol';
+import type { LeaseTime } from '@quorate/replica';
+import { mayReadAllKeys, mayReadKey, visibleLeases } from '../auth/lease-rights.ts';
+import { type HandledMethod, unary } from '../method.ts';
+import type { CallContext } from '../calls/call-context.ts';
+import { listQueues } from '../concurrency/queue-list.ts';
+import { listLimit } from '../calls/list-limit.ts';
+import { headerAt, type Member } from '../member.ts';
+
+/** The most keys that a lease is listed with. */
+const keysMax = 10;
+/** How many keys are looked at in one turn. */
+const stepKeys = 1_000;
+/** The most leases whose times the leader is asked for at once. */
+const askedMax = 10_000;
+
+/** Quorate's own Leases service, which the console calls. */
+export function leaseListMethods(member: Member): readonly HandledMethod[] {
+  const { methods } = leasesService;
+  return [
+    unary(methods.list, async ({ limit }, context) => {
+      const { total, times } = await soonestVisible(member, listLimit(limit), context);
+      const leases = await member.readTurns.run(summaries(member, times, context), context);
+      return { header: headerAt(member, member.store.revision), total, leases };
+    }),
+    unary(methods.queues, async ({ limit }, context) => {
+      const { total, queues } = await listQueues(member, listLimit(limit), context);
+      return { header: headerAt(member, member.store.revision), total, queues };
+    }),
+  ];
+}
+
+/** The leases that end first among those that the user may see. `total` also counts those beyond `limit`. */
+async function soonestVisible(
+  member: Member,
+  limit: number,
+  context: CallContext,
+): Promise<{ readonly total: number; readonly times: readonly LeaseTime[] }> {
+  await member.linearize(context);
+  const rights = member.store.auth.rightsOf(context.author);
+  if (mayReadAllKeys(rights)) {
+    const times = await member.leases.times({ ids: [], soonest: limit }, context);
+    return { total: member.store.sizes.leases, times };
+  }
+  const { ids } = await member.readTurns.run(visibleLeases(member, rights), context);
+  let times: readonly LeaseTime[] = [];
+  for (let start = 0; start < ids.length; start += askedMax) {
+    const more = await member.leases.times({ ids: ids.slice(start, start + askedMax), soonest: 0 }, context);
+    times = [...times, ...more].sort((one, other) => one.remainingMs - other.remainingMs).slice(0, limit);
+  }
+  return { total: ids.length, times };
+}
+
+/** Leaves out leases that have ended. */
+function* summaries(
+  { store }: Member,
+  times: readonly LeaseTime[],
+  { author }: CallContext,
+): SlicedRead<LeaseSummary[]> {
+  const rights = store.auth.rightsOf(author);
+  const mayReadAll = mayReadAllKeys(rights);
+  const listed: LeaseSummary[] = [];
+  let looked = 0;
+  for (const { id, remainingMs } of times) {
+    const lease = store.lease(id);
+    if (lease === undefined) continue;
+    const keys: Key[] = mayReadAll ? [...lease.keys.values().take(keysMax)] : [];
+    let keyCount = mayReadAll ? lease.keys.size : 0;
+    for (const key of mayReadAll ? [] : lease.keys) {
+      looked += 1;
+      if (looked % stepKeys === 0) yield;
+      if (!mayReadKey(rights, key)) continue;
+      keyCount += 1;
+      if (keys.length < keysMax) keys.push(key);
+    }
+    listed.push({ id, grantedTtl: lease.ttlSeconds, remainingMs, keyCount, keys: keys.sort().map(toBytes) });
+  }
+  return listed;
+}

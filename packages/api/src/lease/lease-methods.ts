@@ -1,0 +1,106 @@
+import { type Lease, StoreError, toBytes } from '@quorate/kv';
+import {
+  expiringService,
+  type LeaseKeepAliveRequest,
+  type LeaseKeepAliveResponse,
+  leaseService,
+  type LeaseTimeToLiveRequest,
+  type LeaseTimeToLiveResponse,
+  PutRequest,
+} from '@quorate/protocol';
+import { mayReadKey, renewableLeases, visibleLeases } from '../auth/lease-rights.ts';
+import { batchStream, type HandledMethod, unary } from '../method.ts';
+import type { CallContext } from '../calls/call-context.ts';
+import { completeHeader, headerAt, type Member } from '../member.ts';
+import { pipeline } from '../calls/map-in-order.ts';
+import type { StreamContext } from '../calls/stream-context.ts';
+
+/** The most renewals of one stream that another member is asked for at a time. */
+const renewalsMax = 256;
+
+/** etcd's Lease service, and Quorate's own Expiring service for keys with a time to live. */
+export function leaseMethods(member: Member): readonly HandledMethod[] {
+  const { methods } = leaseService;
+  return [
+    unary(methods.leaseGrant, async ({ ID, TTL }, context) =>
+      completeHeader(member, await member.leases.grant(ID, TTL, context)),
+    ),
+    unary(methods.leaseRevoke, async ({ ID }, context) =>
+      completeHeader(member, await member.leases.revoke(ID, context)),
+    ),
+    batchStream(methods.leaseKeepAlive, (requests, context) => keepAlive(member, requests, context)),
+    unary(methods.leaseTimeToLive, async (request, context) => timeToLive(member, request, context)),
+    unary(methods.leaseLeases, async (_request, context) => {
+      await member.linearize(context);
+      const rights = member.store.auth.rightsOf(context.author);
+      const { isAll, ids } = await member.readTurns.run(visibleLeases(member, rights), context);
+      if (!isAll) throw new StoreError('permission-denied');
+      return { header: headerAt(member, member.store.revision), leases: ids.map((ID) => ({ ID })) };
+    }),
+    unary(expiringService.methods.put, async ({ key, value, ttl, lease, prevKv }, context) => {
+      const put = PutRequest.create({ key, value, lease, prevKv });
+      const granted = await member.leases.putWithTtl(put, ttl, context);
+      const { header, prevKv: previous } = completeHeader(member, granted.putWithTtl);
+      return { header, lease: granted.lease, ttl: granted.ttl, prevKv: previous };
+    }),
+  ];
+}
+
+/**
+ * Answers in the order of the requests, as etcd does. Leases that need not wait are renewed together. A lease that must
+ * wait delays those behind it, and none before it. A lease that the user may not renew ends the stream.
+ */
+async function* keepAlive(
+  member: Member,
+  requests: AsyncIterable<readonly LeaseKeepAliveRequest[]>,
+  context: StreamContext,
+): AsyncGenerator<readonly LeaseKeepAliveResponse[]> {
+  for await (const batch of requests) {
+    const asked = batch.map(({ ID }) => ID);
+    const permitted = await renewableLeases(member, asked, context.call());
+    for (let ids = permitted; ids.length > 0; ) {
+      // Read the revision before the renewal. A lease may have ended by a later revision (etcd's rule).
+      const header = headerAt(member, member.store.revision);
+      const ttls = await member.leases.renewAtOnce(ids, context.call());
+      if (ttls.length > 0) yield ttls.map((TTL, index) => ({ header, ID: ids[index] ?? 0n, TTL }));
+      ids = ids.slice(ttls.length);
+      if (ids.length === 0) break;
+      const { leader, memberId } = member.status();
+      // Another leader is asked for many at a time.
+      const waiting = leader === memberId ? ids.slice(0, 1) : ids;
+      for await (const response of pipeline(waiting, renewalsMax, async (id) => renew(member, id, context))) {
+        yield [response];
+      }
+      ids = ids.slice(waiting.length);
+    }
+    if (permitted.length < asked.length) throw new StoreError('permission-denied');
+  }
+}
+
+async function renew(member: Member, ID: bigint, context: StreamContext): Promise<LeaseKeepAliveResponse> {
+  const header = headerAt(member, member.store.revision);
+  return { header, ID, TTL: await member.leases.renew(ID, context.call()) };
+}
+
+/** The keys of a lease, for a user who may read all of them. Throws `permission-denied`. */
+function keysFor({ store }: Member, { keys }: Lease, { author }: CallContext): Uint8Array[] {
+  const rights = store.auth.rightsOf(author);
+  for (const key of keys) {
+    if (!mayReadKey(rights, key)) throw new StoreError('permission-denied');
+  }
+  return [...keys].sort().map(toBytes);
+}
+
+async function timeToLive(
+  member: Member,
+  { ID, keys: wantsKeys }: LeaseTimeToLiveRequest,
+  context: CallContext,
+): Promise<LeaseTimeToLiveResponse> {
+  const life = await member.leases.lifeOf(ID, context);
+  const header = headerAt(member, member.store.revision);
+  if (life === null) {
+    return { header, ID, TTL: -1, grantedTTL: 0, keys: [] };
+  }
+  const keys = wantsKeys ? keysFor(member, life.lease, context) : [];
+  return { header, ID, TTL: Math.floor(life.remainingMs / 1000), grantedTTL: life.lease.ttlSeconds, keys };
+}

@@ -1,0 +1,73 @@
+import { thisMember } from '@quorate/kv';
+import {
+  type AlarmMember,
+  AlarmRequest_AlarmAction as AlarmAction,
+  maintenanceService,
+} from '@quorate/protocol';
+import { isVoter, toMemberId } from '@quorate/raft';
+import { alarmName } from './alarm-name.ts';
+import { ApiError } from '../errors/api-error.ts';
+import { type HandledMethod, unary } from '../method.ts';
+import { replicaErrors, replicaFailure } from '../errors/error-table.ts';
+import { etcdVersion } from '../etcd-version.ts';
+import { execute } from '../execute.ts';
+import { completeHeader, headerAt, type Member } from '../member.ts';
+
+/** Methods of etcd's Maintenance service that concern one member. */
+export function maintenanceMethods(member: Member): readonly HandledMethod[] {
+  const { methods } = maintenanceService;
+  return [
+    unary(methods.status, async () => status(member)),
+    unary(methods.alarm, async (request, context) => {
+      // The state machine knows only users, and the owner of any client certificate may list alarms.
+      const { deadlineMs, signal, caller } = context;
+      const call =
+        request.action === AlarmAction.GET ? { deadlineMs, signal, caller, author: thisMember } : context;
+      const { alarm } = await execute(member, { $case: 'alarm', alarm: request }, call);
+      return completeHeader(member, alarm);
+    }),
+    // Like etcd's, the responses of Defragment and MoveLeader have no header.
+    unary(methods.defragment, async () => ({ header: undefined })),
+    unary(methods.downgrade, async () => {
+      throw new ApiError('unimplemented', downgradeExplanation, 'none');
+    }),
+    unary(methods.moveLeader, async (request, context) => {
+      if (request.targetID === 0n) throw replicaFailure('bad-transferee');
+      await member.transferLeadership(toMemberId(request.targetID), context);
+      return { header: undefined };
+    }),
+  ];
+}
+
+const downgradeExplanation =
+  'there is no downgrade to prepare: stop one member after the other and start it with the other version; a version that cannot read the data says so and changes nothing';
+
+/** Formats an alarm like etcd, including the space at the end. */
+function describeAlarm({ memberID, alarm }: AlarmMember): string {
+  return `memberID:${memberID} alarm:${alarmName(alarm)} `;
+}
+
+function status(member: Member) {
+  const { leader, commitIndex, term, appliedIndex, memberId, configuration } = member.status();
+  const { store } = member;
+  return {
+    header: headerAt(member, store.revision),
+    version: etcdVersion,
+    // An empty memory engine has the size 0, and etcdctl divides by it.
+    dbSize: Math.max(1, store.sizeBytes),
+    leader: leader ?? 0n,
+    raftIndex: commitIndex,
+    raftTerm: term,
+    raftAppliedIndex: appliedIndex,
+    errors: [
+      ...(leader === null ? [replicaErrors['no-leader'].message] : []),
+      ...store.alarms().map(describeAlarm),
+    ],
+    dbSizeInUse: store.sizeInUseBytes,
+    // A member that has just joined is in no configuration that it knows.
+    isLearner: !isVoter(configuration, memberId),
+    storageVersion: etcdVersion,
+    dbSizeQuota: member.spaceQuotaBytes,
+    downgradeInfo: { enabled: false, targetVersion: '' },
+  };
+}

@@ -1,0 +1,119 @@
+import { createHash } from 'node:crypto';
+import { maintenanceService, type SnapshotResponse } from '@quorate/protocol';
+import type { Clock, Timer } from '@quorate/replica';
+import { openBackup } from './backup-stream.ts';
+import { type HandledMethod, serverStream } from '../method.ts';
+import { ApiError } from '../errors/api-error.ts';
+import { replicaFailure } from '../errors/error-table.ts';
+import { FairPool } from '../calls/fair-pool.ts';
+import { etcdVersion } from '../etcd-version.ts';
+import { headerAt, type Member } from '../member.ts';
+import type { StreamContext } from '../calls/stream-context.ts';
+
+/**
+ * The most snapshots at a time, shared by all clients. Each one costs time, and keeps the engine from freeing space.
+ */
+const snapshotsMax = 8;
+/**
+ * The longest time in milliseconds that a client may leave the stream waiting, because an open snapshot keeps the
+ * engine from freeing space. Each byte that the client takes adds some time again, so it must take 64 KiB a second on
+ * average.
+ */
+const stallMaxMs = 60_000;
+const addedMsPerByte = 1_000 / (64 * 1024);
+/** etcd's clients check that a complete stream is a multiple of this size plus a checksum. */
+const alignmentBytes = 512;
+const paddingLengthBytes = 2;
+
+/**
+ * Snapshot: a backup of the member's state as a snapshot file in Quorate's own format (`storage`, FORMAT.md), not as a
+ * bbolt file. A trailer for etcd's clients follows: padding to a multiple of 512 bytes, whose last two bytes are its
+ * length (little-endian), and the SHA-256 of everything before.
+ */
+export function snapshotMethods(member: Member): readonly HandledMethod[] {
+  const shares = new FairPool({ size: snapshotsMax, connectionParts: 16 });
+  return [
+    serverStream(maintenanceService.methods.snapshot, async function* (_request, context) {
+      const { connection } = context;
+      if (!shares.take(connection)) throw replicaFailure('overloaded');
+      try {
+        yield* streamSnapshot(member, context);
+      } finally {
+        shares.giveBack(connection);
+      }
+    }),
+  ];
+}
+
+async function* streamSnapshot(member: Member, context: StreamContext): AsyncGenerator<SnapshotResponse> {
+  const estimateBytes = member.store.sizeInUseBytes;
+  const backup = openBackup(member);
+  const stallTimer = new StallTimer(member.clock, () => {
+    const message = 'quorate: the client takes the snapshot too slowly; 64 KiB a second are needed';
+    context.fail(new ApiError('cancelled', message, 'none'));
+    backup.close();
+  });
+  const hash = createHash('sha256');
+  let sentBytes = 0;
+  // etcd sends no header here.
+  const header = headerAt(member, backup.revision);
+  const response = (blob: Uint8Array, remainingBytes: number): SnapshotResponse => {
+    return { header, remainingBytes, blob, version: etcdVersion };
+  };
+  try {
+    for await (const blob of backup.bytes) {
+      if (context.signal.aborted) return;
+      hash.update(blob);
+      sentBytes += blob.length;
+      stallTimer.start();
+      // The size that is left is an estimate. It must not be 0 before the end.
+      yield response(blob, Math.max(1, estimateBytes - sentBytes));
+      stallTimer.stop(blob.length);
+    }
+    const padding = paddingFor(sentBytes);
+    hash.update(padding);
+    yield response(padding, 32);
+    yield response(hash.digest(), 0);
+  } finally {
+    stallTimer.stop(0);
+    backup.close();
+  }
+}
+
+/** The padding has at least two bytes, which hold its length. */
+function paddingFor(fileBytes: number): Uint8Array {
+  const rest = (fileBytes + paddingLengthBytes) % alignmentBytes;
+  const length = paddingLengthBytes + (rest === 0 ? 0 : alignmentBytes - rest);
+  const padding = new Uint8Array(length);
+  new DataView(padding.buffer).setUint16(length - paddingLengthBytes, length, true);
+  return padding;
+}
+
+/** Limits the time for which a client may leave the stream waiting. See `stallMaxMs`. */
+class StallTimer {
+  readonly #clock: Clock;
+  readonly #lost: () => void;
+  #leftMs = stallMaxMs;
+  #stall: { readonly sinceMs: number; readonly timer: Timer } | null = null;
+
+  constructor(clock: Clock, lost: () => void) {
+    this.#clock = clock;
+    this.#lost = lost;
+  }
+
+  start(): void {
+    const timer = this.#clock.setTimer(this.#leftMs, this.#lost);
+    this.#stall = { sinceMs: this.#clock.monotonicMs(), timer };
+  }
+
+  /** Called when the client has taken a message of this size. */
+  stop(takenBytes: number): void {
+    if (this.#stall === null) return;
+    const { sinceMs, timer } = this.#stall;
+    timer.cancel();
+    this.#stall = null;
+    const stalledMs = this.#clock.monotonicMs() - sinceMs;
+    const leftMs = Math.max(0, this.#leftMs - stalledMs) + takenBytes * addedMsPerByte;
+    this.#leftMs = Math.min(leftMs, stallMaxMs);
+  }
+}

@@ -1,0 +1,93 @@
+import { kvService, type MethodDescription } from '@quorate/protocol';
+import { doublings, fineDurationBounds, Histogram } from './histogram.ts';
+import type { StatusName } from '../errors/api-error.ts';
+import { HealthCounts } from './health-counts.ts';
+
+/** Named as in the metrics of gRPC libraries. */
+export type MethodKind = 'unary' | 'server_stream' | 'bidi_stream';
+
+/** The counters of one method since the start. */
+export type MethodCount = {
+  readonly path: string;
+  readonly kind: MethodKind;
+  started: number;
+  /** The number of calls that ended, by status. */
+  readonly handled: Map<StatusName | 'ok', number>;
+  /** Their durations, in seconds. */
+  readonly durations: { readonly succeeded: Histogram; readonly failed: Histogram };
+  /** Those of all requests of the same sort, if it reads or writes keys: `CallStatistics.reads` or `writes`. */
+  readonly total: Histogram | null;
+  /** Sizes of the messages, without the overhead of the transport. */
+  receivedBytes: number;
+  sentBytes: number;
+};
+
+/** Histogram buckets in seconds, as in the metrics of gRPC libraries and in etcd's request metrics. */
+export const handlingBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10] as const;
+export const requestBuckets = doublings(0.001, 14);
+const durationBounds = [...new Set([...handlingBuckets, ...requestBuckets])].sort(
+  (one, other) => one - other,
+);
+
+const writingPaths: ReadonlySet<string> = new Set(
+  [kvService.methods.put, kvService.methods.deleteRange, kvService.methods.txn].map(({ path }) => path),
+);
+
+/**
+ * Counts calls and streams by method, for all transports. Uses plain numbers because it is called for every message.
+ */
+export class CallStatistics {
+  readonly #counts = new Map<string, MethodCount>();
+  /**
+   * How long it took to answer requests that write or read keys, in seconds: each call, and each operation of a batch.
+   * Calls and batches that fail do not count.
+   */
+  readonly writes = new Histogram(fineDurationBounds);
+  readonly reads = new Histogram(fineDurationBounds);
+  readonly health = new HealthCounts();
+
+  /** Returns the counters of a method. The object stays the same. */
+  of({ path, requestStream, responseStream }: MethodDescription<unknown, unknown>): MethodCount {
+    const known = this.#counts.get(path);
+    if (known !== undefined) return known;
+    const kind = requestStream ? 'bidi_stream' : responseStream ? 'server_stream' : 'unary';
+    const count: MethodCount = {
+      path,
+      kind,
+      started: 0,
+      handled: new Map(),
+      durations: { succeeded: new Histogram(durationBounds), failed: new Histogram(durationBounds) },
+      total: writingPaths.has(path) ? this.writes : path === kvService.methods.range.path ? this.reads : null,
+      receivedBytes: 0,
+      sentBytes: 0,
+    };
+    this.#counts.set(path, count);
+    return count;
+  }
+
+  /** The counters of all methods that have been called. */
+  all(): Iterable<MethodCount> {
+    return this.#counts.values();
+  }
+}
+
+/** Counts a call that has ended. */
+export function countEnd(count: MethodCount, status: StatusName | 'ok', durationMs: number): void {
+  count.handled.set(status, (count.handled.get(status) ?? 0) + 1);
+  const { succeeded, failed } = count.durations;
+  (status === 'ok' ? succeeded : failed).observe(durationMs / 1000);
+  if (status === 'ok') count.total?.observe(durationMs / 1000);
+}
+
+/** The labels of a method, as in the metrics of gRPC libraries. */
+export function methodLabels({ path, kind }: MethodCount): Readonly<Record<string, string>> {
+  const [, service = '', method = ''] = path.split('/');
+  return { grpc_service: service, grpc_method: method, grpc_type: kind };
+}
+
+/** The number of running calls. */
+export function runningOf({ started, handled }: MethodCount): number {
+  let ended = 0;
+  for (const each of handled.values()) ended += each;
+  return started - ended;
+}

@@ -1,0 +1,197 @@
+import assert from 'node:assert/strict';
+import { StoreError } from '@quorate/kv';
+import type { Author } from '@quorate/protocol';
+import type { Call, Clock, Timer } from '@quorate/replica';
+import type { Tokens } from '../auth/token-issuer.ts';
+import type { IncomingCall } from '../calls/call-context.ts';
+import { authFailure } from '../errors/error-table.ts';
+import type { Member } from '../member.ts';
+import type { StreamContext } from '../calls/stream-context.ts';
+import { type AccessRule, accessRules } from './access-rules.ts';
+
+export type AccessControlOptions = {
+  readonly member: Pick<Member, 'store' | 'linearize'>;
+  readonly tokens: Pick<Tokens, 'verify'>;
+  readonly clock: Clock;
+  /** The name in the certificate of a client, if it was verified. */
+  readonly certifiedNameOf: (connection: IncomingCall['connection']) => string | null;
+};
+
+/** The part of a call that says who calls. */
+type Caller = Pick<IncomingCall, 'metadata' | 'connection' | 'login'>;
+
+/** `token` is null if the stream has none, or if it has expired. */
+type OpenStream = { readonly rule: AccessRule; token: string | null };
+
+/** Somebody who is known by a client certificate. There may be no user of that name. */
+type CertifiedAuthor = Author & { readonly isCertified: true };
+
+/** How often the tokens of open streams are looked at again. */
+const sweepIntervalMs = 5_000;
+
+/**
+ * Decides who may call which method, for every way into the member: gRPC, JSON, Quorate's own protocol, and clients in
+ * the same process. Which keys a user may read and write is decided by the state machine, in whose log the permissions
+ * are.
+ *
+ * This member may not have applied the latest permissions yet, so it catches up before it refuses a user, or a caller
+ * without a name. Methods whose rule says `knowing: 'anything'` refuse the latter at once.
+ */
+export class AccessControl {
+  readonly #options: AccessControlOptions;
+  readonly #streams = new Map<StreamContext, OpenStream>();
+  readonly #unsubscribe: () => void;
+  /** Whether this member has caught up with the cluster since it started. */
+  #hasCaughtUp = false;
+  #sweepTimer: Timer | null = null;
+
+  constructor(options: AccessControlOptions) {
+    this.#options = options;
+    this.#unsubscribe = options.member.store.auth.onChange(() => {
+      // The state machine is in the middle of a command.
+      queueMicrotask(() => this.#endForbidden());
+    });
+  }
+
+  /** The member has applied everything that was committed when it started. */
+  caughtUp(): void {
+    this.#hasCaughtUp = true;
+  }
+
+  /** Whether nobody has to log in for this method, as far as this member knows. Then `identify` and `admit` do nothing. */
+  isOpen(path: string): boolean {
+    const { needs, knowing } = ruleOf(path);
+    return needs === 'nothing' || (!this.#isEnabled && this.#hasCaughtUp && knowing !== 'latest');
+  }
+
+  /**
+   * Finds out who makes a call, and sets its `author` unless nobody has to log in for it. Rejects with an ApiError if the
+   * caller has no valid token or certificate. `call` limits the time.
+   */
+  async identify(path: string, caller: Caller & { author: Author | undefined }, call: Call): Promise<void> {
+    const rule = ruleOf(path);
+    if (rule.needs === 'nothing') return;
+    // A caller without a name must not be refused if authentication has just been turned off.
+    const isInDoubt = !this.#hasCaughtUp || (this.#isEnabled && this.#isAnonymous(caller));
+    if (rule.knowing === 'latest' || (rule.knowing === 'start' && isInDoubt)) await this.#catchUp(call);
+    if (this.#isEnabled) caller.author = await this.#authorOf(caller, call);
+  }
+
+  /**
+   * Whether a call was refused, without effect, because this member learned only during the call that users must log in.
+   * Its caller has then not been identified.
+   */
+  hasMissedLogin(author: Author | undefined, error: unknown): boolean {
+    return author === undefined && error instanceof StoreError && error.code === 'auth-revision-old';
+  }
+
+  /** Rejects with a StoreError if the author that `identify` has found may not call the method. */
+  async admit(path: string, author: Author | undefined, call: Call): Promise<void> {
+    if (!this.#isEnabled) return;
+    const rule = ruleOf(path);
+    try {
+      this.#check(rule, author);
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+      await this.#catchUp(call);
+      this.#check(rule, author);
+    }
+  }
+
+  /**
+   * Does the same for a stream, and ends it when its user may no longer have it. The returned function must be called
+   * when the stream is over.
+   */
+  async admitStream(path: string, context: StreamContext): Promise<() => void> {
+    await this.admit(path, context.author, context.call());
+    this.#streams.set(context, { rule: ruleOf(path), token: tokenOf(context) });
+    this.#sweepTimer ??= this.#sweepLater();
+    return () => {
+      this.#streams.delete(context);
+    };
+  }
+
+  close(): void {
+    this.#unsubscribe();
+    this.#sweepTimer?.cancel();
+    this.#sweepTimer = null;
+  }
+
+  get #isEnabled(): boolean {
+    return this.#options.member.store.auth.isEnabled;
+  }
+
+  async #catchUp(call: Call): Promise<void> {
+    await this.#options.member.linearize(call, () => []);
+    this.caughtUp();
+  }
+
+  #isAnonymous(caller: Caller): boolean {
+    const hasLoggedIn = caller.login !== undefined || tokenOf(caller) !== null;
+    return !hasLoggedIn && this.#options.certifiedNameOf(caller.connection) === null;
+  }
+
+  async #authorOf(caller: Caller, call: Call): Promise<Author | CertifiedAuthor> {
+    const { tokens, member, certifiedNameOf } = this.#options;
+    const { auth } = member.store;
+    if (caller.login !== undefined) return caller.login;
+    const token = tokenOf(caller);
+    if (token === null) {
+      const user = certifiedNameOf(caller.connection);
+      if (user === null) throw authFailure('not-logged-in');
+      return { user, revision: auth.revision, isCertified: true };
+    }
+    // The key for tokens, or the user, may be newer than the latest command that this member has applied.
+    if (auth.tokenKey === null) await this.#catchUp(call);
+    const claims = await tokens.verify(token);
+    if (claims === null || claims.user === '') throw authFailure('invalid-token');
+    if (claims.revision > auth.revision) await this.#catchUp(call);
+    return claims;
+  }
+
+  #check(rule: AccessRule, author: Author | undefined): void {
+    const { auth } = this.#options.member.store;
+    if (rule.takesAnyCertificate === true && author !== undefined && 'isCertified' in author) return;
+    if (rule.needs === 'login') auth.rightsOf(author);
+    else if (rule.needs === 'root') auth.requireRoot(author);
+  }
+
+  #endForbidden(): void {
+    for (const [context, { rule }] of this.#streams) {
+      try {
+        this.#check(rule, context.author);
+      } catch (error) {
+        if (!(error instanceof StoreError)) throw error;
+        // Clients open the stream again, and learn then what they may no longer do.
+        context.fail(authFailure('login-ended'));
+      }
+    }
+  }
+
+  #sweepLater(): Timer {
+    return this.#options.clock.setTimer(sweepIntervalMs, () => {
+      this.#sweepTimer = this.#streams.size === 0 ? null : this.#sweepLater();
+      for (const [context, stream] of this.#streams) void this.#useToken(context, stream);
+    });
+  }
+
+  /** An open stream counts as a use of its token, which keeps a simple token valid. */
+  async #useToken(context: StreamContext, stream: OpenStream): Promise<void> {
+    if (context.author === undefined || stream.token === null) return;
+    if ((await this.#options.tokens.verify(stream.token)) !== null) return;
+    stream.token = null;
+    if (stream.rule.endsWithToken === true) context.fail(authFailure('login-ended'));
+  }
+}
+
+function ruleOf(path: string): AccessRule {
+  const rule = accessRules.get(path);
+  assert(rule !== undefined, `it is declared who may call ${path}`);
+  return rule;
+}
+
+/** Like etcd, accepts a token as `token`, or as `authorization` with or without `Bearer`. */
+function tokenOf(caller: Caller): string | null {
+  const token = caller.metadata('token') ?? caller.metadata('authorization');
+  return token === null ? null : token.replace(/^bearer +/i, '');
+}

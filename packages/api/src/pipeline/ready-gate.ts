@@ -1,0 +1,190 @@
+import {
+  clusterService,
+  diagnosticsService,
+  healthService,
+  maintenanceService,
+  reportsService,
+  versionsService,
+  watchService,
+} from '@quorate/protocol';
+import { isVoter } from '@quorate/raft';
+import type { Clock, Replica, Timer } from '@quorate/replica';
+import { ApiError } from '../errors/api-error.ts';
+import type { CallContext, IncomingCall } from '../calls/call-context.ts';
+import { replicaFailure } from '../errors/error-table.ts';
+import { FairPool } from '../calls/fair-pool.ts';
+import type { StreamContext } from '../calls/stream-context.ts';
+
+export type ReadyGateOptions = {
+  readonly member: Pick<Replica, 'status' | 'isIsolated'>;
+  readonly clock: Clock;
+  /** The most calls, streams and connections that wait, shared by all clients. */
+  readonly waitingMax: number;
+};
+
+type Waiter = Pick<IncomingCall, 'signal' | 'connection'>;
+type Caller = Pick<IncomingCall, 'metadata'>;
+
+/** Ends a wait, with an error unless it is null. */
+type EndWait = (failure: ApiError | null) => void;
+
+/** Far less than the shortest lease, whose keep-alives must reach another member. Without any wait, clients would spin. */
+const leaderStreamWaitMs = 100;
+
+/** For other streams. */
+const waitMaxMs = 60_000;
+
+/** Long enough for a client to connect to another member, and shorter than the second that a probe of Kubernetes has. */
+const connectionWaitMs = 500;
+
+/** How often the gate checks whether the member has become isolated, while something waits. */
+const isolationCheckMs = 250;
+
+/** A new watch waits so many times `leaderStreamWaitMs` for an election to end. A leadership transfer takes far less. */
+const electionWaitsMax = 10;
+
+/** These tell why a member is not ready. */
+const diagnoses: ReadonlySet<string> = new Set([
+  versionsService.methods.get.path,
+  ...[healthService, diagnosticsService, reportsService].flatMap(({ methods }) =>
+    Object.values(methods).map(({ path }: { readonly path: string }) => path),
+  ),
+]);
+/** etcd's tools for diagnosis. A voter that looks for a leader answers them, and says in its status that it has none. */
+const inquiries: ReadonlySet<string> = new Set([
+  maintenanceService.methods.status.path,
+  clusterService.methods.memberList.path,
+]);
+
+/**
+ * Lets calls and streams wait until the member is ready for the first time.
+ *
+ * etcd serves nobody before that, so its clients take answers for final that only mean "not yet": they cancel a watch
+ * after "no leader", and do not retry what a learner refuses. Quorate's client does not wait here. It retries both, and
+ * the immediate answer lets it try another member.
+ *
+ * Later only a new watch that requires a leader waits, during an election. In a rolling restart, watchers return to one
+ * member just when the next one transfers its leadership.
+ */
+export class ReadyGate {
+  readonly #member: ReadyGateOptions['member'];
+  readonly #clock: Clock;
+  readonly #shares: FairPool;
+  readonly #waiting = new Set<EndWait>();
+  #isolationTimer: Timer | null = null;
+  #isOpen = false;
+
+  constructor({ member, clock, waitingMax }: ReadyGateOptions) {
+    this.#member = member;
+    this.#clock = clock;
+    this.#shares = new FairPool({ size: waitingMax, connectionParts: 16 });
+  }
+
+  /** An isolated member lets nothing wait: it cannot get ready before an operator has cleared the alarm. */
+  get isClosed(): boolean {
+    return !this.#isOpen && !this.#member.isIsolated;
+  }
+
+  /** Whether a call or a stream must wait now. */
+  holds(path: string, caller: Caller): boolean {
+    if (!this.isClosed) {
+      const needsLeader = path === watchService.methods.watch.path && requiresLeader(caller);
+      return needsLeader && !isOwnClient(caller) && this.#member.status().leader === null;
+    }
+    if (diagnoses.has(path) || isOwnClient(caller)) return false;
+    if (!inquiries.has(path) || requiresLeader(caller)) return true;
+    const { leader, configuration, memberId } = this.#member.status();
+    return leader !== null || !isVoter(configuration, memberId);
+  }
+
+  /**
+   * Waits until the client's deadline, or for the default timeout if it has none. Afterwards the call has its usual time.
+   * Rejects with an ApiError, and the call has had no effect then.
+   */
+  async passCall(context: CallContext): Promise<void> {
+    const untilMs = Number.isFinite(context.clientDeadlineMs) ? context.clientDeadlineMs : context.deadlineMs;
+    await this.#wait(context, untilMs - this.#clock.monotonicMs(), () =>
+      this.#member.status().leader === null ? replicaFailure('no-leader') : notReady(),
+    );
+    context.resume(this.#clock.monotonicMs());
+  }
+
+  /**
+   * Waits for a minute at most, or only for a moment if the client requires a leader and so would rather try another
+   * member. Rejects with an ApiError after which clients open the stream again. At a member that is ready, it waits
+   * a second at most for a leader, and then lets the stream pass.
+   */
+  async passStream(context: StreamContext): Promise<void> {
+    if (this.isClosed) {
+      await this.#wait(context, requiresLeader(context) ? leaderStreamWaitMs : waitMaxMs, notReady);
+      return;
+    }
+    for (let waits = 0; waits < electionWaitsMax && this.#member.status().leader === null; waits += 1) {
+      await this.#wait(context, leaderStreamWaitMs, () => null);
+    }
+  }
+
+  /** Waits for a moment at most. Rejects with an ApiError if it cannot wait, or the member stops. */
+  async passConnection(waiter: Waiter): Promise<void> {
+    await this.#wait(waiter, connectionWaitMs, () => null);
+  }
+
+  /** Lets everything pass from now on, in the order of arrival. */
+  open(): void {
+    this.#isOpen = true;
+    this.#endAll(null);
+  }
+
+  /** Refuses everything that waits. Later calls pass, and the guards of a stopping server refuse them. */
+  stop(): void {
+    this.#isOpen = true;
+    this.#endAll(replicaFailure('stopped'));
+  }
+
+  #endAll(failure: ApiError | null): void {
+    this.#isolationTimer?.cancel();
+    this.#isolationTimer = null;
+    for (const end of this.#waiting) end(failure);
+  }
+
+  #watchIsolation(): void {
+    this.#isolationTimer ??= this.#clock.setTimer(isolationCheckMs, () => {
+      this.#isolationTimer = null;
+      if (this.#member.isIsolated) this.#endAll(null);
+      else if (this.#waiting.size > 0) this.#watchIsolation();
+    });
+  }
+
+  async #wait({ signal, connection }: Waiter, waitMs: number, late: () => ApiError | null): Promise<void> {
+    if (signal.aborted) throw replicaFailure('cancelled');
+    if (!this.#shares.take(connection)) throw notReady();
+    const { promise, resolve: end } = Promise.withResolvers<ApiError | null>();
+    const cancel = (): void => end(replicaFailure('cancelled'));
+    const timer = this.#clock.setTimer(Math.min(Math.max(0, waitMs), timerMaxMs), () => end(late()));
+    signal.addEventListener('abort', cancel, { once: true });
+    this.#waiting.add(end);
+    this.#watchIsolation();
+    const failure = await promise;
+    this.#waiting.delete(end);
+    signal.removeEventListener('abort', cancel);
+    timer.cancel();
+    this.#shares.giveBack(connection);
+    if (failure !== null) throw failure;
+  }
+}
+
+/** Node.js fires a longer timer at once. */
+const timerMaxMs = 2 ** 31 - 1;
+
+function isOwnClient(caller: Caller): boolean {
+  return caller.metadata('user-agent') === 'quorate-client';
+}
+
+function requiresLeader(caller: Caller): boolean {
+  return caller.metadata('hasleader') === 'true';
+}
+
+function notReady(): ApiError {
+  const message = 'quorate: the member has not caught up with its cluster yet; retry, or use another member';
+  return new ApiError('unavailable', message, 'none');
+}

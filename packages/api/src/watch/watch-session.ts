@@ -1,0 +1,152 @@
+import type { WatchStream } from '@quorate/kv';
+import {
+  type JoinedMessages,
+  type WatchCreateRequest,
+  type WatchRequest,
+  watchService,
+} from '@quorate/protocol';
+import type { Random, Timer } from '@quorate/replica';
+import type { Auditor } from '../audit/audit-event.ts';
+import { authFailure } from '../errors/error-table.ts';
+import type { Member } from '../member.ts';
+import type { StreamContext } from '../calls/stream-context.ts';
+import { Wakeup } from '../calls/wakeup.ts';
+import { type MakeHeader, WatchResponses } from './watch-responses.ts';
+
+export type WatchSettings = {
+  /** The interval of progress responses to watchers that request them, in milliseconds. */
+  readonly progressIntervalMs: number;
+  /** Events of this size or more are split, for watchers that allow fragments. */
+  readonly fragmentBytes: number;
+  readonly random: Random;
+  /** Hears of watchers that are refused. */
+  readonly audit?: Auditor | undefined;
+};
+
+/** Each interval is longer by a random part, up to this one, so that not all streams report at once. */
+const progressJitter = 0.1;
+
+/** Ready responses are sent together until they reach this size. */
+const batchMaxBytes = 64 * 1024;
+
+/**
+ * One client's watch stream. It passes requests to the state machine, and sends notices as fast as the client reads
+ * them.
+ */
+export class WatchSession {
+  readonly #member: Member;
+  readonly #settings: WatchSettings;
+  readonly #context: StreamContext;
+  readonly #stream: WatchStream;
+  /** Wakes the sending loop when there are notices, or when the stream is over. */
+  readonly #sender = new Wakeup();
+  /** Wakes the receiving loop when there is room for notices, or when the stream is over. */
+  readonly #receiver = new Wakeup();
+  #progressTimer: Timer | null = null;
+  #fault: { readonly error: unknown } | null = null;
+
+  /** Throws a StoreError if the member cannot serve watches now. */
+  constructor(member: Member, settings: WatchSettings, context: StreamContext) {
+    this.#member = member;
+    this.#settings = settings;
+    this.#context = context;
+    this.#stream = member.store.watch(() => this.#sender.wake(), context.author);
+  }
+
+  /** Serves until the stream is over. It goes on sending after the client's last request. */
+  async *serve(requests: AsyncIterable<WatchRequest>): AsyncGenerator<JoinedMessages> {
+    const { signal } = this.#context;
+    signal.addEventListener('abort', this.#onAbort);
+    this.#receive(requests).catch((error: unknown) => {
+      this.#fault = { error };
+      this.#sender.wake();
+    });
+    try {
+      while (!signal.aborted) {
+        if (this.#fault !== null) throw this.#fault.error;
+        const responses = this.#takeBatch();
+        if (responses !== null) yield responses;
+        else if (this.#fault === null) await this.#sender.wait();
+      }
+    } finally {
+      signal.removeEventListener('abort', this.#onAbort);
+      this.#progressTimer?.cancel();
+      this.#stream.close();
+    }
+  }
+
+  /** Takes the waiting notices, up to `batchMaxBytes`. Returns null if there is none. */
+  #takeBatch(): JoinedMessages | null {
+    if (this.#stream.isEmpty) return null;
+    const { clusterId, memberId, term } = this.#member.status();
+    const header: MakeHeader = (revision) => ({ clusterId, memberId, revision, raftTerm: term });
+    const responses = new WatchResponses(header, this.#settings.fragmentBytes);
+    while (responses.bytes < batchMaxBytes) {
+      const notice = this.#stream.take();
+      if (notice === null) break;
+      if (notice.type === 'login-ended') {
+        this.#fault = { error: authFailure('login-ended') };
+        break;
+      }
+      responses.add(notice);
+    }
+    if (responses.bytes === 0) return null;
+    if (this.#stream.hasRoom) this.#receiver.wake();
+    return responses.finish();
+  }
+
+  async #receive(requests: AsyncIterable<WatchRequest>): Promise<void> {
+    for await (const { requestUnion } of requests) {
+      // A client that does not read responses cannot send more requests.
+      while (!this.#stream.hasRoom && !this.#context.signal.aborted) await this.#receiver.wait();
+      if (this.#context.signal.aborted) return;
+      switch (requestUnion?.$case) {
+        case 'createRequest':
+          await this.#catchUpBeforeRefusal(requestUnion.createRequest);
+          this.#stream.create(requestUnion.createRequest);
+          if (requestUnion.createRequest.progressNotify) this.#tellProgress();
+          break;
+        case 'cancelRequest':
+          this.#stream.cancel(requestUnion.cancelRequest.watchId);
+          break;
+        case 'progressRequest':
+          this.#stream.requestProgress();
+          break;
+        case undefined:
+          break; // Like etcd, ignore an empty request.
+      }
+    }
+  }
+
+  /** This member may not have applied the latest permissions yet. Writes down what it will refuse. */
+  async #catchUpBeforeRefusal(request: WatchCreateRequest): Promise<void> {
+    if (this.#stream.mayWatch(request)) return;
+    await this.#member.linearize(this.#context.call());
+    if (this.#context.signal.aborted || this.#stream.mayWatch(request)) return;
+    const { author, connection } = this.#context;
+    this.#settings.audit?.record({
+      user: author?.user ?? null,
+      address: connection.remoteAddress,
+      method: watchService.methods.watch.path,
+      request,
+      status: 'permission-denied',
+    });
+  }
+
+  /** Starts to report progress at intervals, unless it has started already. */
+  #tellProgress(): void {
+    if (this.#progressTimer !== null) return;
+    const { progressIntervalMs, random } = this.#settings;
+    const delayMs = progressIntervalMs + random.integer(Math.ceil(progressIntervalMs * progressJitter) + 1);
+    this.#progressTimer = this.#member.clock.setTimer(delayMs, () => {
+      this.#progressTimer = null;
+      this.#stream.tellProgress();
+      this.#tellProgress();
+    });
+  }
+
+  readonly #onAbort = (): void => {
+    this.#sender.wake();
+    this.#receiver.wake();
+  };
+}
