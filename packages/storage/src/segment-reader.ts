@@ -84,7 +84,10 @@ export async function examineRemains(range: SegmentRange, laterThan = range.from
     let at = window.find(offset, wanted);
     if (at < 0) at = await window.load(offset, wanted);
     const { view } = record;
-    if (wanted >= 8 && view.getUint32(at, true) === 0 && view.getUint32(at + 4, true) === 0) continue;
+    if (wanted >= 8 && view.getUint32(at, true) === 0 && view.getUint32(at + 4, true) === 0) {
+      offset += window.zerosAt(at) - 8;
+      continue;
+    }
     for (let byte = Math.min(8, wanted) - 1; byte >= 0; byte -= 1) {
       if (record.bytes[at + byte] !== 0) {
         dirtyEnd = offset + byte + 1;
@@ -104,6 +107,9 @@ export async function examineRemains(range: SegmentRange, laterThan = range.from
   return { dirtyEnd, laterRecord };
 }
 
+/** Most of the last segment is zeros, which a comparison of whole blocks skips fastest. */
+const zeros = Buffer.alloc(4096);
+
 /** A buffer with a part of a segment. */
 class Window {
   readonly record: RecordView;
@@ -121,6 +127,17 @@ class Window {
   find(offset: number, count: number): number {
     const at = offset - this.#start;
     return at >= 0 && at + count <= this.#length ? at : -1;
+  }
+
+  /** The length of the zeros from this position of the buffer on, in whole steps of 8 bytes. */
+  zerosAt(at: number): number {
+    const { bytes, view } = this.record;
+    let end = at;
+    while (end + zeros.length <= this.#length && zeros.equals(bytes.subarray(end, end + zeros.length))) {
+      end += zeros.length;
+    }
+    while (end + 8 <= this.#length && view.getUint32(end) === 0 && view.getUint32(end + 4) === 0) end += 8;
+    return end - at;
   }
 
   /** Reads at least `count` bytes from `offset` on, which then start at position 0 of the buffer. */

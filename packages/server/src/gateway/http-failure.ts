@@ -1,5 +1,7 @@
-import { STATUS_CODES } from 'node:http';
 import { type ApiError, type StatusName, statusNumbers } from '@quorate/api/internal';
+
+// An import would load all that the module loads on demand, such as its WebSocket client, at each start of a member.
+const { STATUS_CODES } = process.getBuiltinModule('node:http');
 
 /** The HTTP status of each gRPC status, as in grpc-gateway. */
 const httpStatuses: Readonly<Record<StatusName, number>> = {

@@ -1,6 +1,9 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock, Logger, Timer } from '@quorate/replica';
+
+// An import would load all that the module loads on demand, such as its WebSocket client, at each start of a member.
+const { createServer } = process.getBuiltinModule('node:http');
 
 /** The size of a request's line and headers, in bytes. */
 const headersMaxBytes = 16 * 1024;
