@@ -25,7 +25,8 @@ const suites: Readonly<Record<string, Suite>> = {
       'benchmarks/src/**/!(*.long).test.ts',
       'release/*.test.ts',
     ],
-    flags: ['--test-timeout=600000', '--test-concurrency=4'],
+    // With a larger young generation, the tests spend less time on collecting garbage.
+    flags: ['--test-timeout=600000', '--test-concurrency=4', '--min-semi-space-size=32'],
     variables: compileCache,
     isQuick: true,
   },

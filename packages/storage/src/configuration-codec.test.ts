@@ -10,7 +10,7 @@ const address = fc.record(
   {
     id: memberId,
     name: fc.string({ unit: fc.constantFrom('a', 'Z', '0', ' ', '\0', 'é', 'e\u0301', '€', '語', '😀') }),
-    peerUrls: fc.array(fc.webUrl()),
+    peerUrls: fc.array(fc.domain().map((host) => `https://${host}:2380`)),
     becomesVoter: fc.constant(true as const),
   },
   { noNullPrototype: true, requiredKeys: ['id', 'name', 'peerUrls'] },

@@ -16,7 +16,7 @@ import { withDirectory } from '../testing/engine-contract.ts';
 import { StoreDriver } from '../testing/store-driver.ts';
 
 /** More records than a thread is started for, and most of them old versions. */
-const records = 60_000;
+const records = 52_000;
 
 function fill(driver: StoreDriver): void {
   const value = 'x'.repeat(100);

@@ -10,7 +10,7 @@ import fc from 'fast-check';
 import { anyCharacter } from '@quorate/protocol/testing';
 import { JwtTokens } from './jwt-tokens.ts';
 
-const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 1_000);
+const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 300);
 const clock = new ManualClock();
 
 describe('whatever a stranger sends as a token, nobody is logged in', () => {

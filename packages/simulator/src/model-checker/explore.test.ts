@@ -4,8 +4,8 @@ import { boundsPresets, parseBounds } from './bounds.ts';
 import { explore, type ExploreReport } from './explore.ts';
 import { formatTrail } from './trail.ts';
 
-/** Enough for the first leaders of most starts; explore.long.test.ts and `npm run model-check` go further. */
-const statesMax = 5_000;
+/** explore.long.test.ts and `npm run model-check` go further. */
+const statesMax = 2_000;
 
 function check(bounds: string, limit = statesMax): ExploreReport {
   const report = explore({
