@@ -4,7 +4,7 @@ import type { OutputChunk, Plugin } from 'rolldown';
 const table = /"sources of the bundle:[^"]*"/;
 
 /**
- * Fills in the table of packages/server/src/logging/find-caller.ts, so that the log names sources and not chunks. The
+ * Fills in the table of packages/server/src/observability/logging/find-caller.ts, so that the log names sources and not chunks. The
  * build must make source maps.
  */
 export const sourceTable: Plugin = {

@@ -92,7 +92,7 @@ export const authenticationMutations: readonly Mutation[] = [
         replace: 'filter(() => true)',
       },
     ],
-    detectors: [tests('packages/server/src/backup/backup.test.ts')],
+    detectors: [tests('packages/server/src/lifecycle/backup/backup.test.ts')],
   },
   {
     name: 'token-without-signature',

@@ -12,12 +12,14 @@ export const clientMutations: readonly Mutation[] = [
     fault: 'every chunk of a request copies all that came before it',
     edits: [
       {
-        file: `${server}/gateway/byte-queue.ts`,
+        file: `${server}/fronts/gateway/byte-queue.ts`,
         find: '2 * (held.length + pieceBytes)',
         replace: 'held.length + pieceBytes',
       },
     ],
-    detectors: [tests(`${server}/gateway/byte-queue.test.ts`, `${server}/gateway/json-splitter.test.ts`)],
+    detectors: [
+      tests(`${server}/fronts/gateway/byte-queue.test.ts`, `${server}/fronts/gateway/json-splitter.test.ts`),
+    ],
   },
   {
     name: 'one-address-takes-all',
@@ -48,13 +50,13 @@ export const clientMutations: readonly Mutation[] = [
     fault: 'a web page whose origin is the called host may call',
     edits: [
       {
-        file: `${server}/http/web-access.ts`,
+        file: `${server}/fronts/http/web-access.ts`,
         find: 'if (headers.origin !== undefined) return headers.origin;',
         replace:
           'if (headers.origin?.endsWith(`//${headers.host}`) === true) return null;\n  if (headers.origin !== undefined) return headers.origin;',
       },
     ],
-    detectors: [tests(`${server}/http/web-access.test.ts`)],
+    detectors: [tests(`${server}/fronts/http/web-access.test.ts`)],
   },
   {
     name: 'resets-cost-nothing',

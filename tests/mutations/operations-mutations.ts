@@ -141,12 +141,12 @@ export const operationsMutations: readonly Mutation[] = [
     fault: 'who says that he is a member is taken for it, though nobody answers where that member is',
     edits: [
       {
-        file: `${server}/peer/tcp-peer-transport.ts`,
+        file: `${server}/network/peer/tcp-peer-transport.ts`,
         find: "return 'unconfirmed';",
         replace: 'return null;',
       },
     ],
-    detectors: [tests(`${server}/peer/tcp-peer-transport.test.ts`)],
+    detectors: [tests(`${server}/network/peer/tcp-peer-transport.test.ts`)],
   },
   {
     name: 'sick-member-gives-snapshots',
@@ -165,42 +165,44 @@ export const operationsMutations: readonly Mutation[] = [
     fault: 'a backup whose stream broke off is taken for whole',
     edits: [
       {
-        file: `${server}/backup/backup-file.ts`,
+        file: `${server}/lifecycle/backup/backup-file.ts`,
         find: "    decoder.expectEnd();\n    const { header, footer, verifiedBytes } = decoder;\n    if (header === null || footer === null) throw notASnapshot(file, 'it has no end');",
         replace:
           "    const { header, verifiedBytes } = decoder;\n    const footer = decoder.footer ?? { digest: '' };\n    if (header === null) throw notASnapshot(file, 'it has no end');",
       },
     ],
-    detectors: [tests(`${server}/backup/backup.test.ts`)],
+    detectors: [tests(`${server}/lifecycle/backup/backup.test.ts`)],
   },
   {
     name: 'lost-data-unnoticed',
     fault: 'a founding member that lost its data speaks to peers that know that it has run before',
     edits: [
       {
-        file: `${server}/peer/greeting.ts`,
+        file: `${server}/network/peer/greeting.ts`,
         find: 'if (!reply.callerHasRun || !own.isUnpublished()) return null;',
         replace: 'if (reply.protocolVersion > 0 || !own.isUnpublished()) return null;',
       },
     ],
-    detectors: [tests(`${server}/peer/tcp-peer-transport.test.ts`)],
+    detectors: [tests(`${server}/network/peer/tcp-peer-transport.test.ts`)],
   },
   {
     name: 'lost-data-forgotten',
     fault: 'a founding member takes itself for published before anybody has accepted it',
     edits: [
       {
-        file: `${server}/joining/mark-published.ts`,
+        file: `${server}/lifecycle/joining/mark-published.ts`,
         find: '  await member.linearize(call);\n',
         replace: '',
       },
     ],
-    detectors: [tests(`${server}/joining/mark-published.test.ts`)],
+    detectors: [tests(`${server}/lifecycle/joining/mark-published.test.ts`)],
   },
   {
     name: 'learner-says-ready',
     fault: 'a member that is to be a voter says that it is ready while it still refuses clients',
-    edits: [{ file: `${server}/publication.ts`, find: '        await this.#promoted();\n', replace: '' }],
-    detectors: [tests(`${server}/publication.test.ts`)],
+    edits: [
+      { file: `${server}/lifecycle/publication.ts`, find: '        await this.#promoted();\n', replace: '' },
+    ],
+    detectors: [tests(`${server}/lifecycle/publication.test.ts`)],
   },
 ];

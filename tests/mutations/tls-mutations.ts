@@ -1,8 +1,8 @@
 import { type Mutation, tests } from './mutation.ts';
 
-const acceptor = 'packages/server/src/listen/tls-acceptor.ts';
-const acceptorTests = tests('packages/server/src/listen/tls-acceptor.test.ts');
-const peerTests = tests('packages/server/src/peer/secure-peers.test.ts');
+const acceptor = 'packages/server/src/network/listen/tls-acceptor.ts';
+const acceptorTests = tests('packages/server/src/network/listen/tls-acceptor.test.ts');
+const peerTests = tests('packages/server/src/network/peer/secure-peers.test.ts');
 
 /** Faults that let somebody connect who must not. */
 export const tlsMutations: readonly Mutation[] = [
@@ -41,7 +41,7 @@ export const tlsMutations: readonly Mutation[] = [
     fault: 'a client resumes a session, and does not show its certificate again',
     edits: [
       {
-        file: 'packages/server/src/tls/secure-context.ts',
+        file: 'packages/server/src/network/tls/secure-context.ts',
         find: 'constants.SSL_OP_NO_TICKET | ',
         replace: '',
       },
@@ -65,7 +65,7 @@ export const tlsMutations: readonly Mutation[] = [
     fault: 'whoever has a certificate from the same authority may speak at the peer port',
     edits: [
       {
-        file: 'packages/server/src/peer/tcp-peer-transport.ts',
+        file: 'packages/server/src/network/peer/tcp-peer-transport.ts',
         find: 'if (foreign !== null) {',
         replace: 'if (foreign === undefined) {',
       },
@@ -77,7 +77,7 @@ export const tlsMutations: readonly Mutation[] = [
     fault: 'a member may speak as another one',
     edits: [
       {
-        file: 'packages/server/src/peer/inbound-connection.ts',
+        file: 'packages/server/src/network/peer/inbound-connection.ts',
         find: 'if (foreign !== null) {',
         replace: 'if (foreign === undefined) {',
       },
@@ -89,19 +89,19 @@ export const tlsMutations: readonly Mutation[] = [
     fault: 'what a removed member has said of others counts for ever',
     edits: [
       {
-        file: 'packages/server/src/peer/known-peers.ts',
+        file: 'packages/server/src/network/peer/known-peers.ts',
         find: 'if (index <= asOf || !ids.has(teller))',
         replace: 'if (index <= asOf)',
       },
     ],
-    detectors: [tests('packages/server/src/peer/known-peers.test.ts')],
+    detectors: [tests('packages/server/src/network/peer/known-peers.test.ts')],
   },
   {
     name: 'tls-greeting-for-anyone',
     fault: 'a member tells its secret greeting to whoever answers at the address of another',
     edits: [
       {
-        file: 'packages/server/src/peer/peer-links.ts',
+        file: 'packages/server/src/network/peer/peer-links.ts',
         find: 'checkServerIdentity: () => this.#wrongIdentity(socket, url),',
         replace: 'checkServerIdentity: () => undefined,',
       },

@@ -8,9 +8,9 @@ import {
   SimpleTokens,
 } from '@quorate/api/internal';
 import type { Clock, Logger, Random, Replica } from '@quorate/replica';
-import { ClientInterface } from './client-interface.ts';
-import { markPublished } from './joining/mark-published.ts';
-import { Publication } from './publication.ts';
+import { ClientInterface } from './fronts/client-interface.ts';
+import { markPublished } from './lifecycle/joining/mark-published.ts';
+import { Publication } from './lifecycle/publication.ts';
 
 export type InProcessApiOptions = {
   readonly member: Replica;

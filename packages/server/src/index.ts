@@ -5,13 +5,21 @@ export {
   type IncomingCall,
   statusNumbers,
 } from '@quorate/api/internal';
-export { openBackupFile, saveBackup, type SavedBackup } from './backup/backup-file.ts';
-export { type RestoredBackup, restoreBackup, type RestoreOptions } from './backup/restore-backup.ts';
-export { discardMemberData, ownerOf } from './joining/discard-member-data.ts';
-export { createLogger, type LogStream } from './logging/create-logger.ts';
-export type { RunningServer } from './running-server.ts';
+export { openBackupFile, saveBackup, type SavedBackup } from './lifecycle/backup/backup-file.ts';
+export {
+  type RestoredBackup,
+  restoreBackup,
+  type RestoreOptions,
+} from './lifecycle/backup/restore-backup.ts';
+export { discardMemberData, ownerOf } from './lifecycle/joining/discard-member-data.ts';
+export { createLogger, type LogStream } from './observability/logging/create-logger.ts';
+export type { RunningServer } from './lifecycle/running-server.ts';
 export { type StartOptions, startServer } from './server.ts';
-export { forceNewCluster, type ForcedCluster, type LostQuorum } from './recovery/force-new-cluster.ts';
+export {
+  forceNewCluster,
+  type ForcedCluster,
+  type LostQuorum,
+} from './lifecycle/recovery/force-new-cluster.ts';
 export { ServerError, type ServerErrorCode } from './server-error.ts';
 export type { Logger } from '@quorate/replica';
 export * from './deprecated.ts';

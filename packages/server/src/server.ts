@@ -8,34 +8,38 @@ import {
 import { AutoCompaction, type Logger, type Replica, ReplicaError } from '@quorate/replica';
 import { CleanupStack } from '@quorate/replica/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
-import { AuditLog } from './authentication/audit-log.ts';
+import { AuditLog } from './observability/audit-log.ts';
 import { openTokens } from './authentication/open-tokens.ts';
-import { BackupSchedule } from './backup/backup-schedule.ts';
-import { ClientInterface, type ClientInterfaceOptions, clientConnectionsMax } from './client-interface.ts';
+import { BackupSchedule } from './lifecycle/backup/backup-schedule.ts';
+import {
+  ClientInterface,
+  type ClientInterfaceOptions,
+  clientConnectionsMax,
+} from './fronts/client-interface.ts';
 import { isLocal, networkUrls, parseUrl } from './configuration/network-address.ts';
 import type { ServerConfiguration } from './configuration/server-configuration.ts';
-import { type MemberHost, openConfiguredMember } from './configured-member.ts';
-import { Diagnosis } from './diagnosis/diagnosis.ts';
-import { discoverMembers } from './discovery/discover-members.ts';
-import { type Dns, SystemDns } from './discovery/dns.ts';
-import { compareWithLog } from './joining/compare-with-log.ts';
-import { discardFalseStart } from './joining/discard-false-start.ts';
-import { markPublished } from './joining/mark-published.ts';
-import { ConsolePages } from './http/console-pages.ts';
-import { Listener } from './listen/listener.ts';
-import { MemberSecurity } from './member-security.ts';
-import { MemberRegistry } from './metrics/member-registry.ts';
+import { type MemberHost, openConfiguredMember } from './lifecycle/configured-member.ts';
+import { Diagnosis } from './observability/diagnosis/diagnosis.ts';
+import { discoverMembers } from './lifecycle/discovery/discover-members.ts';
+import { type Dns, SystemDns } from './lifecycle/discovery/dns.ts';
+import { compareWithLog } from './lifecycle/joining/compare-with-log.ts';
+import { discardFalseStart } from './lifecycle/joining/discard-false-start.ts';
+import { markPublished } from './lifecycle/joining/mark-published.ts';
+import { ConsolePages } from './fronts/http/console-pages.ts';
+import { Listener } from './network/listen/listener.ts';
+import { MemberSecurity } from './network/member-security.ts';
+import { MemberRegistry } from './observability/metrics/member-registry.ts';
 import { DiskSpace, type Space } from './platform/disk-space.ts';
 import { SystemClock } from './platform/system-clock.ts';
 import { SystemRandom } from './platform/system-random.ts';
-import { Publication } from './publication.ts';
-import { Course } from './reports/course.ts';
-import { OwnState } from './reports/own-state.ts';
-import { RepairingServer } from './repairing-server.ts';
-import type { RunningServer } from './running-server.ts';
-import { restartAlone } from './recovery/restart-alone.ts';
+import { Publication } from './lifecycle/publication.ts';
+import { Course } from './observability/reports/metrics-history.ts';
+import { OwnState } from './observability/reports/own-state.ts';
+import { RepairingServer } from './lifecycle/repairing-server.ts';
+import type { RunningServer } from './lifecycle/running-server.ts';
+import { restartAlone } from './lifecycle/recovery/restart-alone.ts';
 import { ServerError } from './server-error.ts';
-import { toServerError } from './to-server-error.ts';
+import { toServerError } from './lifecycle/to-server-error.ts';
 
 export type StartOptions = {
   readonly logger: Logger;

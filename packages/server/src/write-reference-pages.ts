@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { withWireApiTables } from './api/wire-api-page.ts';
 import { etcdFlagsPage } from './configuration/etcd-flags-page.ts';
 import { referencePage } from './configuration/reference-page.ts';
-import { metricsPage } from './metrics/metrics-page.ts';
+import { metricsPage } from './observability/metrics/metrics-page.ts';
 
 // Run by `npm run generate --workspace=@quorate/server`.
 const docs = new URL('../../../docs/', import.meta.url);

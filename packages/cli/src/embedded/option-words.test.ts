@@ -8,8 +8,8 @@ const words = new OptionWords({}, 'http://c:2380');
 
 test('no message of a member sends a program to a command that needs a client port', async () => {
   const command = /quorate (member|snapshot) /;
-  const sources = ['storage/src', 'replica/src', 'server/src/joining', 'server/src/peer'];
-  const files = [join(import.meta.dirname, '../../../server/src/log-damage.ts')];
+  const sources = ['storage/src', 'replica/src', 'server/src/lifecycle/joining', 'server/src/network/peer'];
+  const files = [join(import.meta.dirname, '../../../server/src/lifecycle/log-damage.ts')];
   for (const source of sources) {
     const directory = join(import.meta.dirname, '../../..', source);
     const names = await readdir(directory, { recursive: true });

@@ -4,13 +4,13 @@ import { etcdFileSections } from '../configuration/etcd-file-sections.ts';
 import { etcdFlags } from '../configuration/etcd-flags.ts';
 import { environmentVariableOf, etcdVariableOf, flagOf } from '../configuration/option.ts';
 import { configFileOption, options } from '../configuration/options.ts';
-import { prefixes } from '../gateway/gateway.ts';
-import { consolePath } from '../http/console-pages.ts';
-import { probes } from '../http/health.ts';
-import { plainPaths } from '../http/http-api.ts';
-import { createLogger } from '../logging/create-logger.ts';
-import { durationMetrics } from '../metrics/duration-metrics.ts';
-import { memberMetrics } from '../metrics/member-metrics.ts';
+import { prefixes } from '../fronts/gateway/gateway.ts';
+import { consolePath } from '../fronts/http/console-pages.ts';
+import { probes } from '../fronts/http/health.ts';
+import { plainPaths } from '../fronts/http/http-api.ts';
+import { createLogger } from '../observability/logging/create-logger.ts';
+import { durationMetrics } from '../observability/metrics/duration-metrics.ts';
+import { memberMetrics } from '../observability/metrics/member-metrics.ts';
 
 /** What a member offers, from its own tables, for the list of the public surface. */
 export function surfaceLines(): string[] {

@@ -3,11 +3,11 @@ import { connect, type Socket } from 'node:net';
 import { RecordingLogger, soloApiOptions, SoloMember } from '@quorate/api/testing';
 import { type AuditEvent, CallStatistics } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
-import { ClientInterface } from '../client-interface.ts';
-import { ConsolePages } from '../http/console-pages.ts';
-import type { WebAccessOptions } from '../http/web-access.ts';
-import { Listener } from '../listen/listener.ts';
-import { MemberRegistry } from '../metrics/member-registry.ts';
+import { ClientInterface } from '../fronts/client-interface.ts';
+import { ConsolePages } from '../fronts/http/console-pages.ts';
+import type { WebAccessOptions } from '../fronts/http/web-access.ts';
+import { Listener } from '../network/listen/listener.ts';
+import { MemberRegistry } from '../observability/metrics/member-registry.ts';
 import { SystemClock } from '../platform/system-clock.ts';
 import { TestClient } from './test-client.ts';
 

@@ -1,0 +1,213 @@
+import assert from 'node:assert/strict';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { ApiError, type ApiMethod, FairPool, toApiError } from '@quorate/api/internal';
+import type { JoinedMessages, MethodDescription } from '@quorate/protocol';
+import {
+  fromJson,
+  gatewayRoutes,
+  JsonFormatError,
+  jsonText,
+  methodShapes,
+  parseJson,
+} from '@quorate/protocol/json';
+import { type Clock, ReadTurns } from '@quorate/replica';
+import { ClientBudget, Reservation } from '../reservation.ts';
+import { HttpCall } from './http-call.ts';
+import { failureOf, streamFailureOf } from './http-failure.ts';
+import { readBody, readObjects } from './request-body.ts';
+
+export type GatewayOptions = {
+  readonly clock: Clock;
+  /** The largest request, in bytes of JSON. */
+  readonly bodyMaxBytes: number;
+  /** The time in which the request of a unary call must be complete, in milliseconds. */
+  readonly bodyTimeoutMs: number;
+  /** The most memory for requests that are being received or executed, in bytes, shared by all connections. */
+  readonly memoryMaxBytes: number;
+};
+
+/** A method with the conversions between JSON and protobuf. */
+type JsonMethod = {
+  readonly method: ApiMethod;
+  readonly encodeRequest: (text: string) => Uint8Array;
+  /** Works in steps, because the response may be long. */
+  readonly decodeResponse: (bytes: Uint8Array) => ReturnType<typeof jsonText>;
+};
+
+/** The path of etcd's gateway, and its path before etcd 3.4. */
+export const prefixes = /^\/v3(beta)?\//;
+
+/**
+ * Serves the API as JSON over HTTP/1.1, like etcd's gateway. A request is a POST, the response is one object, and a
+ * stream has one object a line. The methods and guards are the same as for gRPC.
+ */
+export class Gateway {
+  readonly #options: GatewayOptions;
+  readonly #memory: FairPool;
+  /** Writing long responses takes turns. */
+  readonly #turns: ReadTurns;
+  readonly #methods: ReadonlyMap<string, JsonMethod>;
+
+  constructor(
+    methods: readonly ApiMethod[],
+    descriptions: readonly MethodDescription<unknown, unknown>[],
+    options: GatewayOptions,
+  ) {
+    this.#options = options;
+    this.#turns = new ReadTurns(options.clock);
+    this.#memory = new FairPool({ size: options.memoryMaxBytes, connectionParts: 1 });
+    const described = new Map(descriptions.map((description) => [description.path, description]));
+    const spoken = methods.map((method) => [method.path, jsonMethod(method, described)] as const);
+    this.#methods = new Map(
+      spoken.filter((entry): entry is readonly [string, JsonMethod] => entry[1] !== null),
+    );
+  }
+
+  /** Whether the gateway must answer this path, even if the method does not exist. */
+  serves(path: string): boolean {
+    return prefixes.test(path);
+  }
+
+  async handle(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
+    const route = gatewayRoutes[path.replace(prefixes, '/v3/')];
+    if (route === undefined) {
+      answerPlainly(response, 404, { error: 'Not Found', message: `nothing is served at ${path}`, code: 5 });
+    } else if (request.method !== 'POST') {
+      response.setHeader('allow', 'POST');
+      answerPlainly(response, 405, {
+        error: 'Method Not Allowed',
+        message: `${path} answers POST only`,
+        code: 12,
+      });
+    } else {
+      try {
+        await this.#call(route, request, response);
+      } catch (error) {
+        const failure = toApiError(error);
+        if (failure === null) throw error;
+        fail(response, failure);
+      }
+    }
+  }
+
+  async #call(route: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const found = this.#methods.get(route);
+    assert(found !== undefined, `the gateway has the method ${route}`);
+    const { method, encodeRequest, decodeResponse } = found;
+    const call = new HttpCall(request, response);
+    const budget = new ClientBudget(this.#memory, call.connection);
+    const limits = { maxBytes: this.#options.bodyMaxBytes, budget };
+    // A request stays in memory while its call waits, such as for a leader.
+    const held = new Reservation(budget);
+    const readOne = async (): Promise<Uint8Array> => {
+      const { clock, bodyTimeoutMs } = this.#options;
+      const bytes = encodeRequest(await readBody(request, { ...limits, clock, timeoutMs: bodyTimeoutMs }));
+      held.resize(bytes.length);
+      return bytes;
+    };
+    const { signal, connection: caller } = call;
+    const write = async (bytes: Uint8Array): Promise<string> => {
+      return this.#turns.run(decodeResponse(bytes), { deadlineMs: Infinity, signal, caller });
+    };
+    try {
+      switch (method.kind) {
+        case 'unary':
+          answer(response, 200, await write(await method.invoke(await readOne(), call)));
+          return;
+        case 'server-stream':
+          await answerAll(response, method.invoke(await readOne(), call), write);
+          return;
+        case 'bidi-stream': {
+          const requests = encodeAll(readObjects(request, limits), encodeRequest);
+          await answerAll(response, method.invoke(requests, call), write);
+          return;
+        }
+      }
+    } finally {
+      held.resize(0);
+    }
+  }
+}
+
+function jsonMethod(
+  method: ApiMethod,
+  descriptions: ReadonlyMap<string, MethodDescription<unknown, unknown>>,
+): JsonMethod | null {
+  const description = descriptions.get(method.path);
+  const shape = methodShapes[method.path];
+  if (description === undefined || shape === undefined) return null;
+  return {
+    method,
+    encodeRequest: (text) => {
+      try {
+        // An empty body is an empty request.
+        const message = fromJson(shape.request, text.trim() === '' ? null : parseJson(text));
+        return description.request.encode(message).finish();
+      } catch (error) {
+        if (!(error instanceof JsonFormatError)) throw error;
+        throw new ApiError('invalid-argument', `the request is not valid: ${error.message}`, 'none', error);
+      }
+    },
+    decodeResponse: (bytes) => jsonText(shape.response, description.response, bytes),
+  };
+}
+
+async function* encodeAll(
+  texts: AsyncIterable<string>,
+  encode: JsonMethod['encodeRequest'],
+): AsyncGenerator<readonly Uint8Array[]> {
+  for await (const text of texts) yield [encode(text)];
+}
+
+/** Sends the responses of a stream, as fast as the client reads them. */
+async function answerAll(
+  response: ServerResponse,
+  answers: AsyncIterable<JoinedMessages>,
+  write: (answer: Uint8Array) => Promise<string>,
+): Promise<void> {
+  for await (const messages of answers) {
+    const texts = await Promise.all([...messages].map(write));
+    if (response.destroyed) return;
+    if (!response.headersSent) response.writeHead(200, headers);
+    if (!response.write(texts.map((text) => `{"result":${text}}\n`).join(''))) await drained(response);
+  }
+  if (!response.headersSent && !response.destroyed) response.writeHead(200, headers);
+  response.end();
+}
+
+/** Resolves when the connection has room again, or is closed. */
+async function drained(response: ServerResponse): Promise<void> {
+  if (response.destroyed) return;
+  const { promise, resolve } = Promise.withResolvers<void>();
+  response.once('drain', resolve);
+  response.once('close', resolve);
+  await promise;
+  response.off('drain', resolve);
+  response.off('close', resolve);
+}
+
+const headers = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' };
+
+function fail(response: ServerResponse, error: ApiError): void {
+  if (response.destroyed) return;
+  if (response.headersSent) {
+    response.end(`${JSON.stringify(streamFailureOf(error))}\n`);
+    return;
+  }
+  const { httpStatus, body } = failureOf(error);
+  response.setHeader('quorate-outcome', error.outcome);
+  // Do not read the rest of the request.
+  if (!response.req.complete) response.setHeader('connection', 'close');
+  answerPlainly(response, httpStatus, body);
+}
+
+function answerPlainly(response: ServerResponse, status: number, body: object): void {
+  answer(response, status, JSON.stringify(body));
+}
+
+function answer(response: ServerResponse, status: number, text: string): void {
+  if (response.destroyed) return;
+  const body = Buffer.from(text);
+  response.writeHead(status, { ...headers, 'content-length': body.length });
+  response.end(body);
+}

@@ -1,0 +1,78 @@
+import type { IncomingMessage } from 'node:http';
+import { ApiError } from '@quorate/api/internal';
+import type { Clock } from '@quorate/replica';
+import { ByteQueue } from './byte-queue.ts';
+import { type ClientBudget, Reservation } from '../reservation.ts';
+import { JsonSplitter } from './json-splitter.ts';
+
+export type BodyLimits = {
+  /** The largest body in bytes. In a stream, the largest object. */
+  readonly maxBytes: number;
+  /** The share of the memory for requests that are being received or executed. */
+  readonly budget: ClientBudget;
+};
+
+/** Reads a whole body. Rejects with an ApiError if it is too large, too late or incomplete. */
+export async function readBody(
+  request: IncomingMessage,
+  { maxBytes, budget, clock, timeoutMs }: BodyLimits & { readonly clock: Clock; readonly timeoutMs: number },
+): Promise<string> {
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const body = new ByteQueue();
+  const reservation = new Reservation(budget);
+  const timer = clock.setTimer(timeoutMs, () => {
+    reject(new ApiError('deadline-exceeded', `the request was not complete after ${timeoutMs} ms`, 'none'));
+  });
+  const receive = (chunk: Buffer): void => {
+    try {
+      body.add(chunk);
+      reservation.resize(body.roomBytes);
+      if (body.bytes.length > maxBytes) {
+        throw new ApiError('resource-exhausted', `the request is larger than ${maxBytes} bytes`, 'none');
+      }
+    } catch (error) {
+      reject(error);
+    }
+  };
+  const breakOff = (): void => reject(new ApiError('cancelled', 'the client has gone', 'none'));
+  request.on('data', receive);
+  request.once('end', () => resolve(body.bytes.toString('utf8')));
+  request.once('error', breakOff);
+  request.once('close', breakOff);
+  try {
+    return await promise;
+  } finally {
+    timer.cancel();
+    request.off('data', receive);
+    reservation.resize(0);
+  }
+}
+
+/** Yields the JSON objects of a body as they arrive. Throws an ApiError. Ends when the client disconnects. */
+export async function* readObjects(
+  request: IncomingMessage,
+  { maxBytes, budget }: BodyLimits,
+): AsyncGenerator<string> {
+  const splitter = new JsonSplitter(maxBytes);
+  const reservation = new Reservation(budget);
+  try {
+    for await (const chunk of chunksOf(request)) {
+      splitter.add(chunk);
+      reservation.resize(splitter.heldBytes);
+      for (let text = splitter.take(); text !== null; text = splitter.take()) yield text;
+      reservation.resize(splitter.heldBytes);
+    }
+    splitter.finish();
+  } finally {
+    reservation.resize(0);
+  }
+}
+
+/** Yields the chunks of a body. An aborted body ends without an error, because the call's signal reports it. */
+async function* chunksOf(request: IncomingMessage): AsyncGenerator<Buffer> {
+  try {
+    yield* request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
+  } catch (error) {
+    if (!request.destroyed) throw error;
+  }
+}

@@ -1,0 +1,151 @@
+import type { Socket } from 'node:net';
+import { ApiError, type ApiMethod, FairPool, replicaFailure } from '@quorate/api/internal';
+import {
+  type CallHandler,
+  MessageError,
+  okStatus,
+  type RequestError,
+  type ServerCall,
+  ServerConnection,
+} from '@quorate/grpc/server';
+import type { JoinedMessages } from '@quorate/protocol';
+import type { Clock, Timer } from '@quorate/replica';
+import { carryCertifiedName } from '../../network/tls/certified-name.ts';
+import { errorStatus } from './grpc-status.ts';
+import { RequestStream } from './request-stream.ts';
+
+export type GrpcServerOptions = {
+  readonly clock: Clock;
+  /** The largest message that is accepted, in bytes. A larger one is answered `RESOURCE_EXHAUSTED`. */
+  readonly messageMaxBytes: number;
+  /** What requests that are under way, and answers that were not read, may take together, in bytes. */
+  readonly memoryMaxBytes: number;
+  /** The most calls that one connection may have under way; further ones wait at the client. */
+  readonly connectionCallsMax: number;
+  /** A client that is silent for so long is asked for a sign of life. */
+  readonly keepaliveIntervalMs: number;
+};
+
+/** How often connections are swept for what takes too long. */
+const sweepIntervalMs = 10_000;
+
+/**
+ * Carries the API over gRPC. Only adapts: connections come from outside, and calls go to the methods as bytes.
+ */
+export class GrpcServer implements CallHandler {
+  readonly #options: GrpcServerOptions;
+  readonly #methods: ReadonlyMap<string, ApiMethod>;
+  readonly #memory: FairPool;
+  readonly #connections = new Set<ServerConnection>();
+  /** Runs while there are connections. */
+  #sweepTimer: Timer | null = null;
+  #refusesCalls = false;
+
+  constructor(methods: readonly ApiMethod[], options: GrpcServerOptions) {
+    this.#options = options;
+    this.#memory = new FairPool({ size: options.memoryMaxBytes, connectionParts: 2 });
+    this.#methods = new Map(methods.map((method) => [method.path, method]));
+  }
+
+  /** Takes a connection that speaks HTTP/2. What was read from it must have been put back (`unshift`). */
+  accept(socket: Socket): void {
+    const { messageMaxBytes, connectionCallsMax, keepaliveIntervalMs } = this.#options;
+    const connection = new ServerConnection(socket, {
+      handler: this,
+      messageMaxBytes,
+      callsMax: connectionCallsMax,
+      memory: this.#memory,
+      silentSweepsMax: Math.ceil(keepaliveIntervalMs / sweepIntervalMs),
+    });
+    carryCertifiedName(socket, connection);
+    this.#connections.add(connection);
+    void connection.whenClosed.then(() => this.#forget(connection));
+    if (this.#refusesCalls) connection.leave();
+    if (this.#sweepTimer === null) this.#sweepLater();
+  }
+
+  /** Asks all clients to open no more calls here. Those that run go on. */
+  refuseNewCalls(): void {
+    this.#refusesCalls = true;
+    for (const connection of this.#connections) connection.leave();
+  }
+
+  handleCall(call: ServerCall): void {
+    const method = this.#methods.get(call.path);
+    if (method === undefined) {
+      fail(call, new ApiError('unimplemented', `there is no method ${call.path}`, 'none'));
+    } else if (method.kind === 'bidi-stream') {
+      void sendAll(call, method.invoke(new RequestStream(call), call));
+    } else {
+      call.expectOne();
+    }
+  }
+
+  takeRequest(call: ServerCall, request: Uint8Array): void {
+    const method = this.#methods.get(call.path);
+    if (method?.kind === 'unary') void answer(call, method.invoke(request, call));
+    else if (method?.kind === 'server-stream') void sendAll(call, method.invoke(request, call));
+  }
+
+  refuseCall(call: ServerCall, error: MessageError | RequestError): void {
+    fail(call, error);
+  }
+
+  #forget(connection: ServerConnection): void {
+    this.#connections.delete(connection);
+    if (this.#connections.size > 0) return;
+    this.#sweepTimer?.cancel();
+    this.#sweepTimer = null;
+  }
+
+  #sweepLater(): void {
+    this.#sweepTimer = this.#options.clock.setTimer(sweepIntervalMs, () => {
+      for (const connection of this.#connections) connection.sweep();
+      this.#sweepLater();
+    });
+  }
+}
+
+async function answer(call: ServerCall, response: Promise<Uint8Array>): Promise<void> {
+  try {
+    call.answer(await response);
+  } catch (error) {
+    fail(call, error);
+  }
+}
+
+/** Sends batch after batch, each when the client has room for it. */
+async function sendAll(call: ServerCall, answers: AsyncIterable<JoinedMessages>): Promise<void> {
+  try {
+    for await (const messages of answers) {
+      await call.send(messages.bytes);
+      if (call.isOver) return;
+    }
+    call.end(okStatus);
+  } catch (error) {
+    fail(call, error);
+  }
+}
+
+function fail(call: ServerCall, error: unknown): void {
+  call.end(errorStatus(error instanceof ApiError ? error : translate(error)));
+}
+
+/** What is wrong with a request before a method sees it, or with the way in which its answer is read. */
+function translate(error: unknown): ApiError {
+  if (error instanceof MessageError) {
+    const status = error.kind === 'too-large' ? 'resource-exhausted' : 'internal';
+    return new ApiError(status, error.message, 'none');
+  }
+  const { kind, message } = error as RequestError;
+  switch (kind) {
+    case 'overloaded':
+      return replicaFailure('overloaded');
+    case 'too-slow':
+      return new ApiError('deadline-exceeded', message, 'none');
+    case 'unknown-encoding':
+      return new ApiError('unimplemented', message, 'none');
+    case 'unread':
+      return new ApiError('resource-exhausted', message, 'unknown');
+  }
+}

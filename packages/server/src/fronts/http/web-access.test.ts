@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type IncomingMessage, request as httpRequest } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { test } from 'node:test';
+import { SystemClock } from '../../platform/system-clock.ts';
+import { TestFrontend } from '../../testing/test-frontend.ts';
+
+type Sent = { readonly method?: string; readonly path?: string; readonly headers?: Record<string, string> };
+
+/** `fetch` would not let a test choose these headers. */
+async function send(frontend: TestFrontend, { method = 'POST', path = '/v3/kv/deleterange', headers }: Sent) {
+  const request = httpRequest(frontend.url + path, { method, headers: { ...headers } });
+  request.end(method === 'POST' ? '{"key":"YQ=="}' : undefined);
+  const [response] = (await once(request, 'response')) as [IncomingMessage];
+  return { status: response.statusCode, headers: response.headers, text: await text(response) };
+}
+
+test('a web page of another origin cannot change anything', async () => {
+  await using frontend = await TestFrontend.open();
+  const port = new URL(frontend.url).port;
+  const pages: Record<string, string>[] = [
+    { origin: 'https://evil.example', 'content-type': 'text/plain' },
+    { origin: 'https://evil.example', 'content-type': 'application/x-www-form-urlencoded' },
+    { origin: 'https://evil.example', 'content-type': 'application/json' },
+    { origin: 'null' },
+    // A host name of the page's owner that resolves to this member. The browser takes both for the same origin.
+    {
+      origin: `http://evil.example:${port}`,
+      host: `evil.example:${port}`,
+      'content-type': 'application/json',
+    },
+    { 'sec-fetch-site': 'cross-site' },
+    { 'sec-fetch-site': 'same-site', 'content-type': 'text/plain' },
+    // Forms in old browsers, with and without a referrer.
+    { 'content-type': 'text/plain', referer: 'https://evil.example/' },
+    { 'content-type': 'text/plain', 'user-agent': 'Mozilla/5.0 Firefox/60.0', accept: 'text/html,*/*;q=0.8' },
+  ];
+  for (const headers of pages) {
+    const { status } = await send(frontend, { headers });
+    assert.equal(status, 403, JSON.stringify(headers));
+  }
+  assert.equal(frontend.member.proposals.length, 0);
+  const asked = await send(frontend, { method: 'OPTIONS', headers: { origin: 'https://evil.example' } });
+  assert.equal(asked.headers['access-control-allow-origin'], undefined);
+  const { text } = await send(frontend, { headers: { origin: 'https://evil.example' } });
+  assert.match(text, /pages of the origin https:\/\/evil\.example may not call this member; .*--cors/);
+});
+
+test('a page of an allowed origin can send requests and read the responses', async () => {
+  const webAccess = { allowedOrigins: ['https://ui.example'], allowedHosts: ['*'] };
+  await using frontend = await TestFrontend.open(new SystemClock(), webAccess);
+  const headers = { origin: 'https://ui.example', 'content-type': 'application/json' };
+  const asked = await send(frontend, { method: 'OPTIONS', headers });
+  assert.equal(asked.status, 200);
+  assert.match(asked.headers['access-control-allow-headers'] ?? '', /content-type/);
+  const called = await send(frontend, { headers });
+  assert.equal(called.status, 200);
+  assert.equal(called.headers['access-control-allow-origin'], 'https://ui.example');
+  const read = await send(frontend, { method: 'GET', path: '/version', headers });
+  assert.equal(read.headers['access-control-allow-origin'], 'https://ui.example');
+  assert.equal((await send(frontend, { headers: { origin: 'https://other.example' } })).status, 403);
+});
+
+test('a member with a host list refuses other host names', async () => {
+  const webAccess = { allowedOrigins: ['*'], allowedHosts: ['db.example', '::1'] };
+  await using frontend = await TestFrontend.open(new SystemClock(), webAccess);
+  const call = async (host: string): Promise<number | undefined> => {
+    return (await send(frontend, { method: 'GET', path: '/version', headers: { host } })).status;
+  };
+  assert.equal(await call('DB.example:2379'), 200);
+  assert.equal(await call('[::1]:2379'), 200);
+  assert.equal(await call('evil.example:2379'), 421);
+});
+
+test('the pages of the member itself can call it, and foreign pages that look alike cannot', async () => {
+  await using frontend = await TestFrontend.open();
+  const { host, port } = new URL(frontend.url);
+  const statusOf = async (headers: Record<string, string>): Promise<number | undefined> =>
+    (await send(frontend, { headers })).status;
+  assert.equal(await statusOf({ origin: `http://${host}`, host }), 200);
+  // Behind a proxy the member sees another host name than the browser.
+  const behindProxy = { origin: 'https://ops.example', 'sec-fetch-site': 'same-origin', host };
+  assert.equal(await statusOf(behindProxy), 200);
+  assert.equal(await statusOf({ ...behindProxy, 'sec-fetch-site': 'same-site' }), 403);
+  assert.equal(await statusOf({ ...behindProxy, 'sec-fetch-site': 'cross-site' }), 403);
+  assert.equal(await statusOf({ origin: 'http://127.0.0.1:1', host }), 403);
+  // Browsers say nothing about the site if a name leads here without TLS. The operator can vouch for the name.
+  const named = { origin: `http://db.example:${port}`, host: `db.example:${port}` };
+  assert.equal(await statusOf(named), 403);
+  const webAccess = { allowedOrigins: [], allowedHosts: ['db.example'] };
+  await using stated = await TestFrontend.open(new SystemClock(), webAccess);
+  assert.equal((await send(stated, { headers: named })).status, 200);
+});

@@ -1,0 +1,119 @@
+import { restoredContent, SnapshotError, type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
+import { toLogIndex, toTerm } from '@quorate/raft';
+import { foundLog } from '@quorate/replica';
+import {
+  DataDirectory,
+  type FileSystem,
+  SnapshotDirectory,
+  type SnapshotFile,
+  type SnapshotHeader,
+  WriteAheadLog,
+} from '@quorate/storage';
+import { foundingConfiguration, restoredClusterId } from '../../configuration/cluster-identity.ts';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+import { openBackupFile } from './backup-file.ts';
+
+export type RestoreOptions = {
+  readonly fileSystem: FileSystem;
+  readonly file: string;
+  /**
+   * The member, and the founding members of the new cluster. All of them must restore the same file with the same
+   * options.
+   */
+  readonly configuration: Pick<
+    ServerConfiguration,
+    'dataDir' | 'name' | 'memberId' | 'clusterId' | 'members' | 'initialClusterToken'
+  >;
+  readonly random: { integer(bound: number): number };
+  /** The number by which the revision is raised. If it is not 0, the history is compacted, too. */
+  readonly bumpRevision: number;
+  /** Called during the restoration with the completed part, from 0 to 1. */
+  readonly progress: (portion: number) => void;
+};
+
+export type RestoredBackup = SnapshotSummary & { readonly clusterId: bigint };
+
+/** The log position of a new cluster's founding configuration. */
+const restoredAt = { index: toLogIndex(1), term: toTerm(1) };
+
+/**
+ * Creates the data directory of a founding member whose new cluster starts with the content of a snapshot. The
+ * directory gets the log of a new cluster, and the snapshot as the state after its first entry. The first start loads
+ * it into the member's engine.
+ *
+ * Rejects with a StorageError or a SnapshotError, and then leaves the directory empty, if the disk allows it.
+ */
+export async function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
+  const { fileSystem, file, configuration, bumpRevision } = options;
+  const { dataDir: path, name, memberId, members } = configuration;
+  const backup = await openBackupFile(fileSystem, file);
+  try {
+    const clusterId = restoredClusterId(configuration.clusterId, backup.digest, bumpRevision);
+    const identity = { clusterId, memberId, name, token: configuration.initialClusterToken };
+    const founding = foundingConfiguration(members);
+    let summary: SnapshotSummary | null = null;
+    await DataDirectory.create({ fileSystem, path, identity }, async (parts) => {
+      const description = { ...restoredAt, configuration: founding };
+      await writeSnapshot(options, backup, parts.snapshotDirectory, { clusterId, description });
+      summary = await summarizeWritten(fileSystem, parts.snapshotDirectory);
+      const directory = parts.logDirectory;
+      const log = await WriteAheadLog.open({ fileSystem, directory, random: options.random });
+      try {
+        await foundLog(log, founding);
+      } finally {
+        await log.close();
+      }
+      return summary.formatVersion;
+    });
+    if (summary === null) throw new TypeError('the directory was made without a snapshot');
+    return { ...(summary as SnapshotSummary), clusterId };
+  } finally {
+    await backup.close();
+  }
+}
+
+async function writeSnapshot(
+  { fileSystem, file, bumpRevision, progress }: RestoreOptions,
+  backup: SnapshotFile,
+  directory: string,
+  header: SnapshotHeader,
+): Promise<void> {
+  const snapshots = await SnapshotDirectory.open(fileSystem, directory);
+  const writer = await snapshots.create(header);
+  try {
+    const markCompacted = bumpRevision > 0;
+    const { index: appliedIndex, term: appliedTerm } = restoredAt;
+    const restoration = { appliedIndex, appliedTerm, bumpRevision, markCompacted };
+    for await (const chunk of restoredContent(() => reportingContent(backup, progress), restoration)) {
+      await writer.write(chunk);
+    }
+    await writer.finish();
+  } catch (error) {
+    await writer.discard();
+    if (!(error instanceof SnapshotError)) throw error;
+    throw new SnapshotError(error.code, `${file}: ${error.message}`, { cause: error });
+  }
+}
+
+async function* reportingContent(
+  backup: SnapshotFile,
+  progress: (portion: number) => void,
+): AsyncGenerator<Uint8Array> {
+  let readBytes = 0;
+  for await (const bytes of backup.content()) {
+    yield bytes;
+    readBytes += bytes.length;
+    progress(readBytes / backup.sizeBytes);
+  }
+}
+
+/** Reads the written snapshot again, which verifies it. */
+async function summarizeWritten(fileSystem: FileSystem, directory: string): Promise<SnapshotSummary> {
+  const snapshots = await SnapshotDirectory.open(fileSystem, directory);
+  const written = await snapshots.openFile(restoredAt);
+  try {
+    return await summarizeSnapshot(written.content());
+  } finally {
+    await written.close();
+  }
+}

@@ -1,0 +1,204 @@
+import { totalmem } from 'node:os';
+import { Store } from '@quorate/kv';
+import { firstRaisedVersion } from '@quorate/kv/internal';
+import { type Configuration, productionRaftOptions, toMemberId } from '@quorate/raft';
+import {
+  type Clock,
+  defaultTransferLimits,
+  type Logger,
+  type MemberData,
+  openMember,
+  type PeerEvents,
+  type Random,
+  type Replica,
+  type ReplicaLimits,
+} from '@quorate/replica';
+import { defaultVersionPolicy } from '@quorate/replica/internal';
+import type { FileSystem, Identity } from '@quorate/storage';
+import { foundingConfiguration } from '../configuration/cluster-identity.ts';
+import type { ServerConfiguration } from '../configuration/server-configuration.ts';
+import { openEngine } from './engine.ts';
+import { findPlace } from './joining/found-or-join.ts';
+import { joinCluster } from './joining/join-cluster.ts';
+import { memberIdentity } from './joining/member-identity.ts';
+import { nameTheDifference } from './joining/name-the-difference.ts';
+import { refuseEtcdData } from './joining/refuse-etcd-data.ts';
+import type { Listener } from '../network/listen/listener.ts';
+import { withReplacement } from './log-damage.ts';
+import { MeasuredEngine } from '../observability/metrics/measured-engine.ts';
+import { measuredFileSystem } from '../observability/metrics/measured-file-system.ts';
+import type { MemberRegistry } from '../observability/metrics/member-registry.ts';
+import type { PeerLinks } from '../network/peer/peer-links.ts';
+import { memberNames, TcpPeerTransport } from '../network/peer/tcp-peer-transport.ts';
+
+/** The environment of a member. */
+export type MemberHost = {
+  readonly fileSystem: FileSystem;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** The version of this release. */
+  readonly version: string;
+  readonly metrics: MemberRegistry;
+  readonly peerListener: Listener;
+  readonly links: PeerLinks;
+  /** Cancels the start. */
+  readonly signal: AbortSignal | undefined;
+};
+
+/**
+ * Opens the member that the configuration describes. `founders` returns the configuration with the founding members,
+ * which may need DNS. It is called only if the member has no log yet, or two names for its peer URL.
+ * Rejects like `openMember`, or with a ServerError.
+ */
+export async function openConfiguredMember(
+  configuration: ServerConfiguration,
+  founders: () => Promise<ServerConfiguration>,
+  host: MemberHost,
+): Promise<Replica> {
+  const { fileSystem, clock, random, logger, version, metrics, signal } = host;
+  try {
+    return await openMember({
+      fileSystem: measuredFileSystem(fileSystem, clock, metrics, 'log'),
+      path: configuration.dataDir,
+      identity: async (found) => identityOf(configuration, found, founders, host),
+      founding: async (identity) => foundingOf(identity, founders),
+      openStore: async (directory) => openStore(configuration, directory, host),
+      version,
+      versionPolicy: {
+        ...defaultVersionPolicy,
+        isHeld: configuration.holdClusterVersion,
+        delayMs: configuration.clusterVersionDelay,
+      },
+      raft: raftOptions(configuration),
+      nilext: configuration.replication === 'nilext',
+      tickMs: configuration.heartbeatInterval,
+      clock,
+      random,
+      logger: logger.child({ component: 'raft' }),
+      connect: (events, data) => connect(configuration, events, data, host),
+      corruptionCheckIntervalMs: configuration.corruptionCheckInterval,
+      compaction: {
+        entries: configuration.snapshotCount,
+        bytes: configuration.snapshotLogBytes,
+        tailEntries: configuration.snapshotCatchupEntries,
+        tailBytes: configuration.snapshotCatchupBytes,
+      },
+      transfer: defaultTransferLimits,
+      limits: replicaLimits(configuration),
+      starting: signal,
+    });
+  } catch (error) {
+    throw await withReplacement(
+      await nameTheDifference(error, configuration, fileSystem),
+      configuration,
+      fileSystem,
+    );
+  }
+}
+
+async function identityOf(
+  configuration: ServerConfiguration,
+  found: Identity | null,
+  founders: () => Promise<ServerConfiguration>,
+  { fileSystem, peerListener, links, clock, logger, signal }: MemberHost,
+): Promise<Identity> {
+  const { dataDir, name, initialAdvertisePeerUrls } = configuration;
+  const [peerUrl = ''] = initialAdvertisePeerUrls;
+  if (found === null) await refuseEtcdData(fileSystem, dataDir);
+  const needsDns = found === null || configuration.peerUrlAlias !== undefined;
+  const known = needsDns ? await founders() : configuration;
+  const { initialCluster: members } = known;
+  return memberIdentity(known, found, async () =>
+    known.initialClusterState === 'auto'
+      ? findPlace({ configuration: known, peerListener, links, clock, logger, signal })
+      : joinCluster({ name, peerUrl, members, links, clock, logger, signal }),
+  );
+}
+
+/** The first configuration of an empty log. Null if the member does not found this cluster. */
+async function foundingOf(
+  { clusterId }: Identity,
+  founders: () => Promise<ServerConfiguration>,
+): Promise<Configuration | null> {
+  const known = await founders();
+  return clusterId === known.clusterId ? foundingConfiguration(known.members) : null;
+}
+
+async function openStore(
+  { engine: name, maxTxnOps }: ServerConfiguration,
+  directory: string,
+  { clock, logger, metrics }: MemberHost,
+): Promise<Store> {
+  const opened = await openEngine(name, directory);
+  opened.onWarning?.((warning) => logger.warn({ err: warning.cause }, warning.message));
+  const engine = new MeasuredEngine(opened, clock, metrics);
+  try {
+    return Store.open(engine, { transactionMaxOperations: maxTxnOps });
+  } catch (error) {
+    await engine.close();
+    throw error;
+  }
+}
+
+function connect(
+  { initialAdvertisePeerUrls, initialCluster, members, name }: ServerConfiguration,
+  events: PeerEvents,
+  { directory, log, store }: MemberData,
+  { clock, random, logger, metrics, peerListener, links }: MemberHost,
+): TcpPeerTransport {
+  const founderName = memberNames(members);
+  const transport = new TcpPeerTransport({
+    own: {
+      clusterId: directory.identity.clusterId,
+      self: directory.identity.memberId,
+      peerUrl: initialAdvertisePeerUrls[0] ?? '',
+      isUnpublished: () => directory.identity.unpublished === true,
+      requiredVersion: () => {
+        const version = Math.max(store.versions.formatVersion, directory.formatVersion);
+        return version >= firstRaisedVersion ? version : 0;
+      },
+    },
+    links,
+    events,
+    clock,
+    random,
+    logger: logger.child({ component: 'peers' }),
+    nameOf: (id) => store.memberAttributes().get(id)?.name ?? founderName(id),
+    initialUrls: initialCluster.filter((member) => member.name !== name).map(({ peerUrl }) => peerUrl),
+    startedMembers: () => [...store.memberAttributes().keys()].map(toMemberId),
+    // A new leader may have replaced the end of the log.
+    hasReadLog: () => store.appliedIndex >= Math.min(log.recovered.lastIndex, log.lastIndex),
+  });
+  metrics.followPeers(() => transport.peers());
+  peerListener.serve((socket) => transport.accept(socket));
+  return transport;
+}
+
+function raftOptions({ heartbeatInterval, electionTimeout, reads, replication }: ServerConfiguration) {
+  const electionTimeoutTicks = Math.ceil(electionTimeout / heartbeatInterval);
+  return productionRaftOptions({ electionTimeoutTicks, reads, replication });
+}
+
+/** A replaced version takes 32 to 128 bytes of the index, so the history gets at most a quarter of the memory. */
+const memoryBytesPerVersion = 512;
+
+/** The memory of the host, or of the container if that is less. Without a limit, Node.js reports 0 or a huge number. */
+function memoryBytes(): number {
+  return Math.min(totalmem(), process.constrainedMemory() || Infinity);
+}
+
+function replicaLimits(configuration: ServerConfiguration): ReplicaLimits {
+  const { maxRequestBytes, quotaBackendBytes, quotaCompaction } = configuration;
+  return {
+    requestMaxBytes: maxRequestBytes,
+    pendingProposalsMax: 65_536,
+    pendingProposalsMaxBytes: 256 * 1024 * 1024,
+    pendingReadsMax: 65_536,
+    inputQueueMax: 65_536,
+    applyLagMaxEntries: 5_000,
+    spaceQuotaBytes: quotaBackendBytes,
+    compactsAtQuota: quotaCompaction,
+    historyMaxVersions: Math.floor(memoryBytes() / memoryBytesPerVersion),
+  };
+}

@@ -1,0 +1,193 @@
+import assert from 'node:assert/strict';
+import type { Clock } from '@quorate/replica';
+import { clusterIdentity } from '../../configuration/cluster-identity.ts';
+import { MalformedValue } from '../../configuration/configuration-error.ts';
+import { type FoundingMember, foundingMembersMax } from '../../configuration/founding-members.ts';
+import { type HostAddress, parseAdvertisedUrl, parseUrl } from '../../configuration/network-address.ts';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+import { ServerError } from '../../server-error.ts';
+import type { Dns } from './dns.ts';
+
+export type DiscoveryParts = {
+  readonly dns: Dns;
+  readonly clock: Clock;
+  readonly signal: AbortSignal | undefined;
+};
+
+/** The time limit of the whole discovery, in milliseconds. */
+export const discoveryTimeoutMs = 10_000;
+
+/**
+ * Completes a configuration that has `discovery-srv` with the members from the SRV records, like etcd. Returns any
+ * other configuration unchanged, after it has checked that its `peerUrlAlias` is the address in `initial-cluster`.
+ *
+ * etcd does not need the names of the other members, but here the member ids are derived from names, which must be
+ * equal on all founding members. So the founding name of each member is `HOST:PORT` from its record. `name` is
+ * published when the member runs. If the member joins an existing cluster, it only asks the members that were found,
+ * and need not be among them.
+ *
+ * Rejects with a ServerError: `discovery-failed` or `start-cancelled`.
+ */
+export async function discoverMembers(
+  configuration: ServerConfiguration,
+  parts: DiscoveryParts,
+): Promise<ServerConfiguration> {
+  const { discovery, initialClusterState, initialClusterToken } = configuration;
+  if (discovery === null) {
+    if (configuration.peerUrlAlias !== undefined)
+      await checkAlias(configuration.peerUrlAlias, configuration, parts);
+    return configuration;
+  }
+  return inTime(parts, async () => {
+    const [advertised = ''] = configuration.initialAdvertisePeerUrls;
+    const initialCluster = await findMembers(discovery, parseUrl(advertised).isSecure, parts.dns);
+    if (initialClusterState === 'existing') return { ...configuration, initialCluster };
+    const { peerUrl } = await findOwn(initialCluster, configuration, parts.dns);
+    const { clusterId, members } = clusterIdentity(initialClusterToken, initialCluster);
+    const own = members.find(({ peerUrls }) => peerUrls.includes(peerUrl));
+    assert(own !== undefined && new Set(members.map(({ id }) => id)).size === initialCluster.length);
+    return { ...configuration, initialCluster, members, clusterId, memberId: own.id };
+  });
+}
+
+type Discovery = NonNullable<ServerConfiguration['discovery']>;
+
+function recordName(isSecure: boolean, { domain, suffix }: Discovery): string {
+  return `_etcd-server${isSecure ? '-ssl' : ''}${suffix === null ? '' : `-${suffix}`}._tcp.${domain}`;
+}
+
+/** The members whose URLs are as secure as that of this one. Sorted, because name servers return records in any order. */
+async function findMembers(
+  discovery: Discovery,
+  isSecure: boolean,
+  dns: Dns,
+): Promise<readonly FoundingMember[]> {
+  const wanted = recordName(isSecure, discovery);
+  const unwanted = recordName(!isSecure, discovery);
+  const members = new Map<string, FoundingMember>();
+  for (const { host, port } of await ask(wanted, async () => dns.services(wanted))) {
+    const bareHost = host.replace(/\.$/, '');
+    // An empty host means that the service does not exist (RFC 2782).
+    if (bareHost === '') continue;
+    const peerUrl = peerUrlOf(isSecure, bareHost, port, wanted);
+    members.set(peerUrl, { name: peerUrl.replace(/^https?:\/\//, ''), peerUrl });
+  }
+  if (members.size > foundingMembersMax) {
+    throw failure(`${wanted} names ${members.size} members; a cluster has at most ${foundingMembersMax}`);
+  }
+  if (members.size > 0) {
+    return [...members.values()].sort((left, right) => (left.name < right.name ? -1 : 1));
+  }
+  if ((await ask(unwanted, async () => dns.services(unwanted))).length > 0) {
+    throw failure(
+      `only ${unwanted} has records, which are for ${isSecure ? 'http' : 'https'}:// URLs; correct initial-advertise-peer-urls, or add records for ${wanted}`,
+    );
+  }
+  throw failure(
+    `${wanted} has no SRV records; add one for each member, or correct discovery-srv and discovery-srv-name`,
+  );
+}
+
+function peerUrlOf(isSecure: boolean, host: string, port: number, name: string): string {
+  try {
+    return parseAdvertisedUrl(`${isSecure ? 'https' : 'http'}://${host}:${port}`);
+  } catch (error) {
+    if (!(error instanceof MalformedValue)) throw error;
+    throw failure(`${name} has a record with an invalid address: ${error.message}`);
+  }
+}
+
+/** Finds this member by its URL, or else, like etcd, by the IP address and port of its URL. */
+async function findOwn(
+  members: readonly FoundingMember[],
+  { initialAdvertisePeerUrls: [advertised = ''] }: ServerConfiguration,
+  dns: Dns,
+): Promise<FoundingMember> {
+  const named = members.find(({ peerUrl }) => peerUrl === advertised);
+  if (named !== undefined) return named;
+  const address = parseUrl(advertised);
+  if ('path' in address) throw failure(`${advertised} is a Unix socket, and SRV records cannot name one`);
+  const matching = await membersAt(address, members, dns);
+  const [only] = matching;
+  if (only !== undefined && matching.length === 1) return only;
+  const urls = (only === undefined ? members : matching).map(({ peerUrl }) => peerUrl).join(', ');
+  throw failure(
+    only === undefined
+      ? `this member, at ${advertised}, is not among those that DNS names, ${urls}; correct initial-advertise-peer-urls or the records`
+      : `several records resolve to ${advertised}: ${urls}; set initial-advertise-peer-urls to the right one`,
+  );
+}
+
+/** The members whose URLs have the port and one of the IP addresses of `address`. */
+async function membersAt(
+  { host, port }: HostAddress,
+  members: readonly FoundingMember[],
+  dns: Dns,
+): Promise<readonly FoundingMember[]> {
+  const own = new Set(await ask(host, async () => dns.addresses(host)));
+  const matching: FoundingMember[] = [];
+  for (const member of members) {
+    const place = parseUrl(member.peerUrl);
+    if ('path' in place || place.port !== port) continue;
+    const addresses = await ask(place.host, async () => dns.addresses(place.host));
+    if (addresses.some((address) => own.has(address))) matching.push(member);
+  }
+  return matching;
+}
+
+/** A member with the wrong name must not take the place of another one. */
+async function checkAlias(
+  alias: string,
+  { name, initialAdvertisePeerUrls: [peerUrl = ''] }: ServerConfiguration,
+  parts: DiscoveryParts,
+): Promise<void> {
+  const address = parseUrl(alias);
+  assert('host' in address, 'only a URL with a host is an alias');
+  const matching = await inTime(parts, async () => membersAt(address, [{ name, peerUrl }], parts.dns));
+  if (matching.length > 0) return;
+  throw new ServerError(
+    'discovery-failed',
+    `initial-advertise-peer-urls is ${alias}, but initial-cluster gives ${name} the URL ${peerUrl}; they must be the same, or resolve to the same address`,
+  );
+}
+
+async function ask<Answer>(name: string, question: () => Promise<Answer>): Promise<Answer> {
+  try {
+    return await question();
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw failure(
+      `looking up ${name} failed: ${reason}; check this host's name servers and try again`,
+      error,
+    );
+  }
+}
+
+async function inTime<Result>(
+  { dns, clock, signal }: DiscoveryParts,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const { promise, resolve, reject } = Promise.withResolvers<Result>();
+  const cancelled = (): void => reject(new ServerError('start-cancelled', 'the start was cancelled'));
+  if (signal?.aborted === true) cancelled();
+  signal?.addEventListener('abort', cancelled, { once: true });
+  const timer = clock.setTimer(discoveryTimeoutMs, () => {
+    reject(
+      failure(
+        `DNS did not answer within ${discoveryTimeoutMs} ms; check this host's name servers and try again`,
+      ),
+    );
+  });
+  work().then(resolve, reject);
+  try {
+    return await promise;
+  } finally {
+    timer.cancel();
+    signal?.removeEventListener('abort', cancelled);
+    dns.cancel();
+  }
+}
+
+function failure(message: string, cause?: unknown): ServerError {
+  return new ServerError('discovery-failed', `the members cannot be discovered: ${message}`, cause);
+}

@@ -1,0 +1,43 @@
+import type { Configuration, MemberId } from '@quorate/raft';
+import { withOrigins } from '../../configuration/origins.ts';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+
+/**
+ * Compares a member's configuration with its log, which is right. Returns a warning for each difference, with what to
+ * do. After its first start, a member ignores the `initial-...` options.
+ */
+export function compareWithLog(
+  configuration: Pick<
+    ServerConfiguration,
+    'name' | 'initialCluster' | 'initialClusterState' | 'initialAdvertisePeerUrls' | 'origins'
+  >,
+  self: MemberId,
+  logged: Configuration,
+): readonly string[] {
+  const own = logged.addresses.find(({ id }) => id === self);
+  // A joining member does not know the cluster yet.
+  if (own === undefined) return [];
+  const warnings: string[] = [];
+  const id = self.toString(16);
+  const { name, initialCluster, initialClusterState, initialAdvertisePeerUrls, origins } = configuration;
+  const warn = (message: string): void => void warnings.push(withOrigins(message, origins));
+  if (!initialAdvertisePeerUrls.every((url) => own.peerUrls.includes(url))) {
+    warn(
+      `the other members call this one at ${own.peerUrls.join(',')}, and not at ${initialAdvertisePeerUrls.join(',')} as initial-advertise-peer-urls says; if it has moved, run "quorate member update ${id} --peer-url ${initialAdvertisePeerUrls.join(',')}"`,
+    );
+  }
+  // With `auto`, initial-cluster goes on naming the founding members, whoever has joined or left since.
+  if (initialClusterState === 'auto') return warnings;
+  const others = initialCluster.filter((member) => member.name !== name).map((member) => member.peerUrl);
+  const loggedOthers = logged.addresses.filter((address) => address.id !== self);
+  const isOther = (url: string): boolean => loggedOthers.some(({ peerUrls }) => peerUrls.includes(url));
+  const isNamed = ({ peerUrls }: { readonly peerUrls: readonly string[] }): boolean =>
+    peerUrls.some((url) => others.includes(url));
+  if (others.length > 0 && !(others.every(isOther) && loggedOthers.every(isNamed))) {
+    const urls = logged.addresses.map(({ peerUrls }) => peerUrls.join(',')).join(', ');
+    warn(
+      `the members are now at ${urls}; initial-cluster says otherwise, and counts only until a member has started: correct it, or leave it out`,
+    );
+  }
+  return warnings;
+}

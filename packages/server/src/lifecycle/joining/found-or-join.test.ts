@@ -1,0 +1,327 @@
+import assert from 'node:assert/strict';
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import { after, describe, test } from 'node:test';
+import { RecordingLogger } from '@quorate/api/testing';
+import { type Configuration, type MemberAddress, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
+import { clusterIdentity, foundingConfiguration } from '../../configuration/cluster-identity.ts';
+import type { FoundingMember } from '../../configuration/founding-members.ts';
+import { encodeFrame } from '../../network/peer/frame.ts';
+import { encodeHello } from '../../network/peer/greeting.ts';
+import { type ClusterDescription, encodeDescription } from '../../network/peer/inquiry.ts';
+import { NewMemberAnswers } from '../../network/peer/new-member-answers.ts';
+import { PlainLinks } from '../../network/peer/peer-links.ts';
+import { portOf } from '../../network/peer/testing/peer-host.ts';
+import { SystemClock } from '../../platform/system-clock.ts';
+import { until } from '../../testing/until.ts';
+import { findPlace } from './found-or-join.ts';
+
+const servers: Server[] = [];
+after(() => {
+  for (const server of servers) server.close();
+});
+
+async function listen(serve: (socket: Socket) => void): Promise<string> {
+  const server = createServer(serve);
+  servers.push(server);
+  await new Promise<void>((resolve) => {
+    server.listen(0, '127.0.0.1', resolve);
+  });
+  return `http://127.0.0.1:${portOf(server)}`;
+}
+
+/** A place to listen that a new member can use, and its URL. */
+async function openPort() {
+  let accept: ((socket: Socket) => void) | null = null;
+  const url = await listen((socket) => (accept === null ? socket.destroy() : accept(socket)));
+  return {
+    url,
+    listener: {
+      serve: (next: (socket: Socket) => void) => {
+        accept = next;
+      },
+    },
+  };
+}
+
+type Port = Awaited<ReturnType<typeof openPort>>;
+type Reply = {
+  readonly configuration: Configuration | null;
+  readonly started: readonly MemberId[];
+  readonly isIncomplete?: boolean;
+  readonly clusterId?: bigint;
+  readonly memberId?: MemberId;
+};
+
+/** A running member that gives the same answer to every inquiry, or none. */
+async function running(usualId: bigint, reply: () => Reply | null): Promise<string> {
+  return listen((socket) => {
+    socket.on('error', () => undefined);
+    const known = reply();
+    if (known === null) {
+      socket.destroy();
+      return;
+    }
+    const {
+      configuration,
+      started,
+      isIncomplete = false,
+      clusterId = usualId,
+      memberId = toMemberId(1n),
+    } = known;
+    const settled = configuration && { index: toLogIndex(7), configuration };
+    const description: ClusterDescription = {
+      ...{ clusterId, memberId, settled, started, isOwnGreeting: null, isIncomplete },
+    };
+    socket.end(encodeFrame('inquiry-reply', encodeDescription(description)));
+  });
+}
+
+function place(
+  name: string,
+  { url, listener }: Port,
+  founders: readonly FoundingMember[],
+  {
+    logger = new RecordingLogger(),
+    signal,
+    listenMs = 0,
+  }: { logger?: RecordingLogger; signal?: AbortSignal; listenMs?: number } = {},
+) {
+  const { clusterId, members } = clusterIdentity('token', founders);
+  const memberId = members.find(({ peerUrls }) => peerUrls.includes(url))?.id ?? toMemberId(99n);
+  return findPlace({
+    configuration: {
+      ...{ name, clusterId, memberId, initialCluster: founders, initialAdvertisePeerUrls: [url] },
+    },
+    peerListener: listener,
+    links: new PlainLinks(false),
+    clock: new SystemClock(),
+    logger,
+    signal,
+    retryMs: 1,
+    listenMs,
+  });
+}
+
+const named = (...urls: readonly string[]): readonly FoundingMember[] =>
+  urls.map((peerUrl, index) => ({ name: `n${index + 1}`, peerUrl }));
+
+describe('a member without data', () => {
+  test('founds the cluster when all founding members are there, and not before', async () => {
+    const [first, second, third] = await Promise.all([openPort(), openPort(), openPort()]);
+    const founders = named(first.url, second.url, third.url);
+    const loggers = [new RecordingLogger(), new RecordingLogger()] as const;
+    let decided = 0;
+    const found = async (name: string, port: Port, logger = new RecordingLogger()): Promise<void> => {
+      assert.equal(await place(name, port, founders, { logger }), null);
+      decided += 1;
+      // From now on it runs, and still knows no configuration.
+      const answers = new NewMemberAnswers(0n, toMemberId(1n), new SystemClock());
+      port.listener.serve((socket) => answers.accept(socket));
+    };
+    const early = [found('n1', first, loggers[0]), found('n2', second, loggers[1])];
+    await until('both wait', () =>
+      loggers.every((each) => each.count('waiting for the founding members') > 0),
+    );
+    assert.equal(decided, 0);
+    await Promise.all([...early, found('n3', third)]);
+  });
+
+  test('says what it waits for whenever that changes, and not at each attempt', async (context) => {
+    const port = await openPort();
+    let inquiries = 0;
+    let reply: Reply = { configuration: null, started: [] };
+    const other = await running(0n, () => {
+      inquiries += 1;
+      return reply;
+    });
+    const logger = new RecordingLogger();
+    const stop = new AbortController();
+    context.after(() => stop.abort());
+    const founders = named(port.url, other, 'http://127.0.0.1:1');
+    const waiting = place('n1', port, founders, { logger, signal: stop.signal });
+    await until(
+      'it asks in silence',
+      () => logger.count(`${other} is ready`) > 0 && inquiries > logger.lines.length + 10,
+    );
+    reply = { ...reply, isIncomplete: true };
+    await until('it tells the new reason', () => logger.count(`${other} has data`) > 0);
+    stop.abort();
+    await assert.rejects(waiting, { code: 'start-cancelled' });
+  });
+
+  test('is alone if nobody else founds the cluster', async () => {
+    const port = await openPort();
+    assert.equal(await place('n1', port, named(port.url)), null);
+  });
+
+  test('starts late in the cluster that the others have founded', async () => {
+    const port = await openPort();
+    let configuration: Configuration | null = null;
+    const other = await running(0n, () => null);
+    const founders = named(port.url, other);
+    const { clusterId, members } = clusterIdentity('token', founders);
+    configuration = foundingConfiguration(members);
+    const started = members.filter(({ peerUrls }) => peerUrls.includes(other)).map(({ id }) => id);
+    const answering = await running(clusterId, () => configuration && { configuration, started });
+    // Its URL is not that of the configuration, which nobody checks here.
+    const asked = [founders[0], { name: 'n2', peerUrl: answering }].filter((each) => each !== undefined);
+    const own = members.find(({ peerUrls }) => peerUrls.includes(port.url));
+    assert(own !== undefined);
+    const options = { clusterId, memberId: own.id, initialCluster: asked };
+    const found = await findPlace({
+      configuration: { ...options, name: 'n1', initialAdvertisePeerUrls: [port.url] },
+      peerListener: port.listener,
+      links: new PlainLinks(false),
+      clock: new SystemClock(),
+      logger: new RecordingLogger(),
+      signal: undefined,
+      listenMs: 0,
+    });
+    assert.equal(found, null);
+  });
+
+  describe('beside a running cluster', () => {
+    const other = { id: toMemberId(1n), name: 'n2', peerUrls: ['http://n2:2380'] };
+    const self = (url: string) => ({ id: toMemberId(4n), name: '', peerUrls: [url] });
+
+    const withLearner = (url: string, ...voters: readonly MemberAddress[]): Configuration => {
+      const learner = self(url);
+      return {
+        ...foundingConfiguration(voters),
+        learners: [learner.id],
+        addresses: [...voters, learner],
+      };
+    };
+
+    async function beside(reply: (url: string, runningUrl: string) => Reply): Promise<unknown> {
+      const port = await openPort();
+      const url: string = await running(0xc1n, () => reply(port.url, url));
+      // One founding member does not answer: it cannot hide what the other one knows.
+      return place('n1', port, named(port.url, url, 'http://127.0.0.1:1'));
+    }
+
+    test('must be added, also if it is a founding member that was removed', async () => {
+      const configuration = foundingConfiguration([other]);
+      await assert.rejects(
+        beside(() => ({ configuration, started: [other.id] })),
+        { code: 'not-added' },
+      );
+    });
+
+    test('must be replaced if it has run before', async () => {
+      const reply = (url: string): Reply => {
+        const configuration = foundingConfiguration([other, self(url)]);
+        return { configuration, started: [other.id, self(url).id] };
+      };
+      await assert.rejects(beside(reply), { code: 'already-started' });
+    });
+
+    test('joins once it was added', async () => {
+      const urls: string[] = [];
+      const found = await beside((url, runningUrl) => {
+        urls[0] = runningUrl;
+        return { configuration: withLearner(url, { ...other, peerUrls: urls }), started: [other.id] };
+      });
+      assert.deepEqual(found, {
+        clusterId: 0xc1n,
+        memberId: toMemberId(4n),
+        joinedAt: 7,
+        joinedPeers: [{ id: other.id, urls }],
+      });
+    });
+
+    test('does not join because of a member that does not know that it has run', async () => {
+      const port = await openPort();
+      const own = self(port.url);
+      let voters: MemberAddress[] = [];
+      const started = () => ({
+        configuration: foundingConfiguration([...voters, own]),
+        started: [...voters, own].map(({ id }) => id),
+      });
+      const [second, third] = [await running(0xc1n, started), await running(0xc1n, started)];
+      let lagging = 3;
+      const first = await running(0xc1n, () => {
+        lagging -= 1;
+        const late = { configuration: withLearner(port.url, ...voters), started: [] };
+        return lagging >= 0 ? late : started();
+      });
+      voters = [first, second, third].map((url, place) => {
+        return { id: toMemberId(BigInt(place + 1)), name: `n${place + 2}`, peerUrls: [url] };
+      });
+      const found = place('n1', port, named(port.url, first));
+      await assert.rejects(found, { code: 'already-started' });
+      assert(lagging < 0);
+    });
+  });
+
+  test('waits while another process runs as this member', async () => {
+    const port = await openPort();
+    const stop = new AbortController();
+    const logger = new RecordingLogger();
+    const other = { id: toMemberId(1n), name: 'n2', peerUrls: ['http://n2:2380'] };
+    let twin = '';
+    const configuration = () =>
+      foundingConfiguration([{ id: toMemberId(4n), name: 'n1', peerUrls: [twin] }, other]);
+    const reply = () => ({ configuration: configuration(), started: [other.id, toMemberId(4n)] });
+    // The name in the URL of this member leads to the other process.
+    twin = await running(0xc1n, () => ({ ...reply(), memberId: toMemberId(4n) }));
+    const url = await running(0xc1n, reply);
+    const founders = named(twin, url);
+    const waiting = place('n1', { ...port, url: twin }, founders, { logger, signal: stop.signal });
+    await until('it waits', () => logger.count('another process runs as this member') === 1);
+    stop.abort();
+    await assert.rejects(waiting, { code: 'start-cancelled' });
+  });
+
+  test('founds nothing while a running member greets it that none of the others knows', async () => {
+    const [port, second] = await Promise.all([openPort(), openPort()]);
+    const founders = named(port.url, second.url);
+    const { clusterId, members } = clusterIdentity('token', founders);
+    const [self, peer] = members;
+    assert(self !== undefined && peer !== undefined);
+    const answers = new NewMemberAnswers(clusterId, peer.id, new SystemClock());
+    second.listener.serve((socket) => answers.accept(socket));
+    const stop = new AbortController();
+    const logger = new RecordingLogger();
+    const waiting = place('n1', port, founders, { logger, signal: stop.signal, listenMs: 60_000 });
+    // It joined later, so its configuration is not the first one. Its cluster was recovered, and has another id.
+    const own = {
+      clusterId: 0xc2n,
+      self: toMemberId(9n),
+      peerUrl: '',
+      asOf: toLogIndex(8),
+      isUnpublished: () => false,
+      requiredVersion: () => 0,
+    };
+    const greeter = connect(Number(new URL(port.url).port), '127.0.0.1');
+    greeter.on('error', () => undefined);
+    greeter.write(encodeFrame('hello', encodeHello(own, self.id, 1n)));
+    await until('it waits', () => logger.count('no second cluster is founded') === 1);
+    stop.abort();
+    await assert.rejects(waiting, { code: 'start-cancelled' });
+  });
+
+  test('founds nothing while a member with data cannot say yet who has run', async () => {
+    const port = await openPort();
+    // Such a member repairs its state machine, or has not read its log yet. It may know no configuration at first.
+    const replies: Reply[] = [];
+    const other = await running(0n, () => replies.shift() ?? null);
+    const founders = named(port.url, other);
+    const { clusterId, members } = clusterIdentity('token', founders);
+    const configuration = foundingConfiguration(members);
+    replies.push({ clusterId, configuration: null, started: [], isIncomplete: true });
+    replies.push({ clusterId, configuration, started: [], isIncomplete: true });
+    replies.push({ clusterId, configuration, started: members.map(({ id }) => id) });
+    await assert.rejects(place('n1', port, founders), { code: 'already-started' });
+  });
+
+  test('waits until it is stopped while a founding member does not answer', async () => {
+    const port = await openPort();
+    const stop = new AbortController();
+    const logger = new RecordingLogger();
+    const waiting = place('n1', port, named(port.url, 'http://127.0.0.1:1'), { logger, signal: stop.signal });
+    await until('it waits', () => logger.count('waiting for the founding members') === 1);
+    stop.abort();
+    await assert.rejects(waiting, { code: 'start-cancelled' });
+  });
+});

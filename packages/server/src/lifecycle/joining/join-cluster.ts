@@ -1,0 +1,184 @@
+import type { LogIndex, MemberAddress, MemberId } from '@quorate/raft';
+import type { Clock, Logger, Peer } from '@quorate/replica';
+import type { FoundingMember } from '../../configuration/founding-members.ts';
+import { type ClusterDescription, ForeignCertificate, inquire } from '../../network/peer/inquiry.ts';
+import type { PeerLinks } from '../../network/peer/peer-links.ts';
+import { ServerError } from '../../server-error.ts';
+
+export type JoinOptions = {
+  readonly name: string;
+  /** The URL with which this member was added. */
+  readonly peerUrl: string;
+  /** The members to ask, from `initial-cluster`. This member's own URL is skipped. */
+  readonly members: readonly FoundingMember[];
+  readonly links: PeerLinks;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly signal: AbortSignal | undefined;
+  readonly limits?: JoinLimits;
+};
+
+/** Times are in milliseconds. */
+export type JoinLimits = {
+  readonly answerTimeoutMs: number;
+  readonly retryMs: number;
+  /** The number of attempts before the start fails. */
+  readonly roundsMax: number;
+};
+
+const defaultJoinLimits: JoinLimits = { answerTimeoutMs: 2_000, retryMs: 1_000, roundsMax: 30 };
+
+/** The identity of this member in the cluster that it joins. */
+export type Joined = {
+  readonly clusterId: bigint;
+  readonly memberId: MemberId;
+  readonly joinedAt: LogIndex;
+  /** The other members in the configuration at that index. */
+  readonly joinedPeers: readonly Peer[];
+};
+
+export type Asked = { readonly url: string } & (
+  | { readonly description: ClusterDescription }
+  | { readonly problem: string; readonly isUnknown: boolean }
+);
+
+/**
+ * Asks the members of a cluster for the id that this member got when it was added. Nothing has been written yet.
+ * Repeats the question while a member does not answer, but not if the cluster does not know this member.
+ *
+ * Rejects with a ServerError: `cluster-unreachable`, `clusters-differ`, `not-added`, `already-started`, or
+ * `start-cancelled`.
+ */
+export async function joinCluster(options: JoinOptions): Promise<Joined> {
+  const { peerUrl, members, logger, clock, signal } = options;
+  const limits = options.limits ?? defaultJoinLimits;
+  const urls = members.map((member) => member.peerUrl).filter((url) => url !== peerUrl);
+  if (urls.length === 0) {
+    throw new ServerError(
+      'cluster-unreachable',
+      'initial-cluster names no other member: to join a cluster, name at least one of its members there',
+    );
+  }
+  for (let round = 1; ; round += 1) {
+    const asked = await Promise.all(urls.map(async (url) => ask(url, options, limits)));
+    if (signal?.aborted === true) throw new ServerError('start-cancelled', 'the start was cancelled');
+    const joined = judge(asked, options);
+    if (joined !== null) return joined;
+    const problems = asked.map(explain).join('; ');
+    if (round >= limits.roundsMax) {
+      throw new ServerError(
+        'cluster-unreachable',
+        `no member of the cluster answers: ${problems}; check the URLs in initial-cluster, and that the members run`,
+      );
+    }
+    if (round === 1) logger.warn({}, `cannot join yet, will keep trying: ${problems}`);
+    await pause(clock, limits.retryMs, signal);
+  }
+}
+
+/** Asks the member at a peer URL for its cluster. */
+export async function ask(
+  url: string,
+  { links, clock, signal }: Pick<JoinOptions, 'links' | 'clock' | 'signal'>,
+  { answerTimeoutMs: timeoutMs }: Pick<JoinLimits, 'answerTimeoutMs'>,
+): Promise<Asked> {
+  try {
+    return { url, description: await inquire(url, { links, clock, timeoutMs, signal }) };
+  } catch (error) {
+    const problem = error instanceof Error ? error.message : String(error);
+    return { url, problem, isUnknown: error instanceof ForeignCertificate };
+  }
+}
+
+/** Returns null if the members must be asked again. */
+function judge(asked: readonly Asked[], { name, peerUrl }: JoinOptions): Joined | null {
+  const answers = asked.flatMap((each) => ('description' in each ? [each] : []));
+  const [first] = answers;
+  if (first === undefined) {
+    if (!asked.every((each) => 'isUnknown' in each && each.isUnknown)) return null;
+    throw new ServerError(
+      'not-added',
+      `no member knows ${peerUrl}, or the certificate in peer-cert-file is not for it: run "quorate member add ${name} --peer-url ${peerUrl}" first, or correct the names in the certificate`,
+    );
+  }
+  const { clusterId } = first.description;
+  const other = answers.find((each) => each.description.clusterId !== clusterId);
+  if (other !== undefined) {
+    throw new ServerError(
+      'clusters-differ',
+      `${first.url} belongs to cluster ${clusterId.toString(16)}, and ${other.url} to cluster ${other.description.clusterId.toString(16)}: name the members of one cluster in initial-cluster`,
+    );
+  }
+  let latest: Found | null = null;
+  for (const { description } of answers) {
+    const found = findOwn(description, peerUrl);
+    if (found !== null && (latest === null || found.index > latest.index)) latest = found;
+  }
+  if (latest !== null) return admitted(latest, clusterId, name);
+  // A member that does not answer may have a later configuration.
+  if (answers.length < asked.length) return null;
+  throw new ServerError(
+    'not-added',
+    `no member of cluster ${clusterId.toString(16)} knows ${peerUrl}: run "quorate member add ${name} --peer-url ${peerUrl}" first, or correct initial-advertise-peer-urls`,
+  );
+}
+
+/** The entry of this member in the configuration of another one. */
+export type Found = {
+  readonly address: MemberAddress;
+  readonly peers: readonly Peer[];
+  readonly index: LogIndex;
+  readonly isVoter: boolean;
+  readonly hasStarted: boolean;
+};
+
+export function findOwn({ settled, started }: ClusterDescription, peerUrl: string): Found | null {
+  const address = settled?.configuration.addresses.find(({ peerUrls }) => peerUrls.includes(peerUrl));
+  if (settled === null || address === undefined) return null;
+  const { voters, outgoingVoters, addresses } = settled.configuration;
+  return {
+    address,
+    peers: addresses
+      .filter(({ id }) => id !== address.id)
+      .map(({ id, peerUrls }) => ({ id, urls: peerUrls })),
+    index: settled.index,
+    isVoter: voters.includes(address.id) || outgoingVoters.includes(address.id),
+    hasStarted: started.includes(address.id),
+  };
+}
+
+/**
+ * Refuses a member that has run before, because without its data it would forget its votes and acknowledged entries.
+ */
+export function admitted(
+  { address, peers, index, isVoter, hasStarted }: Found,
+  clusterId: bigint,
+  name: string,
+): Joined {
+  const id = address.id.toString(16);
+  if (isVoter || hasStarted) {
+    throw new ServerError(
+      'already-started',
+      `the member at this URL (${id}) has run before, and its data is not in this data directory: start it with the directory that it had, or run "quorate member remove ${id}" and add it again`,
+    );
+  }
+  if (address.name !== '' && address.name !== name) {
+    throw new ServerError(
+      'not-added',
+      `the member at this URL was added as ${address.name}, and this is ${name}: start it with --name ${address.name}`,
+    );
+  }
+  return { clusterId, memberId: address.id, joinedAt: index, joinedPeers: peers };
+}
+
+function explain(asked: Asked): string {
+  return 'problem' in asked ? `${asked.url}: ${asked.problem}` : `${asked.url} does not know this member`;
+}
+
+export async function pause(clock: Clock, delayMs: number, signal: AbortSignal | undefined): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const timer = clock.setTimer(delayMs, resolve);
+  signal?.addEventListener('abort', () => resolve(), { once: true });
+  await promise;
+  timer.cancel();
+}

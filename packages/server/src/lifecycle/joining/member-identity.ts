@@ -1,0 +1,27 @@
+import type { Identity } from '@quorate/storage';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+import type { Joined } from './join-cluster.ts';
+
+/**
+ * The identity of a member. An existing data directory has it. With a new one, the configuration has it if the member
+ * founds a cluster, and `join` returns it if the member joins one. `join` returns null if it founds one after all.
+ *
+ * If the directory belongs to another member, this returns the identity from the configuration, and the caller finds
+ * the difference. Changes of the cluster since the directory was created do not matter, because the log has them.
+ */
+export async function memberIdentity(
+  configuration: ServerConfiguration,
+  found: Identity | null,
+  join: () => Promise<Joined | null>,
+): Promise<Identity> {
+  const { name, clusterId, memberId, initialClusterToken: token } = configuration;
+  const founded = { clusterId, memberId, name, token };
+  if (found === null) {
+    const joined = configuration.initialClusterState === 'new' ? null : await join();
+    return joined === null ? { ...founded, unpublished: true } : { ...joined, name };
+  }
+  if (found.name !== name) return founded;
+  if (found.joinedAt !== undefined || found.token === token) return found;
+  // Old directories do not have the token, but the member id depends on it.
+  return found.token === undefined && found.memberId === memberId ? found : founded;
+}

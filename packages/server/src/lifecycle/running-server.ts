@@ -1,0 +1,33 @@
+import type { ApiMethod } from '@quorate/api/internal';
+import type { ReplicaStatus } from '@quorate/replica';
+import type { PeerConnection } from '../network/peer/tcp-peer-transport.ts';
+
+/** A running member. */
+export type RunningServer = {
+  /** The base URLs on which it listens for clients. */
+  readonly clientUrls: readonly string[];
+  /** The base URLs that serve only metrics and health. */
+  readonly metricsUrls: readonly string[];
+  /** The URLs that serve memcached's protocol. */
+  readonly memcachedUrls: readonly string[];
+  readonly peerUrls: readonly string[];
+  /**
+   * Resolves when the member has reached a majority, has caught up, and has the role for which it was added. Stays pending
+   * if the member stops first.
+   */
+  readonly ready: Promise<void>;
+  /**
+   * Resolves if the member has stopped because its disk failed or an invariant is broken. Close it then. Never rejects.
+   */
+  readonly failed: Promise<Error>;
+  /** The methods of the API by path, for clients in the same process. */
+  readonly methods: ReadonlyMap<string, ApiMethod>;
+  status(): ReplicaStatus;
+  /** The other members, as far as this one knows them, and why it cannot reach them. */
+  peers(): readonly Pick<PeerConnection, 'id' | 'name' | 'urls' | 'problem'>[];
+  /**
+   * Refuses new calls, lets the running ones end, and closes the member, its log, its data and all connections.
+   * Idempotent.
+   */
+  close(): Promise<void>;
+};

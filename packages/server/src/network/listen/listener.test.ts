@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { link, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { test } from 'node:test';
+import { SystemClock } from '../../platform/system-clock.ts';
+import { Listener } from './listener.ts';
+
+const clock = new SystemClock();
+
+async function listen(file: string): Promise<Listener> {
+  return Listener.open({ urls: [`unix://${file}`], option: 'listen-client-urls', connectionsMax: 10, clock });
+}
+
+test('only a Unix socket of a killed process is replaced', async (context) => {
+  const directory = await mkdtemp(path.join(tmpdir(), 'quorate-listener-'));
+  context.after(async () => rm(directory, { recursive: true }));
+  const [socket, left, document] = ['s', 'left', 'document'].map((name) => path.join(directory, name));
+  assert.ok(socket !== undefined && left !== undefined && document !== undefined);
+
+  const first = await listen(socket);
+  assert.deepEqual(first.urls, [`unix://${socket}`]);
+  await assert.rejects(listen(socket), { code: 'port-in-use' });
+  // The second name stays when the socket is closed in order.
+  await link(socket, left);
+  await first.close(clock, 0);
+  await (await listen(left)).close(clock, 0);
+
+  await writeFile(document, 'kept');
+  await assert.rejects(listen(document), { code: 'port-in-use' });
+  assert.equal(await readFile(document, 'utf8'), 'kept');
+});

@@ -1,0 +1,234 @@
+import assert from 'node:assert/strict';
+import { lstat, unlink } from 'node:fs/promises';
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import type { Clock } from '@quorate/replica';
+import { formatUrl } from '../../configuration/network-address.ts';
+import { ServerError, type ServerErrorCode } from '../../server-error.ts';
+import { type Binding, bindingsOf, type Endpoint, endpointOf, endpointsAt } from './bindings.ts';
+import { sniffTls } from './protocol-sniffer.ts';
+import type { TlsAcceptor } from './tls-acceptor.ts';
+
+export type ListenerOptions = {
+  /** Base URLs to listen on; port 0 lets the system choose. URLs with and without TLS may share a port. */
+  readonly urls: readonly string[];
+  /** The option that names the URLs, for error messages. */
+  readonly option: string;
+  /** The member's listeners that are open already. An error names the one that has a port. Default: none. */
+  readonly siblings?: readonly Listener[];
+  /** The most connections at a time for each port. The system closes further ones. */
+  readonly connectionsMax: number;
+  /** Makes TLS connections at `https://` and `unixs://` URLs. Default: there are none. */
+  readonly tls?: TlsAcceptor | null;
+  readonly clock: Clock;
+};
+
+type Port = Binding & { readonly server: Server };
+
+/** The time for the first byte on a port that takes both TLS and plaintext, in milliseconds. */
+const silenceMaxMs = 10_000;
+
+/**
+ * Listens on one or more URLs. `open` takes the ports, so that a port in use is found before anything is written.
+ * Connections wait until `serve` is called.
+ */
+export class Listener {
+  readonly #ports: readonly Port[];
+  readonly #option: string;
+  readonly #tls: TlsAcceptor | null;
+  readonly #clock: Clock;
+  readonly #sockets = new Set<Socket>();
+  /** The connections that wait for `serve`, each with the port that has accepted it. */
+  readonly #waiting = new Map<Socket, Port>();
+  #accept: ((socket: Socket) => void) | null = null;
+
+  /** Rejects with a `ServerError`, and then does not listen on any URL. */
+  static async open(options: ListenerOptions): Promise<Listener> {
+    const { clock } = options;
+    const endpoints = await Promise.all(
+      options.urls.map(async (url) =>
+        endpointOf(url).catch((error: unknown) => {
+          throw toServerError(error as NodeJS.ErrnoException, url, options.option);
+        }),
+      ),
+    );
+    const ports = bindingsOf(endpoints).map((binding) => ({
+      ...binding,
+      server: createServer({ noDelay: true }),
+    }));
+    const listener = new Listener(ports, options);
+    for (const port of ports) {
+      port.server.maxConnections = options.connectionsMax;
+      port.server.on('connection', (socket) => listener.#take(socket, port));
+    }
+    try {
+      for (const { server, own } of ports) {
+        await listen(server, own, options.option).catch((error: unknown) => {
+          throw Listener.#withSibling(error, own, options);
+        });
+      }
+    } catch (error) {
+      await listener.close(clock, 0);
+      throw error;
+    }
+    return listener;
+  }
+
+  /** Corrects the error about a port in use if the member itself uses it. Returns any other error unchanged. */
+  static #withSibling(error: unknown, wanted: Endpoint, { option, siblings = [] }: ListenerOptions): unknown {
+    if (!(error instanceof ServerError) || error.code !== 'port-in-use') return error;
+    for (const sibling of siblings) {
+      const taken = sibling.#ports.find(({ own }) => bindingsOf([own, wanted]).length === 1);
+      if (taken === undefined) continue;
+      const message = `cannot listen on ${wanted.url} (${option}): ${sibling.#option} has ${taken.own.url}; give each of the two options a port of its own`;
+      return new ServerError(error.code, message, error.cause);
+    }
+    return error;
+  }
+
+  private constructor(ports: readonly Port[], { option, tls = null, clock }: ListenerOptions) {
+    this.#option = option;
+    this.#clock = clock;
+    this.#ports = ports;
+    this.#tls = tls;
+  }
+
+  /** The base URLs that it listens on, with the ports that the system chose. */
+  get urls(): readonly string[] {
+    const urls = this.#ports.flatMap(({ server, endpoints }) => {
+      const bound = server.address();
+      if (bound === null) return [];
+      return endpoints.map(({ address }) =>
+        formatUrl(typeof bound === 'string' ? address : { ...address, port: bound.port }),
+      );
+    });
+    return [...new Set(urls)];
+  }
+
+  /** Passes all waiting and future connections to `accept`. A later call changes who gets the future ones. */
+  serve(accept: (socket: Socket) => void): void {
+    this.#accept = accept;
+    this.#tls?.serve(accept);
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
+    for (const [socket, port] of waiting) this.#pass(socket, port);
+  }
+
+  /** Refuses new connections. Open ones stay. */
+  stopListening(): void {
+    for (const { server } of this.#ports) {
+      if (server.listening) server.close();
+    }
+  }
+
+  /**
+   * Stops listening, and closes the connections that are still open after `graceMs`. Resolves when all are closed.
+   * Idempotent.
+   */
+  async close(clock: Clock, graceMs: number): Promise<void> {
+    this.stopListening();
+    const gone = Promise.all(
+      [...this.#sockets].map(
+        (socket) =>
+          new Promise((resolve) => {
+            socket.once('close', resolve);
+          }),
+      ),
+    );
+    const timer = clock.setTimer(graceMs, () => {
+      for (const socket of this.#sockets) socket.destroy();
+    });
+    await gone;
+    timer.cancel();
+  }
+
+  #take(socket: Socket, port: Port): void {
+    this.#sockets.add(socket);
+    socket.once('close', () => {
+      this.#sockets.delete(socket);
+      this.#waiting.delete(socket);
+    });
+    // Handle errors that occur before `serve`. Later the protocol's server handles them, too.
+    socket.on('error', () => socket.destroy());
+    this.#pass(socket, port);
+  }
+
+  #pass(socket: Socket, port: Port): void {
+    if (this.#accept === null) {
+      this.#waiting.set(socket, port);
+      return;
+    }
+    const endpoints = endpointsAt(port, socket.localAddress);
+    const secure = endpoints.filter(({ address }) => address.isSecure);
+    if (secure.length === 0 || secure.length === endpoints.length) {
+      // Only a connection that has ended has no address, and so no endpoint.
+      if (endpoints.length === 0) socket.destroy();
+      else this.#hand(socket, secure.length > 0);
+      return;
+    }
+    sniffTls(socket, {
+      clock: this.#clock,
+      timeoutMs: silenceMaxMs,
+      found: (isTls) => this.#hand(socket, isTls),
+    });
+  }
+
+  #hand(socket: Socket, isSecure: boolean): void {
+    if (!isSecure) {
+      this.#accept?.(socket);
+      return;
+    }
+    assert(this.#tls !== null, 'a member with a secure URL has a certificate');
+    this.#tls.accept(socket);
+  }
+}
+
+async function listen(server: Server, { url, address }: Endpoint, option: string): Promise<void> {
+  if ('path' in address) await removeAbandoned(address.path);
+  await new Promise<void>((resolve, reject) => {
+    const fail = (error: NodeJS.ErrnoException): void => reject(toServerError(error, url, option));
+    server.once('error', fail);
+    // In a worker of node:cluster, the primary would otherwise deal out one port's connections to several members.
+    server.listen({ ...address, exclusive: true }, () => {
+      server.off('error', fail);
+      resolve();
+    });
+  });
+}
+
+/** Removes the Unix socket of a killed process, which would prevent listening. */
+async function removeAbandoned(path: string): Promise<void> {
+  const isAbandoned = await new Promise<boolean>((resolve) => {
+    const socket = connect({ path });
+    socket.once('connect', () => {
+      socket.destroy();
+      resolve(false);
+    });
+    socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code === 'ECONNREFUSED'));
+  });
+  if (isAbandoned && (await lstat(path)).isSocket()) await unlink(path);
+}
+
+function toServerError(error: NodeJS.ErrnoException, url: string, option: string): ServerError {
+  const where = `cannot listen on ${url} (${option})`;
+  const known = error.code === undefined ? undefined : listenErrors.get(error.code);
+  return known === undefined
+    ? new ServerError('listen-failed', `${where}: ${error.message}`, error)
+    : new ServerError(known.code, `${where}: ${known.advice}`, error);
+}
+
+const noSuchAddress = {
+  code: 'address-unavailable',
+  advice: 'this machine has no such address; choose one that it has, or 0.0.0.0 for all',
+} as const;
+
+/** Explanations by error code. */
+const listenErrors = new Map<string, { readonly code: ServerErrorCode; readonly advice: string }>([
+  [
+    'EADDRINUSE',
+    { code: 'port-in-use', advice: 'the port is in use by another process; stop it, or choose another port' },
+  ],
+  ['EADDRNOTAVAIL', noSuchAddress],
+  ['ENOTFOUND', noSuchAddress],
+  ['EAI_AGAIN', noSuchAddress],
+  ['EACCES', { code: 'port-not-permitted', advice: 'this user may not use the port; choose one above 1023' }],
+]);

@@ -1,0 +1,143 @@
+import type { CertifiedKey } from '@quorate/certificates';
+import type { Clock, Logger } from '@quorate/replica';
+import type { FileSystem } from '@quorate/storage';
+import { isWildcard, parseUrl } from '../configuration/network-address.ts';
+import type { ServerConfiguration } from '../configuration/server-configuration.ts';
+import type { TransportSecurity } from '../configuration/transport-security.ts';
+import { TlsAcceptor } from './listen/tls-acceptor.ts';
+import { type PeerLinks, PlainLinks, SecureLinks } from './peer/peer-links.ts';
+import { ServerError } from '../server-error.ts';
+import type { Expiry } from './tls/credentials.ts';
+import { CredentialsError } from './tls/credentials-error.ts';
+import { CurrentCredentials } from './tls/current-credentials.ts';
+
+export type MemberSecurityHost = {
+  readonly fileSystem: FileSystem;
+  readonly clock: Clock;
+  readonly logger: Logger;
+};
+
+/**
+ * Both protocols of clients. Only gRPC is served over HTTP/2. Its libraries offer nothing else, but browsers and curl
+ * offer both, and need HTTP/1.1.
+ */
+const clientProtocols = ['http/1.1', 'h2'];
+
+/** The certificates of a member, for its clients and for the other members, and what is made of them. */
+export class MemberSecurity {
+  /** How this member connects to others. */
+  readonly links: PeerLinks;
+  readonly #configuration: ServerConfiguration;
+  readonly #host: MemberSecurityHost;
+  readonly #clients: CurrentCredentials | null;
+  readonly #peers: CurrentCredentials | null;
+
+  /** Reads the certificates. Rejects with a ServerError if they cannot be used. */
+  static async open(configuration: ServerConfiguration, host: MemberSecurityHost): Promise<MemberSecurity> {
+    const { clientSecurity, peerSecurity, listenClientUrls, initialAdvertisePeerUrls } = configuration;
+    const advertised = configuration.advertiseClientUrls ?? [];
+    const clients = await openCredentials(
+      clientSecurity,
+      [...advertised, ...listenClientUrls],
+      configuration,
+      host,
+    );
+    try {
+      const peers = await openCredentials(peerSecurity, initialAdvertisePeerUrls, configuration, host);
+      return new MemberSecurity(configuration, host, clients, peers);
+    } catch (error) {
+      await clients?.close();
+      throw error;
+    }
+  }
+
+  private constructor(
+    configuration: ServerConfiguration,
+    host: MemberSecurityHost,
+    clients: CurrentCredentials | null,
+    peers: CurrentCredentials | null,
+  ) {
+    this.#configuration = configuration;
+    this.#host = host;
+    this.#clients = clients;
+    this.#peers = peers;
+    const { peerSecurity, tls, allowPlaintext, peerSkipClientSanVerification } = configuration;
+    const plain = new PlainLinks(allowPlaintext);
+    this.links =
+      peers === null || peerSecurity === null
+        ? plain
+        : new SecureLinks(
+            {
+              security: peerSecurity,
+              credentials: peers,
+              parameters: tls,
+              skipsNamesOfCallers: peerSkipClientSanVerification,
+            },
+            plain,
+          );
+  }
+
+  /** Accepts the connections of clients to one listener. Null if this member has no certificate for clients. */
+  acceptClients(): TlsAcceptor | null {
+    const { clientSecurity, clientCertAuth } = this.#configuration;
+    return this.#acceptor(clientSecurity, this.#clients, clientProtocols, clientCertAuth);
+  }
+
+  /** Accepts the connections of other members. Null if this member has no certificate for them. */
+  acceptPeers(): TlsAcceptor | null {
+    return this.#acceptor(this.#configuration.peerSecurity, this.#peers, [], false);
+  }
+
+  /** Until when the certificates in the files are valid. */
+  expiries(): readonly Expiry[] {
+    const all = [this.#clients, this.#peers].flatMap((credentials) => credentials?.value.expiries ?? []);
+    return [...new Map(all.map((expiry) => [expiry.file, expiry])).values()];
+  }
+
+  /** Resolves when no file is read any more. */
+  async close(): Promise<void> {
+    await this.#clients?.close();
+    await this.#peers?.close();
+  }
+
+  #acceptor(
+    security: TransportSecurity | null,
+    credentials: CurrentCredentials | null,
+    protocols: readonly string[],
+    namesUsers: boolean,
+  ): TlsAcceptor | null {
+    if (security === null || credentials === null) return null;
+    const { clock, logger } = this.#host;
+    const parameters = this.#configuration.tls;
+    return new TlsAcceptor({ credentials, security, parameters, protocols, namesUsers, clock, logger });
+  }
+}
+
+async function openCredentials(
+  security: TransportSecurity | null,
+  urls: readonly string[],
+  { name, tls }: ServerConfiguration,
+  host: MemberSecurityHost,
+): Promise<CurrentCredentials | null> {
+  if (security === null) return null;
+  const selfSigned = security.own === null ? await makeCertificate(name, urls, tls.selfSignedYears) : null;
+  try {
+    return await CurrentCredentials.open({ ...host, security, selfSigned });
+  } catch (error) {
+    if (!(error instanceof CredentialsError)) throw error;
+    throw new ServerError('invalid-certificate', error.message, error);
+  }
+}
+
+/** Makes a certificate for the hosts of these URLs. Nobody knows its authority, so nobody can check it. */
+async function makeCertificate(name: string, urls: readonly string[], years: number): Promise<CertifiedKey> {
+  // Load the package here, because it takes time and most members do not need it.
+  const { CertificateAuthority, validFor } = await import('@quorate/certificates');
+  const hosts = urls.flatMap((url) => {
+    const address = parseUrl(url);
+    return 'host' in address && !isWildcard(address) ? [address.host] : [];
+  });
+  const valid = validFor(years * 365);
+  const authority = CertificateAuthority.create(valid);
+  return authority.issueMember({ name, peerUrl: 'https://localhost:2380', hosts }, valid);
+}

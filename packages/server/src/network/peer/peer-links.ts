@@ -1,0 +1,133 @@
+import assert from 'node:assert/strict';
+import { connect, isIP, Socket } from 'node:net';
+import { connect as connectSecurely, createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
+import { isExposed, type NetworkAddress, parseUrl } from '../../configuration/network-address.ts';
+import type { TlsParameters, TransportSecurity } from '../../configuration/transport-security.ts';
+import { describeCertificate, isForPeerUrl } from '../tls/certificate-names.ts';
+import { certificateRefusal } from '../tls/certificate-refusal.ts';
+import type { CurrentCredentials } from '../tls/current-credentials.ts';
+import { secureContextOptions } from '../tls/secure-context.ts';
+
+/** How members connect to each other, and how they know each other by their certificates. */
+export interface PeerLinks {
+  /** Connects to the member at a peer URL. The socket fails if somebody else answers there. */
+  dial(url: string): Socket;
+  /**
+   * Says for whom the caller's certificate is, if that is no member at these URLs. Null if it is one of them, or if
+   * members are not told apart by certificates.
+   */
+  foreignCertificate(caller: Socket, urls: readonly string[]): string | null;
+}
+
+export type SecureLinksOptions = {
+  readonly security: TransportSecurity;
+  readonly credentials: CurrentCredentials;
+  readonly parameters: TlsParameters;
+  /** Does not compare the certificates of callers with peer URLs. */
+  readonly skipsNamesOfCallers: boolean;
+};
+
+/** Connects without TLS. */
+export class PlainLinks implements PeerLinks {
+  readonly #allowsExposed: boolean;
+
+  /** `allowsExposed` also allows connections that others on the network can read. */
+  constructor(allowsExposed: boolean) {
+    this.#allowsExposed = allowsExposed;
+  }
+
+  dial(url: string): Socket {
+    const address = parseUrl(url);
+    if (address.isSecure) return failed(`${url} needs TLS; state peer-cert-file and peer-key-file`);
+    if (isExposed(address) && !this.#allowsExposed) {
+      return failed(
+        `everyone on the network could read what is sent to ${url}; set allow-plaintext to true to allow it`,
+      );
+    }
+    return connect(address);
+  }
+
+  foreignCertificate(): string | null {
+    return null;
+  }
+}
+
+/** Connects by TLS to members whose URLs demand it. Closes the connection if the certificate of a member is revoked. */
+export class SecureLinks implements PeerLinks {
+  readonly #options: SecureLinksOptions;
+  readonly #plain: PeerLinks;
+  /** The connections that this member has opened, each with its URL. */
+  readonly #open = new Map<TLSSocket, string>();
+  #context: SecureContext | null = null;
+
+  constructor(options: SecureLinksOptions, plain: PeerLinks) {
+    this.#options = options;
+    this.#plain = plain;
+    options.credentials.follow(({ calling, authorities }) => {
+      this.#context = createSecureContext(secureContextOptions(calling, authorities, options.parameters));
+      for (const [socket, url] of this.#open) {
+        const problem = socket.authorized ? this.#wrongIdentity(socket, url) : undefined;
+        if (problem !== undefined) socket.destroy(problem);
+      }
+    });
+  }
+
+  dial(url: string): Socket {
+    const address = parseUrl(url);
+    if (!address.isSecure) return this.#plain.dial(url);
+    assert(this.#context !== null);
+    const { own, authorities } = this.#options.security;
+    const socket: TLSSocket = connectSecurely({
+      ...targetOf(address),
+      secureContext: this.#context,
+      // Nobody can check certificates that members have made for themselves.
+      rejectUnauthorized: own !== null || authorities !== null,
+      checkServerIdentity: () => this.#wrongIdentity(socket, url),
+    });
+    this.#open.set(socket, url);
+    socket.once('close', () => this.#open.delete(socket));
+    return socket;
+  }
+
+  foreignCertificate(caller: Socket, urls: readonly string[]): string | null {
+    const { security, skipsNamesOfCallers } = this.#options;
+    if (!(caller instanceof TLSSocket) || security.authorities === null || skipsNamesOfCallers) return null;
+    const certificate = caller.getPeerX509Certificate();
+    if (certificate === undefined) return 'nobody';
+    return urls.some((url) => isForPeerUrl(certificate, url)) ? null : describeCertificate(certificate);
+  }
+
+  /** What is wrong with the certificate of the member at this URL. */
+  #wrongIdentity(socket: TLSSocket, url: string): Error | undefined {
+    try {
+      const certificate = socket.getPeerX509Certificate();
+      assert(certificate !== undefined, 'a server has a certificate');
+      const { security, credentials } = this.#options;
+      const problem = isForPeerUrl(certificate, url)
+        ? certificateRefusal(certificate, credentials.value, security)
+        : `is not for ${url}`;
+      if (problem === null) return undefined;
+      return new Error(`its certificate for ${describeCertificate(certificate)} ${problem}`);
+    } catch (error) {
+      // Strangers write certificates. One that Node.js cannot read must not end this process.
+      return new Error(`its certificate cannot be read: ${String(error)}`);
+    }
+  }
+}
+
+/** Calls `ready` when the socket is connected, and the other side has proved who it is. */
+export function whenConnected(socket: Socket, ready: () => void): void {
+  socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', ready);
+}
+
+/** The place to connect to. A server with several certificates chooses by the name of its host. */
+function targetOf(address: NetworkAddress) {
+  if ('path' in address) return { path: address.path };
+  const { host, port } = address;
+  return { host, port, ...(isIP(host) === 0 ? { servername: host } : {}) };
+}
+
+/** A socket that ends with an error. */
+function failed(message: string): Socket {
+  return new Socket().destroy(new Error(message));
+}

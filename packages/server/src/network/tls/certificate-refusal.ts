@@ -1,0 +1,53 @@
+import type { X509Certificate } from 'node:crypto';
+import type { TransportSecurity } from '../../configuration/transport-security.ts';
+import { commonNameOf, isForHost, serialNumberOf } from './certificate-names.ts';
+import type { Credentials } from './credentials.ts';
+
+/**
+ * Why a certificate is refused that a trusted authority has signed. Null if it is accepted. The text completes a
+ * sentence that begins with "its certificate".
+ */
+export function certificateRefusal(
+  certificate: X509Certificate,
+  { revoked }: Pick<Credentials, 'revoked'>,
+  { allowedHosts, allowedNames }: Pick<TransportSecurity, 'allowedHosts' | 'allowedNames'>,
+): string | null {
+  if (isRevoked(certificate, revoked)) return 'was revoked';
+  if (!allowedHosts.some((host) => host === '*' || isForHost(certificate, host))) {
+    return `is for none of the allowed hosts ${allowedHosts.join(', ')}`;
+  }
+  if (allowedNames !== null && !allowedNames.includes(commonNameOf(certificate) ?? '')) {
+    return `has none of the allowed common names ${allowedNames.join(', ')}`;
+  }
+  return null;
+}
+
+/** Whether the certificate, or one that was sent with it, is on the list. TLS limits their number. */
+function isRevoked(certificate: X509Certificate, revoked: ReadonlySet<bigint>): boolean {
+  let next: X509Certificate | undefined = certificate;
+  while (next !== undefined) {
+    if (revoked.has(serialNumberOf(next))) return true;
+    next = next.issuerCertificate;
+  }
+  return false;
+}
+
+/**
+ * Explains an error of OpenSSL about the certificate of the other side. The text completes a sentence that begins with
+ * "its certificate". Null if it is another error.
+ */
+export function explainVerification(code: string): string | null {
+  return explanations.get(code) ?? null;
+}
+
+const untrusted = 'was not signed by a trusted authority';
+const explanations: ReadonlyMap<string, string> = new Map([
+  ['DEPTH_ZERO_SELF_SIGNED_CERT', untrusted],
+  ['SELF_SIGNED_CERT_IN_CHAIN', untrusted],
+  ['UNABLE_TO_GET_ISSUER_CERT', untrusted],
+  ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', untrusted],
+  ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', untrusted],
+  ['CERT_HAS_EXPIRED', 'has expired'],
+  ['CERT_NOT_YET_VALID', 'is not valid yet'],
+  ['INVALID_PURPOSE', 'is for another purpose'],
+]);

@@ -1,0 +1,170 @@
+import assert from 'node:assert/strict';
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { createSecureContext } from 'node:tls';
+import type { CertifiedKey } from '@quorate/certificates';
+import { certificateBlocks, type PemBlock, PemError, pemBlocks, pemText } from '@quorate/protocol/internal';
+import type { Logger } from '@quorate/replica';
+import type { CertificateFiles } from '../../configuration/transport-security.ts';
+import type { FileContents } from './credential-files.ts';
+import { CredentialsError } from './credentials-error.ts';
+
+/** What a member needs to prove who it is, and to check others. */
+export type Credentials = {
+  /** Its certificate, followed by those that lead to its authority. */
+  readonly own: CertifiedKey;
+  /** The same for connections that it opens. */
+  readonly calling: CertifiedKey;
+  /** The certificates of the authorities for others, in PEM. Null: callers need no certificate. */
+  readonly authorities: string | null;
+  /** The serial numbers of revoked certificates. */
+  readonly revoked: ReadonlySet<bigint>;
+  /** Until when the certificates in the files are valid. */
+  readonly expiries: readonly Expiry[];
+};
+
+/** From when and until when the certificate in a file is valid, in milliseconds since 1970. */
+export type Expiry = { readonly file: string; readonly fromMs: number; readonly untilMs: number };
+
+/** Something from a file that has certificates, and until when they are valid. */
+export type Dated<Value> = { readonly value: Value; readonly expiry: Expiry };
+
+/**
+ * Reads a certificate and its key. Throws a CredentialsError if they are malformed, do not belong together or are not
+ * valid now.
+ */
+export function readPair(
+  files: CertificateFiles,
+  contents: FileContents,
+  nowMs: number,
+): Dated<CertifiedKey> {
+  const { certificates, text } = readCertificates(files.certificate, contents);
+  const [first] = certificates;
+  const key = pemText(blocksOf('the key', files.key, contents));
+  if (!first.checkPrivateKey(parseKey(files.key, key))) {
+    throw new CredentialsError(
+      `the key in ${files.key} does not belong to the certificate in ${files.certificate}`,
+    );
+  }
+  const expiry = expiryOf(files.certificate, first);
+  if (nowMs > expiry.untilMs) {
+    throw new CredentialsError(
+      `the certificate in ${files.certificate} expired on ${first.validTo}; renew it`,
+    );
+  }
+  if (nowMs < expiry.fromMs) {
+    throw new CredentialsError(
+      `the certificate in ${files.certificate} is valid from ${first.validFrom} on; check the clock of this machine`,
+    );
+  }
+  const pair = { certificate: text, key };
+  try {
+    createSecureContext({ cert: pair.certificate, key: pair.key });
+  } catch (error) {
+    // OpenSSL refuses short keys and old ways to sign.
+    throw new CredentialsError(`the certificate in ${files.certificate} cannot be used: ${messageOf(error)}`);
+  }
+  return { value: pair, expiry };
+}
+
+/**
+ * Reads the certificates of authorities. Throws a CredentialsError if they are malformed. One that has expired is no
+ * error, because the file may have its successor, too.
+ */
+export function readAuthorities(file: string, contents: FileContents, logger: Logger): Dated<string> {
+  const { certificates, text } = readCertificates(file, contents);
+  checkRoots(file, certificates, logger);
+  const expiry = certificates
+    .map((certificate) => expiryOf(file, certificate))
+    .reduce((latest, each) => (each.untilMs > latest.untilMs ? each : latest));
+  return { value: text, expiry };
+}
+
+/** OpenSSL trusts an authority only if it also has the certificates of those above it, up to one that signed itself. */
+function checkRoots(file: string, certificates: readonly X509Certificate[], logger: Logger): void {
+  const rootless = certificates.filter((each) => !certificates.some((other) => each.checkIssued(other)));
+  if (!certificates.some((each) => each.checkIssued(each))) {
+    throw new CredentialsError(`${file} has no root certificate: ${addIssuer(rootless[0])}`);
+  }
+  for (const each of rootless) {
+    logger.warn({ file }, `a certificate in ${file} is not trusted without its root: ${addIssuer(each)}`);
+  }
+}
+
+function addIssuer(certificate: X509Certificate | undefined): string {
+  const { subject = '', issuer = '' } = certificate ?? {};
+  return `add that of ${onOneLine(issuer)}, which has signed that of ${onOneLine(subject)}`;
+}
+
+/** Reads a list of revoked certificates. Rejects with a CredentialsError if it is malformed. */
+export async function readRevocations(file: string, contents: FileContents): Promise<ReadonlySet<bigint>> {
+  // Load the package here, because it takes time and most members do not need it.
+  const { CertificateError, revokedSerialNumbers } = await import('@quorate/certificates');
+  const content = contentOf(file, contents);
+  // A long list in DER is not worth searching for text. It begins with the tag of a sequence, and a long length.
+  const isDer = content[0] === 0x30 && (content[1] ?? 0) > 0x80;
+  const blocks = isDer ? [] : blocksOf('a list', file, contents);
+  try {
+    return revokedSerialNumbers(blocks.length === 0 ? content : Buffer.from(pemText(blocks)));
+  } catch (error) {
+    if (!(error instanceof CertificateError)) throw error;
+    throw new CredentialsError(
+      `${file} has no list of revoked certificates, in PEM or DER format: ${error.message}`,
+    );
+  }
+}
+
+/** The certificates in a PEM file, at least one. `text` has exactly these, and is what OpenSSL gets. */
+function readCertificates(
+  file: string,
+  contents: FileContents,
+): { readonly certificates: readonly [X509Certificate, ...X509Certificate[]]; readonly text: string } {
+  const blocks = certificateBlocks(blocksOf('a certificate', file, contents));
+  const [first, ...others] = blocks.map(({ text, line }) => {
+    try {
+      return new X509Certificate(text);
+    } catch (error) {
+      throw new CredentialsError(`a certificate in ${file} is damaged: line ${line}: ${messageOf(error)}`);
+    }
+  });
+  if (first !== undefined) return { certificates: [first, ...others], text: pemText(blocks) };
+  throw new CredentialsError(`${file} has no certificate in PEM format, which begins with BEGIN CERTIFICATE`);
+}
+
+function parseKey(file: string, text: string): KeyObject {
+  try {
+    return createPrivateKey(text);
+  } catch (error) {
+    if (text.includes('ENCRYPTED')) {
+      throw new CredentialsError(`the key in ${file} is encrypted; store it without a passphrase`);
+    }
+    throw new CredentialsError(`${file} has no private key in PEM format: ${messageOf(error)}`);
+  }
+}
+
+function expiryOf(file: string, { validFromDate, validToDate }: X509Certificate): Expiry {
+  return { file, fromMs: validFromDate.getTime(), untilMs: validToDate.getTime() };
+}
+
+function contentOf(file: string, contents: FileContents): Buffer {
+  const content = contents.get(file);
+  assert(content !== undefined, 'every file of the configuration has been read');
+  return content;
+}
+
+function blocksOf(what: string, file: string, contents: FileContents): readonly PemBlock[] {
+  try {
+    return pemBlocks(contentOf(file, contents));
+  } catch (error) {
+    if (!(error instanceof PemError)) throw error;
+    throw new CredentialsError(`${what} in ${file} is damaged: ${error.message}`);
+  }
+}
+
+/** Node.js writes each part of a name on its own line. */
+function onOneLine(name: string): string {
+  return name.replaceAll('\n', ', ');
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict';
+import type { CertifiedKey } from '@quorate/certificates';
+import type { Clock, Logger, Timer } from '@quorate/replica';
+import type { FileSystem } from '@quorate/storage';
+import type { CertificateFiles, TransportSecurity } from '../../configuration/transport-security.ts';
+import {
+  type Credentials,
+  type Dated,
+  type Expiry,
+  readAuthorities,
+  readPair,
+  readRevocations,
+} from './credentials.ts';
+import { FileValue, type FileValueOptions } from './file-value.ts';
+
+export type CurrentCredentialsOptions = {
+  readonly security: TransportSecurity;
+  /** The certificate of a member that has none in a file. */
+  readonly selfSigned: CertifiedKey | null;
+  readonly fileSystem: FileSystem;
+  readonly clock: Clock;
+  readonly logger: Logger;
+};
+
+/** The time between two looks at the files, in milliseconds. */
+const lookIntervalMs = 10_000;
+const dayMs = 24 * 60 * 60 * 1000;
+
+/** What the credentials are made of. Each part is replaced alone. Null: there is no file for it. */
+type Parts = {
+  readonly own: FileValue<Dated<CertifiedKey>> | null;
+  readonly calling: FileValue<Dated<CertifiedKey>> | null;
+  readonly authorities: FileValue<Dated<string>> | null;
+  readonly revoked: FileValue<ReadonlySet<bigint>> | null;
+};
+
+/**
+ * The credentials in some files, as they are now. Reads the files every ten seconds, because certificates are replaced
+ * while members run.
+ */
+export class CurrentCredentials {
+  readonly #options: CurrentCredentialsOptions;
+  readonly #parts: Parts;
+  readonly #followers = new Set<(credentials: Credentials) => void>();
+  #value: Credentials;
+  #nextWarningMs = 0;
+  #timer: Timer | null = null;
+  #looking: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  /** Rejects with a CredentialsError. */
+  static async open(options: CurrentCredentialsOptions): Promise<CurrentCredentials> {
+    const credentials = new CurrentCredentials(options, await openParts(options));
+    credentials.#warnOfExpiry();
+    credentials.#lookLater();
+    return credentials;
+  }
+
+  private constructor(options: CurrentCredentialsOptions, parts: Parts) {
+    this.#options = options;
+    this.#parts = parts;
+    this.#value = combine(parts, options.selfSigned);
+  }
+
+  get value(): Credentials {
+    return this.#value;
+  }
+
+  /** Calls `use` with the credentials now, and again whenever they have changed. */
+  follow(use: (credentials: Credentials) => void): void {
+    this.#followers.add(use);
+    use(this.#value);
+  }
+
+  /** Resolves when nothing is read any more. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+    await this.#looking;
+  }
+
+  #lookLater(): void {
+    if (this.#isClosed) return;
+    this.#timer = this.#options.clock.setTimer(lookIntervalMs, () => {
+      this.#looking = this.#look().then(() => this.#lookLater());
+    });
+  }
+
+  async #look(): Promise<void> {
+    const changes = await Promise.all(Object.values(this.#parts).map(async (part) => part?.look() ?? []));
+    const changed = new Set(changes.flat());
+    if (changed.size > 0) {
+      this.#value = combine(this.#parts, this.#options.selfSigned);
+      this.#nextWarningMs = 0;
+      this.#options.logger.info({}, `new connections use the new content of ${[...changed].join(', ')}`);
+      for (const use of this.#followers) use(this.#value);
+    }
+    this.#warnOfExpiry();
+  }
+
+  #warnOfExpiry(): void {
+    const { clock, logger } = this.#options;
+    const nowMs = clock.wallMs();
+    if (nowMs < this.#nextWarningMs) return;
+    const ending = this.#value.expiries.filter((expiry) => nowMs >= warningMs(expiry));
+    if (ending.length > 0) this.#nextWarningMs = nowMs + dayMs;
+    for (const { file, untilMs } of ending) {
+      const verb = nowMs >= untilMs ? 'expired' : 'expires';
+      const until = new Date(untilMs).toISOString();
+      logger.warn({ file, until }, `the certificate in ${file} ${verb} on ${until}; replace the file`);
+    }
+  }
+}
+
+/** From when on to warn: 30 days before the end, or when a quarter of the whole time is left if that is later. */
+function warningMs({ fromMs, untilMs }: Expiry): number {
+  return untilMs - Math.min(30 * dayMs, (untilMs - fromMs) / 4);
+}
+
+async function openParts({ security, fileSystem, clock, logger }: CurrentCredentialsOptions): Promise<Parts> {
+  const { own, calling, authorities, revocations } = security;
+  const open = async <Value>(
+    files: readonly string[],
+    read: FileValueOptions<Value>['read'],
+  ): Promise<FileValue<Value>> => FileValue.open({ files, read, fileSystem, logger });
+  const openPair = async (files: CertificateFiles): Promise<Parts['own']> =>
+    open([files.certificate, files.key], (contents) => readPair(files, contents, clock.wallMs()));
+  return {
+    own: own === null ? null : await openPair(own),
+    calling: calling === null ? null : await openPair(calling),
+    authorities:
+      authorities === null
+        ? null
+        : await open([authorities], (contents) => readAuthorities(authorities, contents, logger)),
+    revoked:
+      revocations === null
+        ? null
+        : await open([revocations], async (contents) => readRevocations(revocations, contents)),
+  };
+}
+
+function combine(
+  { own, calling, authorities, revoked }: Parts,
+  selfSigned: CertifiedKey | null,
+): Credentials {
+  const ownPair = own?.value.value ?? selfSigned;
+  assert(ownPair !== null, 'a member without a certificate in a file makes one');
+  return {
+    own: ownPair,
+    calling: calling?.value.value ?? ownPair,
+    authorities: authorities?.value.value ?? null,
+    revoked: revoked?.value ?? new Set(),
+    expiries: [own, calling, authorities].flatMap((part) => (part === null ? [] : [part.value.expiry])),
+  };
+}

@@ -1,0 +1,34 @@
+// Not by name: an old Node.js must get as far as the check of its version.
+import * as util from 'node:util';
+
+/** A source file in a bundle. */
+type BundledFile = { readonly chunk: string; readonly firstLine: number; readonly source: string };
+
+/** The number of stack frames to search. pino's own frames are on top. */
+const framesMax = 8;
+const filesOfLogger = /\/node_modules\/pino\/|\/logging\/(?:create-logger|find-caller)\.[jt]s$/;
+// release/source-table.ts adds ` chunk,line,source` for each file. The one chunk of the executable has no name.
+const bundledFiles = parseTable('sources of the bundle:');
+
+/** The place of the logging call: folder, file and line, such as `lifecycle/publication.ts:84`. A bundle has no lines. */
+export function findCaller(): string {
+  for (const { scriptName, lineNumber } of util.getCallSites(framesMax)) {
+    const script = scriptName.replaceAll('\\', '/');
+    const bundled = bundledFiles.findLast(
+      ({ chunk, firstLine }) => firstLine <= lineNumber && script.endsWith(chunk),
+    );
+    const file = bundled === undefined ? script : `/${bundled.source}`;
+    if (filesOfLogger.test(file)) continue;
+    const folders = file.split('/').filter((name) => name !== 'src' && name !== 'dist');
+    return folders.slice(-2).join('/') + (bundled === undefined ? `:${lineNumber}` : '');
+  }
+  return 'unknown';
+}
+
+function parseTable(table: string): readonly BundledFile[] {
+  return Array.from(table.matchAll(/ (\S*),(\d+),(\S+)/g), ([, chunk = '', line, source = '']) => ({
+    chunk,
+    firstLine: Number(line),
+    source,
+  }));
+}

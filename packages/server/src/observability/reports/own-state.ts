@@ -1,0 +1,58 @@
+import type { Store } from '@quorate/kv';
+import type { MemberState } from '@quorate/protocol';
+import type { Replica, ReportSource } from '@quorate/replica';
+import type { Space } from '../../platform/disk-space.ts';
+import type { Expiry } from '../../network/tls/credentials.ts';
+import type { Course } from './metrics-history.ts';
+
+export type OwnStateOptions = {
+  readonly member: Pick<Replica, 'status' | 'clock' | 'spaceQuotaBytes'> & {
+    readonly store: Pick<Store, 'revision' | 'sizeBytes' | 'sizeInUseBytes'>;
+  };
+  readonly course: Pick<Course, 'latest'>;
+  /** The version of this release. */
+  readonly version: string;
+  /** The space on the disk of the data directory, or null if it is not known. */
+  readonly space: () => Space | null;
+  /** When the member's certificates expire. */
+  readonly security: { readonly expiries: () => readonly Expiry[] };
+  /** The URLs at which other hosts reach the member without TLS. */
+  readonly plaintextUrls: readonly string[];
+};
+
+/** What this member says about itself, to its own clients and to its peers. */
+export class OwnState implements ReportSource {
+  readonly #options: OwnStateOptions;
+  readonly #startedMs: number;
+
+  constructor(options: OwnStateOptions) {
+    this.#options = options;
+    this.#startedMs = options.member.clock.monotonicMs();
+  }
+
+  async state(samples: number): Promise<MemberState> {
+    const { member, course, version, space, security } = this.#options;
+    const disk = space();
+    const { leader, term, commitIndex, appliedIndex } = member.status();
+    const expiries = security.expiries().map(({ untilMs }) => untilMs);
+    const { revision, sizeBytes, sizeInUseBytes } = member.store;
+    return {
+      version,
+      uptimeMs: Math.round(member.clock.monotonicMs() - this.#startedMs),
+      leader: leader ?? 0n,
+      term,
+      commitIndex,
+      appliedIndex,
+      revision,
+      sizeBytes,
+      sizeInUseBytes,
+      sizeMaxBytes: member.spaceQuotaBytes,
+      diskFreeBytes: disk?.freeBytes ?? 0,
+      diskTotalBytes: disk?.sizeBytes ?? 0,
+      memoryBytes: process.memoryUsage.rss(),
+      samples: [...course.latest(samples)],
+      certificatesUntilMs: expiries.length === 0 ? 0 : Math.min(...expiries),
+      plaintextUrls: [...this.#options.plaintextUrls],
+    };
+  }
+}
