@@ -26,24 +26,24 @@ export const clientMutations: readonly Mutation[] = [
     fault: 'the connections of one address can use up what all clients share',
     edits: [
       {
-        file: `${server}/api/fair-pool.ts`,
+        file: 'packages/api/src/calls/fair-pool.ts',
         find: 'const leftForAddress = this.#size - this.#taken - ofAddress.amount;',
         replace: 'const leftForAddress = this.#size - this.#taken;',
       },
     ],
-    detectors: [tests(`${server}/api/fair-pool.test.ts`)],
+    detectors: [tests('packages/api/src/calls/fair-pool.test.ts')],
   },
   {
     name: 'waiting-calls-count-as-calls',
     fault: 'calls that wait for a lock keep others from being let in',
     edits: [
       {
-        file: `${server}/api/call-limit.ts`,
+        file: 'packages/api/src/pipeline/call-limit.ts',
         find: 'waitingPaths.has(call.path) ? this.#waitingCalls : this.#calls',
         replace: 'waitingPaths.has(call.kind) ? this.#waitingCalls : this.#calls',
       },
     ],
-    detectors: [tests(`${server}/api/api.test.ts`)],
+    detectors: [tests('packages/api/src/api.test.ts')],
   },
   {
     name: 'page-under-a-name-of-ours',
