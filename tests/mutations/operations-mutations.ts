@@ -190,19 +190,23 @@ export const operationsMutations: readonly Mutation[] = [
     fault: 'a founding member takes itself for published before anybody has accepted it',
     edits: [
       {
-        file: `${server}/lifecycle/joining/mark-published.ts`,
+        file: 'packages/api/src/cluster/mark-published.ts',
         find: '  await member.linearize(call);\n',
         replace: '',
       },
     ],
-    detectors: [tests(`${server}/lifecycle/joining/mark-published.test.ts`)],
+    detectors: [tests('packages/api/src/cluster/mark-published.test.ts')],
   },
   {
     name: 'learner-says-ready',
     fault: 'a member that is to be a voter says that it is ready while it still refuses clients',
     edits: [
-      { file: `${server}/lifecycle/publication.ts`, find: '        await this.#promoted();\n', replace: '' },
+      {
+        file: 'packages/api/src/cluster/publication.ts',
+        find: '        await this.#promoted();\n',
+        replace: '',
+      },
     ],
-    detectors: [tests(`${server}/lifecycle/publication.test.ts`)],
+    detectors: [tests(`${server}/api/publication.test.ts`)],
   },
 ];

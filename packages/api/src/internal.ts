@@ -11,6 +11,8 @@ export { knownTokensMax, type TokenClaims, tokenMaxLength, type Tokens } from '.
 export type { IncomingCall } from './calls/call-context.ts';
 export { type Connection, FairPool } from './calls/fair-pool.ts';
 export { StreamContext } from './calls/stream-context.ts';
+export { markPublished } from './cluster/mark-published.ts';
+export { Publication } from './cluster/publication.ts';
 export { listQueues } from './concurrency/queue-list.ts';
 export { ApiError, type StatusName } from './errors/api-error.ts';
 export { AuthenticationError } from './errors/authentication-error.ts';

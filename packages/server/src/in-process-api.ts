@@ -4,13 +4,13 @@ import {
   CallStatistics,
   type Credentials,
   LoginAttempts,
+  markPublished,
   PasswordHashes,
+  Publication,
   SimpleTokens,
 } from '@quorate/api/internal';
 import type { Clock, Logger, Random, Replica } from '@quorate/replica';
 import { ClientInterface } from './fronts/client-interface.ts';
-import { markPublished } from './lifecycle/joining/mark-published.ts';
-import { Publication } from './lifecycle/publication.ts';
 
 export type InProcessApiOptions = {
   readonly member: Replica;

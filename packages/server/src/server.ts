@@ -3,7 +3,9 @@ import {
   CallStatistics,
   ClusterReports,
   LoginAttempts,
+  markPublished,
   PasswordHashes,
+  Publication,
 } from '@quorate/api/internal';
 import { AutoCompaction, type Logger, type Replica, ReplicaError } from '@quorate/replica';
 import { CleanupStack } from '@quorate/replica/internal';
@@ -24,7 +26,6 @@ import { discoverMembers } from './lifecycle/discovery/discover-members.ts';
 import { type Dns, SystemDns } from './lifecycle/discovery/dns.ts';
 import { compareWithLog } from './lifecycle/joining/compare-with-log.ts';
 import { discardFalseStart } from './lifecycle/joining/discard-false-start.ts';
-import { markPublished } from './lifecycle/joining/mark-published.ts';
 import { ConsolePages } from './fronts/http/console-pages.ts';
 import { Listener } from './network/listen/listener.ts';
 import { MemberSecurity } from './network/member-security.ts';
@@ -32,7 +33,6 @@ import { MemberRegistry } from './observability/metrics/member-registry.ts';
 import { DiskSpace, type Space } from './platform/disk-space.ts';
 import { SystemClock } from './platform/system-clock.ts';
 import { SystemRandom } from './platform/system-random.ts';
-import { Publication } from './lifecycle/publication.ts';
 import { Course } from './observability/reports/metrics-history.ts';
 import { OwnState } from './observability/reports/own-state.ts';
 import { RepairingServer } from './lifecycle/repairing-server.ts';

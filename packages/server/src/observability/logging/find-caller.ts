@@ -10,7 +10,7 @@ const filesOfLogger = /\/node_modules\/pino\/|\/logging\/(?:create-logger|find-c
 // release/source-table.ts adds ` chunk,line,source` for each file. The one chunk of the executable has no name.
 const bundledFiles = parseTable('sources of the bundle:');
 
-/** The place of the logging call: folder, file and line, such as `lifecycle/publication.ts:84`. A bundle has no lines. */
+/** The place of the logging call: folder, file and line, such as `cluster/publication.ts:84`. A bundle has no lines. */
 export function findCaller(): string {
   for (const { scriptName, lineNumber } of util.getCallSites(framesMax)) {
     const script = scriptName.replaceAll('\\', '/');

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { RecordingLogger, SoloMember } from '@quorate/api/testing';
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
-import { Publication } from './publication.ts';
+import { Publication } from '@quorate/api/internal';
 import { until } from '../testing/until.ts';
 
 const clientUrls = ['http://10.0.0.1:2379'];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SoloMember } from '@quorate/api/testing';
+import { SoloMember } from '../testing/solo-member.ts';
 import { ReplicaError } from '@quorate/replica';
 import { toMemberId } from '@quorate/raft';
 import { ManualClock } from '@quorate/replica/testing';
