@@ -26,6 +26,7 @@ export {
 } from './errors/error-table.ts';
 export { statusNumbers } from './errors/status-numbers.ts';
 export { etcdVersion } from './etcd-version.ts';
+export { type SimulatedApiOptions, startSimulatedApi } from './simulated-api.ts';
 export { alarmName } from './maintenance/alarm-name.ts';
 export { type BackedUpMember, openBackup } from './maintenance/backup-stream.ts';
 export type { Member } from './member.ts';

@@ -1,28 +1,14 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { nextTick } from 'node:process';
-import type { SimulatedClock } from '@quorate/simulator/cluster';
+import { ClientClock } from '@quorate/simulator/cluster';
 import type { TestClock } from './test-cluster.ts';
 import { optionsOf } from './test-options.ts';
 
 /** The clock of a simulated process, for its client and for the code of the test. */
-export class ProcessClock implements TestClock {
-  readonly #clock: SimulatedClock;
-
-  constructor(clock: SimulatedClock) {
-    this.#clock = clock;
-  }
-
-  nowMs(): number {
-    return this.#clock.monotonicMs();
-  }
-
-  dateMs(): number {
-    return this.#clock.wallMs();
-  }
-
-  setTimer(delayMs: number, callback: () => void): () => void {
+export class ProcessClock extends ClientClock implements TestClock {
+  override setTimer(delayMs: number, callback: () => void): () => void {
     const bound = AsyncLocalStorage.bind(callback);
-    const timer = this.#clock.setTimer(delayMs, () => {
+    return super.setTimer(delayMs, () => {
       try {
         bound();
       } catch (error) {
@@ -32,7 +18,6 @@ export class ProcessClock implements TestClock {
         });
       }
     });
-    return () => timer.cancel();
   }
 
   /** Like `AbortSignal.timeout`. */

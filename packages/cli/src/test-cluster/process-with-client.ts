@@ -1,12 +1,11 @@
 import { QuorateClient } from '@quorate/client';
 import { noOptions } from '@quorate/client/internal';
-import { type Life, seededRandom, SimulatedClock } from '@quorate/simulator/cluster';
-import { addressOf } from './member-apis.ts';
+import { addressOf, hostOf, type Life, seededRandom, SimulatedClock } from '@quorate/simulator/cluster';
 import { ProcessClock } from './process-clock.ts';
 import { type ProcessGlobals, runWithGlobals } from './process-globals.ts';
 import type { ProcessHost } from './process-host.ts';
-import { SimulatedConnection } from './simulated-connection.ts';
 import type { TestClientOptions, TestMember } from './test-cluster.ts';
+import { TestConnection } from './test-connection.ts';
 import type { World } from './world.ts';
 
 type Running = ProcessGlobals & { readonly life: Life; readonly client: QuorateClient };
@@ -18,6 +17,7 @@ export class ProcessWithClient implements TestMember {
   /** The hosts of the members that the client knows. */
   readonly #members: readonly ProcessHost[];
   readonly #options: TestClientOptions;
+  readonly #connections: TestConnection[] = [];
   #starts = 0;
   #latest: Running;
 
@@ -61,6 +61,7 @@ export class ProcessWithClient implements TestMember {
 
   kill(): void {
     if (this.isRunning) this.host.kill();
+    for (const connection of this.#connections.splice(0)) connection.break();
   }
 
   /** Ends the process if it runs, and starts it. */
@@ -72,19 +73,30 @@ export class ProcessWithClient implements TestMember {
   #start(): Running {
     const life = this.host.start();
     this.#starts += 1;
-    const { seed, time } = this.#world;
+    const { seed, time, cluster } = this.#world;
     const { name } = this.host;
     const skew = { rate: 1, leapMs: 0, wallOffsetMs: 0 };
     const clock = new ProcessClock(new SimulatedClock(time.kernel, life, skew));
     const random = seededRandom(seed, `client.${name}.${this.#starts}`);
+    const site = {
+      name,
+      kernel: time.kernel,
+      cluster,
+      life,
+      host: this.host.number,
+      delayFactor: this.#members.includes(this.host) ? 0 : 1,
+      windowBytes: 65_536,
+      breaks: () => false,
+    };
     const client = new QuorateClient({
       ...this.#options,
-      endpoints: this.#members.map((member) => addressOf(member.name)),
+      endpoints: this.#members.map((member) => addressOf(member.number)),
       clock,
       random: () => random.fraction(),
       connect: ({ address }, credentials) => {
-        const to = this.#members.find((each) => addressOf(each.name) === address) ?? this.host;
-        return new SimulatedConnection({ world: this.#world, life, clock, from: this.host, to }, credentials);
+        const connection = new TestConnection(this.#world, site, clock, hostOf(address), credentials);
+        this.#connections.push(connection);
+        return connection;
       },
     });
     return { life, clock, client, random: seededRandom(seed, `code.${name}.${this.#starts}`) };

@@ -9,7 +9,6 @@ import {
   Trace,
 } from '@quorate/simulator/cluster';
 import { type ClusterShape, planCluster, processesMax } from './cluster-plan.ts';
-import { MemberApis } from './member-apis.ts';
 import { MemberHost, PlainHost } from './process-host.ts';
 import { ProcessWithClient } from './process-with-client.ts';
 import { SimulatedTime } from './simulated-time.ts';
@@ -35,26 +34,27 @@ export class SimulatedCluster implements TestCluster {
   /** The processes inside each partition. */
   readonly #partitions: ReadonlySet<ProcessWithClient>[] = [];
   readonly #test: ProcessWithClient;
+  /** By the number of a host, what waits for the next start of its member. */
+  readonly #starts = new Map<number, PromiseWithResolvers<void>>();
   #isClosed = false;
 
   constructor(shape: ClusterShape, isAutomatic: boolean) {
-    const { seed, electionTimeoutMs, heartbeatIntervalMs: tickMs } = shape;
+    const { seed } = shape;
     this.seed = seed;
     const time = new SimulatedTime(isAutomatic, (waitedMs) => this.#stoodStill(waitedMs));
     const { kernel } = time;
     const trace = new Trace(kernel, 'story');
-    const apis = new MemberApis(seed, trace, time, { tickMs, electionTimeoutMs });
     this.#cluster = new Cluster({
       plan: planCluster(shape),
       kernel,
       trace,
-      audience: new Audience([apis]),
+      audience: new Audience([{ memberStarted: ({ host }) => this.#starts.get(host)?.resolve() }]),
       engineHostOf: (host) => new EngineHost(durableMemoryMedium(), seededRandom(seed, `engine.${host}`)),
       judgeEnd: ({ identity }, { error }) => {
         throw new Error(`the member ${identity.name} has failed: ${error.message}`, { cause: error });
       },
     });
-    this.#world = { seed, time, trace, apis, paths: this.#cluster.network.paths };
+    this.#world = { seed, time, trace, cluster: this.#cluster };
     const hosts = this.#cluster.members.map((member) => new MemberHost(member));
     this.members = hosts.map((host) => this.#add(new ProcessWithClient(host, [host], this.#world)));
     this.#test = this.startProcess('test');
@@ -62,8 +62,7 @@ export class SimulatedCluster implements TestCluster {
 
   /** Resolves when all members serve clients and one of them leads. */
   async ready(): Promise<void> {
-    const { apis } = this.#world;
-    await this.#world.time.during(Promise.all(this.members.map(({ host }) => apis.started(host.number))));
+    await Promise.all(this.members.map(async ({ host }) => this.#started(host.number)));
     await this.until(() => this.leader);
   }
 
@@ -125,9 +124,8 @@ export class SimulatedCluster implements TestCluster {
     this.#checkOpen();
     const found = this.#find(process);
     found.restart();
-    const { time, apis } = this.#world;
-    time.attend();
-    if (found.host instanceof MemberHost) await time.during(apis.started(found.host.number));
+    this.#world.time.attend();
+    if (found.host instanceof MemberHost) await this.#started(found.host.number);
   }
 
   partition(...processes: readonly (TestProcess | string)[]): void {
@@ -199,6 +197,15 @@ export class SimulatedCluster implements TestCluster {
     if (this.#isClosed) throw new Error('the test cluster is closed; open another one');
   }
 
+  /** Resolves when the member on this host serves clients. */
+  async #started(host: number): Promise<void> {
+    if (this.#cluster.at(host)?.api !== null) return;
+    const start = this.#starts.get(host) ?? Promise.withResolvers<void>();
+    this.#starts.set(host, start);
+    await this.#world.time.during(start.promise);
+    this.#starts.delete(host);
+  }
+
   #add(process: ProcessWithClient): ProcessWithClient {
     this.#processes.set(process.name, process);
     for (const inside of this.#partitions) this.#cutOff(inside, process);
@@ -206,7 +213,7 @@ export class SimulatedCluster implements TestCluster {
   }
 
   #cutOff(inside: ReadonlySet<ProcessWithClient>, other: ProcessWithClient): void {
-    const { paths } = this.#world;
+    const { paths } = this.#cluster.network;
     for (const { host } of inside) {
       paths.block(host.number, other.host.number);
       paths.block(other.host.number, host.number);

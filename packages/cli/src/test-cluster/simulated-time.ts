@@ -1,6 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { setImmediate } from 'node:timers';
-import type { RealWork } from '@quorate/server/in-process';
 import { Kernel } from '@quorate/simulator/cluster';
 
 /** Time passes by itself for this long after the test has last done something with the cluster. */
@@ -14,7 +13,7 @@ const burstEvents = 256;
  * An event comes only after all promise reactions of the event before it. So the code of the test always runs to its next
  * `await`, and how fast it runs does not matter.
  */
-export class SimulatedTime implements RealWork {
+export class SimulatedTime {
   readonly kernel = new Kernel('allowed');
   readonly #isAutomatic: boolean;
   /** Keeps the events of members apart from the code of the test that lets time pass. */
@@ -24,8 +23,6 @@ export class SimulatedTime implements RealWork {
   #untilUs = 0;
   /** How many calls and others wait for something to happen. */
   #waiting = 0;
-  /** How many wait for the real world. */
-  #holds = 0;
   #isRunning = false;
   #isStopped = false;
 
@@ -56,16 +53,6 @@ export class SimulatedTime implements RealWork {
     }
   }
 
-  /** Stops time until the promise settles, which depends on the real world. */
-  async hold<Result>(work: Promise<Result>): Promise<Result> {
-    this.#holds += 1;
-    try {
-      return await work;
-    } finally {
-      this.#holds -= 1;
-    }
-  }
-
   /** Must be called when the test does something with the cluster that takes `ms`. */
   attend(ms = 0): void {
     const untilUs = this.kernel.nowUs + (ms + unattendedMaxMs) * 1000;
@@ -88,8 +75,7 @@ export class SimulatedTime implements RealWork {
     this.#isRunning = true;
     while (this.#mayPass && !this.#isStopped && kernel.nowUs < this.#untilUs) {
       const lastEvent = kernel.eventCount + burstEvents;
-      const isOver = (): boolean =>
-        this.#isStopped || !this.#mayPass || this.#holds > 0 || kernel.eventCount >= lastEvent;
+      const isOver = (): boolean => this.#isStopped || !this.#mayPass || kernel.eventCount >= lastEvent;
       await kernel.run(this.#untilUs, isOver);
       await new Promise<void>((resolve) => {
         setImmediate(resolve);

@@ -1,5 +1,4 @@
 import type { Cluster, Trace } from '@quorate/simulator/cluster';
-import type { MemberApis } from './member-apis.ts';
 import type { SimulatedTime } from './simulated-time.ts';
 
 /** What all processes of a test cluster share. */
@@ -7,7 +6,5 @@ export type World = {
   readonly seed: number;
   readonly time: SimulatedTime;
   readonly trace: Trace;
-  readonly apis: MemberApis;
-  /** The state of the network between the hosts. */
-  readonly paths: Cluster['network']['paths'];
+  readonly cluster: Cluster;
 };

@@ -35,6 +35,7 @@ import type { Endpoint } from '../network/wire.ts';
 import type { CrashPoint, Release } from '../plan/fault.ts';
 import type { ClusterPlan } from '../plan/plan.ts';
 import type { EngineHost } from './engine-host.ts';
+import { MemberApi } from './member-api.ts';
 import type { Audience, MemberIdentity } from './run-observer.ts';
 import { storyLogger } from './story-logger.ts';
 
@@ -76,6 +77,7 @@ type Process = {
   store: Store | null;
   endpoint: Endpoint | null;
   replica: Replica | null;
+  api: MemberApi | null;
   core: RaftCore | null;
   /** The process dies when it reaches this point of its disk operations. */
   crashPoint: CrashPoint | null;
@@ -114,6 +116,11 @@ export class SimulatedMember {
   /** The replica, or null while no process has completed its start. */
   get replica(): Replica | null {
     return this.#process?.replica ?? null;
+  }
+
+  /** What clients connect to, or null while no process has completed its start. */
+  get api(): MemberApi | null {
+    return this.#process?.api ?? null;
   }
 
   /** The core of the running process, for inspection, or null. */
@@ -172,6 +179,7 @@ export class SimulatedMember {
       store: null,
       endpoint: null,
       replica: null,
+      api: null,
       core: null,
       crashPoint: null,
       crash: null,
@@ -194,6 +202,7 @@ export class SimulatedMember {
     const { trace, network } = this.#parts;
     this.#process = null;
     process.life.kill();
+    process.api?.breakConnections();
     if (process.endpoint !== null) {
       network.disconnect(process.endpoint, !power);
     }
@@ -360,7 +369,10 @@ export class SimulatedMember {
       return;
     }
     process.replica = replica;
-    this.#parts.trace.story(this.identity.name, `is up with entries up to ${replica.status().lastIndex}`);
+    const { identity, plan, random, trace } = this.#parts;
+    const logger = storyLogger(trace, identity.name);
+    process.api = new MemberApi({ identity, plan, life: process.life, replica, random, logger });
+    trace.story(identity.name, `is up with entries up to ${replica.status().lastIndex}`);
     this.#parts.audience.memberStarted(this.identity, replica);
     replica.failed
       .then(async (error) => {
@@ -385,6 +397,7 @@ export class SimulatedMember {
   #finish(process: Process): void {
     this.#process = null;
     process.life.kill();
+    process.api?.breakConnections();
     if (process.endpoint !== null) {
       this.#parts.network.disconnect(process.endpoint, true);
     }

@@ -280,7 +280,9 @@ export class FaultInjector {
       case 'slow-link':
         return this.#slowLink(fault, hosts);
       case 'reset': {
-        const { host } = this.#memberOf(fault.target).identity;
+        const member = this.#memberOf(fault.target);
+        const { host } = member.identity;
+        member.api?.breakConnections();
         for (const other of hosts) {
           this.#cluster.network.reset(host, other);
           this.#cluster.network.reset(other, host);

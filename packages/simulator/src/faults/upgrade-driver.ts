@@ -1,4 +1,3 @@
-import { thisMember } from '@quorate/kv';
 import { membersOf } from '@quorate/raft';
 import type { RandomStream } from '@quorate/raft/testing';
 import type { Call, Replica } from '@quorate/replica';
@@ -48,21 +47,14 @@ export class UpgradeDriver {
     this.#caller = new MemberCaller({ ...parts, name });
   }
 
-  /** Publishes a member as a server does, so that the cluster is no longer new. Nobody is upgraded before that. */
+  /** Waits until a member has published itself, so that the cluster is no longer new. Nobody is upgraded before that. */
   start(): void {
-    this.#caller.ask({
-      what: 'to publish itself',
-      perform: async (replica, call) => {
-        await replica.clusterVersion.raiseIfNew(call);
-        const publishMember = { memberId: replica.status().memberId, name: 'first', clientUrls: [] };
-        await replica.propose({ $case: 'publishMember', publishMember }, { ...call, author: thisMember });
-      },
-      answered: () => {
-        this.#stage = 'upgrading';
-        if (this.#plan.versions?.old === 1) this.#tryNewerCommand();
-      },
-      failed: () => this.start(),
-    });
+    const isFounded = this.#cluster.members.some(
+      ({ store }) => store !== null && !store.isInstalling && store.memberAttributes().size > 0,
+    );
+    if (!isFounded) return this.#caller.after(pauseMs, () => this.start());
+    this.#stage = 'upgrading';
+    if (this.#plan.versions?.old === 1) this.#tryNewerCommand();
   }
 
   /** The release with which a member joins. */

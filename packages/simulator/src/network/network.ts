@@ -53,6 +53,11 @@ export class Network {
     };
   }
 
+  /** The constant faults. They end with `heal`. */
+  get profile(): NetworkProfile {
+    return this.#wire.profile;
+  }
+
   /** Calls `watch` with every message of the consensus protocol that a member sends, even if it gets lost. */
   watchMessages(watch: (message: Message) => void): void {
     this.#watchers.push(watch);

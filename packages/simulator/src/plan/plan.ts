@@ -157,6 +157,8 @@ export type ClusterPlan = {
   /** The rate of each host's clock. */
   readonly clockRates: readonly number[];
   readonly watch: WatchLimits;
+  /** Default: no users. */
+  readonly access?: Pick<AccessPlan, 'users'>;
   /** Default: all members run this release. */
   readonly versions?: VersionPlan | undefined;
 };

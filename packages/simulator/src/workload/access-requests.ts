@@ -8,6 +8,7 @@ import {
   type RequestOp,
 } from '@quorate/protocol';
 import type { RandomStream } from '@quorate/raft/testing';
+import { hashOf } from '../cluster/logins.ts';
 import { getOperation, isUnused, toBytes } from './requests.ts';
 
 export type Change = NonNullable<AuthChange['change']>;
@@ -139,7 +140,7 @@ function putting(requestPut: PutRequest): RequestOp {
 }
 
 function addUser(name: string): Change {
-  return { $case: 'userAdd', userAdd: AuthUserAddRequest.create({ name, hashedPassword: 'hash' }) };
+  return { $case: 'userAdd', userAdd: AuthUserAddRequest.create({ name, hashedPassword: hashOf(name) }) };
 }
 
 function newUser(number: number): readonly Change[] {

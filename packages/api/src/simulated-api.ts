@@ -1,0 +1,73 @@
+import type { Clock, Logger, Random, Replica } from '@quorate/replica';
+import { Api } from './api.ts';
+import type { Authentication } from './auth/authentication.ts';
+import { LoginAttempts } from './auth/login-attempts.ts';
+import { SimpleTokens } from './auth/simple-tokens.ts';
+import { markPublished } from './cluster/mark-published.ts';
+import { Publication } from './cluster/publication.ts';
+import { ApiError } from './errors/api-error.ts';
+import { CallStatistics } from './metrics/call-statistics.ts';
+
+export type SimulatedApiOptions = {
+  readonly member: Replica;
+  readonly name: string;
+  /** The URLs that the other members tell clients. */
+  readonly clientUrls: readonly string[];
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly version: string;
+  readonly tickMs: number;
+  readonly electionTimeoutMs: number;
+};
+
+const requestMaxBytes = 1_572_864;
+const watchProgressIntervalMs = 10 * 60 * 1000;
+const tokenTtlMs = 5 * 60 * 1000;
+/** The time that a response needs to reach its client, in milliseconds. */
+const answerTravelMs = 50;
+
+/**
+ * Starts the API of a member on a simulated host, and publishes the member. It has the defaults of the server, but no
+ * diagnosis, reports and audit log. It uses only the given clock, and ends with it.
+ */
+export function startSimulatedApi(
+  options: SimulatedApiOptions,
+  logins: Pick<Authentication, 'passwords' | 'randomBytes'>,
+): Api {
+  const { member, clock, version } = options;
+  const timeoutMaxMs = 5_000 + 2 * options.electionTimeoutMs;
+  const tokens = new SimpleTokens({
+    keys: { current: () => member.store.auth.tokenKey },
+    ttlMs: tokenTtlMs,
+    clock,
+  });
+  const { memberId } = member.status();
+  const api = new Api({
+    ...options,
+    times: { timeoutMaxMs, answerReserveMs: options.tickMs + answerTravelMs },
+    requestMaxBytes,
+    watchProgressIntervalMs,
+    statistics: new CallStatistics(),
+    authentication: { ...logins, tokens, attempts: new LoginAttempts(clock) },
+    diagnosis: {
+      version,
+      make: async () => ({ memberId, version, disk: undefined, peers: [], plaintextUrls: [] }),
+    },
+    reports: {
+      make: async () => {
+        throw new ApiError('unimplemented', 'a simulated member makes no reports', 'none');
+      },
+    },
+  });
+  new Publication({
+    ...options,
+    timeoutMs: timeoutMaxMs,
+    beforePublishing: async (call) => {
+      await member.clusterVersion.raiseIfNew(call);
+      await markPublished(member.directory, member, call);
+    },
+    ready: () => api.caughtUp(),
+  }).start();
+  return api;
+}

@@ -1,0 +1,161 @@
+import {
+  type Connection,
+  type Credentials,
+  type MessageStream,
+  type OperationConnection,
+  Operations,
+  QuorateClient,
+  type QuorateClientOptions,
+  type UnaryAttempt,
+  type UnaryResult,
+} from '@quorate/client';
+import { operationsService } from '@quorate/protocol/internal';
+import type { RandomStream } from '@quorate/raft/testing';
+import type { Cluster } from '../cluster/cluster.ts';
+import { rootLogin } from '../cluster/logins.ts';
+import { addressOf, hostOf } from '../cluster/member-api.ts';
+import { Life } from '../host/life.ts';
+import { type ClockSkew, SimulatedClock } from '../host/simulated-clock.ts';
+import type { Kernel } from '../kernel/kernel.ts';
+import { ClientClock } from './client-clock.ts';
+import { SimulatedConnection } from './simulated-connection.ts';
+import type { ClientSite } from './simulated-socket.ts';
+
+export type ClientProcessParts = {
+  readonly name: string;
+  readonly kernel: Kernel;
+  readonly cluster: Cluster;
+  /** Decides where the process is, when its connections break, and all that the client leaves to chance. */
+  readonly random: RandomStream;
+};
+
+export type ClientProcessOptions = {
+  /** If the plan has users, the default of `user` is root. */
+  readonly client?: Omit<QuorateClientOptions, 'endpoints' | 'connect' | 'clock' | 'random'>;
+  /** The hosts of the client's endpoints. Default: all that have a member now. */
+  readonly hosts?: readonly number[];
+  /** A member pauses a stream while so many of its bytes are unread. Default 64 KiB. */
+  readonly windowBytes?: number;
+  readonly clockRate?: number;
+  /** Comes between the client and each of its connections. */
+  readonly intercept?: Interceptor;
+};
+
+/** Sees what a client sends, as a proxy would. */
+export interface Interceptor {
+  /** Returns an answer in the member's place, or null to let the attempt pass. */
+  unary(attempt: UnaryAttempt): UnaryResult | null;
+  /** Called with each message of a stream that the client has opened. */
+  streamed(path: string, body: Uint8Array): void;
+}
+
+/** A simulated process with the real client. Its time, its randomness and its connections are simulated. */
+export class ClientProcess {
+  readonly client: QuorateClient;
+  readonly life: Life;
+  readonly clock: ClientClock;
+  readonly skew: ClockSkew;
+  readonly #site: ClientSite;
+  readonly #connections: SimulatedConnection[] = [];
+
+  constructor({ name, kernel, cluster, random }: ClientProcessParts, options: ClientProcessOptions = {}) {
+    const everywhere = cluster.members.map(({ identity }) => identity.host);
+    const { hosts = everywhere, windowBytes = 65_536, clockRate = 1, intercept } = options;
+    const life = new Life(kernel);
+    this.life = life;
+    this.skew = { rate: clockRate, leapMs: 0, wallOffsetMs: 0 };
+    this.clock = new ClientClock(new SimulatedClock(kernel, life, this.skew));
+    this.#site = {
+      name,
+      kernel,
+      cluster,
+      life,
+      windowBytes,
+      host: random.chance(0.3) ? random.pick(everywhere) : null,
+      // A client that is much nearer to the members than they are to each other sees their shortest-lived states.
+      delayFactor: random.pick([0.02, 0.02, 1]),
+      // TCP retransmits most of what is lost.
+      breaks: () =>
+        random.chance(cluster.network.profile.resetChance + cluster.network.profile.lossChance / 10),
+    };
+    this.client = new QuorateClient({
+      ...((cluster.plan.access?.users ?? 0) > 0 ? { user: rootLogin } : {}),
+      ...options.client,
+      endpoints: hosts.map(addressOf),
+      clock: this.clock,
+      random: () => random.fraction(),
+      connect: ({ address }, credentials) =>
+        this.#add(new BatchingConnection(this.#site, this.clock, hostOf(address), credentials, intercept)),
+    });
+  }
+
+  /** A connection without a client, and so without retries, sessions and logins. */
+  connect(host: number, credentials: Credentials = { token: null }): Connection {
+    return this.#add(new SimulatedConnection(this.#site, this.clock, host, credentials));
+  }
+
+  /** Never resolves if the process is killed before. */
+  async sleep(ms: number): Promise<void> {
+    await new Promise<void>((resolve) => void this.clock.setTimer(ms, resolve));
+  }
+
+  /** Stops the process for a while, as SIGSTOP does. Does nothing unless it runs. */
+  pause(ms: number): void {
+    if (!this.life.alive || this.life.paused) return;
+    this.life.pause();
+    this.#site.kernel.schedule(ms * 1000, () => this.life.resume());
+  }
+
+  /** Ends the process. Its code stops where it waits, and the members see its connections close. */
+  kill(): void {
+    this.life.kill();
+    for (const connection of this.#connections) connection.break();
+  }
+
+  #add(connection: SimulatedConnection): Connection {
+    this.#connections.push(connection);
+    return connection;
+  }
+}
+
+/** Does what the client's connection over the network does: requests travel together on the stream of operations. */
+class BatchingConnection extends SimulatedConnection implements OperationConnection {
+  readonly takesPutMany = true;
+  /** Lets the client send one-round-trip writes to all voters. */
+  readonly reachesAllMembers = true;
+  readonly responseMaxBytes = 0;
+  readonly #operations = new Operations(this);
+  readonly #credentials: Credentials;
+  readonly #interceptor: Interceptor | undefined;
+
+  constructor(
+    site: ClientSite,
+    clock: ClientClock,
+    host: number,
+    credentials: Credentials,
+    interceptor: Interceptor | undefined,
+  ) {
+    super(site, clock, host, credentials);
+    this.#credentials = credentials;
+    this.#interceptor = interceptor;
+  }
+
+  override async unary(attempt: UnaryAttempt): Promise<UnaryResult> {
+    if (!this.isReady) return super.unary(attempt);
+    return this.#interceptor?.unary(attempt) ?? this.#operations.ask(attempt, this.#credentials.token);
+  }
+
+  override openStream(path: string, requireLeader: boolean): MessageStream {
+    const stream = super.openStream(path, requireLeader);
+    const send = stream.send.bind(stream);
+    stream.send = (body) => {
+      this.#interceptor?.streamed(path, body);
+      send(body);
+    };
+    return stream;
+  }
+
+  openOperations(token: string | null): MessageStream {
+    return super.openStream(operationsService.methods.execute.path, false, token);
+  }
+}

@@ -1,0 +1,180 @@
+import { ApiError, type IncomingCall, statusNumbers } from '@quorate/api/internal';
+import type { MessageStream, TransportFailure } from '@quorate/client';
+import type { SimulatedSocket, SocketUser } from './simulated-socket.ts';
+
+/** A failure that the client finds out by itself. */
+export function localFailure(status: keyof typeof statusNumbers, details: string): TransportFailure {
+  return { grpcCode: statusNumbers[status], details, isStated: false, statedOutcome: null, neverSent: false };
+}
+
+export const cancelled = localFailure('cancelled', 'the call was cancelled');
+const connectionLost = localFailure('unavailable', 'the connection was lost');
+
+/**
+ * Both ends of one call, as gRPC has them: the client's stream, and the invocation of a method of the member's API. A
+ * unary call is a stream with one message in each direction.
+ */
+export class SimulatedCall implements MessageStream, SocketUser {
+  readonly #socket: SimulatedSocket;
+  readonly #requests = new Inbox();
+  readonly #responses = new Inbox();
+  /** Aborted at the member when the call is over. */
+  readonly #over = new AbortController();
+  /** Undefined until the call has ended for the client. */
+  #failure: TransportFailure | null | undefined;
+  #unreadBytes = 0;
+  /** Lets the member continue a stream that waits for the client to read. */
+  #resume: (() => void) | null = null;
+
+  constructor(
+    socket: SimulatedSocket,
+    path: string,
+    metadata: Readonly<Record<string, string | null>>,
+    timeoutMs: number | null,
+  ) {
+    this.#socket = socket;
+    socket.users.add(this);
+    const { connection } = socket;
+    const call = { signal: this.#over.signal, timeoutMs, connection };
+    socket.toMember(() => void this.#serve(path, { ...call, metadata: (name) => metadata[name] ?? null }));
+  }
+
+  send(body: Uint8Array): void {
+    this.#socket.toMember(() => this.#requests.add(body));
+  }
+
+  end(): void {
+    this.#socket.toMember(() => this.#requests.end());
+  }
+
+  setIdle(): void {
+    // Nothing here keeps the real process running.
+  }
+
+  cancel(failure = cancelled): void {
+    this.#responses.waiting.length = 0;
+    if (this.#failure !== undefined) return;
+    this.#finish(failure);
+    this.#socket.toMember(() => this.lostAtMember());
+  }
+
+  async *messages(): AsyncGenerator<Uint8Array, TransportFailure | null, undefined> {
+    try {
+      while (await this.#responses.hasMore()) {
+        const message = this.#responses.waiting.shift();
+        if (message === undefined) continue;
+        this.#noteRead(message.length);
+        yield message;
+      }
+      return this.#failure ?? null;
+    } finally {
+      this.cancel();
+    }
+  }
+
+  lostAtClient(): void {
+    this.#socket.users.delete(this);
+    this.#finish(connectionLost);
+  }
+
+  lostAtMember(): void {
+    this.#over.abort(cancelled);
+    this.#requests.end();
+    this.#resume?.();
+    if (this.#failure !== undefined) this.#socket.users.delete(this);
+  }
+
+  #finish(failure: TransportFailure | null): void {
+    if (this.#failure === undefined) this.#failure = failure;
+    this.#responses.end();
+  }
+
+  #noteRead(bytes: number): void {
+    this.#unreadBytes -= bytes;
+    const resume = this.#resume;
+    if (resume === null || this.#unreadBytes >= this.#socket.site.windowBytes) return;
+    this.#resume = null;
+    this.#socket.toMember(resume);
+  }
+
+  /** Rejects if the API throws anything but an `ApiError`, which is a fault of the member. */
+  async #serve(path: string, call: IncomingCall): Promise<void> {
+    let failure: TransportFailure | null = null;
+    try {
+      await this.#invoke(path, call);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      failure = {
+        ...localFailure(error.status, error.message),
+        isStated: true,
+        statedOutcome: error.outcome,
+      };
+    }
+    this.lostAtMember();
+    this.#socket.toClient(() => {
+      this.#socket.users.delete(this);
+      this.#finish(failure);
+    });
+  }
+
+  async #invoke(path: string, call: IncomingCall): Promise<void> {
+    const method = this.#socket.api.methods.get(path);
+    if (method === undefined) throw new ApiError('unimplemented', `there is no method ${path}`, 'none');
+    if (method.kind === 'bidi-stream') return this.#stream(method.invoke(this.#requests, call));
+    await this.#requests.hasMore();
+    const [request] = this.#requests.waiting;
+    if (request === undefined || call.signal.aborted) return;
+    if (method.kind === 'unary') this.#respond(await method.invoke(request, call));
+    else await this.#stream(method.invoke(request, call));
+  }
+
+  async #stream(batches: AsyncIterable<Iterable<Uint8Array>>): Promise<void> {
+    const { signal } = this.#over;
+    for await (const batch of batches) {
+      for (const message of batch) this.#respond(message);
+      if (this.#unreadBytes >= this.#socket.site.windowBytes && !signal.aborted) {
+        await new Promise<void>((resolve) => {
+          this.#resume = resolve;
+        });
+      }
+      if (signal.aborted) return;
+    }
+  }
+
+  #respond(message: Uint8Array): void {
+    this.#unreadBytes += message.length;
+    this.#socket.toClient(() => this.#responses.add(message));
+  }
+}
+
+/** The messages that have arrived and were not read. It has one reader. */
+class Inbox implements AsyncIterable<readonly Uint8Array[]> {
+  readonly waiting: Uint8Array[] = [];
+  #isEnded = false;
+  #wake: (() => void) | null = null;
+
+  add(message: Uint8Array): void {
+    if (!this.#isEnded) this.waiting.push(message);
+    this.#wake?.();
+  }
+
+  end(): void {
+    this.#isEnded = true;
+    this.#wake?.();
+  }
+
+  /** Waits for a message or for the end. */
+  async hasMore(): Promise<boolean> {
+    if (this.waiting.length === 0 && !this.#isEnded) {
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
+    }
+    return this.waiting.length > 0;
+  }
+
+  /** Yields together what has arrived together. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<readonly Uint8Array[], void, undefined> {
+    while (await this.hasMore()) yield this.waiting.splice(0);
+  }
+}

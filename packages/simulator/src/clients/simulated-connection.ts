@@ -1,0 +1,143 @@
+import {
+  type Clock,
+  type Connection,
+  type ConnectResult,
+  type Credentials,
+  failedStream,
+  type MessageStream,
+  sessionKey,
+  tokenKey,
+  toSessionMetadata,
+  type TransportFailure,
+  type UnaryAttempt,
+  type UnaryResult,
+} from '@quorate/client';
+import { cancelled, localFailure, SimulatedCall } from './simulated-call.ts';
+import { type ClientSite, SimulatedSocket } from './simulated-socket.ts';
+
+const notConnected: TransportFailure = {
+  ...localFailure('unavailable', 'nobody listens there'),
+  neverSent: true,
+  connectionCode: 'unavailable',
+};
+
+/** By this a member that is not ready knows that the client retries, and does not let it wait. */
+const userAgent = { 'user-agent': 'quorate-client' };
+
+/** The connection of a client to the member on one host. It stands for HTTP/2, and sends each request as a call. */
+export class SimulatedConnection implements Connection {
+  readonly clock: Clock;
+  readonly #site: ClientSite;
+  readonly #host: number;
+  readonly #credentials: Credentials;
+  #socket: SimulatedSocket | null = null;
+  /** Tells those who wait for the handshake of the socket. */
+  readonly #connecting = new Set<(result: ConnectResult) => void>();
+  #isClosed = false;
+
+  constructor(site: ClientSite, clock: Clock, host: number, credentials: Credentials) {
+    this.#site = site;
+    this.clock = clock;
+    this.#host = host;
+    this.#credentials = credentials;
+  }
+
+  get isReady(): boolean {
+    return this.#socket?.state === 'ready';
+  }
+
+  async connect(timeoutMs: number, signal: AbortSignal | undefined): Promise<ConnectResult> {
+    if (this.#isClosed || signal?.aborted === true) return 'gave-up';
+    if (this.isReady) return 'ready';
+    if (this.#socket?.state !== 'connecting' && !this.#open()) return 'failed';
+    const { promise, resolve } = Promise.withResolvers<ConnectResult>();
+    this.#connecting.add(resolve);
+    const result = await this.#within(promise, timeoutMs, signal, () => resolve('gave-up'));
+    this.#connecting.delete(resolve);
+    return result;
+  }
+
+  forgetFailure(): void {
+    // Each call tries to connect.
+  }
+
+  unary(attempt: UnaryAttempt): Promise<UnaryResult> {
+    return this.askAlone(attempt, this.#credentials.token);
+  }
+
+  async askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
+    const { path, body, timeoutMs, signal, session } = attempt;
+    const socket = this.#socket;
+    if (socket?.state !== 'ready') return { ok: false, failure: notConnected };
+    const metadata = { ...userAgent, [tokenKey]: token, [sessionKey]: session && toSessionMetadata(session) };
+    // As over the network, the member gives up a little earlier, so that its reason arrives in time.
+    const memberTimeoutMs = Math.max(1, Math.floor(timeoutMs - Math.min(timeoutMs / 10, 500)));
+    const call = new SimulatedCall(socket, path, metadata, memberTimeoutMs);
+    call.send(body);
+    call.end();
+    const answer = await this.#within(call.messages().next(), timeoutMs, signal, () => {
+      const late = localFailure('deadline-exceeded', `no answer within ${Math.round(timeoutMs)} ms`);
+      call.cancel(signal?.aborted === true ? cancelled : late);
+    });
+    if (answer.done !== true) return { ok: true, body: answer.value };
+    return {
+      ok: false,
+      failure: answer.value ?? localFailure('internal', 'the call ended without a response'),
+    };
+  }
+
+  openStream(path: string, requireLeader: boolean, token = this.#credentials.token): MessageStream {
+    const socket = this.#socket;
+    if (socket?.state !== 'ready') return failedStream(notConnected);
+    const metadata = { ...userAgent, [tokenKey]: token, hasleader: requireLeader ? 'true' : null };
+    return new SimulatedCall(socket, path, metadata, null);
+  }
+
+  /** Breaks the connection, as a fault or the end of the client's process does. */
+  break(): void {
+    this.#socket?.break();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#socket?.close();
+  }
+
+  /** Begins the handshake. Returns false if no member listens. */
+  #open(): boolean {
+    const api = this.#site.cluster.at(this.#host)?.api ?? null;
+    if (api === null) return false;
+    const socket = new SimulatedSocket(this.#site, this.#host, api);
+    this.#socket = socket;
+    const settle = (result: ConnectResult): void => {
+      socket.users.delete(handshake);
+      for (const tell of this.#connecting) tell(this.#isClosed ? 'gave-up' : result);
+    };
+    const handshake = { lostAtClient: () => settle('failed'), lostAtMember: () => undefined };
+    socket.users.add(handshake);
+    socket.toMember(() =>
+      socket.toClient(() => {
+        socket.state = 'ready';
+        settle('ready');
+      }),
+    );
+    return true;
+  }
+
+  /** Waits for `work`. At the time limit, or when the signal is aborted, `giveUp` must end it. */
+  async #within<Result>(
+    work: Promise<Result>,
+    timeoutMs: number,
+    signal: AbortSignal | undefined,
+    giveUp: () => void,
+  ): Promise<Result> {
+    const cancelTimer = this.clock.setTimer(timeoutMs, giveUp);
+    signal?.addEventListener('abort', giveUp);
+    try {
+      return await work;
+    } finally {
+      cancelTimer();
+      signal?.removeEventListener('abort', giveUp);
+    }
+  }
+}
