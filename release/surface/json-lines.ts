@@ -35,7 +35,7 @@ type Writer = {
 };
 
 const writers: readonly Writer[] = [
-  { kind: 'json', files: /^cli\//, callee: /^writeJson$/, argument: 1 },
+  { kind: 'json', files: /^cli\//, callee: /^(writeJson|cli\.print)$/, argument: 1 },
   { kind: 'json', files: /^cli\/.*\/commands\/get/, callee: /^JSON\.stringify$/, argument: 0 },
   { kind: 'http', files: /^server\/src\/http\//, callee: /^json$/, argument: 1 },
   { kind: 'http', files: /^server\/src\/gateway\//, callee: /^failureOf$/, argument: -1, within: '.body' },

@@ -3,7 +3,7 @@ import { exitCodes } from './exit-code.ts';
 export type CliErrorOptions = {
   /** Default 1. Another program's exit code is passed on as it is. */
   readonly exitCode?: number;
-  readonly hint?: string;
+  readonly hint?: string | null | undefined;
   readonly isReported?: boolean;
   readonly cause?: unknown;
 };
@@ -26,6 +26,10 @@ export class CliError extends Error {
 }
 
 /** An error in the command line, or in a transaction or a line of the shell. */
-export function usageError(message: string, hint?: string): CliError {
-  return new CliError(message, { exitCode: exitCodes.usage.code, ...(hint === undefined ? {} : { hint }) });
+export function usageError(message: string, hint?: string | null): CliError {
+  return new CliError(message, { exitCode: exitCodes.usage.code, hint });
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }

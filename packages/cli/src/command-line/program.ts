@@ -5,6 +5,7 @@ import { ClientPerCommand, takeConnectionFromProgram } from './connection/connec
 import type { Context } from './context.ts';
 import { exitCodes } from './exit-code.ts';
 import { readVersion } from '../version.ts';
+import { Invocation } from './invocation.ts';
 
 /** All commands. Only commands that run members or read their files load the server. */
 const commands: CommandTable = {
@@ -33,7 +34,7 @@ export async function buildProgram(args: readonly string[], context: Context): P
   // The completion script needs all commands.
   const load = Object.hasOwn(commands, name) && name !== 'completion' ? commands[name] : undefined;
   const addCommands = await loadCommands(load === undefined ? commands : { [name]: load });
-  addCommands(program, { context, clients: new ClientPerCommand() });
+  addCommands(program, new Invocation(context, new ClientPerCommand()));
   return program;
 }
 

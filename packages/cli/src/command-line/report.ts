@@ -1,7 +1,7 @@
 import type { CertificateError } from '@quorate/certificates';
 import type { QuorateError } from '@quorate/client';
 import { type Command, CommanderError } from 'commander';
-import { CliError } from './cli-error.ts';
+import { CliError, usageError } from './cli-error.ts';
 import type { Context } from './context.ts';
 import { exitCodeOf, exitCodes } from './exit-code.ts';
 import { hintForOtherName } from './other-names.ts';
@@ -24,15 +24,17 @@ export async function runProgram(
 /** Prints an error, in one line if it is an expected one, and returns its exit code. */
 export function reportError(error: unknown, context: Context): number {
   if (error instanceof CommanderError) return reportUsage(error, context);
-  if (error instanceof CliError) {
-    if (!error.isReported) for (const line of error.message.split('\n')) tell(context, line, error.hint);
-    return error.exitCode;
+  const expected = toCliError(error);
+  if (expected !== null) {
+    const lines = expected.isReported ? [] : expected.message.split('\n');
+    for (const line of lines) tell(context, line, expected.hint);
+    return expected.exitCode;
   }
-  if (isCertificateError(error)) {
+  if (isNamed<CertificateError>(error, 'CertificateError')) {
     tell(context, error.message, error.hint);
     return exitCodes.error.code;
   }
-  if (isClientError(error)) {
+  if (isNamed<QuorateError>(error, 'QuorateError')) {
     tell(context, error.message, error.hint);
     return exitCodeOf(error);
   }
@@ -41,13 +43,16 @@ export function reportError(error: unknown, context: Context): number {
   return exitCodes.error.code;
 }
 
-/** Compares the name, because importing the class would load the client library for every command. */
-function isClientError(error: unknown): error is QuorateError {
-  return error instanceof Error && error.name === 'QuorateError';
+/** The errors of other packages whose messages say what to do. Null for any other error. */
+function toCliError(error: unknown): CliError | null {
+  if (error instanceof CliError) return error;
+  if (isNamed(error, 'ConfigurationError')) return usageError(error.message);
+  return isNamed(error, 'StorageError', 'SnapshotError', 'ClusterError') ? new CliError(error.message) : null;
 }
 
-function isCertificateError(error: unknown): error is CertificateError {
-  return error instanceof Error && error.name === 'CertificateError';
+/** Compares the name, because importing the classes would load their packages for every command. */
+function isNamed<Named extends Error>(error: unknown, ...names: readonly Named['name'][]): error is Named {
+  return error instanceof Error && names.includes(error.name);
 }
 
 function reportUsage(error: CommanderError, context: Context): number {
@@ -65,6 +70,6 @@ function reportUsage(error: CommanderError, context: Context): number {
 function tell({ stderr, scriptLine }: Context, message: string, hint: string | null): void {
   const name = styled(stderr, 'red', 'quorate:');
   const line = message.replaceAll(/\s*\n\s*/g, ' ').replace(/\.$/, '');
-  const place = scriptLine === undefined ? '' : `line ${scriptLine}: `;
-  stderr.write(`${name} ${place}${line}${hint === null || hint === '' ? '' : `. ${hint}`}\n`);
+  const lineNumber = scriptLine === undefined ? '' : `line ${scriptLine}: `;
+  stderr.write(`${name} ${lineNumber}${line}${hint === null || hint === '' ? '' : `. ${hint}`}\n`);
 }

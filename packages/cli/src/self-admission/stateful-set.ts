@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -57,35 +58,16 @@ export class StatefulSet {
       ['token', 'ca.crt', 'namespace'].map(async (file) => readFile(join(directory, file), 'utf8')),
     );
     const path = `/apis/apps/v1/namespaces/${namespace?.trim()}/statefulsets/${this.#name}`;
-    const answer = await get({ host, port: port ?? '443', path, ca: ca ?? '', token: token?.trim() ?? '' });
-    if (answer.status === 404) return null;
-    if (answer.status !== 200) throw new Error(`the API of Kubernetes answered ${answer.status} to ${path}`);
-    return JSON.parse(answer.body) as StatefulSetResource;
+    const headers = { authorization: `Bearer ${token?.trim()}`, accept: 'application/json' };
+    const signal = AbortSignal.timeout(answerTimeoutMs);
+    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+      request({ host, port: port ?? '443', path, ca, headers, signal }, resolve)
+        .on('error', reject)
+        .end();
+    });
+    const body = await text(answer);
+    if (answer.statusCode === 404) return null;
+    if (answer.statusCode === 200) return JSON.parse(body) as StatefulSetResource;
+    throw new Error(`the API of Kubernetes answered ${answer.statusCode} to ${path}`);
   }
-}
-
-type Question = {
-  readonly host: string;
-  readonly port: string;
-  readonly path: string;
-  readonly ca: string;
-  readonly token: string;
-};
-
-async function get({
-  token,
-  ...target
-}: Question): Promise<{ readonly status: number; readonly body: string }> {
-  const { promise, resolve, reject } = Promise.withResolvers<{ status: number; body: string }>();
-  const call = request({
-    ...target,
-    headers: { authorization: `Bearer ${token}`, accept: 'application/json' },
-    signal: AbortSignal.timeout(answerTimeoutMs),
-  });
-  call.on('error', reject);
-  call.on('response', (response) => {
-    text(response).then((body) => resolve({ status: response.statusCode ?? 0, body }), reject);
-  });
-  call.end();
-  return promise;
 }

@@ -90,7 +90,7 @@ function endpointsIn(text: string): readonly string[] {
   try {
     return parseEndpoints(text).map(({ address, isSecure }) => (isSecure ? `https://${address}` : address));
   } catch (error) {
-    if (error instanceof QuorateError) throw usageError(error.message, error.hint ?? undefined);
+    if (error instanceof QuorateError) throw usageError(error.message, error.hint);
     throw error;
   }
 }

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { ClusterError, describeMachine, formatHtml, runBench, type Summary, summarize } from '@quorate/bench';
-import { CliError } from '../cli-error.ts';
+import { describeMachine, formatHtml, runBench, summarize, type Summary } from '@quorate/bench';
+import { CliError, messageOf } from '../cli-error.ts';
 import { ClientPerCommand } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { ProgressLine } from '../format/progress-line.ts';
@@ -25,7 +25,7 @@ export async function runBenchCommand(
   }
   const access =
     options.endpoints === undefined ? {} : await new ClientPerCommand().accessOf(options, context);
-  const line = new ProgressLine(context.stderr);
+  using line = new ProgressLine(context.stderr);
   using interruption = new Interruption(context);
   const { signal } = interruption;
   const observer = { progress: (portion: number, text: string): void => line.update(portion, text) };
@@ -39,10 +39,7 @@ export async function runBenchCommand(
     if (options.html !== undefined) await save(options.html, formatHtml(summary, results), context);
   } catch (error) {
     if (signal.aborted) throw new CliError('interrupted', { cause: error });
-    if (error instanceof ClusterError) throw new CliError(error.message, { cause: error });
     throw error;
-  } finally {
-    line.clear();
   }
 }
 
@@ -58,7 +55,7 @@ async function save(file: string, content: string, { directory }: Context): Prom
   try {
     await writeFile(resolve(directory, file), content);
   } catch (cause) {
-    throw new CliError(`cannot write ${file}: ${cause instanceof Error ? cause.message : String(cause)}`, {
+    throw new CliError(`cannot write ${file}: ${messageOf(cause)}`, {
       cause,
     });
   }

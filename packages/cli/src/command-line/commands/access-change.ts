@@ -1,8 +1,8 @@
 import type { CallOptions, QuorateClient } from '@quorate/client';
 import type { Command } from 'commander';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
 import { formatTable } from '../format/table.ts';
-import { write, writeJson } from '../output.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 
 /** A subcommand that changes users or roles. */
 export type AccessChange = {
@@ -18,42 +18,29 @@ export type AccessChange = {
 /** Declares such a subcommand. */
 export function addAccessChange(
   parent: Command,
-  { context, clients }: CommandParts,
+  cli: Invocation,
   { usage, summary, description, apply, done }: AccessChange,
 ): void {
   const command = parent.command(usage).summary(summary);
   command.description(description ?? `${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`);
   withConnection(command).action(async () => {
     const { args } = command;
-    const call = { signal: context.signal };
-    await clients.use(command.opts<ConnectionOptions>(), context, (client) => apply(client, args, call));
-    await write(context.stdout, `${done(args)}\n`);
+    await cli.request(command.opts<ConnectionOptions>(), (client, call) => apply(client, args, call));
+    await cli.write(`${done(args)}\n`);
   });
 }
 
 /** Declares the subcommand `list`, which prints names. `what` is `users` or `roles`. */
-export function addNameList(
-  parent: Command,
-  { context, clients }: CommandParts,
-  what: 'users' | 'roles',
-): void {
+export function addNameList(parent: Command, cli: Invocation, what: 'users' | 'roles'): void {
   const command = parent
     .command('list')
     .alias('ls')
     .summary(`list the ${what}`)
     .description(`Lists the ${what} of the cluster.`)
     .option('--json', 'print JSON');
-  withConnection(command).action(async (options: ConnectionOptions & { readonly json?: boolean }) => {
-    const call = { signal: context.signal };
-    const names = await clients.use(options, context, (client) => client[what].list(call));
-    if (options.json === true) await writeJson(context.stdout, { [what]: names });
-    else
-      await write(
-        context.stdout,
-        formatTable(
-          ['NAME'],
-          names.map((name) => [name]),
-        ),
-      );
+  withConnection(command).action(async (options: RequestOptions) => {
+    const names = await cli.request(options, (client, call) => client[what].list(call));
+    const rows = names.map((name) => [name]);
+    await cli.print(options, { [what]: names }, formatTable(['NAME'], rows));
   });
 }

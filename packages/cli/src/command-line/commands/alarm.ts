@@ -1,11 +1,9 @@
 import type { Alarm } from '@quorate/client';
 import type { Command } from 'commander';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import { formatTable } from '../format/table.ts';
 import { counted, formatId } from '../format/units.ts';
-import { write, writeJson } from '../output.ts';
-
-type AlarmOptions = ConnectionOptions & { readonly json?: boolean };
+import type { Invocation, RequestOptions } from '../invocation.ts';
 
 const listDescription = `Prints the active alarms.
 
@@ -18,7 +16,7 @@ const disarmDescription = `Clears all active alarms.
 A member raises its alarm again at once if the cause persists. Use this command for alarms that were raised by hand, or by a member that is gone.`;
 
 /** `quorate alarm` */
-export function addAlarm(program: Command, { context, clients }: CommandParts): void {
+export function addAlarm(program: Command, cli: Invocation): void {
   const alarm = program
     .command('alarm')
     .summary('list and clear alarms')
@@ -29,26 +27,24 @@ export function addAlarm(program: Command, { context, clients }: CommandParts): 
     .summary('print the active alarms')
     .description(listDescription)
     .option('--json', 'print JSON, with ids in hexadecimal');
-  withConnection(list).action(async (options: AlarmOptions) => {
-    const { signal } = context;
-    const alarms = await clients.use(options, context, (client) => client.alarms({ signal }));
-    if (options.json === true) await writeJson(context.stdout, { alarms: alarms.map(toJson) });
-    else await write(context.stdout, alarms.length === 0 ? 'no alarms\n' : toTable(alarms));
+  withConnection(list).action(async (options: RequestOptions) => {
+    const alarms = await cli.request(options, (client, call) => client.alarms(call));
+    const text = alarms.length === 0 ? 'no alarms\n' : toTable(alarms);
+    await cli.print(options, { alarms: alarms.map(toJson) }, text);
   });
   const disarm = alarm
     .command('disarm')
     .summary('clear the active alarms')
     .description(disarmDescription)
     .option('--json', 'print JSON, with ids in hexadecimal');
-  withConnection(disarm).action(async (options: AlarmOptions) => {
-    const { signal } = context;
-    const cleared = await clients.use(options, context, async (client) => {
-      const standing = await client.alarms({ signal });
-      for (const each of standing) await client.clearAlarm(each, { signal });
+  withConnection(disarm).action(async (options: RequestOptions) => {
+    const cleared = await cli.request(options, async (client, call) => {
+      const standing = await client.alarms(call);
+      for (const each of standing) await client.clearAlarm(each, call);
       return standing;
     });
-    if (options.json === true) await writeJson(context.stdout, { cleared: cleared.map(toJson) });
-    else await write(context.stdout, `${counted(cleared.length, 'alarm')} cleared\n`);
+    const text = `${counted(cleared.length, 'alarm')} cleared\n`;
+    await cli.print(options, { cleared: cleared.map(toJson) }, text);
   });
 }
 

@@ -1,8 +1,8 @@
 import { type CallOptions, type QuorateClient, QuorateError } from '@quorate/client';
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
-import { write, writeJson } from '../output.ts';
+import { withConnection } from '../connection/connection.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 import { addAccessChange } from './access-change.ts';
 
 const enableDescription = `Makes users log in from now on. Their roles then decide what they may read and write.
@@ -10,40 +10,40 @@ const enableDescription = `Makes users log in from now on. Their roles then deci
 There must be a user root, for whom nothing is forbidden: add it with "quorate user add root". The command gives that user the role root, if it is missing.`;
 
 /** `quorate auth` */
-export function addAuth(program: Command, parts: CommandParts): void {
+export function addAuth(program: Command, cli: Invocation): void {
   const auth = program
     .command('auth')
     .summary('make users log in, or not')
     .description('Switches on and off whether users must log in.');
-  addAccessChange(auth, parts, {
+  addAccessChange(auth, cli, {
     usage: 'enable',
     summary: 'make users log in',
     description: enableDescription,
     apply: (client, _args, call) => enableLogins(client, call),
     done: () => 'users must log in now',
   });
-  addAccessChange(auth, parts, {
+  addAccessChange(auth, cli, {
     usage: 'disable',
     summary: 'let everybody do everything',
     description: 'Lets everybody do everything without a login. Users and roles are kept.',
     apply: (client, _args, call) => client.authentication.disable(call),
     done: () => 'everybody may do everything now',
   });
-  addStatus(auth, parts);
+  addStatus(auth, cli);
 }
 
-function addStatus(auth: Command, { context, clients }: CommandParts): void {
+function addStatus(auth: Command, cli: Invocation): void {
   const command = auth
     .command('status')
     .summary('tell whether users must log in')
     .description('Tells whether users must log in. Nobody has to log in for this.')
     .option('--json', 'print JSON');
-  withConnection(command).action(async (options: ConnectionOptions & { readonly json?: boolean }) => {
-    const call = { signal: context.signal };
-    const status = await clients.use(options, context, (client) => client.authentication.status(call));
-    const { isEnabled, revision } = status;
-    if (options.json === true) await writeJson(context.stdout, { enabled: isEnabled, revision });
-    else await write(context.stdout, isEnabled ? 'users must log in\n' : 'everybody may do everything\n');
+  withConnection(command).action(async (options: RequestOptions) => {
+    const { isEnabled, revision } = await cli.request(options, (client, call) =>
+      client.authentication.status(call),
+    );
+    const text = isEnabled ? 'users must log in\n' : 'everybody may do everything\n';
+    await cli.print(options, { enabled: isEnabled, revision }, text);
   });
 }
 

@@ -2,7 +2,8 @@ import { distributions, workloads } from '@quorate/bench/workloads';
 import { options as serverOptions } from '@quorate/server/configuration';
 import type { Command } from 'commander';
 import type { BenchOptions } from '../bench/bench-options.ts';
-import { type CommandParts, withAccess } from '../connection/connection.ts';
+import { withAccess } from '../connection/connection.ts';
+import type { Invocation } from '../invocation.ts';
 
 const description = `Measures how fast a cluster answers, or how long it stands still when a member fails.
 
@@ -24,7 +25,7 @@ Examples:
   quorate bench --fault kill,stop --repeat 5`;
 
 /** `quorate bench` */
-export function addBench(program: Command, { context }: CommandParts): void {
+export function addBench(program: Command, { context }: Invocation): void {
   const command = program
     .command('bench')
     .summary('measure the speed and the availability of a cluster')

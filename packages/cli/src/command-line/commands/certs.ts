@@ -7,11 +7,11 @@ import type {
 } from '@quorate/certificates';
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
-import type { CommandParts } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { formatTable } from '../format/table.ts';
 import { counted, parseCount } from '../format/units.ts';
-import { styled, write, writeJson } from '../output.ts';
+import type { Invocation } from '../invocation.ts';
+import { styled } from '../output.ts';
 
 type DirectoryOptions = { readonly dir: string; readonly json?: boolean };
 type CreateOptions = DirectoryOptions & {
@@ -32,10 +32,10 @@ Only making and renewing certificates needs ca.key. Whoever has it can become an
 
 const renewDescription = `Extends certificates from now on. Their keys and names stay the same, so copy only the .crt files. Members and clients read them again by themselves.
 
-Without names, it renews the certificates of all members and clients. The authority is named "ca", and lasts for ten years: its new certificate must reach everybody before the old one expires.`;
+Without names, it renews the certificates of all members and clients. The CA is named "ca", and lasts for ten years: its new certificate must reach everybody before the old one expires.`;
 
 /** `quorate certs` */
-export function addCerts(program: Command, { context }: CommandParts): void {
+export function addCerts(program: Command, cli: Invocation): void {
   const certs = program
     .command('certs')
     .summary('make, renew and list certificates for TLS')
@@ -51,18 +51,18 @@ export function addCerts(program: Command, { context }: CommandParts): void {
     .option('--client <name>', 'a client: the name is that of its user; may be repeated', collect)
     .option('--days <n>', 'how long the certificates are valid (default: 365)')
     .option('--overwrite', 'replace the keys and certificates that these names have')
-    .action(async (options: CreateOptions) => create(options, context));
+    .action(async (options: CreateOptions) => create(options, cli));
   withDirectory(certs.command('renew'))
     .summary('extend certificates')
     .description(renewDescription)
     .argument('[name...]', 'the members and clients')
-    .option('--days <n>', 'how long the certificates are valid (default: 365, and 3650 for the authority)')
-    .action(async (names: readonly string[], options: RenewOptions) => renew(names, options, context));
+    .option('--days <n>', 'how long the certificates are valid (default: 365, and 3650 for the CA)')
+    .action(async (names: readonly string[], options: RenewOptions) => renew(names, options, cli));
   withDirectory(certs.command('list'))
     .alias('ls')
     .summary('show certificates and when they expire')
     .description('Shows the certificates in a directory and when they expire.')
-    .action(async (options: DirectoryOptions) => print(await open(options, context), null, options, context));
+    .action(async (options: DirectoryOptions) => print(await open(options, cli), null, options, cli));
 }
 
 function withDirectory(command: Command): Command {
@@ -75,7 +75,7 @@ function collect(value: string, before: readonly string[] = []): readonly string
   return [...before, value];
 }
 
-async function create(options: CreateOptions, context: Context): Promise<void> {
+async function create(options: CreateOptions, cli: Invocation): Promise<void> {
   const { member: members = [], client: clients = [], overwrite = false } = options;
   const requests: readonly CertificateRequest[] = [
     ...members.map(parseMember),
@@ -85,10 +85,10 @@ async function create(options: CreateOptions, context: Context): Promise<void> {
     throw usageError('no certificate is asked for', 'Give --member NAME=URL or --client NAME.');
   }
   const valid = await validFor(options.days, 365);
-  const directory = await open(options, context);
+  const directory = await open(options, cli);
   if (!(await directory.hasAuthority())) await directory.createAuthority();
   await directory.issue(requests, { valid, overwrite });
-  await print(directory, new Set(requests.map(({ name }) => name)), options, context);
+  await print(directory, new Set(requests.map(({ name }) => name)), options, cli);
 }
 
 function parseMember(text: string): CertificateRequest {
@@ -102,27 +102,27 @@ function parseMember(text: string): CertificateRequest {
   return { kind: 'member', name, peerUrl, hosts: others?.split(',') ?? [] };
 }
 
-async function renew(names: readonly string[], options: RenewOptions, context: Context): Promise<void> {
-  const directory = await open(options, context);
-  const others = names.filter((name) => name !== authority);
+async function renew(names: readonly string[], options: RenewOptions, cli: Invocation): Promise<void> {
+  const directory = await open(options, cli);
+  const others = names.filter((name) => name !== caName);
   const all = await directory.list();
   const renewed =
     names.length > 0
       ? others
       : all.flatMap(({ name, kind }) => (kind === 'member' || kind === 'client' ? [name] : []));
-  if (names.includes(authority)) await directory.renew([authority], await validFor(options.days, 3_650));
+  if (names.includes(caName)) await directory.renew([caName], await validFor(options.days, 3_650));
   await directory.renew(renewed, await validFor(options.days, 365));
-  await print(directory, new Set([...names, ...renewed]), options, context);
+  await print(directory, new Set([...names, ...renewed]), options, cli);
 }
 
-const authority = 'ca';
+const caName = 'ca';
 /** A hundred years. */
 const daysMax = 36_500;
 
 /** Loads the library only now, because the help does not need it. */
-async function open({ dir }: DirectoryOptions, context: Context): Promise<CertificateDirectory> {
+async function open({ dir }: DirectoryOptions, cli: Invocation): Promise<CertificateDirectory> {
   const { CertificateDirectory: Directory } = await import('@quorate/certificates');
-  return new Directory(resolve(context.directory, dir));
+  return new Directory(resolve(cli.context.directory, dir));
 }
 
 async function validFor(days: string | undefined, usual: number): Promise<ValidTime> {
@@ -134,20 +134,19 @@ async function validFor(days: string | undefined, usual: number): Promise<ValidT
 async function print(
   directory: CertificateDirectory,
   names: ReadonlySet<string> | null,
-  { json }: DirectoryOptions,
-  { stdout, directory: current }: Context,
+  options: DirectoryOptions,
+  cli: Invocation,
 ): Promise<void> {
+  const { stdout, directory: current } = cli.context;
   const all = await directory.list();
   const entries = all.filter(({ name }) => names === null || names.has(name));
-  if (json === true) {
-    await writeJson(stdout, { certificates: entries });
-    return;
-  }
+
   const rows = entries.map((entry) => {
     const file = relative(current, entry.certificateFile);
     return [entry.name, entry.kind, remaining(entry, stdout), file];
   });
-  await write(stdout, formatTable(['NAME', 'KIND', 'EXPIRES', 'CERTIFICATE'], rows));
+  const table = formatTable(['NAME', 'KIND', 'EXPIRES', 'CERTIFICATE'], rows);
+  await cli.print(options, { certificates: entries }, table);
 }
 
 /** The day on which a certificate expires, and how far away that is. */

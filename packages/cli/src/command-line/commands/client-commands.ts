@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import type { CommandParts } from '../connection/connection.ts';
+import type { Invocation } from '../invocation.ts';
 
 /** Declares a command, with its subcommands, on a program. */
-export type AddCommand = (program: Command, parts: CommandParts) => void;
+export type AddCommand = (program: Command, cli: Invocation) => void;
 
 /**
  * Commands by name, in the order of the help. Each module is loaded only when it is needed, because loading all of them
@@ -43,8 +43,8 @@ export const aliases: Readonly<Record<string, string>> = {
 /** Loads commands, and resolves to a function that declares all of them with their aliases. */
 export async function loadCommands(table: CommandTable): Promise<AddCommand> {
   const commands = await Promise.all(Object.values(table).map((load) => load()));
-  return (program, parts) => {
-    for (const add of commands) add(program, parts);
+  return (program, cli) => {
+    for (const add of commands) add(program, cli);
     for (const [alias, name] of Object.entries(aliases)) {
       program.commands.find((command) => command.name() === name)?.alias(alias);
     }

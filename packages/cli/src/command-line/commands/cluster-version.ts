@@ -1,13 +1,11 @@
-import { type ClusterVersion, type QuorateClient, QuorateError } from '@quorate/client';
+import { type CallOptions, type ClusterVersion, type QuorateClient, QuorateError } from '@quorate/client';
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import { formatTable } from '../format/table.ts';
 import { formatId } from '../format/units.ts';
 import { nameOf, stageOf } from '../format/upgrade.ts';
-import { write, writeJson } from '../output.ts';
-
-type VersionOptions = ConnectionOptions & { readonly json?: boolean };
+import type { Invocation, RequestOptions } from '../invocation.ts';
 
 const description = `Shows or raises the cluster version, which says what the members may write to their log and their disks.
 
@@ -22,8 +20,7 @@ const raiseDescription = `Raises the cluster version to the highest that all mem
 This closes the way back: earlier releases refuse the data directories and all later backups. Take a backup first. The command fails if a member runs an earlier release or does not answer.`;
 
 /** `quorate cluster-version` */
-export function addClusterVersion(program: Command, { context, clients }: CommandParts): void {
-  const { signal, stdout } = context;
+export function addClusterVersion(program: Command, cli: Invocation): void {
   const parent = program
     .command('cluster-version')
     .summary('show or raise the cluster version')
@@ -34,33 +31,31 @@ export function addClusterVersion(program: Command, { context, clients }: Comman
     .description(showDescription)
     .allowExcessArguments(false)
     .option('--json', 'print JSON, with ids in hexadecimal');
-  withConnection(show).action(async (options: VersionOptions) => {
-    const found = await clients.use(options, context, async (client) => read(client, signal));
-    if (options.json === true) await writeJson(stdout, toJson(found));
-    else await write(stdout, toText(found));
+  withConnection(show).action(async (options: RequestOptions) => {
+    const found = await cli.request(options, read);
+    await cli.print(options, toJson(found), toText(found));
   });
   const raise = parent
     .command('raise')
     .summary('raise the cluster version, which closes the way back')
     .description(raiseDescription)
     .option('--json', 'print JSON');
-  withConnection(raise).action(async (options: VersionOptions) => {
-    const { previous, version } = await clients.use(options, context, async (client) => ({
-      previous: (await read(client, signal)).version,
-      version: await client.raiseClusterVersion({ signal }),
+  withConnection(raise).action(async (options: RequestOptions) => {
+    const { previous, version } = await cli.request(options, async (client, call) => ({
+      previous: (await read(client, call)).version,
+      version: await client.raiseClusterVersion(call),
     }));
     const text =
       version === previous
         ? `the cluster version is ${version} already\n`
         : `raised the cluster version from ${previous} to ${version}\nThe way back is closed: earlier releases refuse the data directories and new backups.\n`;
-    if (options.json === true) await writeJson(stdout, { version, previous });
-    else await write(stdout, text);
+    await cli.print(options, { version, previous }, text);
   });
 }
 
-async function read(client: QuorateClient, signal: AbortSignal | undefined): Promise<ClusterVersion> {
+async function read(client: QuorateClient, call: CallOptions): Promise<ClusterVersion> {
   try {
-    return await client.clusterVersion({ signal });
+    return await client.clusterVersion(call);
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'unimplemented') throw error;
     throw new CliError(`${error.endpoint} has no cluster version: it runs etcd, or Quorate 0.1`, {

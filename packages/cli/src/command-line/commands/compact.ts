@@ -1,16 +1,16 @@
 import type { Command } from 'commander';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import { parseCount } from '../format/units.ts';
-import { write, writeJson } from '../output.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 
-type CompactOptions = ConnectionOptions & { readonly physical?: boolean; readonly json?: boolean };
+type CompactOptions = RequestOptions & { readonly physical?: boolean };
 
 const description = `Removes values that were overwritten or deleted up to a revision, to free their space.
 
 Each key keeps the value that it had at REVISION, and all later values. Afterwards, reads at older revisions fail, and so do watches that start there. "quorate status" shows the current revision. Members compact automatically if they are started with --auto-compaction-retention.`;
 
 /** `quorate compact` */
-export function addCompact(program: Command, { context, clients }: CommandParts): void {
+export function addCompact(program: Command, cli: Invocation): void {
   const command = program
     .command('compact')
     .summary('remove old revisions to free space')
@@ -21,9 +21,7 @@ export function addCompact(program: Command, { context, clients }: CommandParts)
   withConnection(command).action(async (text: string, options: CompactOptions) => {
     const revision = parseCount('the revision', text, 1);
     const physical = options.physical ?? false;
-    const { signal } = context;
-    await clients.use(options, context, (client) => client.compact(revision, { physical, signal }));
-    if (options.json === true) await writeJson(context.stdout, { revision });
-    else await write(context.stdout, `compacted revision ${revision}\n`);
+    await cli.request(options, (client, call) => client.compact(revision, { ...call, physical }));
+    await cli.print(options, { revision }, `compacted revision ${revision}\n`);
   });
 }

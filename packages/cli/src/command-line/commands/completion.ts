@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
-import { placesOf } from '../completion/places.ts';
+import { menusOf } from '../completion/menus.ts';
 import { scripts } from '../completion/scripts.ts';
-import type { CommandParts } from '../connection/connection.ts';
+import type { Invocation } from '../invocation.ts';
 import { write } from '../output.ts';
 
 const description = `Prints a script with which Tab completes commands and options in bash, zsh or fish.
@@ -14,7 +14,7 @@ const description = `Prints a script with which Tab completes commands and optio
 Then open another shell. To try it in the current shell: source <(quorate completion bash)`;
 
 /** `quorate completion`. The program must have all its commands, because the script lists them. */
-export function addCompletion(program: Command, { context }: CommandParts): void {
+export function addCompletion(program: Command, { context }: Invocation): void {
   program
     .command('completion')
     .summary('complete words in bash, zsh or fish')
@@ -24,6 +24,6 @@ export function addCompletion(program: Command, { context }: CommandParts): void
       if (shell !== 'bash' && shell !== 'zsh' && shell !== 'fish') {
         throw usageError(`there is no completion for ${JSON.stringify(shell)}`, 'Write bash, zsh or fish.');
       }
-      await write(context.stdout, scripts[shell](placesOf(program)));
+      await write(context.stdout, scripts[shell](menusOf(program)));
     });
 }

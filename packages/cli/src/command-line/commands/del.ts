@@ -1,15 +1,15 @@
 import type { Command } from 'commander';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import { entryToJson } from '../format/entry-json.ts';
 import { printable } from '@quorate/protocol/printable';
 import { counted } from '../format/units.ts';
-import { write, writeJson } from '../output.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 import { type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
 
-type DelOptions = ConnectionOptions & KeyRangeOptions & { readonly prev?: boolean; readonly json?: boolean };
+type DelOptions = RequestOptions & KeyRangeOptions & { readonly prev?: boolean };
 
 /** `quorate del` */
-export function addDel(program: Command, { context, clients }: CommandParts): void {
+export function addDel(program: Command, cli: Invocation): void {
   const command = program
     .command('del')
     .summary('delete keys')
@@ -20,18 +20,13 @@ export function addDel(program: Command, { context, clients }: CommandParts): vo
   withConnection(command).action(
     async (key: string | undefined, end: string | undefined, options: DelOptions) => {
       const range = toKeyRange(key, end, options);
-      const { deleted, previous, revision } = await clients.use(options, context, (client) =>
-        client.deleteRange(range, { previous: options.prev ?? false, signal: context.signal }),
+      const { deleted, previous, revision } = await cli.request(options, (client, call) =>
+        client.deleteRange(range, { ...call, previous: options.prev ?? false }),
       );
-      if (options.json === true) {
-        const before = options.prev === true ? { previous: previous.map(entryToJson) } : {};
-        await writeJson(context.stdout, { revision, deleted, ...before });
-        return;
-      }
-      await write(context.stdout, `${counted(deleted, 'key')} deleted\n`);
-      for (const entry of previous) {
-        await write(context.stdout, `${printable(entry.key)}\t${printable(entry.value)}\n`);
-      }
+      const before = options.prev === true ? { previous: previous.map(entryToJson) } : {};
+      const lines = previous.map((entry) => `${printable(entry.key)}\t${printable(entry.value)}\n`);
+      const text = `${counted(deleted, 'key')} deleted\n${lines.join('')}`;
+      await cli.print(options, { revision, deleted, ...before }, text);
     },
   );
 }

@@ -1,7 +1,7 @@
 import { type Alarm, type CallOptions, type QuorateClient, QuorateError } from '@quorate/client';
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { checkCluster } from '../doctor/cluster-checks.ts';
 import type { ExaminedMember, Finding } from '../doctor/examination.ts';
@@ -10,26 +10,26 @@ import { checkClusterVersion } from '../doctor/version-check.ts';
 import { formatTable } from '../format/table.ts';
 import { counted, formatId, parseDuration } from '../format/units.ts';
 import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
-import { styled, write, writeJson } from '../output.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
+import { styled } from '../output.ts';
 import { readClusterVersion } from '../connection/read-cluster-version.ts';
-
-type DoctorOptions = ConnectionOptions & { readonly json?: boolean };
 
 const description = `Checks a cluster and prints how to repair what is wrong.
 
 The command checks the leader, the quorum, the releases, the cluster version and the alarms. For each member it checks the free space, the time of a disk flush, the connections to the other members, and the offset of the clocks. Each member examines its own host. The exit code is 1 if a check has failed, and 0 if there are only warnings.`;
 
 /** `quorate doctor` */
-export function addDoctor(program: Command, { context, clients }: CommandParts): void {
+export function addDoctor(program: Command, cli: Invocation): void {
   const command = program
     .command('doctor')
     .summary('find out what is wrong with a cluster')
     .description(description)
     .option('--json', 'print JSON');
-  withConnection(command).action(async (options: DoctorOptions) => {
+  withConnection(command).action(async (options: RequestOptions) => {
+    const { context } = cli;
     const call = { timeoutMs: parseDuration(options.timeout ?? '5s'), signal: context.signal };
-    const open: OpenClient = (endpoint) => clients.open({ ...options, endpoints: endpoint }, context);
-    const { members, alarms } = await clients.use(options, context, async (client) => {
+    const open: OpenClient = (endpoint) => cli.open({ ...options, endpoints: endpoint });
+    const { members, alarms } = await cli.request(options, async (client) => {
       const located = await locateMembers(client, { signal: context.signal });
       const examined = await Promise.all(located.map((member) => examine(member, call, open)));
       // Listing the alarms needs a leader, and would wait for one until the timeout.
@@ -45,8 +45,7 @@ export function addDoctor(program: Command, { context, clients }: CommandParts):
       ...checkClusterVersion(version),
       ...members.flatMap((member) => checkMember(member, nameOf)),
     ];
-    if (options.json === true) await writeJson(context.stdout, { findings });
-    else await write(context.stdout, report(findings, context));
+    await cli.print(options, { findings }, report(findings, context));
     const failures = findings.filter(({ severity }) => severity === 'failure').length;
     if (failures > 0) throw new CliError(`${counted(failures, 'check')} failed`, { isReported: true });
   });

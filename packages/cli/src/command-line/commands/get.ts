@@ -1,16 +1,17 @@
 import type { Bytes, KeyRange, KeyValue, QuorateClient, RangeOptions, SortProperty } from '@quorate/client';
 import type { Command } from 'commander';
 import { CliError, usageError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-code.ts';
 import { entryToJson } from '../format/entry-json.ts';
 import { isPlainText, printable } from '@quorate/protocol/printable';
 import { parseCount } from '../format/units.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 import { styled, write, writeJson } from '../output.ts';
 import { isSingleKey, type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
 
-type GetOptions = ConnectionOptions &
+type GetOptions = RequestOptions &
   KeyRangeOptions & {
     readonly limit?: string;
     readonly rev?: string;
@@ -19,7 +20,6 @@ type GetOptions = ConnectionOptions &
     readonly sort?: string;
     readonly serializable?: boolean;
     readonly raw?: boolean;
-    readonly json?: boolean;
   };
 
 type Sort = { readonly by: SortProperty; readonly order: 'ascending' | 'descending' };
@@ -31,7 +31,7 @@ For one key the command prints the exact bytes of the value. At a terminal it ad
 For several keys it prints one entry per line: the key, a tab and the value, with \\n, \\t, \\\\ and \\xNN for bytes that are not printable. With --raw it prints the exact bytes of each key and each value, with a line end after each.`;
 
 /** `quorate get` */
-export function addGet(program: Command, { context, clients }: CommandParts): void {
+export function addGet(program: Command, cli: Invocation): void {
   const command = program.command('get').summary('print keys and values').description(description);
   withKeyRange(command)
     .option('--limit <n>', 'print at most this many entries')
@@ -48,7 +48,7 @@ export function addGet(program: Command, { context, clients }: CommandParts): vo
   withConnection(command).action(
     async (key: string | undefined, end: string | undefined, options: GetOptions) => {
       const range = toKeyRange(key, end, options);
-      await clients.use(options, context, (client) => get(client, range, options, context));
+      await cli.request(options, (client) => get(client, range, options, cli.context));
     },
   );
 }

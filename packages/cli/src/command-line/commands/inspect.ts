@@ -1,24 +1,23 @@
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { Command as WireCommand } from '@quorate/protocol/internal';
-import { inspectLog, type LogLine, StorageError } from '@quorate/storage';
+import { inspectLog, type LogLine } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
 import type { Command } from 'commander';
 import { CliError, usageError } from '../cli-error.ts';
-import type { CommandParts } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { describeCommand } from '../format/describe-command.ts';
 import { toBase64 } from '../format/entry-json.ts';
+import { counted } from '../format/units.ts';
+import type { Invocation, JsonOption } from '../invocation.ts';
 import { styled, write, writeJson } from '../output.ts';
-
-type InspectOptions = { readonly json?: boolean };
 
 const description = `Prints the records of a member's write-ahead log, oldest first: one per line, with its file and offset.
 
 DIR is the data directory of the member, or the log directory in it. The command changes nothing and works while the member runs. After a damaged record it continues with the next readable one. The exit code is 1 if the log is damaged.`;
 
 /** `quorate inspect` */
-export function addInspect(program: Command, { context }: CommandParts): void {
+export function addInspect(program: Command, { context }: Invocation): void {
   const inspect = program
     .command('inspect')
     .summary("look into a member's files")
@@ -29,17 +28,12 @@ export function addInspect(program: Command, { context }: CommandParts): void {
     .description(description)
     .argument('<dir>', 'the data directory of a member')
     .option('--json', 'print one JSON object per line, with the data of entries in base64')
-    .action(async (path: string, options: InspectOptions) => {
-      try {
-        await inspectWal(await findLog(path, context), options, context);
-      } catch (error) {
-        if (error instanceof StorageError) throw new CliError(error.message, { cause: error });
-        throw error;
-      }
+    .action(async (path: string, options: JsonOption) => {
+      await inspectWal(await findLog(path, context), options, context);
     });
 }
 
-async function inspectWal(directory: string, options: InspectOptions, { stdout }: Context): Promise<void> {
+async function inspectWal(directory: string, options: JsonOption, { stdout }: Context): Promise<void> {
   let lines = 0;
   let damages = 0;
   for await (const line of inspectLog({ fileSystem: new NodeFileSystem(), directory })) {
@@ -49,7 +43,7 @@ async function inspectWal(directory: string, options: InspectOptions, { stdout }
     else await write(stdout, `${toText(line, stdout)}\n`);
   }
   if (lines === 0) throw new CliError(`there is no write-ahead log in ${directory}`);
-  if (damages > 0) throw new CliError(`the log is damaged in ${damages} place${damages === 1 ? '' : 's'}`);
+  if (damages > 0) throw new CliError(`the log is damaged in ${counted(damages, 'place')}`);
 }
 
 /** The log directory in a member's data directory, or the directory itself if it has none. */
@@ -64,11 +58,11 @@ async function findLog(path: string, context: Context): Promise<string> {
 
 function toText(line: LogLine, stdout: Context['stdout']): string {
   const file = line.file.slice(line.file.lastIndexOf('/') + 1);
-  const place = `${file}:${line.offset}`.padEnd(30);
+  const location = `${file}:${line.offset}`.padEnd(30);
   const label = line.type.padEnd(13);
   const type = line.type === 'damage' ? styled(stdout, 'red', label) : styled(stdout, 'cyan', label);
   const position = `${line.index ?? ''}`.padStart(8) + `${line.term ?? ''}`.padStart(6);
-  return `${place} ${type}${position}  ${summaryOf(line)}`.trimEnd();
+  return `${location} ${type}${position}  ${summaryOf(line)}`.trimEnd();
 }
 
 function summaryOf(line: LogLine): string {

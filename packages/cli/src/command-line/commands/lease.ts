@@ -1,15 +1,13 @@
 import type { LeaseStatus } from '@quorate/client';
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import { toBase64 } from '../format/entry-json.ts';
 import { decodeStrictly, printable } from '@quorate/protocol/printable';
 import { counted, formatId, parseTtl } from '../format/units.ts';
 import { Interruption } from '../interruption.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
-import { write, writeJson } from '../output.ts';
-
-type LeaseOptions = ConnectionOptions & { readonly json?: boolean };
 
 const description =
   'Manages leases. When a lease ends, the cluster deletes the keys that are attached to it. Lease ids are hexadecimal, as in etcdctl.';
@@ -18,16 +16,16 @@ const keepAliveDescription =
   'Renews a lease until the command is interrupted. It fails when the lease has ended. If the cluster cannot be reached, the command reports that and tries again until the lease ends.';
 
 /** `quorate lease` */
-export function addLease(program: Command, parts: CommandParts): void {
+export function addLease(program: Command, cli: Invocation): void {
   const lease = program.command('lease').summary('grant, keep alive and end leases').description(description);
-  addGrant(lease, parts);
-  addRevoke(lease, parts);
-  addKeepAlive(lease, parts);
-  addTimeToLive(lease, parts);
-  addList(lease, parts);
+  addGrant(lease, cli);
+  addRevoke(lease, cli);
+  addKeepAlive(lease, cli);
+  addTimeToLive(lease, cli);
+  addList(lease, cli);
 }
 
-function addGrant(lease: Command, { context, clients }: CommandParts): void {
+function addGrant(lease: Command, cli: Invocation): void {
   const command = lease
     .command('grant')
     .summary('grant a lease')
@@ -35,34 +33,32 @@ function addGrant(lease: Command, { context, clients }: CommandParts): void {
     .argument('<ttl>', 'how long the lease lasts: 60, 60s or 1h; the cluster may raise it to its minimum')
     .option('--id <id>', 'the id of the lease (default: the cluster chooses one)')
     .option('--json', 'print JSON');
-  withConnection(command).action(async (ttl: string, options: LeaseOptions & { readonly id?: string }) => {
+  withConnection(command).action(async (ttl: string, options: RequestOptions & { readonly id?: string }) => {
     const ttlSeconds = parseTtl('the TTL', ttl);
     const chosen = options.id === undefined ? {} : { id: parseLeaseId(options.id) };
-    const { signal } = context;
-    const granted = await clients.use(options, context, (client) =>
-      client.createLease({ ttlSeconds, ...chosen, signal }),
+    const granted = await cli.request(options, (client, call) =>
+      client.createLease({ ttlSeconds, ...chosen, ...call }),
     );
     const id = formatId(granted.id);
-    if (options.json === true) await writeJson(context.stdout, { id, ttl: granted.ttlSeconds });
-    else await write(context.stdout, `lease ${id} granted with TTL(${granted.ttlSeconds}s)\n`);
+    const text = `lease ${id} granted with TTL(${granted.ttlSeconds}s)\n`;
+    await cli.print(options, { id, ttl: granted.ttlSeconds }, text);
   });
 }
 
-function addRevoke(lease: Command, { context, clients }: CommandParts): void {
+function addRevoke(lease: Command, cli: Invocation): void {
   const command = lease
     .command('revoke')
     .summary('end a lease and delete its keys')
     .description('Ends a lease and deletes the keys that are attached to it.')
     .argument('<id>', 'the id of the lease');
-  withConnection(command).action(async (text: string, options: LeaseOptions) => {
+  withConnection(command).action(async (text: string, options: RequestOptions) => {
     const id = parseLeaseId(text);
-    const { signal } = context;
-    await clients.use(options, context, (client) => client.revokeLease(id, { signal }));
-    await write(context.stdout, `lease ${formatId(id)} revoked\n`);
+    await cli.request(options, (client, call) => client.revokeLease(id, call));
+    await cli.write(`lease ${formatId(id)} revoked\n`);
   });
 }
 
-function addKeepAlive(lease: Command, { context, clients }: CommandParts): void {
+function addKeepAlive(lease: Command, cli: Invocation): void {
   const command = lease
     .command('keep-alive')
     .summary('renew a lease until interrupted')
@@ -70,18 +66,18 @@ function addKeepAlive(lease: Command, { context, clients }: CommandParts): void 
     .argument('<id>', 'the id of the lease')
     .option('--once', 'renew the lease once and exit');
   withConnection(command).action(
-    async (text: string, options: LeaseOptions & { readonly once?: boolean }) => {
+    async (text: string, options: RequestOptions & { readonly once?: boolean }) => {
       const id = parseLeaseId(text);
-      await clients.use(options, context, async (client) => {
-        using interruption = new Interruption(context);
-        const keeper = new LeaseKeeper({ client, id, output: context, signal: interruption.signal });
+      await cli.request(options, async (client) => {
+        using interruption = new Interruption(cli.context);
+        const keeper = new LeaseKeeper({ client, id, output: cli.context, signal: interruption.signal });
         await keeper.keep(options.once === true);
       });
     },
   );
 }
 
-function addTimeToLive(lease: Command, { context, clients }: CommandParts): void {
+function addTimeToLive(lease: Command, cli: Invocation): void {
   const command = lease
     .command('timetolive')
     .summary('print the remaining time of a lease')
@@ -90,32 +86,27 @@ function addTimeToLive(lease: Command, { context, clients }: CommandParts): void
     .option('--keys', 'also print the keys that are attached to the lease')
     .option('--json', 'print JSON, with keys in base64 and as text');
   withConnection(command).action(
-    async (text: string, options: LeaseOptions & { readonly keys?: boolean }) => {
+    async (text: string, options: RequestOptions & { readonly keys?: boolean }) => {
       const id = parseLeaseId(text);
       const keys = options.keys ?? false;
-      const { signal } = context;
-      const status = await clients.use(options, context, (client) =>
-        client.leaseStatus(id, { keys, signal }),
-      );
-      if (options.json === true) await writeJson(context.stdout, toJson(id, status));
-      else await write(context.stdout, `${toLine(id, status, keys)}\n`);
+      const status = await cli.request(options, (client, call) => client.leaseStatus(id, { ...call, keys }));
+      await cli.print(options, toJson(id, status), `${toLine(id, status, keys)}\n`);
     },
   );
 }
 
-function addList(lease: Command, { context, clients }: CommandParts): void {
+function addList(lease: Command, cli: Invocation): void {
   const command = lease
     .command('list')
     .alias('ls')
     .summary('print the leases')
     .description('Prints the ids of all leases.')
     .option('--json', 'print JSON');
-  withConnection(command).action(async (options: LeaseOptions) => {
-    const { signal } = context;
-    const ids = await clients.use(options, context, (client) => client.leases({ signal }));
+  withConnection(command).action(async (options: RequestOptions) => {
+    const ids = await cli.request(options, (client, call) => client.leases(call));
     const lines = ids.map(formatId);
-    if (options.json === true) await writeJson(context.stdout, { leases: lines });
-    else await write(context.stdout, [`found ${counted(ids.length, 'lease')}`, ...lines, ''].join('\n'));
+    const text = [`found ${counted(ids.length, 'lease')}`, ...lines, ''].join('\n');
+    await cli.print(options, { leases: lines }, text);
   });
 }
 

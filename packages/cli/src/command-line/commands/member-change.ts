@@ -1,15 +1,13 @@
-import type { ClusterMember, QuorateClient } from '@quorate/client';
+import type { CallOptions, ClusterMember, QuorateClient } from '@quorate/client';
 import { clientUrlOf, parseMemberUrl, startArguments } from '@quorate/console/advice';
 import type { Command } from 'commander';
 import { CliError, usageError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
-import type { Context } from '../context.ts';
+import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
 import { formatId } from '../format/units.ts';
 import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
-import { write, writeJson } from '../output.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 
-type ChangeOptions = ConnectionOptions & { readonly json?: boolean };
-type AddOptions = ChangeOptions & {
+type AddOptions = RequestOptions & {
   readonly peerUrl: string;
   readonly clientUrl?: string;
   readonly learner?: boolean;
@@ -21,15 +19,15 @@ const addDescription = `Adds a member to the cluster, and prints the command tha
 The new member joins as a learner: it receives the data but has no vote. As soon as it has caught up, it becomes a voter automatically, unless --learner is given. The cluster works as before until the member is started.`;
 
 /** `quorate member add`, `remove`, `update`, `promote` and `transfer` */
-export function addMemberChanges(member: Command, parts: CommandParts): void {
-  addAdd(member, parts);
-  addRemove(member, parts);
-  addUpdate(member, parts);
-  addPromote(member, parts);
-  addTransfer(member, parts);
+export function addMemberChanges(member: Command, cli: Invocation): void {
+  addAdd(member, cli);
+  addRemove(member, cli);
+  addUpdate(member, cli);
+  addPromote(member, cli);
+  addTransfer(member, cli);
 }
 
-function addAdd(member: Command, { context, clients }: CommandParts): void {
+function addAdd(member: Command, cli: Invocation): void {
   const command = member
     .command('add')
     .summary('add a member')
@@ -51,23 +49,19 @@ function addAdd(member: Command, { context, clients }: CommandParts): void {
       throw usageError('--learner and --voter cannot be combined');
     }
     const peer = parsePeerUrl(options.peerUrl);
-    const added = await clients.use(options, context, async (client) => {
-      const members = await client.members({ signal: context.signal });
+    const added = await cli.request(options, async (client, call) => {
+      const members = await client.members(call);
       if (members.some((other) => other.name === name)) {
         throw new CliError(`there already is a member ${name}`, {
           hint: `Choose another name. To replace that member, run "quorate member remove ${name}" first.`,
         });
       }
       const learner = options.learner === true;
-      return client.addMember([peer.origin], { learner, signal: context.signal });
+      return client.addMember([peer.origin], { ...call, learner });
     });
     const args = argumentsFor(name, added.member, added.members, options.clientUrl ?? clientUrlOf(peer));
     const start = ['quorate', 'serve', ...args].join(' ');
-    if (options.json === true) {
-      const members = added.members.map(toJson);
-      await writeJson(context.stdout, { member: toJson(added.member), members, command: start, args });
-      return;
-    }
+
     const role = added.member.isLearner
       ? 'a learner'
       : 'a learner that becomes a voter when it has caught up';
@@ -77,11 +71,12 @@ function addAdd(member: Command, { context, clients }: CommandParts): void {
         ? ` Make its certificate: quorate certs create --member ${name}=${peer.origin}.`
         : '';
     const text = `${title}${certificate} Start it on the host of ${peer.origin}:\n\n  ${start}\n`;
-    await write(context.stdout, text);
+    const members = added.members.map(memberToJson);
+    await cli.print(options, { member: memberToJson(added.member), members, command: start, args }, text);
   });
 }
 
-function addRemove(member: Command, { context, clients }: CommandParts): void {
+function addRemove(member: Command, cli: Invocation): void {
   const command = member
     .command('remove')
     .summary('remove a member')
@@ -90,21 +85,18 @@ function addRemove(member: Command, { context, clients }: CommandParts): void {
     )
     .argument('<member>', 'the name or id of the member')
     .option('--json', 'print JSON, with ids in hexadecimal');
-  withConnection(command).action(async (which: string, options: ChangeOptions) => {
-    const { target, members } = await clients.use(options, context, async (client) => {
-      const target = await findMember(client, which, context);
-      return { target, members: await client.removeMember(target.id, { signal: context.signal }) };
+  withConnection(command).action(async (which: string, options: RequestOptions) => {
+    const { target, members } = await cli.request(options, async (client, call) => {
+      const target = await findMember(client, which, call);
+      return { target, members: await client.removeMember(target.id, call) };
     });
-    if (options.json === true) {
-      await writeJson(context.stdout, { removed: toJson(target), members: members.map(toJson) });
-    } else {
-      const left = `${members.length} member${members.length === 1 ? ' is' : 's are'} left`;
-      await write(context.stdout, `${titleOf(target)} is removed, ${left}\n`);
-    }
+    const left = `${members.length} member${members.length === 1 ? ' is' : 's are'} left`;
+    const text = `${titleOf(target)} is removed, ${left}\n`;
+    await cli.print(options, { removed: memberToJson(target), members: members.map(memberToJson) }, text);
   });
 }
 
-function addUpdate(member: Command, { context, clients }: CommandParts): void {
+function addUpdate(member: Command, cli: Invocation): void {
   const command = member
     .command('update')
     .summary('change the address of a member')
@@ -113,48 +105,45 @@ function addUpdate(member: Command, { context, clients }: CommandParts): void {
     .requiredOption('--peer-url <url>', 'the URL at which other members will reach it: http://HOST:PORT')
     .option('--json', 'print JSON, with ids in hexadecimal');
   withConnection(command).action(
-    async (which: string, options: ChangeOptions & { readonly peerUrl: string }) => {
+    async (which: string, options: RequestOptions & { readonly peerUrl: string }) => {
       const { origin } = parsePeerUrl(options.peerUrl);
-      await change(which, options, context, clients, {
-        apply: async (client, { id }) => client.updateMember(id, [origin], { signal: context.signal }),
+      await change(which, options, cli, {
+        apply: (client, id, call) => client.updateMember(id, [origin], call),
         done: `now has the peer URL ${origin}`,
       });
     },
   );
 }
 
-function addPromote(member: Command, { context, clients }: CommandParts): void {
+function addPromote(member: Command, cli: Invocation): void {
   const command = member
     .command('promote')
     .summary('make a learner a voter')
     .description('Makes a learner that has caught up a voter.')
     .argument('<member>', 'the name or id of the member')
     .option('--json', 'print JSON, with ids in hexadecimal');
-  withConnection(command).action(async (which: string, options: ChangeOptions) => {
-    await change(which, options, context, clients, {
-      apply: async (client, { id }) => client.promoteMember(id, { signal: context.signal }),
+  withConnection(command).action(async (which: string, options: RequestOptions) => {
+    await change(which, options, cli, {
+      apply: (client, id, call) => client.promoteMember(id, call),
       done: 'is a voter now',
     });
   });
 }
 
-function addTransfer(member: Command, { context, clients }: CommandParts): void {
+function addTransfer(member: Command, cli: Invocation): void {
   const command = member
     .command('transfer')
     .summary('transfer leadership to a member')
     .description('Transfers leadership to another voter. Writes wait for a moment, but do not fail.')
     .argument('<member>', 'the name or id of the member')
     .option('--json', 'print JSON, with ids in hexadecimal');
-  withConnection(command).action(async (which: string, options: ChangeOptions) => {
-    const { target, members } = await clients.use(options, context, async (client) => ({
-      target: await findMember(client, which, context),
-      members: await locateMembers(client, { signal: context.signal }),
+  withConnection(command).action(async (which: string, options: RequestOptions) => {
+    const { target, members } = await cli.request(options, async (client, call) => ({
+      target: await findMember(client, which, call),
+      members: await locateMembers(client, call),
     }));
-    const open = (url: string): Promise<QuorateClient> =>
-      clients.open({ ...options, endpoints: url }, context);
-    await moveLeader(target, members, open, context);
-    if (options.json === true) await writeJson(context.stdout, { leader: toJson(target) });
-    else await write(context.stdout, `${titleOf(target)} leads now\n`);
+    await moveLeader(target, members, options, cli);
+    await cli.print(options, { leader: memberToJson(target) }, `${titleOf(target)} leads now\n`);
   });
 }
 
@@ -162,12 +151,13 @@ function addTransfer(member: Command, { context, clients }: CommandParts): void 
 async function moveLeader(
   target: ClusterMember,
   members: readonly LocatedMember[],
-  open: (url: string) => Promise<QuorateClient>,
-  { signal }: Context,
+  options: ConnectionOptions,
+  cli: Invocation,
 ): Promise<void> {
+  const { signal } = cli.context;
   for (const { endpoint: url } of members) {
     if (url === null) continue;
-    await using client = await open(url);
+    await using client = await cli.open({ ...options, endpoints: url });
     const status = await client.status(url, { signal }).catch(() => null);
     if (status?.isLeader === true) {
       await client.moveLeader(url, target.id, { signal });
@@ -180,32 +170,28 @@ async function moveLeader(
 }
 
 type Change = {
-  readonly apply: (client: QuorateClient, target: ClusterMember) => Promise<readonly ClusterMember[]>;
+  readonly apply: (client: QuorateClient, id: bigint, call: CallOptions) => Promise<readonly ClusterMember[]>;
   /** The rest of the sentence that begins with the member's name. */
   readonly done: string;
 };
 
 async function change(
   which: string,
-  options: ChangeOptions,
-  context: Context,
-  clients: CommandParts['clients'],
+  options: RequestOptions,
+  cli: Invocation,
   { apply, done }: Change,
 ): Promise<void> {
-  const { target, members } = await clients.use(options, context, async (client) => {
-    const target = await findMember(client, which, context);
-    return { target, members: await apply(client, target) };
+  const { target, members } = await cli.request(options, async (client, call) => {
+    const target = await findMember(client, which, call);
+    return { target, members: await apply(client, target.id, call) };
   });
   const changed = members.find((each) => each.id === target.id) ?? target;
-  if (options.json === true) {
-    await writeJson(context.stdout, { member: toJson(changed), members: members.map(toJson) });
-  } else {
-    await write(context.stdout, `${titleOf(changed)} ${done}\n`);
-  }
+  const text = `${titleOf(changed)} ${done}\n`;
+  await cli.print(options, { member: memberToJson(changed), members: members.map(memberToJson) }, text);
 }
 
-async function findMember(client: QuorateClient, which: string, context: Context): Promise<ClusterMember> {
-  const members = await client.members({ signal: context.signal });
+async function findMember(client: QuorateClient, which: string, call: CallOptions): Promise<ClusterMember> {
+  const members = await client.members(call);
   const found =
     members.find((each) => each.name === which) ?? members.find((each) => formatId(each.id) === which);
   if (found !== undefined) return found;
@@ -239,6 +225,6 @@ function parsePeerUrl(text: string): URL {
   return url;
 }
 
-function toJson(member: ClusterMember): Record<string, unknown> {
+export function memberToJson(member: ClusterMember): Record<string, unknown> {
   return { ...member, id: formatId(member.id) };
 }

@@ -1,16 +1,15 @@
 import type { ClusterMember } from '@quorate/client';
 import type { Command } from 'commander';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import { formatTable } from '../format/table.ts';
 import { formatId } from '../format/units.ts';
-import { write, writeJson } from '../output.ts';
-import { addMemberChanges } from './member-change.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
+import { addMemberChanges, memberToJson } from './member-change.ts';
 
-type MemberListOptions = ConnectionOptions & { readonly serializable?: boolean; readonly json?: boolean };
+type MemberListOptions = RequestOptions & { readonly serializable?: boolean };
 
 /** `quorate member` */
-export function addMember(program: Command, parts: CommandParts): void {
-  const { context, clients } = parts;
+export function addMember(program: Command, cli: Invocation): void {
   const member = program
     .command('member')
     .summary('list, add, remove and change the members')
@@ -23,13 +22,12 @@ export function addMember(program: Command, parts: CommandParts): void {
     .option('--serializable', 'let any member answer from its own data: works without a leader')
     .option('--json', 'print JSON, with ids in hexadecimal');
   withConnection(list).action(async (options: MemberListOptions) => {
-    const members = await clients.use(options, context, (client) =>
-      client.members({ serializable: options.serializable ?? false, signal: context.signal }),
+    const members = await cli.request(options, (client, call) =>
+      client.members({ serializable: options.serializable ?? false, ...call }),
     );
-    if (options.json === true) await writeJson(context.stdout, { members: members.map(toJson) });
-    else await write(context.stdout, toTable(members));
+    await cli.print(options, { members: members.map(memberToJson) }, toTable(members));
   });
-  addMemberChanges(member, parts);
+  addMemberChanges(member, cli);
 }
 
 function toTable(members: readonly ClusterMember[]): string {
@@ -45,8 +43,4 @@ function toTable(members: readonly ClusterMember[]): string {
         member.clientUrls.join(','),
       ]),
   );
-}
-
-function toJson(member: ClusterMember): Record<string, unknown> {
-  return { ...member, id: formatId(member.id) };
 }

@@ -4,11 +4,12 @@ import { hostname } from 'node:os';
 import type { Bytes, Leadership, Lock, QuorateClient } from '@quorate/client';
 import type { Command } from 'commander';
 import { CliError, usageError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { printable } from '@quorate/protocol/printable';
 import { parseDuration, parseTtl } from '../format/units.ts';
 import { Interruption } from '../interruption.ts';
+import type { Invocation } from '../invocation.ts';
 import { write } from '../output.ts';
 import { type EscapeOptions, toBytes, withEscapes } from './key-range.ts';
 import { waitForOwnership } from './ownership-wait.ts';
@@ -37,7 +38,8 @@ While it waits, it prints who leads. When it leads, it prints its key and its pr
 With --listen it does not take part. It prints the key and the proposal of each leader until it is interrupted.`;
 
 /** `quorate lock` */
-export function addLock(program: Command, { context, clients }: CommandParts): void {
+export function addLock(program: Command, cli: Invocation): void {
+  const { context } = cli;
   const command = program
     .command('lock')
     .summary('hold a lock while a command runs')
@@ -47,7 +49,7 @@ export function addLock(program: Command, { context, clients }: CommandParts): v
   withOwnership(command).action(async (nameText: string, words: string[], options: OwnershipOptions) => {
     const name = toBytes(nameText, options);
     const holder = `process ${process.pid} on ${hostname()}`;
-    await clients.use(options, context, async (client) => {
+    await cli.request(options, async (client) => {
       using interruption = new Interruption(context);
       const { signal } = interruption;
       await using lock = await waitForOwnership(
@@ -63,7 +65,8 @@ export function addLock(program: Command, { context, clients }: CommandParts): v
 }
 
 /** `quorate elect` */
-export function addElect(program: Command, { context, clients }: CommandParts): void {
+export function addElect(program: Command, cli: Invocation): void {
+  const { context } = cli;
   const command = program
     .command('elect')
     .summary('take part in an election, or watch it')
@@ -78,7 +81,7 @@ export function addElect(program: Command, { context, clients }: CommandParts): 
       }
       const name = toBytes(nameText, options);
       const proposal = proposalText === undefined ? undefined : toBytes(proposalText, options);
-      await clients.use(options, context, async (client) => {
+      await cli.request(options, async (client) => {
         using interruption = new Interruption(context);
         if (proposal === undefined) await listen(client, name, interruption, context);
         else await lead(client, name, proposal, options, interruption, context);

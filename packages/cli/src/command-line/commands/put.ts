@@ -1,24 +1,23 @@
 import type { Command } from 'commander';
 import { readValue } from '../byte-source.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import { entryToJson } from '../format/entry-json.ts';
 import { parseTtl } from '../format/units.ts';
 import { printable } from '@quorate/protocol/printable';
-import { write, writeJson } from '../output.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 import { parseLeaseId } from './lease.ts';
 import { type EscapeOptions, toBytes, withEscapes } from './key-range.ts';
 
-type PutOptions = ConnectionOptions &
+type PutOptions = RequestOptions &
   EscapeOptions & {
     readonly file?: string;
     readonly ttl?: string;
     readonly lease?: string;
     readonly prev?: boolean;
-    readonly json?: boolean;
   };
 
 /** `quorate put` */
-export function addPut(program: Command, { context, clients }: CommandParts): void {
+export function addPut(program: Command, cli: Invocation): void {
   const command = program
     .command('put')
     .summary('set a key')
@@ -33,24 +32,19 @@ export function addPut(program: Command, { context, clients }: CommandParts): vo
   withConnection(withEscapes(command)).action(
     async (key: string, argument: string | undefined, options: PutOptions) => {
       const given = argument === undefined || argument === '-' ? argument : toBytes(argument, options);
-      const value = await readValue(given, options.file, context);
-      const { revision, previous } = await clients.use(options, context, (client) =>
+      const value = await readValue(given, options.file, cli.context);
+      const { revision, previous } = await cli.request(options, (client, call) =>
         client.put(toBytes(key, options), value, {
           ...toLeaseOptions(options),
           previous: options.prev ?? false,
-          signal: context.signal,
+          ...call,
         }),
       );
-      if (options.json === true) {
-        const before =
-          options.prev === true ? { previous: previous === null ? null : entryToJson(previous) } : {};
-        await writeJson(context.stdout, { revision, ...before });
-        return;
-      }
-      await write(context.stdout, `OK, revision ${revision}\n`);
-      if (options.prev !== true) return;
+      const text = `OK, revision ${revision}\n`;
+      if (options.prev !== true) return cli.print(options, { revision }, text);
       const before = previous === null ? 'there was no value before' : `before: ${printable(previous.value)}`;
-      await write(context.stdout, `${before}\n`);
+      const entry = previous === null ? null : entryToJson(previous);
+      await cli.print(options, { revision, previous: entry }, `${text}${before}\n`);
     },
   );
 }

@@ -1,14 +1,13 @@
 import { createInterface } from 'node:readline/promises';
 import { resolve } from 'node:path';
 import { forceNewCluster, type LostQuorum } from '@quorate/server';
-import { StorageError } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
 import type { Command } from 'commander';
 import { CliError, usageError } from '../cli-error.ts';
-import type { CommandParts } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { formatId } from '../format/units.ts';
-import { write, writeJson } from '../output.ts';
+import type { Invocation } from '../invocation.ts';
+import { write } from '../output.ts';
 
 type RecoverOptions = {
   readonly forceNewCluster?: boolean;
@@ -26,7 +25,7 @@ Acknowledged writes that this member does not have are lost. Writes that were ne
 Stop the member first. The command changes its data directory, and asks before it does so. The member keeps its name, its keys and its revisions. The cluster gets a new id, so that it refuses members of the old cluster that come back. Start the member as before. Then delete the data of the other members, and add them with "quorate member add".`;
 
 /** `quorate recover` */
-export function addRecover(program: Command, { context }: CommandParts): void {
+export function addRecover(program: Command, cli: Invocation): void {
   program
     .command('recover')
     .summary('start a new cluster from one member, if the majority is lost for good')
@@ -35,33 +34,26 @@ export function addRecover(program: Command, { context }: CommandParts): void {
     .requiredOption('--data-dir <dir>', 'the data directory of the member that remains')
     .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print JSON')
-    .action(async (options: RecoverOptions) => recover(options, context));
+    .action(async (options: RecoverOptions) => recover(options, cli));
 }
 
-async function recover(options: RecoverOptions, context: Context): Promise<void> {
+async function recover(options: RecoverOptions, cli: Invocation): Promise<void> {
+  const { context } = cli;
   const path = resolve(context.directory, options.dataDir);
-  try {
-    const forced = await forceNewCluster({
-      fileSystem: new NodeFileSystem(),
-      path,
-      random: { integer: (bound) => Math.floor(Math.random() * bound) },
-      confirm: async (lost) => {
-        await write(context.stderr, warning(lost));
-        return options.yes === true || ask(context);
-      },
-    });
-    if (forced === null) throw new CliError('nothing was changed');
-    const clusterId = formatId(forced.clusterId);
-    if (options.json === true) {
-      await writeJson(context.stdout, { ...forced, memberId: formatId(forced.memberId), clusterId });
-      return;
-    }
-    const text = `${forced.name} is the only member of the new cluster ${clusterId}: start it as before, then add the others as new members\n`;
-    await write(context.stdout, text);
-  } catch (error) {
-    if (error instanceof StorageError) throw new CliError(error.message, { cause: error });
-    throw error;
-  }
+  const forced = await forceNewCluster({
+    fileSystem: new NodeFileSystem(),
+    path,
+    random: { integer: (bound) => Math.floor(Math.random() * bound) },
+    confirm: async (lost) => {
+      await write(context.stderr, warning(lost));
+      return options.yes === true || ask(context);
+    },
+  });
+  if (forced === null) throw new CliError('nothing was changed');
+  const clusterId = formatId(forced.clusterId);
+
+  const text = `${forced.name} is the only member of the new cluster ${clusterId}: start it as before, then add the others as new members\n`;
+  await cli.print(options, { ...forced, memberId: formatId(forced.memberId), clusterId }, text);
 }
 
 function warning({ name, members, lastIndex, commitIndex }: LostQuorum): string {

@@ -1,65 +1,58 @@
 import type { Access, KeyRange, Permission } from '@quorate/client';
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
 import { toBase64 } from '../format/entry-json.ts';
 import { decodeStrictly, printable } from '@quorate/protocol/printable';
 import { formatTable } from '../format/table.ts';
-import { write, writeJson } from '../output.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 import { addAccessChange, addNameList } from './access-change.ts';
 import { type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
 
 type RangeOptions = ConnectionOptions & KeyRangeOptions;
 
 /** `quorate role` */
-export function addRole(program: Command, parts: CommandParts): void {
+export function addRole(program: Command, cli: Invocation): void {
   const role = program
     .command('role')
     .summary('manage roles and their permissions')
     .description(
       'Manages roles. A role permits access to keys, and users get it with "quorate user grant-role". The role root permits everything.',
     );
-  addAccessChange(role, parts, {
+  addAccessChange(role, cli, {
     usage: 'add <role>',
     summary: 'add a role',
     description: 'Adds a role without permissions.',
     apply: (client, [name = ''], call) => client.roles.add(name, call),
     done: ([name]) => `the role ${name} is added`,
   });
-  addAccessChange(role, parts, {
+  addAccessChange(role, cli, {
     usage: 'delete <role>',
     summary: 'delete a role',
     description: 'Deletes a role, and takes it from all users.',
     apply: (client, [name = ''], call) => client.roles.remove(name, call),
     done: ([name]) => `the role ${name} is deleted`,
   });
-  addNameList(role, parts, 'roles');
-  addGet(role, parts);
-  addGrant(role, parts);
-  addRevoke(role, parts);
+  addNameList(role, cli, 'roles');
+  addGet(role, cli);
+  addGrant(role, cli);
+  addRevoke(role, cli);
 }
 
-function addGet(role: Command, { context, clients }: CommandParts): void {
+function addGet(role: Command, cli: Invocation): void {
   const command = role
     .command('get')
     .summary('list the permissions of a role')
     .description('Lists the permissions of a role. Users may ask for those of their own roles.')
     .argument('<role>', 'the name of the role')
     .option('--json', 'print JSON');
-  withConnection(command).action(
-    async (name: string, options: ConnectionOptions & { readonly json?: boolean }) => {
-      const call = { signal: context.signal };
-      const permissions = await clients.use(options, context, (client) =>
-        client.roles.permissions(name, call),
-      );
-      if (options.json === true)
-        await writeJson(context.stdout, { name, permissions: permissions.map(toJson) });
-      else await write(context.stdout, toTable(permissions));
-    },
-  );
+  withConnection(command).action(async (name: string, options: RequestOptions) => {
+    const permissions = await cli.request(options, (client, call) => client.roles.permissions(name, call));
+    await cli.print(options, { name, permissions: permissions.map(toJson) }, toTable(permissions));
+  });
 }
 
-function addGrant(role: Command, { context, clients }: CommandParts): void {
+function addGrant(role: Command, cli: Invocation): void {
   const command = role
     .command('grant-permission')
     .summary('permit access to keys')
@@ -76,16 +69,13 @@ function addGrant(role: Command, { context, clients }: CommandParts): void {
     ) => {
       const range = toKeyRange(key, end, options);
       const checked = parseAccess(access);
-      const call = { signal: context.signal };
-      await clients.use(options, context, (client) =>
-        client.roles.grantPermission(name, checked, range, call),
-      );
-      await write(context.stdout, `${name} permits: ${checked} ${describe(range)}\n`);
+      await cli.request(options, (client, call) => client.roles.grantPermission(name, checked, range, call));
+      await cli.write(`${name} permits: ${checked} ${describe(range)}\n`);
     },
   );
 }
 
-function addRevoke(role: Command, { context, clients }: CommandParts): void {
+function addRevoke(role: Command, cli: Invocation): void {
   const command = role
     .command('revoke-permission')
     .summary('take back a permission')
@@ -96,9 +86,8 @@ function addRevoke(role: Command, { context, clients }: CommandParts): void {
   withConnection(withKeyRange(command)).action(
     async (name: string, key: string | undefined, end: string | undefined, options: RangeOptions) => {
       const range = toKeyRange(key, end, options);
-      const call = { signal: context.signal };
-      await clients.use(options, context, (client) => client.roles.revokePermission(name, range, call));
-      await write(context.stdout, `${name} no longer permits access to ${describe(range)}\n`);
+      await cli.request(options, (client, call) => client.roles.revokePermission(name, range, call));
+      await cli.write(`${name} no longer permits access to ${describe(range)}\n`);
     },
   );
 }

@@ -2,23 +2,22 @@ import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { createLogger, etcdVersion, type RunningServer, ServerError, startServer } from '@quorate/server';
 import {
-  ConfigurationError,
   configFileOption,
   configurationHelp,
   flagOf,
   options as serverOptions,
-  type ParsedConfiguration,
   parseConfiguration,
+  type ParsedConfiguration,
   type ServerConfiguration,
 } from '@quorate/server/configuration';
 import { withOrigins } from '@quorate/server/internal/origins';
 import { type Command, Option } from 'commander';
-import { CliError, usageError } from '../cli-error.ts';
+import { CliError, messageOf, usageError } from '../cli-error.ts';
 import { helpWidth } from '../command-setup.ts';
 import { clientVariables } from '../connection/client-variables.ts';
-import type { CommandParts } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { type ExitCode, exitCodes } from '../exit-code.ts';
+import type { Invocation } from '../invocation.ts';
 import { letHeapGrow, tuneHeapForRequests } from '../serve/heap-tuning.ts';
 import { LoggedWarnings } from '../serve/logged-warnings.ts';
 import { SelfAdmission, type SelfAdmissionOptions } from '../../self-admission/self-admission.ts';
@@ -43,8 +42,7 @@ const description = `Runs one member of a cluster until SIGINT (Ctrl-C) or SIGTE
 Each option can also be set by an environment variable or in the configuration file. A flag overrides the variable, and the variable overrides the file. Start all members of a new cluster with the same --initial-cluster.`;
 
 /** `quorate serve` */
-export function addServe(program: Command, parts: CommandParts): void {
-  const { context } = parts;
+export function addServe(program: Command, cli: Invocation): void {
   const command = program.command('serve').summary('run one member').description(description);
   // The server declares these options and formats their help.
   for (const each of [...Object.values(serverOptions), configFileOption]) {
@@ -59,14 +57,14 @@ export function addServe(program: Command, parts: CommandParts): void {
       'on Kubernetes: leave the cluster when this StatefulSet is scaled down past this pod',
     )
     .addOption(new Option('--supervised', 'end with the process that started this one').hideHelp())
-    .addHelpText('after', () => `\nMember options:\n${configurationHelp(helpWidth(context))}`)
+    .addHelpText('after', () => `\nMember options:\n${configurationHelp(helpWidth(cli.context))}`)
     // The server reports unknown options itself.
     .allowUnknownOption()
     .allowExcessArguments()
     .action(async () => {
       const given = command.opts<ServeOptions>();
       if (given['version'] === true) {
-        context.stdout.write(versionText());
+        cli.context.stdout.write(versionText());
         return;
       }
       const flags = command.options.flatMap((option) => {
@@ -74,7 +72,7 @@ export function addServe(program: Command, parts: CommandParts): void {
         const isOwn = option.isBoolean() || option.long === statefulSetFlag;
         return value === undefined || isOwn ? [] : [`${option.long ?? ''}=${value}`];
       });
-      await serve([...flags, ...command.args], given, parts);
+      await serve([...flags, ...command.args], given, cli);
     });
 }
 
@@ -88,9 +86,9 @@ OS/Arch: ${platform}/${arch}
 `;
 }
 
-async function serve(flags: readonly string[], given: ServeOptions, parts: CommandParts): Promise<void> {
+async function serve(flags: readonly string[], given: ServeOptions, cli: Invocation): Promise<void> {
   tuneHeapForRequests();
-  const { context } = parts;
+  const { context } = cli;
   const isSupervised = given['supervised'] === true;
   const { configuration, warnings } = configure(flags, context);
   const statefulSet = statefulSetOf(given['statefulSet'], configuration, context);
@@ -105,7 +103,7 @@ async function serve(flags: readonly string[], given: ServeOptions, parts: Comma
     runMember(configuration, logger, until, isSupervised ? reportToSupervisor : null);
   try {
     if (configuration.initialClusterState === 'auto') {
-      await runSelfAdmitted(run, stopWanted, { configuration, logger, statefulSet }, parts);
+      await runSelfAdmitted(run, stopWanted, { configuration, logger, statefulSet }, cli);
     } else {
       await run(stopWanted);
     }
@@ -121,7 +119,7 @@ async function runSelfAdmitted(
   options: Pick<SelfAdmissionOptions, 'logger' | 'statefulSet'> & {
     readonly configuration: ServerConfiguration;
   },
-  { context, clients }: CommandParts,
+  cli: Invocation,
 ): Promise<void> {
   if (options.configuration.forceNewCluster) {
     throw usageError(
@@ -129,7 +127,7 @@ async function runSelfAdmitted(
       'Stop the members, and run "quorate recover --force-new-cluster" on the data directory of one of them.',
     );
   }
-  if ((context.environment[clientVariables.endpoints] ?? '') === '') {
+  if ((cli.context.environment[clientVariables.endpoints] ?? '') === '') {
     throw usageError(
       'initial-cluster-state auto needs members that can add this one',
       `Set ${clientVariables.endpoints} to the client addresses of the founding members.`,
@@ -137,7 +135,7 @@ async function runSelfAdmitted(
   }
   const stopping = new AbortController();
   void stopWanted.then(() => stopping.abort());
-  await using client = await clients.open({}, context);
+  await using client = await cli.open({});
   const admission = new SelfAdmission({ ...options, client, stopping: stopping.signal });
   const mayStop = stopWanted.then(async () => admission.leaveIfFinal());
   await admission.keepRunning(async () => run(mayStop));
@@ -163,17 +161,12 @@ function statefulSetOf(
 }
 
 function configure(flags: readonly string[], context: Context): ParsedConfiguration {
-  try {
-    return parseConfiguration({
-      flags,
-      environment: memberEnvironment(context),
-      readFile: (path) => readFileSync(resolve(context.directory, path)),
-      hasData: (dataDir) => existsSync(resolve(dataDir, 'identity.json')),
-    });
-  } catch (error) {
-    if (!(error instanceof ConfigurationError)) throw error;
-    throw new CliError(error.message, { exitCode: exitCodes.usage.code, cause: error });
-  }
+  return parseConfiguration({
+    flags,
+    environment: memberEnvironment(context),
+    readFile: (path) => readFileSync(resolve(context.directory, path)),
+    hasData: (dataDir) => existsSync(resolve(dataDir, 'identity.json')),
+  });
 }
 
 type Report = (report: MemberReport) => void;
@@ -253,10 +246,6 @@ function watchLeader(server: RunningServer, report: Report): NodeJS.Timeout {
   };
   look();
   return setInterval(look, watchIntervalMs);
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** Gives a service manager a special exit code when it must not start the member again. */

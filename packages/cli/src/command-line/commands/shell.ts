@@ -1,13 +1,9 @@
 import { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
-import {
-  type CommandParts,
-  type ConnectionOptions,
-  endpointsOf,
-  withConnection,
-} from '../connection/connection.ts';
+import { type ConnectionOptions, endpointsOf, withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-code.ts';
+import { Invocation } from '../invocation.ts';
 import { styled } from '../output.ts';
 import { prepare } from '../command-setup.ts';
 import { reportError, runProgram } from '../report.ts';
@@ -32,7 +28,7 @@ At a terminal, the shell saves the lines in $QUORATE_HISTORY (default: ~/.local/
 The shell also reads commands from a pipe. It ends with the first command that fails, prints the number of that line, and exits with the exit code of the command. Each printed value ends with a line end, unless --raw is given.`;
 
 /** `quorate shell` */
-export function addShell(program: Command, { context }: CommandParts): void {
+export function addShell(program: Command, { context }: Invocation): void {
   const command = program.command('shell').summary('run commands interactively').description(description);
   withConnection(command).action(async (options: ConnectionOptions) => {
     const exitCode = await runShell(options, context);
@@ -50,7 +46,7 @@ async function runShell(options: ConnectionOptions, context: Context): Promise<n
   const addCommands = await loadCommands(clientCommands);
   const program = (inner: Context): Command => {
     const shell = prepare(new Command('quorate'), inner).usage('COMMAND');
-    addCommands(shell, { context: inner, clients });
+    addCommands(shell, new Invocation(inner, clients));
     shell.command('exit').summary('leave the shell').alias('quit');
     return shell;
   };

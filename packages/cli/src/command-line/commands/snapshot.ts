@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
+import type { Invocation, JsonOption, RequestOptions } from '../invocation.ts';
 import type { RestoreOptions } from '../snapshot/restore-snapshot.ts';
-
-type JsonOption = { readonly json?: boolean };
 
 const saveDescription = `Saves the data of one member to FILE, while the cluster keeps running.
 
@@ -23,8 +22,7 @@ Clients may remember revisions, for example to resume a watch. A revision must n
 // The modules behind these commands load the server, so they are imported only when a command runs.
 
 /** `quorate snapshot` */
-export function addSnapshot(program: Command, parts: CommandParts): void {
-  const { context } = parts;
+export function addSnapshot(program: Command, cli: Invocation): void {
   const snapshot = program
     .command('snapshot')
     .summary('back up and restore')
@@ -35,9 +33,9 @@ export function addSnapshot(program: Command, parts: CommandParts): void {
     .description(saveDescription)
     .argument('<file>', 'the file to write; replaced if it exists')
     .option('--json', 'print JSON');
-  withConnection(saving).action(async (file: string, options: ConnectionOptions & JsonOption) => {
+  withConnection(saving).action(async (file: string, options: RequestOptions) => {
     const { saveSnapshot } = await import('../snapshot/save-snapshot.ts');
-    await saveSnapshot(file, options, parts);
+    await saveSnapshot(file, options, cli);
   });
   snapshot
     .command('status')
@@ -47,7 +45,7 @@ export function addSnapshot(program: Command, parts: CommandParts): void {
     .option('--json', 'print JSON')
     .action(async (file: string, options: JsonOption) => {
       const { printSnapshotStatus } = await import('../snapshot/snapshot-status.ts');
-      await printSnapshotStatus(file, options, context);
+      await printSnapshotStatus(file, options, cli);
     });
   snapshot
     .command('restore')
@@ -64,6 +62,6 @@ export function addSnapshot(program: Command, parts: CommandParts): void {
     .option('--json', 'print JSON')
     .action(async (file: string, options: RestoreOptions) => {
       const { restoreSnapshot } = await import('../snapshot/restore-snapshot.ts');
-      await restoreSnapshot(file, options, context);
+      await restoreSnapshot(file, options, cli);
     });
 }

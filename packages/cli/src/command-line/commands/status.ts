@@ -7,17 +7,16 @@ import {
 } from '@quorate/client';
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-code.ts';
 import { formatTable } from '../format/table.ts';
 import { formatBytes, formatId, parseDuration } from '../format/units.ts';
 import { stageOf } from '../format/upgrade.ts';
 import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
-import { styled, write, writeJson } from '../output.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
+import { styled } from '../output.ts';
 import { readClusterVersion, type ReadVersion } from '../connection/read-cluster-version.ts';
-
-type StatusOptions = ConnectionOptions & { readonly json?: boolean };
 
 /** A member of the cluster, and its answer. */
 type Report = {
@@ -37,27 +36,28 @@ const description = `Shows the role, the log position and the data size of every
 The command gets the list of members from the given endpoints, and then asks each member. VERSION is the member's release of Quorate, and a line below the table has the cluster version. With --json, "clusterVersion" has that version, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 4 if no member leads.`;
 
 /** `quorate status` */
-export function addStatus(program: Command, { context, clients }: CommandParts): void {
+export function addStatus(program: Command, cli: Invocation): void {
   const command = program
     .command('status')
     .summary('show the state of every member')
     .description(description)
     .option('--json', 'print JSON, with ids in hexadecimal');
-  withConnection(command).action(async (options: StatusOptions) => {
+  withConnection(command).action(async (options: RequestOptions) => {
     // A short timeout: one member that does not answer must not delay the table for long.
-    const call = { timeoutMs: parseDuration(options.timeout ?? '3s'), signal: context.signal };
-    const members = await clients.use(options, context, (client) => locateMembers(client, call));
-    const open = (endpoints: string): Promise<QuorateClient> =>
-      clients.open({ ...options, endpoints }, context);
+    const call = { timeoutMs: parseDuration(options.timeout ?? '3s'), signal: cli.context.signal };
+    const members = await cli.request(options, (client) => locateMembers(client, call));
+    const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
     const reports = await Promise.all(members.map((member) => ask(member, call, open)));
     const urls = members.flatMap(({ endpoint }, at) =>
       reports[at]?.release === null ? [] : (endpoint ?? []),
     );
     const version = await readClusterVersion(urls, open, call);
     const clusterVersion = version.found?.version ?? null;
-    if (options.json === true)
-      await writeJson(context.stdout, { members: reports.map(toJson), clusterVersion });
-    else await write(context.stdout, toTable(reports, context) + versionLine(version));
+    await cli.print(
+      options,
+      { members: reports.map(toJson), clusterVersion },
+      toTable(reports, cli.context) + versionLine(version),
+    );
     if (reports.some((report) => report.status?.isLeader === true)) return;
     throw new CliError('no member leads', {
       exitCode: exitCodes.unavailable.code,

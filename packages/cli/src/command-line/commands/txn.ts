@@ -2,19 +2,20 @@ import type { OperationResult, TransactionResult } from '@quorate/client';
 import type { Command } from 'commander';
 import { readSource } from '../byte-source.ts';
 import { usageError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { entryToJson } from '../format/entry-json.ts';
 import { decodeTextFile } from '@quorate/protocol/internal';
 import { printable } from '@quorate/protocol/printable';
 import { counted } from '../format/units.ts';
-import { styled, write, writeJson } from '../output.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
+import { styled } from '../output.ts';
 import { askForTransaction } from '../txn/interactive.ts';
 import { parseTransactionJson } from '../txn/json-form.ts';
 import { parseTransactionText } from '../txn/text-form.ts';
 import type { TransactionPlan } from '../txn/transaction-plan.ts';
 
-type TxnOptions = ConnectionOptions & { readonly file?: string; readonly json?: boolean };
+type TxnOptions = RequestOptions & { readonly file?: string };
 
 const description = `Runs several operations as one transaction. If all conditions are true, the
 operations of "then" run, otherwise those of "else".
@@ -41,7 +42,7 @@ bytes. Input that starts with { is JSON, with { "base64": "..." } for bytes:
     "else": [{ "delete": { "key": "lock" } }] }`;
 
 /** `quorate txn` */
-export function addTxn(program: Command, { context, clients }: CommandParts): void {
+export function addTxn(program: Command, cli: Invocation): void {
   const command = program
     .command('txn')
     .summary('run a transaction')
@@ -49,17 +50,16 @@ export function addTxn(program: Command, { context, clients }: CommandParts): vo
     .option('-f, --file <path>', 'read the transaction from a file; - means standard input')
     .option('--json', 'print JSON');
   withConnection(command).action(async (options: TxnOptions) => {
-    const plan = await readPlan(options, context);
-    const result = await clients.use(options, context, (client) =>
+    const plan = await readPlan(options, cli.context);
+    const result = await cli.request(options, (client, call) =>
       client
         .transaction()
         .if(...plan.conditions)
         .then(...plan.success)
         .else(...plan.failure)
-        .commit({ signal: context.signal }),
+        .commit(call),
     );
-    if (options.json === true) await writeJson(context.stdout, toJson(result));
-    else await print(result, plan, context);
+    await cli.print(options, toJson(result), toText(result, plan, cli.context));
   });
 }
 
@@ -72,14 +72,12 @@ async function readPlan({ file }: TxnOptions, context: Context): Promise<Transac
   throw usageError('the transaction is empty');
 }
 
-async function print(result: TransactionResult, plan: TransactionPlan, { stdout }: Context): Promise<void> {
-  if (plan.conditions.length > 0) {
-    const verdict = result.succeeded
-      ? styled(stdout, 'green', 'all conditions are true: then')
-      : styled(stdout, 'yellow', 'a condition is false: else');
-    await write(stdout, `${verdict}\n`);
-  }
-  for (const each of result.results) await write(stdout, `${describe(each)}\n`);
+function toText(result: TransactionResult, plan: TransactionPlan, { stdout }: Context): string {
+  const verdict = result.succeeded
+    ? styled(stdout, 'green', 'all conditions are true: then')
+    : styled(stdout, 'yellow', 'a condition is false: else');
+  const lines = result.results.map((each) => `${describe(each)}\n`).join('');
+  return plan.conditions.length > 0 ? `${verdict}\n${lines}` : lines;
 }
 
 function describe(result: OperationResult): string {

@@ -2,10 +2,10 @@ import { relative, resolve } from 'node:path';
 import { options as serverOptions } from '@quorate/server/configuration';
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
-import type { CommandParts } from '../connection/connection.ts';
 import { defaultClusterDirectory } from '../connection/cluster-note.ts';
 import type { Context } from '../context.ts';
 import { counted, parseCount } from '../format/units.ts';
+import type { Invocation } from '../invocation.ts';
 import { membersOf, memcachedPortsOf, portsOf, resolveShape, writeClusterFiles } from '../up/cluster-plan.ts';
 import { prepareCertificates } from '../up/cluster-certificates.ts';
 import { LocalCluster } from '../up/local-cluster.ts';
@@ -28,7 +28,7 @@ const description = `Runs a cluster on this machine until Ctrl-C or SIGTERM, wit
 Members serve clients at 127.0.0.1, on the ports 2379, 22379, 32379, 42379 and 52379. Each member uses the next port for other members. When the cluster stops, its data is kept, and "quorate up" continues with it. If a member dies, the command reports that, and you can start the member again. Members also read environment variables such as QUORATE_LOG_LEVEL and QUORATE_ELECTION_TIMEOUT.`;
 
 /** `quorate up` */
-export function addUp(program: Command, { context }: CommandParts): void {
+export function addUp(program: Command, { context }: Invocation): void {
   program
     .command('up')
     .summary('run a cluster on this machine')

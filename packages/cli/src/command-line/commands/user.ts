@@ -2,11 +2,11 @@ import { decodeTextFile } from '@quorate/protocol/internal';
 import type { Command } from 'commander';
 import { readAll } from '../byte-source.ts';
 import { usageError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { formatTable } from '../format/table.ts';
-import { write, writeJson } from '../output.ts';
 import { askPassword, readPassword, splitUser } from '../connection/password.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 import { addAccessChange, addNameList } from './access-change.ts';
 
 type PasswordOptions = ConnectionOptions & { readonly newPasswordFile?: string };
@@ -15,28 +15,28 @@ const passwordSources =
   'The new password is asked for at a terminal. Otherwise it is the first line of standard input, or comes from a file.';
 
 /** `quorate user` */
-export function addUser(program: Command, parts: CommandParts): void {
+export function addUser(program: Command, cli: Invocation): void {
   const user = program
     .command('user')
     .summary('manage users')
     .description('Manages the users of the cluster. Their roles say what they may do: see "quorate role".');
-  addAdd(user, parts);
-  addPasswd(user, parts);
-  addAccessChange(user, parts, {
+  addAdd(user, cli);
+  addPasswd(user, cli);
+  addAccessChange(user, cli, {
     usage: 'delete <name>',
     summary: 'delete a user',
     apply: (client, [name = ''], call) => client.users.remove(name, call),
     done: ([name]) => `${name} is deleted`,
   });
-  addNameList(user, parts, 'users');
-  addGet(user, parts);
-  addAccessChange(user, parts, {
+  addNameList(user, cli, 'users');
+  addGet(user, cli);
+  addAccessChange(user, cli, {
     usage: 'grant-role <name> <role>',
     summary: 'give a role to a user',
     apply: (client, [name = '', role = ''], call) => client.users.grantRole(name, role, call),
     done: ([name, role]) => `${name} has the role ${role}`,
   });
-  addAccessChange(user, parts, {
+  addAccessChange(user, cli, {
     usage: 'revoke-role <name> <role>',
     summary: 'take a role from a user',
     apply: (client, [name = '', role = ''], call) => client.users.revokeRole(name, role, call),
@@ -44,7 +44,7 @@ export function addUser(program: Command, parts: CommandParts): void {
   });
 }
 
-function addAdd(user: Command, { context, clients }: CommandParts): void {
+function addAdd(user: Command, cli: Invocation): void {
   const command = user
     .command('add')
     .summary('add a user')
@@ -59,15 +59,15 @@ function addAdd(user: Command, { context, clients }: CommandParts): void {
       if (given !== null && !options.password) {
         throw usageError('a password cannot be combined with --no-password');
       }
-      const password = options.password ? (given ?? (await newPassword(name, options, context))) : null;
-      const rest = { signal: context.signal, ...(password === null ? {} : { password }) };
-      await clients.use(options, context, (client) => client.users.add(name, rest));
-      await write(context.stdout, `${name} is added\n`);
+      const password = options.password ? (given ?? (await newPassword(name, options, cli.context))) : null;
+      const rest = password === null ? {} : { password };
+      await cli.request(options, (client, call) => client.users.add(name, { ...call, ...rest }));
+      await cli.write(`${name} is added\n`);
     },
   );
 }
 
-function addPasswd(user: Command, { context, clients }: CommandParts): void {
+function addPasswd(user: Command, cli: Invocation): void {
   const command = user
     .command('passwd')
     .summary('change the password of a user')
@@ -75,35 +75,24 @@ function addPasswd(user: Command, { context, clients }: CommandParts): void {
     .argument('<name>', 'the name of the user')
     .option('--new-password-file <file>', 'the file with the new password');
   withConnection(command).action(async (name: string, options: PasswordOptions) => {
-    const password = await newPassword(name, options, context);
-    const call = { signal: context.signal };
-    await clients.use(options, context, (client) => client.users.changePassword(name, password, call));
-    await write(context.stdout, `${name} has a new password\n`);
+    const password = await newPassword(name, options, cli.context);
+    await cli.request(options, (client, call) => client.users.changePassword(name, password, call));
+    await cli.write(`${name} has a new password\n`);
   });
 }
 
-function addGet(user: Command, { context, clients }: CommandParts): void {
+function addGet(user: Command, cli: Invocation): void {
   const command = user
     .command('get')
     .summary('list the roles of a user')
     .description('Lists the roles of a user. Everybody may ask for their own.')
     .argument('<name>', 'the name of the user')
     .option('--json', 'print JSON');
-  withConnection(command).action(
-    async (name: string, options: ConnectionOptions & { readonly json?: boolean }) => {
-      const call = { signal: context.signal };
-      const roles = await clients.use(options, context, (client) => client.users.roles(name, call));
-      if (options.json === true) await writeJson(context.stdout, { name, roles });
-      else
-        await write(
-          context.stdout,
-          formatTable(
-            ['ROLE'],
-            roles.map((role) => [role]),
-          ),
-        );
-    },
-  );
+  withConnection(command).action(async (name: string, options: RequestOptions) => {
+    const roles = await cli.request(options, (client, call) => client.users.roles(name, call));
+    const rows = roles.map((role) => [role]);
+    await cli.print(options, { name, roles }, formatTable(['ROLE'], rows));
+  });
 }
 
 /** A password that is to be set. At a terminal it must be typed twice, because nobody sees it. */

@@ -1,22 +1,22 @@
 import type { KeyRange, QuorateClient, WatchBatch, WatchEvent, WatchOptions } from '@quorate/client';
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
-import { type CommandParts, type ConnectionOptions, withConnection } from '../connection/connection.ts';
+import { withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { entryToJson } from '../format/entry-json.ts';
 import { printable } from '@quorate/protocol/printable';
 import { parseCount, parseDuration } from '../format/units.ts';
+import type { Invocation, RequestOptions } from '../invocation.ts';
 import { styled, write, writeJson } from '../output.ts';
 import { type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
 
-type WatchCommandOptions = ConnectionOptions &
+type WatchCommandOptions = RequestOptions &
   KeyRangeOptions & {
     readonly rev?: string;
     readonly prevKv?: boolean;
     readonly only?: string;
     readonly progress?: boolean;
     readonly count?: string;
-    readonly json?: boolean;
   };
 
 const description = `Prints changes of one key or several keys, until it is interrupted.
@@ -26,7 +26,7 @@ Each line has one change: the revision, "put" or "delete", the key, and for a pu
 If the connection breaks or the member fails, the watch continues at another member without missing a change. It fails if it finds no member for the time of --timeout, or if the next changes have been compacted.`;
 
 /** `quorate watch` */
-export function addWatch(program: Command, { context, clients }: CommandParts): void {
+export function addWatch(program: Command, cli: Invocation): void {
   const command = program.command('watch').summary('print changes as they happen').description(description);
   withKeyRange(command)
     .option('--rev <revision>', 'start with this revision, in the past or in the future')
@@ -39,7 +39,7 @@ export function addWatch(program: Command, { context, clients }: CommandParts): 
     async (key: string | undefined, end: string | undefined, options: WatchCommandOptions) => {
       const range = toKeyRange(key, end, options);
       const watched = toWatchOptions(options);
-      await clients.use(options, context, (client) => watch(client, range, watched, options, context));
+      await cli.request(options, (client) => watch(client, range, watched, options, cli.context));
     },
   );
 }

@@ -19,9 +19,9 @@ test('bash completes commands, options and files', async () => {
   assert.deepEqual(offered(script, 'sna'), ['snapshot']);
   assert.deepEqual(offered(script, '--endpoints', 'a:1', 'member', 'a'), ['add']);
   assert.deepEqual(offered(script, 'get', 'key', '--pre'), ['--prefix']);
-  assert.deepEqual(offered(script, 'put', 'key', '--file', 'places'), ['places.ts']);
-  assert.deepEqual(offered(script, 'snapshot', 'save', 'places'), ['places.ts']);
-  assert.deepEqual(offered(script, 'get', 'places'), [''], 'a key is no file');
+  assert.deepEqual(offered(script, 'put', 'key', '--file', 'menus'), ['menus.ts']);
+  assert.deepEqual(offered(script, 'snapshot', 'save', 'menus'), ['menus.ts']);
+  assert.deepEqual(offered(script, 'get', 'menus'), [''], 'a key is no file');
 });
 
 test('zsh and fish get the same choices', async () => {

@@ -68,7 +68,7 @@ export function withConnection(command: Command): Command {
 export function withAccess(command: Command): Command {
   return command
     .optionsGroup('Connection:')
-    .option('--cacert <file>', 'use TLS, and trust members with a certificate from this authority')
+    .option('--cacert <file>', 'use TLS, and trust members with a certificate from this CA')
     .option('--cert <file>', 'the certificate of the client, if the members want one')
     .option('--key <file>', 'the key of that certificate')
     .option('--server-name <name>', 'the name in the certificates of members (default: the host)')
@@ -167,7 +167,7 @@ async function openClient(
       ...access,
     });
   } catch (error) {
-    if (error instanceof QuorateError) throw usageError(error.message, error.hint ?? undefined);
+    if (error instanceof QuorateError) throw usageError(error.message, error.hint);
     throw error;
   }
 }
@@ -188,6 +188,3 @@ async function isWrongPassword(
     return error.code === 'wrong-password';
   }
 }
-
-/** The parameters for adding a command. */
-export type CommandParts = { readonly context: Context; readonly clients: ClientSource };

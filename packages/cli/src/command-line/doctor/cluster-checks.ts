@@ -1,7 +1,7 @@
 import type { Alarm } from '@quorate/client';
 import { alarmAdvice } from '@quorate/console/advice';
 import { counted, formatId } from '../format/units.ts';
-import { type ExaminedMember, type Finding, finding, ok } from './examination.ts';
+import { Check, type ExaminedMember, type Finding } from './examination.ts';
 
 /** Checks the cluster as a whole. `alarms` is null if no member returned them. */
 export function checkCluster(
@@ -18,28 +18,25 @@ export function checkCluster(
 }
 
 function checkLeader(members: readonly ExaminedMember[]): Finding {
+  const check = new Check('leader');
   const leaders = members.filter(({ status }) => status?.isLeader === true);
   const [leader, second] = leaders;
   if (leader === undefined) {
     const advice =
       'A majority of the voters must run and reach each other: see the other findings. If a majority is lost for good, see "quorate help recover".';
-    return finding('failure', 'leader', null, 'no member leads', advice);
+    return check.found('failure', 'no member leads', advice);
   }
   if (second !== undefined) {
     const names = leaders.map(({ name }) => name).join(' and ');
     const text = `${names} both say that they lead`;
-    return finding(
-      'warning',
-      'leader',
-      null,
-      text,
-      'One of them is cut off, or the leader has just changed: run the command again.',
-    );
+    const advice = 'One of them is cut off, or the leader has just changed: run the command again.';
+    return check.found('warning', text, advice);
   }
-  return ok('leader', null, `${leader.name} leads in term ${leader.status?.term}`);
+  return check.ok(`${leader.name} leads in term ${leader.status?.term}`);
 }
 
 function checkQuorum(members: readonly ExaminedMember[]): Finding {
+  const check = new Check('quorum');
   const voters = members.filter(({ member }) => !member.isLearner);
   const up = voters.filter(({ status }) => status !== null).length;
   const majority = Math.floor(voters.length / 2) + 1;
@@ -49,61 +46,50 @@ function checkQuorum(members: readonly ExaminedMember[]): Finding {
   const text = `${up} of ${counted(voters.length, 'voter')} ${answer}, ${majority} ${needed}`;
   if (spare < 0) {
     const advice = 'Start members until a majority runs. The cluster refuses writes until then.';
-    return finding('failure', 'quorum', null, text, advice);
+    return check.found('failure', text, advice);
   }
   if (voters.length === 1) {
     const advice = 'Add members with "quorate member add": a cluster of three survives the loss of one.';
-    return finding('warning', 'quorum', null, `${text}: if this member is lost, the cluster is lost`, advice);
+    return check.found('warning', `${text}: if this member is lost, the cluster is lost`, advice);
   }
   if (spare === 0) {
     const advice = 'Bring the missing members back, or replace them, before you stop another one.';
-    return finding('warning', 'quorum', null, `${text}: if one more is lost, writes stop`, advice);
+    return check.found('warning', `${text}: if one more is lost, writes stop`, advice);
   }
   if (voters.length % 2 === 0) {
     const advice =
       'An even number of voters survives no more losses than one voter less: add or remove a voter.';
-    return finding('warning', 'quorum', null, text, advice);
+    return check.found('warning', text, advice);
   }
-  return ok('quorum', null, `${text}: ${counted(spare, 'more member')} may be lost`);
+  return check.ok(`${text}: ${counted(spare, 'more member')} may be lost`);
 }
 
 function checkSameCluster(members: readonly ExaminedMember[]): Finding {
-  const clusters = Map.groupBy(
-    members.filter(({ status }) => status !== null),
-    ({ status }) => formatId(status?.clusterId ?? 0n),
-  );
-  if (clusters.size <= 1) return ok('identity', null, `cluster ${[...clusters.keys()][0] ?? 'unknown'}`);
-  const parties = [...clusters].map(([id, group]) => `${group.map(({ name }) => name).join(', ')}: ${id}`);
+  const check = new Check('identity');
+  const clusters = partiesBy(members, ({ status }) => status && formatId(status.clusterId));
+  if (clusters.size <= 1) return check.ok(`cluster ${clusters.first ?? 'unknown'}`);
   const advice =
     'Members of different clusters use the same addresses: correct the URLs, and give each cluster its own --initial-cluster-token.';
-  return finding(
-    'failure',
-    'identity',
-    null,
-    `members belong to different clusters (${parties.join('; ')})`,
-    advice,
-  );
+  return check.found('failure', `members belong to different clusters (${clusters.text})`, advice);
 }
 
 function checkVersions(members: readonly ExaminedMember[]): Finding {
-  const versions = Map.groupBy(
-    members.filter(({ diagnosis }) => diagnosis !== null),
-    ({ diagnosis }) => diagnosis?.version ?? '',
-  );
-  if (versions.size <= 1)
-    return ok('versions', null, `all run ${[...versions.keys()][0] ?? 'an unknown version'}`);
-  const parties = [...versions].map(
-    ([version, group]) => `${group.map(({ name }) => name).join(', ')}: ${version}`,
-  );
+  const check = new Check('versions');
+  const versions = partiesBy(members, ({ diagnosis }) => diagnosis && diagnosis.version);
+  if (versions.size <= 1) return check.ok(`all run ${versions.first ?? 'an unknown version'}`);
   const advice =
     'Complete the upgrade: restart the members one by one with the newest release, and the leader last.';
-  return finding(
-    'warning',
-    'versions',
-    null,
-    `members run different releases (${parties.join('; ')})`,
-    advice,
-  );
+  return check.found('warning', `members run different releases (${versions.text})`, advice);
+}
+
+/** Groups the members that have told a value by that value. `text` is such as `n1, n2: A; n3: B`. */
+function partiesBy(
+  members: readonly ExaminedMember[],
+  valueOf: (member: ExaminedMember) => string | null,
+): { readonly size: number; readonly first: string | null; readonly text: string } {
+  const groups = [...Map.groupBy(members, valueOf)].filter(([value]) => value !== null);
+  const parties = groups.map(([value, group]) => `${group.map(({ name }) => name).join(', ')}: ${value}`);
+  return { size: groups.length, first: groups[0]?.[0] ?? null, text: parties.join('; ') };
 }
 
 function checkAlarms(
@@ -111,11 +97,11 @@ function checkAlarms(
   alarms: readonly Alarm[] | null,
 ): readonly Finding[] {
   if (alarms === null) {
-    return [finding('failure', 'alarms', null, 'no member returned the alarms', 'See the other findings.')];
+    return [new Check('alarms').found('failure', 'no member returned the alarms', 'See the other findings.')];
   }
-  if (alarms.length === 0) return [ok('alarms', null, 'none')];
+  if (alarms.length === 0) return [new Check('alarms').ok('none')];
   return alarms.map(({ type, memberId }) => {
     const name = members.find(({ member }) => member.id === memberId)?.name ?? formatId(memberId);
-    return finding('failure', 'alarms', memberId === 0n ? null : name, type, alarmAdvice[type]);
+    return new Check('alarms', memberId === 0n ? null : name).found('failure', type, alarmAdvice[type]);
   });
 }

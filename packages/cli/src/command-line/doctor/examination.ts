@@ -1,12 +1,9 @@
-import type { ClusterMember, MemberDiagnosis, MemberStatus } from '@quorate/client';
+import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
 import type { Level } from '@quorate/console/advice';
+import type { LocatedMember } from '../connection/located-member.ts';
 
 /** The answers of one member, or the reason why there are none. */
-export type ExaminedMember = {
-  readonly name: string;
-  /** Null if the member cannot be asked. */
-  readonly endpoint: string | null;
-  readonly member: ClusterMember;
+export type ExaminedMember = LocatedMember & {
   readonly status: MemberStatus | null;
   readonly diagnosis: MemberDiagnosis | null;
   /** Why `status` or `diagnosis` is null; null if neither is. */
@@ -34,16 +31,20 @@ export const doctorLimits = {
   clockOffsetMs: { warning: 500, failure: 10_000 },
 } as const;
 
-export function ok(check: string, member: string | null, text: string): Finding {
-  return { check, member, severity: 'ok', text, advice: null };
-}
+/** Makes the findings of one check, about a member or else about the whole cluster. */
+export class Check {
+  readonly #subject: Pick<Finding, 'check' | 'member'>;
 
-export function finding(
-  severity: Exclude<Severity, 'ok'>,
-  check: string,
-  member: string | null,
-  text: string,
-  advice: string,
-): Finding {
-  return { check, member, severity, text, advice };
+  constructor(check: string, member: string | null = null) {
+    this.#subject = { check, member };
+  }
+
+  ok(text: string): Finding {
+    return this.found('ok', text, '');
+  }
+
+  /** The advice counts only if the severity is not `ok`. */
+  found(severity: Severity, text: string, advice: string): Finding {
+    return { ...this.#subject, severity, text, advice: severity === 'ok' ? null : advice };
+  }
 }

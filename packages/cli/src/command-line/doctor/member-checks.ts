@@ -1,31 +1,28 @@
 import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
 import { levelOf, limits } from '@quorate/console/advice';
 import { formatBytes } from '../format/units.ts';
-import { doctorLimits, type ExaminedMember, type Finding, finding, ok } from './examination.ts';
+import { Check, doctorLimits, type ExaminedMember, type Finding } from './examination.ts';
 
 /** Checks one member. `nameOf` returns the name of any member. */
 export function checkMember(
   { name, status, diagnosis, problem, endpoint }: ExaminedMember,
   nameOf: (id: bigint) => string,
 ): readonly Finding[] {
-  const findings: Finding[] = [];
   if (status === null) {
     const text = `does not answer${endpoint === null ? '' : ` at ${endpoint}`}: ${problem}`;
     const advice =
       'Start the member and read its log. If it is lost for good, use "quorate member remove" and then "quorate member add".';
-    return [finding('failure', 'reachable', name, text, advice)];
+    return [new Check('reachable', name).found('failure', text, advice)];
   }
-  findings.push(
-    ok('reachable', name, `answers at ${endpoint}`),
+  const findings = [
+    new Check('reachable', name).ok(`answers at ${endpoint}`),
     checkSpace(name, status),
     checkProgress(name, status),
-  );
+  ];
   if (diagnosis === null) {
     const text = `could not be examined: ${problem ?? 'no answer'}`;
-    return [
-      ...findings,
-      finding('warning', 'diagnosis', name, text, 'Run the command again, or upgrade the member.'),
-    ];
+    const advice = 'Run the command again, or upgrade the member.';
+    return [...findings, new Check('diagnosis', name).found('warning', text, advice)];
   }
   return [
     ...findings,
@@ -41,39 +38,32 @@ function checkPlaintext(name: string, { plaintextUrls }: MemberDiagnosis): reado
   const text = `no TLS at ${plaintextUrls.join(', ')}: anyone on the network can read and change everything`;
   const advice =
     'Make certificates with "quorate certs create" and use https:// URLs, unless you trust the network completely.';
-  return [finding('warning', 'tls', name, text, advice)];
+  return [new Check('tls', name).found('warning', text, advice)];
 }
 
 function checkSpace(name: string, { databaseInUseBytes, quotaBytes }: MemberStatus): Finding {
-  if (quotaBytes === 0) return ok('quota', name, `${formatBytes(databaseInUseBytes)} in use, no quota`);
+  if (quotaBytes === 0)
+    return new Check('quota', name).ok(`${formatBytes(databaseInUseBytes)} in use, no quota`);
   const text = `${formatBytes(databaseInUseBytes)} of ${formatBytes(quotaBytes)} in use`;
   const severity = levelOf(databaseInUseBytes / quotaBytes, limits.quotaUsed);
-  if (severity === 'ok') return ok('quota', name, text);
+
   const advice =
     'Delete keys and compact, or raise --quota-backend-bytes, before the cluster refuses writes.';
-  return finding(severity, 'quota', name, text, advice);
+  return new Check('quota', name).found(severity, text, advice);
 }
 
 function checkProgress(name: string, { appliedIndex, commitIndex }: MemberStatus): Finding {
   const behind = commitIndex - appliedIndex;
   const text = `applied ${appliedIndex} of ${commitIndex} committed entries`;
-  const severity = levelOf(behind, limits.appliedBehind);
-  if (severity === 'ok') return ok('progress', name, text);
-  return finding(
-    severity,
-    'progress',
-    name,
-    text,
-    'The member is catching up, or its host is too slow: run the command again soon.',
-  );
+  const advice = 'The member is catching up, or its host is too slow: run the command again soon.';
+  return new Check('progress', name).found(levelOf(behind, limits.appliedBehind), text, advice);
 }
 
 function checkDisk(name: string, disk: MemberDiagnosis['disk']): readonly Finding[] {
   const { dataDirectory, freeBytes, totalBytes, flushMs, problem } = disk;
   if (problem !== null) {
-    return [
-      finding('failure', 'disk', name, problem, `Repair access to ${dataDirectory} on the host of ${name}.`),
-    ];
+    const advice = `Repair access to ${dataDirectory} on the host of ${name}.`;
+    return [new Check('disk', name).found('failure', problem, advice)];
   }
   const median = flushMs.toSorted((a, b) => a - b)[Math.floor(flushMs.length / 2)] ?? 0;
   const slowest = Math.max(...flushMs);
@@ -81,25 +71,11 @@ function checkDisk(name: string, disk: MemberDiagnosis['disk']): readonly Findin
   const flush = levelOf(median, doctorLimits.flushMs);
   const roomText = `${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} free`;
   const room = totalBytes === 0 ? 'ok' : levelOf(1 - freeBytes / totalBytes, limits.diskUsed);
+  const flushAdvice = 'Every write waits for a flush: use a faster local disk that no other program uses.';
+  const roomAdvice = `Free space on the disk of ${dataDirectory}: a member stops when its disk is full.`;
   return [
-    flush === 'ok'
-      ? ok('flush', name, flushText)
-      : finding(
-          flush,
-          'flush',
-          name,
-          flushText,
-          'Every write waits for a flush: use a faster local disk that no other program uses.',
-        ),
-    room === 'ok'
-      ? ok('disk', name, roomText)
-      : finding(
-          room,
-          'disk',
-          name,
-          roomText,
-          `Free space on the disk of ${dataDirectory}: a member stops when its disk is full.`,
-        ),
+    new Check('flush', name).found(flush, flushText, flushAdvice),
+    new Check('disk', name).found(room, roomText, roomAdvice),
   ];
 }
 
@@ -113,33 +89,23 @@ function checkPeers(
     return unreached.map(({ memberId, problem }) => {
       const text = `does not reach ${nameOf(memberId)}: ${problem}`;
       const advice = `Start ${nameOf(memberId)}, or let the firewall pass connections to its peer URL.`;
-      return finding('failure', 'peers', name, text, advice);
+      return new Check('peers', name).found('failure', text, advice);
     });
   }
   const slowest = Math.max(0, ...peers.map(({ roundTripMs }) => roundTripMs));
-  return [
-    ok(
-      'peers',
-      name,
-      peers.length === 0 ? 'no other members' : `reaches all, within ${slowest.toFixed(1)} ms`,
-    ),
-  ];
+  const text = peers.length === 0 ? 'no other members' : `reaches all, within ${slowest.toFixed(1)} ms`;
+  return [new Check('peers', name).ok(text)];
 }
 
 function checkClock(name: string, { peers }: MemberDiagnosis, nameOf: (id: bigint) => string): Finding {
   const reached = peers.filter(({ problem }) => problem === null);
   const furthest = reached.toSorted((a, b) => Math.abs(b.clockOffsetMs) - Math.abs(a.clockOffsetMs))[0];
-  if (furthest === undefined) return ok('clock', name, 'no other clock to compare with');
+  if (furthest === undefined) return new Check('clock', name).ok('no other clock to compare with');
   const offset = Math.max(0, Math.abs(furthest.clockOffsetMs) - furthest.roundTripMs / 2);
   const severity = levelOf(offset, doctorLimits.clockOffsetMs);
   const text = `at most ${offset.toFixed(0)} ms from the other clocks`;
-  if (severity === 'ok') return ok('clock', name, text);
+  if (severity === 'ok') return new Check('clock', name).ok(text);
   const differs = `${offset.toFixed(0)} ms from the clock of ${nameOf(furthest.memberId)}`;
-  return finding(
-    severity,
-    'clock',
-    name,
-    differs,
-    'Synchronize the clocks of the hosts with NTP, so that the times in logs can be compared.',
-  );
+  const advice = 'Synchronize the clocks of the hosts with NTP, so that the times in logs can be compared.';
+  return new Check('clock', name).found(severity, differs, advice);
 }

@@ -4,7 +4,7 @@ const barColumns = 30;
 const redrawMs = 100;
 
 /** A progress bar on one line of a terminal. Writes nothing to other outputs. */
-export class ProgressLine {
+export class ProgressLine implements Disposable {
   readonly #output: Output;
   #lastDrawnMs = Number.NEGATIVE_INFINITY;
   #isDrawn = false;
@@ -29,5 +29,9 @@ export class ProgressLine {
     if (!this.#isDrawn) return;
     this.#isDrawn = false;
     this.#output.write('\r\u001b[2K');
+  }
+
+  [Symbol.dispose](): void {
+    this.clear();
   }
 }

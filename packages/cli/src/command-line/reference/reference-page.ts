@@ -32,7 +32,7 @@ every member: if one is down, the command asks the next. Without either, it uses
 
 | To | Option | Variable |
 |---|---|---|
-| use TLS, and trust members with a certificate from this authority | \`--cacert FILE\` | \`QUORATE_CACERT\` |
+| use TLS, and trust members with a certificate from this CA | \`--cacert FILE\` | \`QUORATE_CACERT\` |
 | show a certificate | \`--cert FILE --key FILE\` | \`QUORATE_CERT\`, \`QUORATE_KEY\` |
 | log in | \`--user NAME\` | \`QUORATE_USER\` |
 | be not asked for the password | \`--password-file FILE\` | \`QUORATE_PASSWORD\` |

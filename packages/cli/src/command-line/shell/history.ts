@@ -1,6 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { messageOf } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 
 const linesMax = 1_000;
@@ -47,7 +48,7 @@ export class History {
       await writeFile(this.#file, text.join(''), { mode: 0o600 });
       return null;
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
   }
 }

@@ -1,7 +1,5 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { SnapshotError } from '@quorate/kv';
-import { StorageError } from '@quorate/storage';
 import { CliError, usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 
@@ -32,17 +30,5 @@ export function expectFile(name: string, context: Context): void {
 export function refuseDirectory(name: string, context: Context): void {
   if (typeOf(name, context) === 'directory') {
     throw usageError(`${name} is a directory`, 'Name a file in it.');
-  }
-}
-
-/** Runs `work`, and turns its errors about files into CliErrors: their messages already say what to do. */
-export async function withFileErrors(work: () => Promise<void>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    if (error instanceof StorageError || error instanceof SnapshotError) {
-      throw new CliError(error.message, { cause: error });
-    }
-    throw error;
   }
 }

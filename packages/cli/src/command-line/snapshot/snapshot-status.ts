@@ -2,27 +2,15 @@ import { resolve } from 'node:path';
 import { type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
 import { openBackupFile } from '@quorate/server';
 import { NodeFileSystem } from '@quorate/storage/node';
-import type { Context } from '../context.ts';
 import { ProgressLine } from '../format/progress-line.ts';
 import { formatTable } from '../format/table.ts';
 import { formatBytes, formatId } from '../format/units.ts';
-import { write, writeJson } from '../output.ts';
-import { expectFile, withFileErrors } from './file-names.ts';
+import type { Invocation, JsonOption } from '../invocation.ts';
+import { expectFile } from './file-names.ts';
 
 /** Checks a whole snapshot file, and prints a summary of its content. */
-export async function printSnapshotStatus(
-  file: string,
-  options: { readonly json?: boolean },
-  context: Context,
-): Promise<void> {
-  await withFileErrors(() => printStatus(file, options, context));
-}
-
-async function printStatus(
-  file: string,
-  { json }: { readonly json?: boolean },
-  context: Context,
-): Promise<void> {
+export async function printSnapshotStatus(file: string, options: JsonOption, cli: Invocation): Promise<void> {
+  const { context } = cli;
   expectFile(file, context);
   const backup = await openBackupFile(new NodeFileSystem(), resolve(context.directory, file));
   const line = new ProgressLine(context.stderr);
@@ -38,9 +26,8 @@ async function printStatus(
     const summary = await summarizeSnapshot(content());
     line.clear();
     const { sizeBytes, digest, header } = backup;
-    const clusterId = formatId(header.clusterId);
-    if (json === true) await writeJson(context.stdout, { ...summary, sizeBytes, digest, clusterId });
-    else await write(context.stdout, toTable(summary, { sizeBytes, digest, clusterId }));
+    const figures = { sizeBytes, digest, clusterId: formatId(header.clusterId) };
+    await cli.print(options, { ...summary, ...figures }, toTable(summary, figures));
   } finally {
     line.clear();
     await backup.close();

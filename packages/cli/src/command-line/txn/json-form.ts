@@ -10,8 +10,8 @@ import {
   operation,
   QuorateError,
 } from '@quorate/client';
-import { usageError } from '../cli-error.ts';
-import type { TransactionPlan } from './transaction-plan.ts';
+import { messageOf, usageError } from '../cli-error.ts';
+import { numberProperties, type TransactionPlan } from './transaction-plan.ts';
 
 /**
  * Parses a transaction in JSON, the form for programs:
@@ -28,9 +28,7 @@ export function parseTransactionJson(text: string): TransactionPlan {
   try {
     value = JSON.parse(text);
   } catch (error) {
-    throw usageError(
-      `the transaction is not valid JSON: ${error instanceof Error ? error.message : String(error)}`,
-    );
+    throw usageError(`the transaction is not valid JSON: ${messageOf(error)}`);
   }
   try {
     return toPlan(value, 'the transaction');
@@ -42,9 +40,9 @@ export function parseTransactionJson(text: string): TransactionPlan {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function toPlan(value: unknown, place: string): TransactionPlan {
-  const fields = toFields(value, place, ['if', 'then', 'else']);
-  const list = <Item>(name: string, convert: (item: unknown, place: string) => Item): readonly Item[] => {
+function toPlan(value: unknown, path: string): TransactionPlan {
+  const fields = toFields(value, path, ['if', 'then', 'else']);
+  const list = <Item>(name: string, convert: (item: unknown, path: string) => Item): readonly Item[] => {
     const items = fields[name] ?? [];
     if (!Array.isArray(items)) throw usageError(`${name} must be a list`);
     return items.map((item, index) => convert(item, `${name}[${index}]`));
@@ -56,37 +54,29 @@ function toPlan(value: unknown, place: string): TransactionPlan {
   };
 }
 
-function toCondition(value: unknown, place: string): Comparison {
+function toCondition(value: unknown, path: string): Comparison {
   const allowed = ['exists', 'missing', 'key', 'compare', 'is', 'to'];
-  const fields = toFields(value, place, allowed);
-  if (fields['exists'] !== undefined) return exists(toBytes(fields['exists'], place));
-  if (fields['missing'] !== undefined) return missing(toBytes(fields['missing'], place));
-  const key = toBytes(fields['key'], `${place}.key`);
+  const fields = toFields(value, path, allowed);
+  if (fields['exists'] !== undefined) return exists(toBytes(fields['exists'], path));
+  if (fields['missing'] !== undefined) return missing(toBytes(fields['missing'], path));
+  const key = toBytes(fields['key'], `${path}.key`);
   const operator = fields['is'] as CompareOperator;
   const operand = fields['to'];
   const property = fields['compare'];
-  switch (property) {
-    case 'value':
-      return compare(key, 'value', operator, toBytes(operand, `${place}.to`));
-    case 'version':
-      return compare(key, 'version', operator, toInteger(operand, `${place}.to`));
-    case 'create':
-      return compare(key, 'createRevision', operator, toInteger(operand, `${place}.to`));
-    case 'mod':
-      return compare(key, 'modRevision', operator, toInteger(operand, `${place}.to`));
-    case 'lease':
-      return compare(key, 'lease', operator, BigInt(toInteger(operand, `${place}.to`)));
-    default:
-      throw usageError(`${place}.compare must be value, version, create, mod or lease`);
-  }
+  const at = `${path}.to`;
+  if (property === 'value') return compare(key, 'value', operator, toBytes(operand, at));
+  if (property === 'lease') return compare(key, 'lease', operator, BigInt(toInteger(operand, at)));
+  const counter = numberProperties.get(property);
+  if (counter !== undefined) return compare(key, counter, operator, toInteger(operand, at));
+  throw usageError(`${path}.compare must be value, version, create, mod or lease`);
 }
 
-function toOperation(value: unknown, place: string): Operation {
-  const fields = toFields(value, place, ['put', 'get', 'delete', 'txn']);
+function toOperation(value: unknown, path: string): Operation {
+  const fields = toFields(value, path, ['put', 'get', 'delete', 'txn']);
   const [name, ...others] = Object.keys(fields);
   if (name === undefined || others.length > 0)
-    throw usageError(`${place} must have one of put, get, delete, txn`);
-  const inner = `${place}.${name}`;
+    throw usageError(`${path} must have one of put, get, delete, txn`);
+  const inner = `${path}.${name}`;
   switch (name) {
     case 'put': {
       const put = toFields(fields['put'], inner, ['key', 'value']);
@@ -101,32 +91,32 @@ function toOperation(value: unknown, place: string): Operation {
   }
 }
 
-function toRange(value: unknown, place: string): KeyRange {
-  const fields = toFields(value, place, ['key', 'prefix', 'from', 'to']);
-  if (fields['prefix'] !== undefined) return { prefix: toBytes(fields['prefix'], `${place}.prefix`) };
-  if (fields['from'] === undefined) return { key: toBytes(fields['key'], `${place}.key`) };
-  const from = toBytes(fields['from'], `${place}.from`);
-  return fields['to'] === undefined ? { from } : { from, to: toBytes(fields['to'], `${place}.to`) };
+function toRange(value: unknown, path: string): KeyRange {
+  const fields = toFields(value, path, ['key', 'prefix', 'from', 'to']);
+  if (fields['prefix'] !== undefined) return { prefix: toBytes(fields['prefix'], `${path}.prefix`) };
+  if (fields['from'] === undefined) return { key: toBytes(fields['key'], `${path}.key`) };
+  const from = toBytes(fields['from'], `${path}.from`);
+  return fields['to'] === undefined ? { from } : { from, to: toBytes(fields['to'], `${path}.to`) };
 }
 
-function toBytes(value: unknown, place: string): Bytes {
+function toBytes(value: unknown, path: string): Bytes {
   if (typeof value === 'string') return value;
   if (typeof value === 'object' && value !== null && 'base64' in value && typeof value.base64 === 'string') {
     return Buffer.from(value.base64, 'base64');
   }
-  throw usageError(`${place} must be a string or { "base64": "..." }`);
+  throw usageError(`${path} must be a string or { "base64": "..." }`);
 }
 
-function toInteger(value: unknown, place: string): number {
+function toInteger(value: unknown, path: string): number {
   if (typeof value === 'number' && Number.isSafeInteger(value)) return value;
-  throw usageError(`${place} must be a whole number`);
+  throw usageError(`${path} must be a whole number`);
 }
 
-function toFields(value: unknown, place: string, allowed: readonly string[]): Fields {
+function toFields(value: unknown, path: string, allowed: readonly string[]): Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw usageError(`${place} must be an object`);
+    throw usageError(`${path} must be an object`);
   }
   const unknown = Object.keys(value).find((name) => !allowed.includes(name));
-  if (unknown !== undefined) throw usageError(`${place} has no field ${JSON.stringify(unknown)}`);
+  if (unknown !== undefined) throw usageError(`${path} has no field ${JSON.stringify(unknown)}`);
   return value as Fields;
 }

@@ -11,7 +11,7 @@ import {
 } from '@quorate/client';
 import { CliError, usageError } from '../cli-error.ts';
 import { splitWords, type Word } from '../text/words.ts';
-import type { TransactionPlan } from './transaction-plan.ts';
+import { numberProperties, type TransactionPlan } from './transaction-plan.ts';
 
 /** The sections of a transaction, in their order. */
 const sections = ['if', 'then', 'else'] as const;
@@ -69,23 +69,11 @@ export function parseCondition(words: readonly Word[]): Comparison {
     throw usageError('this is not a condition', `Write ${conditionForms}.`);
   }
   const sign = parseOperator(operator);
-  switch (kind) {
-    case 'value':
-      return compare(key.bytes, 'value', sign, operand.bytes);
-    case 'version':
-      return compare(key.bytes, 'version', sign, parseNumber(operand));
-    case 'create':
-      return compare(key.bytes, 'createRevision', sign, parseNumber(operand));
-    case 'mod':
-      return compare(key.bytes, 'modRevision', sign, parseNumber(operand));
-    case 'lease':
-      return compare(key.bytes, 'lease', sign, BigInt(parseNumber(operand)));
-    default:
-      throw usageError(
-        `a condition cannot begin with ${JSON.stringify(head?.text)}`,
-        `Write ${conditionForms}.`,
-      );
-  }
+  if (kind === 'value') return compare(key.bytes, 'value', sign, operand.bytes);
+  if (kind === 'lease') return compare(key.bytes, 'lease', sign, BigInt(parseNumber(operand)));
+  const counter = numberProperties.get(kind);
+  if (counter !== undefined) return compare(key.bytes, counter, sign, parseNumber(operand));
+  throw usageError(`a condition cannot begin with ${JSON.stringify(head?.text)}`, `Write ${conditionForms}.`);
 }
 
 /** Parses an operation: `put KEY VALUE`, or `get` or `del` with `KEY [END]`, `--prefix KEY` or `--from-key KEY`. */
@@ -143,8 +131,7 @@ function inLine(number: number, work: () => void): void {
   try {
     work();
   } catch (error) {
-    if (error instanceof CliError)
-      throw usageError(`line ${number}: ${error.message}`, error.hint ?? undefined);
+    if (error instanceof CliError) throw usageError(`line ${number}: ${error.message}`, error.hint);
     if (error instanceof QuorateError) throw usageError(`line ${number}: ${error.message}`);
     throw error;
   }

@@ -8,7 +8,7 @@ const userName = 'root';
 
 /**
  * Makes certificates for the members of a local cluster and for one user, when the cluster starts first. Extends them at
- * each later start, so that they never expire, if the key of the authority is still there. Returns the files of the user.
+ * each later start, so that they never expire, if the key of the CA is still there. Returns the files of the user.
  */
 export async function prepareCertificates(
   directory: string,
@@ -25,7 +25,7 @@ export async function prepareCertificates(
   ];
   const missing = wanted.filter(({ name }) => !present.has(name));
   if (missing.length > 0) await certificates.issue(missing);
-  // The key of the authority may be kept elsewhere: whoever has it can become any member or user.
+  // The key of the CA may be kept elsewhere: whoever has it can become any member or user.
   if (await certificates.canIssue()) {
     const others = [...present].filter((name) => name !== 'ca');
     await certificates.renew(others, validFor(365));

@@ -6,7 +6,7 @@ import {
   options as serverOptions,
   parseConfiguration,
 } from '@quorate/server/configuration';
-import { CliError, usageError } from '../cli-error.ts';
+import { CliError, messageOf, usageError } from '../cli-error.ts';
 import { fileError } from '../file-error.ts';
 import { certificateFiles } from './cluster-certificates.ts';
 
@@ -22,20 +22,11 @@ export type ClusterShape = {
 };
 
 /** The options that the command line gives. For others the saved values are used, or the defaults. */
-export type RequestedShape = {
-  readonly members: number | undefined;
-  readonly basePort: number | undefined;
-  readonly engine: string | undefined;
-  readonly replication: string | undefined;
-  readonly tls: boolean | undefined;
-};
+export type RequestedShape = { readonly [Name in keyof ClusterShape]: ClusterShape[Name] | undefined };
 
-export type MemberPlan = {
-  readonly name: string;
+export type MemberPlan = Pick<LocalMember, 'name' | 'clientPort' | 'peerPort'> & {
   /** In hexadecimal, as the member itself reports it. */
   readonly id: string;
-  readonly clientPort: number;
-  readonly peerPort: number;
   /** Null: the member does not serve memcached's protocol. */
   readonly memcachedPort: number | null;
   readonly configFile: string;
@@ -57,27 +48,21 @@ const defaultShape: ClusterShape = {
  * options.
  */
 export async function resolveShape(directory: string, requested: RequestedShape): Promise<ClusterShape> {
-  await createDirectory(directory);
+  await mkdir(directory, { recursive: true, mode: 0o700 }).catch((cause: unknown) => {
+    throw fileError('cannot create', directory, cause);
+  });
   const before = await readShape(directory);
+  const usual = before ?? defaultShape;
   const shape = {
-    members: requested.members ?? before?.members ?? defaultShape.members,
-    basePort: requested.basePort ?? before?.basePort ?? defaultShape.basePort,
-    engine: checked('engine', requested.engine ?? before?.engine ?? defaultShape.engine),
-    replication: checked(
-      'replication',
-      requested.replication ?? before?.replication ?? defaultShape.replication,
-    ),
-    tls: requested.tls ?? before?.tls ?? defaultShape.tls,
+    members: requested.members ?? usual.members,
+    basePort: requested.basePort ?? usual.basePort,
+    engine: checked('engine', requested.engine ?? usual.engine),
+    replication: checked('replication', requested.replication ?? usual.replication),
+    tls: requested.tls ?? usual.tls,
   };
   if (before !== null) checkUnchanged(directory, before, shape);
   portsOf(shape);
   return shape;
-}
-
-/** Saves the options of the cluster. */
-async function writeShape(directory: string, shape: ClusterShape): Promise<void> {
-  const content = `${JSON.stringify({ formatVersion, ...shape }, null, 2)}\n`;
-  await replaceFile(join(directory, 'cluster.json'), content);
 }
 
 /**
@@ -89,7 +74,7 @@ export async function writeClusterFiles(
   shape: ClusterShape,
   memcachedPorts: readonly number[] = [],
 ): Promise<readonly MemberPlan[]> {
-  await writeShape(directory, shape);
+  await writeJsonFile(join(directory, 'cluster.json'), { formatVersion, ...shape });
   const members = membersOf(shape);
   const plans: MemberPlan[] = [];
   for (const [index, { name, clientPort, peerPort }] of members.entries()) {
@@ -99,8 +84,7 @@ export async function writeClusterFiles(
       ...(memcachedPort === null ? {} : cacheConfiguration(memcachedPort, shape)),
     };
     const configFile = join(directory, `${name}.json`);
-    const content = `${JSON.stringify(configuration, null, 2)}\n`;
-    await replaceFile(configFile, content);
+    const content = await writeJsonFile(configFile, configuration);
     const parsed = parseConfiguration({
       flags: [`--config-file=${configFile}`],
       environment: {},
@@ -206,7 +190,10 @@ export function portsOf(shape: ClusterShape): readonly { readonly client: number
 }
 
 function checkUnchanged(directory: string, before: ClusterShape, shape: ClusterShape): void {
-  checkSameTls(directory, before, shape);
+  if (before.tls !== shape.tls) {
+    const text = `the members in ${directory} talk ${before.tls ? 'by' : 'without'} TLS, and that cannot change`;
+    throw new CliError(text, { hint: 'Give another --data-dir for a new cluster.' });
+  }
   if (before.members !== shape.members) {
     throw new CliError(`${directory} has a cluster of ${before.members} members, not ${shape.members}`, {
       hint: 'Omit --members to start it again, or give another --data-dir for a new cluster.',
@@ -221,29 +208,11 @@ function checkUnchanged(directory: string, before: ClusterShape, shape: ClusterS
   }
 }
 
-function checkSameTls(directory: string, before: ClusterShape, shape: ClusterShape): void {
-  if (before.tls === shape.tls) return;
-  throw new CliError(
-    `the members in ${directory} talk ${before.tls ? 'by' : 'without'} TLS, and that cannot change`,
-    {
-      hint: 'Give another --data-dir for a new cluster.',
-    },
-  );
-}
-
 function checked(name: 'engine' | 'replication', value: string): string {
   try {
     return serverOptions[name].type.parseText(value);
   } catch (error) {
-    throw usageError(`--${name}: ${error instanceof Error ? error.message : String(error)}`);
-  }
-}
-
-async function createDirectory(directory: string): Promise<void> {
-  try {
-    await mkdir(directory, { recursive: true, mode: 0o700 });
-  } catch (cause) {
-    throw fileError('cannot create', directory, cause);
+    throw usageError(`--${name}: ${messageOf(error)}`);
   }
 }
 
@@ -253,7 +222,7 @@ async function readShape(directory: string): Promise<ClusterShape | null> {
   try {
     text = decodeTextFile(await readFile(file)).text;
   } catch (cause) {
-    if (codeOf(cause) !== 'ENOENT') throw fileError('cannot read', file, cause);
+    if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw fileError('cannot read', file, cause);
     // The root of a new ext4 volume has `lost+found`.
     if ((await readdir(directory)).every((name) => name === 'lost+found')) return null;
     throw new CliError(`${directory} is not empty, but has no cluster of "quorate up"`, {
@@ -279,16 +248,14 @@ function parseShape(file: string, text: string): ClusterShape {
   return { members, basePort, engine, replication, tls };
 }
 
-/** Replaces a file atomically: readers see the old content or the new content. */
-async function replaceFile(file: string, content: string): Promise<void> {
+/** Replaces a file atomically: readers see the old content or the new content. Returns the new content. */
+async function writeJsonFile(file: string, value: unknown): Promise<string> {
+  const content = `${JSON.stringify(value, null, 2)}\n`;
   try {
     await writeFile(`${file}.new`, content, { mode: 0o600 });
     await rename(`${file}.new`, file);
+    return content;
   } catch (cause) {
     throw fileError('cannot write', file, cause);
   }
-}
-
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : '';
 }

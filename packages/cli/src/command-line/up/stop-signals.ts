@@ -7,29 +7,24 @@ const echoMs = 500;
 
 /** Keeps SIGTERM and the signals of a terminal from ending this process, and resolves promises instead. */
 export class StopSignals implements Disposable {
+  readonly #first = Promise.withResolvers<void>();
+  readonly #second = Promise.withResolvers<void>();
   /** Resolves at the first such signal. */
-  readonly first: Promise<void>;
+  readonly first: Promise<void> = this.#first.promise;
   /** Resolves at the second. */
-  readonly second: Promise<void>;
-  readonly #resolveFirst: () => void;
-  readonly #resolveSecond: () => void;
+  readonly second: Promise<void> = this.#second.promise;
   readonly #listener = (): void => this.#stop();
   #firstMs = Number.POSITIVE_INFINITY;
 
   constructor() {
-    const [first, second] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-    this.first = first.promise;
-    this.second = second.promise;
-    this.#resolveFirst = first.resolve;
-    this.#resolveSecond = second.resolve;
     for (const signal of signals) process.on(signal, this.#listener);
   }
 
   #stop(): void {
     const nowMs = performance.now();
-    if (nowMs - this.#firstMs > echoMs) this.#resolveSecond();
+    if (nowMs - this.#firstMs > echoMs) this.#second.resolve();
     this.#firstMs = Math.min(this.#firstMs, nowMs);
-    this.#resolveFirst();
+    this.#first.resolve();
   }
 
   /** Ignores the signals of a terminal, because the supervisor gets them too and handles them. */

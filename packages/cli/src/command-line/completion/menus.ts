@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 export type Choice = { readonly word: string; readonly summary: string };
 
 /** What a shell can complete after the name of a command. */
-export type Place = {
+export type Menu = {
   /** The name of the command, with a space before each word, such as ` member add`. Empty for `quorate` itself. */
   readonly path: string;
   readonly choices: readonly Choice[];
@@ -17,7 +17,7 @@ export type Place = {
 const filePlaceholder = /[<[](?:path|file|dir)[>\]]/;
 
 /** Lists the choices after every command of a program, so that a script can complete them by itself. */
-export function placesOf(command: Command, path = ''): readonly Place[] {
+export function menusOf(command: Command, path = ''): readonly Menu[] {
   const help = command.createHelp();
   const options = help.visibleOptions(command);
   const children = command.commands.map((child) => ({ word: child.name(), summary: child.summary() }));
@@ -25,7 +25,7 @@ export function placesOf(command: Command, path = ''): readonly Place[] {
     word: option.long ?? option.short ?? '',
     summary: option.description,
   }));
-  const place = {
+  const menu = {
     path,
     choices: [...children, ...flags],
     fileOptions: options
@@ -33,5 +33,5 @@ export function placesOf(command: Command, path = ''): readonly Place[] {
       .flatMap(({ short, long }) => [short, long].filter((flag) => flag !== undefined)),
     takesFiles: command.registeredArguments.some((argument) => ['file', 'dir'].includes(argument.name())),
   };
-  return [place, ...command.commands.flatMap((child) => placesOf(child, `${path} ${child.name()}`))];
+  return [menu, ...command.commands.flatMap((child) => menusOf(child, `${path} ${child.name()}`))];
 }
