@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { runCommand } from './harness/command.ts';
 
 const directory = join(import.meta.dirname, '../../examples');
+const builtImports = new URL('./harness/built-imports.ts', import.meta.url).href;
 /** `examples.long.test.ts` and `tested-examples.test.ts` run them, and look closer. */
 const others: ReadonlySet<string> = new Set(['scheduler', 'tested-leader']);
 const examples = readdirSync(directory, { withFileTypes: true })
@@ -13,7 +14,12 @@ const examples = readdirSync(directory, { withFileTypes: true })
 
 for (const name of examples) {
   test(`the example ${name} shows what it promises`, async () => {
-    const args = ['--conditions=quorate-source', join(directory, name, 'main.ts'), '--demo'];
+    const args = [
+      '--conditions=quorate-source',
+      `--import=${builtImports}`,
+      join(directory, name, 'main.ts'),
+      '--demo',
+    ];
     const { code, stdout, stderr } = await runCommand(process.execPath, args);
     assert.equal(code, 0, stdout + stderr);
   });

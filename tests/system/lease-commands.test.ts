@@ -40,7 +40,7 @@ describe('the commands for leases, locks and elections', () => {
   let cluster: TestCluster;
 
   before(async () => {
-    cluster = await TestCluster.start();
+    cluster = await TestCluster.start({ members: 1 });
   });
 
   after(async () => {

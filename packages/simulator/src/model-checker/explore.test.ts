@@ -46,7 +46,7 @@ test('the search is complete within other bounds', () => {
 
 test('a search that reaches a limit names it', () => {
   const bounds = parseBounds('replication');
-  const limits = { statesMax: 1_000_000, milliseconds: 5 };
+  const limits = { statesMax: 1_000_000, milliseconds: 2 };
   let now = 0;
   const report = explore({ bounds, limits, now: () => now++ });
   assert.deepEqual(report.ending, { type: 'limit', limit: 'milliseconds' });
