@@ -25,4 +25,3 @@ export { findScenario, scenarios } from './scenarios/scenarios.ts';
 export { type Runner, shrink, type Shrunk } from './shrink/shrink.ts';
 export { CallGenerator } from './workload/call-generator.ts';
 export { isStateDependent, toOperation } from './workload/call-translation.ts';
-export { ClientProcess } from './clients/client-process.ts';

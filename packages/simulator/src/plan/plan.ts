@@ -14,7 +14,6 @@ export type EngineKind = 'memory' | 'durable-memory' | 'sqlite' | 'lmdb';
 
 export type WorkloadPlan = {
   readonly name: string;
-  /** Each client makes one call after the other. */
   readonly clients: number;
   readonly keys: number;
   /** How unequally keys are chosen: 0 is uniform, with 1 half of the calls use the first few keys. */
@@ -27,7 +26,7 @@ export type WorkloadPlan = {
   readonly valueBytes: number;
   /** The probability that a client gives up a call before it is answered. */
   readonly cancelChance: number;
-  /** The probability that a client uses a session, in which it repeats writes. */
+  /** The probability that a client can open a session, in which it retries writes. */
   readonly sessionChance: number;
   /** The relative frequency of each kind of call. */
   readonly weights: Readonly<Record<OperationKind, number>>;

@@ -80,7 +80,7 @@ export function drawWorkload(random: RandomStream, name: string | null): Workloa
     operationsMax: 600,
     valueBytes: random.pick([0, 0, 0, 200, 6000]),
     cancelChance: random.pick([0, 0, 0.05]),
-    sessionChance: random.pick([0, 0.5, 1]),
+    sessionChance: random.pick([0.2, 0.7, 1]),
     weights: { ...noWeights, ...shape.weights },
   };
 }

@@ -2,9 +2,10 @@ import type { StoreOperation, StoreResult } from '@quorate/kv/testing';
 import type { History, OperationRecord } from '../linearizability/history.ts';
 import type { SearchLimits } from '../linearizability/search.ts';
 import { checkStore } from '../linearizability/store-model.ts';
-import { commandKey, type LogReplay } from './log-replay.ts';
+import type { LogReplay } from './log-replay.ts';
 import type { CallRecord } from '../workload/call.ts';
 import { toOperation, toResult } from '../workload/call-translation.ts';
+import { commandKey } from '../workload/requests.ts';
 
 export type HistoryVerdict =
   | { readonly kind: 'linearizable' }
@@ -59,10 +60,16 @@ function complete(
   callCounts: ReadonlyMap<string, number>,
   returned: number,
 ): CallRecord[] {
-  if (record.answer !== null || record.call.kind !== 'command') {
-    return [record];
-  }
+  if (record.call.kind !== 'command') return [record];
   const { body } = record.call;
+  if (record.answer !== null) {
+    // The client does not tell the revision at which it compacted, and the search is much shorter with it.
+    const isCompaction = body.$case === 'compaction' && record.answer.kind === 'command';
+    const logged = isCompaction ? replay.answerTo(body, record.place) : null;
+    return logged !== null && logged !== 'ambiguous' && logged.kind === 'command'
+      ? [{ ...record, answer: logged }]
+      : [record];
+  }
   const answer = replay.answerTo(body, record.place);
   if (answer === null) {
     return [];

@@ -18,6 +18,7 @@ import { WatchTruth } from '../checkers/watch-truth.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Answer } from '../workload/call.ts';
 import { toOperation, toResult } from '../workload/call-translation.ts';
+import { commandKey } from '../workload/requests.ts';
 import { keysAtStake, type UnrecordedOperation, unrecordedOperation } from './unrecorded-operations.ts';
 
 /** Replays the committed log of a run with another state machine. */
@@ -176,9 +177,4 @@ function encodeSingle({ body, session, author, isAcknowledged }: SingleCommand):
   }
   const writeBatch = { writes: [{ operation: body, ...stamped }], isAcknowledged };
   return encodeCommand({ requestId: undefined, body: { $case: 'writeBatch', writeBatch } });
-}
-
-/** A text that is equal for equal commands of any clients. */
-export function commandKey(body: CommandBody): string {
-  return Buffer.from(encodeCommand({ requestId: undefined, body })).toString('latin1');
 }

@@ -13,8 +13,8 @@ import { Trace, type TraceLevel } from '../kernel/trace.ts';
 import type { NetworkCounts } from '../network/wire.ts';
 import type { RunPlan, WorkloadPlan } from '../plan/plan.ts';
 import { noWeights } from '../plan/workloads.ts';
-import { Client } from '../workload/client.ts';
 import { HistoryRecorder } from '../workload/history-recorder.ts';
+import { KeyValueClient } from '../workload/key-value-client.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import { WatchingClient } from '../workload/watching-client.ts';
 import { checkFastWrites } from '../checkers/fast-writes.ts';
@@ -88,7 +88,7 @@ class Run {
   readonly #cluster: Cluster;
   readonly #injector: FaultInjector;
   readonly #upgrades: UpgradeDriver;
-  readonly #clients: readonly Client[];
+  readonly #clients: readonly KeyValueClient[];
   readonly #watchers: readonly WatchingClient[];
   readonly #lessors: readonly LeaseClient[];
   readonly #locks: LockWorkload;
@@ -143,19 +143,10 @@ class Run {
     });
     this.#upgrades = upgrades;
     this.#injector = new FaultInjector({ ...parts, upgrades, random: seededRandom(plan.seed, 'faults') });
-    this.#clients = workloadsOf(plan).map(
-      (workload, number) =>
-        new Client({
-          number,
-          kernel,
-          trace,
-          cluster,
-          workload,
-          random: seededRandom(plan.seed, `client.${number}`),
-          recorder,
-          takesFastWrites: plan.mode === 'nilext',
-        }),
-    );
+    this.#clients = workloadsOf(plan).map((workload, number) => {
+      const random = seededRandom(plan.seed, `client.${number}`);
+      return new KeyValueClient({ ...parts, number, workload, random, recorder });
+    });
     this.#watchers = Array.from({ length: plan.watch.clients }, (_, number) => {
       const random = seededRandom(plan.seed, `watcher.${number}`);
       const { keys } = plan.workload;
@@ -389,7 +380,7 @@ class Run {
 
   #processDied(member: MemberIdentity): void {
     this.#deaths += 1;
-    for (const client of [...this.#clients, ...this.#watchers]) {
+    for (const client of this.#watchers) {
       client.processDied(member.host);
     }
   }

@@ -40,9 +40,10 @@ export class CallGenerator {
     this.#totalWeight = operationKinds.reduce((sum, kind) => sum + workload.weights[kind], 0);
   }
 
-  next(): Call {
+  /** Draws a call, of this kind if one is given. */
+  next(kind: OperationKind | null = null): Call {
     const key = this.#pickKey();
-    switch (this.#pickKind()) {
+    switch (kind ?? this.#pickKind()) {
       case 'get':
         return get(key);
       case 'put':
@@ -92,8 +93,9 @@ export class CallGenerator {
   }
 
   #deleteSeveral(key: string): Call {
-    const end = this.#random.chance(0.5) ? `~${this.#newName()}` : `${this.#pickKey()}\0${this.#newName()}`;
-    return deleteRange(key, end, this.#random.chance(0.5));
+    const [first = key, last] = [key, this.#pickKey()].toSorted();
+    const end = this.#random.chance(0.5) ? `~${this.#newName()}` : `${last}\0${this.#newName()}`;
+    return deleteRange(first, end, this.#random.chance(0.5));
   }
 
   #compareAndSet(key: string): Call {

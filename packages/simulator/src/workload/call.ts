@@ -35,6 +35,6 @@ export type CallRecord = {
   readonly answer: Answer | null;
   /** The session and the sequence of a write, by which the log identifies it. Null without a session. */
   readonly place: string | null;
-  /** Whether the client sent the write to all voters before it asked the leader. */
+  /** Whether the client may have sent the write to all voters before it asked the leader. */
   readonly isFast: boolean;
 };

@@ -3,8 +3,8 @@ import type { Answer, Call, CallRecord, CompleteWrite } from './call.ts';
 /** Called with each acknowledged write. */
 export type AcknowledgedWrite = { readonly client: number; readonly call: Call; readonly answer: Answer };
 
-/** A call without an outcome yet. */
-export type OpenCall = Pick<CallRecord, 'client' | 'call' | 'invoke' | 'place' | 'isFast'>;
+/** A call without an outcome yet. A write gets its `place` when it is sent. */
+export type OpenCall = Pick<CallRecord, 'client' | 'call' | 'invoke' | 'isFast'> & { place: string | null };
 
 /** Records the calls of all clients of a run, with a clock that counts invocations and returns. */
 export class HistoryRecorder {
@@ -48,8 +48,8 @@ export class HistoryRecorder {
   }
 
   /** Starts a call. One of the three following methods must end it. */
-  invoked(client: number, call: Call, place: string | null = null, isFast = false): OpenCall {
-    const open: OpenCall = { client, call, invoke: this.tick(), place, isFast };
+  invoked(client: number, call: Call, isFast = false): OpenCall {
+    const open: OpenCall = { client, call, invoke: this.tick(), place: null, isFast };
     this.#open.add(open);
     return open;
   }

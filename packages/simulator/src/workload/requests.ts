@@ -1,3 +1,4 @@
+import { type CommandBody, encodeCommand } from '@quorate/kv';
 import type { Call } from './call.ts';
 import type { Compare, PutRequest, RangeRequest, RequestOp } from '@quorate/protocol';
 import { Compare_CompareResult, Compare_CompareTarget, RangeRequest as Range } from '@quorate/protocol';
@@ -98,6 +99,11 @@ export function getOperation(key: string): RequestOp {
 export function deleteOperation(key: string): RequestOp {
   const requestDeleteRange = { key: toBytes(key), rangeEnd: nothing, prevKv: false };
   return { request: { $case: 'requestDeleteRange', requestDeleteRange } };
+}
+
+/** A text that is equal for equal commands of any clients. */
+export function commandKey(body: CommandBody): string {
+  return toText(encodeCommand({ requestId: undefined, body }));
 }
 
 /** The key of a put, or the first one of a deletion. Empty for other calls. */

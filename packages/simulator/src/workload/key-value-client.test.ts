@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import { seededRandom } from '@quorate/raft/testing';
 import { noWeights } from '../plan/workloads.ts';
 import { QuietCluster } from '../testing/quiet-cluster.ts';
-import { Client } from './client.ts';
 import { HistoryRecorder } from './history-recorder.ts';
+import { KeyValueClient } from './key-value-client.ts';
 
 test('a write is in the history before its client has an answer', async () => {
   const quiet = await QuietCluster.start({});
   const { plan, kernel, trace, cluster } = quiet;
   const recorder = new HistoryRecorder(() => undefined);
-  const client = new Client({
+  const client = new KeyValueClient({
     number: 0,
     kernel,
     trace,
@@ -18,7 +18,6 @@ test('a write is in the history before its client has an answer', async () => {
     workload: { ...plan.workload, weights: { ...noWeights, put: 1 } },
     random: seededRandom(plan.seed, 'client.0'),
     recorder,
-    takesFastWrites: false,
   });
   const revision = (): number => Math.max(...cluster.members.map(({ store }) => store?.revision ?? 0));
   const revisionBefore = revision();
@@ -26,6 +25,6 @@ test('a write is in the history before its client has an answer', async () => {
   await quiet.until(() => {
     const { records } = recorder;
     assert(records.length >= revision() - revisionBefore, `no record of what made revision ${revision()}`);
-    return records.filter(({ answer }) => answer !== null).length === 10;
+    return records.filter(({ answer }) => answer !== null).length >= 10;
   });
 });

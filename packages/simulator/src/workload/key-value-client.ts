@@ -1,0 +1,178 @@
+import { QuorateError, type QuorateErrorCode } from '@quorate/client';
+import type { RandomStream } from '@quorate/raft/testing';
+import { ClientProcess } from '../clients/client-process.ts';
+import type { Cluster } from '../cluster/cluster.ts';
+import type { Kernel } from '../kernel/kernel.ts';
+import type { Trace } from '../kernel/trace.ts';
+import { describeStoreOperation } from '../linearizability/store-description.ts';
+import type { WorkloadPlan } from '../plan/plan.ts';
+import type { Answer, Call } from './call.ts';
+import { CallGenerator } from './call-generator.ts';
+import { isStateDependent, toOperation, toResult } from './call-translation.ts';
+import type { HistoryRecorder, OpenCall } from './history-recorder.ts';
+import { blindWriteOf, performCall } from './perform-call.ts';
+import { commandKey, writtenKey } from './requests.ts';
+import { SessionProxy } from './session-proxy.ts';
+
+/** The most calls of one client at a time. */
+const openCallsMax = 6;
+const pauseAfterFailureMs = 50;
+
+/** The errors that faults explain, besides outages. Any other one is a violation. */
+const faultErrors: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
+  'unknown-outcome',
+  'answer-lost',
+  'cancelled',
+  'corrupt',
+  'learner',
+]);
+
+export type KeyValueClientParts = {
+  readonly number: number;
+  readonly kernel: Kernel;
+  readonly trace: Trace;
+  readonly cluster: Cluster;
+  readonly workload: WorkloadPlan;
+  readonly random: RandomStream;
+  readonly recorder: HistoryRecorder;
+};
+
+/**
+ * A program that reads and writes keys by the real client, and records its calls. It often makes several calls in one
+ * turn, which the client batches. Now and then it restarts, with other endpoints and a new session.
+ */
+export class KeyValueClient {
+  readonly #parts: KeyValueClientParts;
+  readonly #name: string;
+  readonly #generator: CallGenerator;
+  readonly #usesSessions: boolean;
+  /** The writes under way, by `commandKey`. */
+  readonly #writes = new Map<string, OpenCall>();
+  #openCalls = 0;
+  #hasFailed = false;
+  #isStopped = false;
+
+  constructor(parts: KeyValueClientParts) {
+    this.#parts = parts;
+    this.#name = `c${parts.number}`;
+    this.#generator = new CallGenerator(parts.number, parts.workload, parts.random);
+    this.#usesSessions = parts.random.chance(parts.workload.sessionChance);
+  }
+
+  start(): void {
+    void this.#run();
+  }
+
+  /** Begins no more calls. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  async #run(): Promise<void> {
+    const { workload, random, recorder } = this.#parts;
+    let process = this.#startProcess();
+    for (;;) {
+      const count = random.chance(0.2) ? random.between(2, 4) : 1;
+      await process.sleep(random.exponential(count * workload.thinkMeanMs));
+      if (this.#hasFailed || this.#openCalls + count > openCallsMax) await process.sleep(pauseAfterFailureMs);
+      if (this.#isStopped || recorder.count >= workload.operationsMax) return;
+      // A program that cancels calls may also crash during them.
+      const mayEnd = this.#openCalls === 0 || workload.cancelChance > 0;
+      const isStuck = this.#hasFailed && process.client.endpoints.length === 1;
+      if (mayEnd && random.chance(isStuck ? 0.5 : 0.03)) {
+        process.kill();
+        process = this.#startProcess();
+      }
+      this.#hasFailed = false;
+      if (random.chance(0.01)) process.skew.wallOffsetMs = random.between(-2000, 2000);
+      const arePuts = count > 1 && workload.weights.put > 0 && random.chance(0.4);
+      for (let made = 0; made < count && this.#openCalls < openCallsMax; made += 1) {
+        void this.#call(process, this.#generator.next(arePuts ? 'put' : null));
+      }
+    }
+  }
+
+  #startProcess(): ClientProcess {
+    const { kernel, cluster, workload, random } = this.#parts;
+    this.#writes.clear();
+    this.#openCalls = 0;
+    // A client with one endpoint stays with its member, even if that is a deposed leader.
+    const hosts = cluster.members.map(({ identity }) => identity.host);
+    const intercept = new SessionProxy(this.#usesSessions, (body, { session, sequence }) => {
+      const write = this.#writes.get(commandKey(body));
+      if (write !== undefined) write.place = `${session} ${sequence}`;
+    });
+    const process = new ClientProcess(
+      { name: this.#name, kernel, cluster, random },
+      {
+        client: { timeoutMs: workload.deadlineMs, preferLeader: random.chance(0.5) },
+        hosts: random.chance(0.4) ? [random.pick(hosts)] : hosts,
+        intercept,
+      },
+    );
+    process.skew.wallOffsetMs = random.pick([0, 0, -500, 300]);
+    return process;
+  }
+
+  async #call(process: ClientProcess, call: Call): Promise<void> {
+    const { number, cluster, random, recorder } = this.#parts;
+    const key = call.kind === 'command' ? commandKey(call.body) : null;
+    // The proxy could not tell two equal writes apart.
+    if (key !== null && this.#writes.has(key)) return;
+    const mayBeFast = cluster.plan.mode === 'nilext' && this.#usesSessions && random.chance(0.8);
+    const writeBlindly = mayBeFast ? blindWriteOf(call) : null;
+    const open = recorder.invoked(number, call, writeBlindly !== null);
+    if (key !== null) this.#writes.set(key, open);
+    this.#openCalls += 1;
+    this.#tell(open, null, 'is called');
+    const options = { signal: this.#cancellation(process) };
+    try {
+      if (writeBlindly === null) {
+        this.#answered(open, await performCall(process.client, call, options));
+      } else {
+        await writeBlindly(process.client, options);
+        recorder.complete(open, writtenKey(call));
+        this.#tell(open, null, 'is complete');
+      }
+    } catch (error) {
+      if (!(error instanceof QuorateError)) throw error;
+      this.#failed(open, error);
+    }
+    this.#openCalls -= 1;
+    if (key !== null) this.#writes.delete(key);
+  }
+
+  /** A signal that cancels a call after a random time, or usually none. */
+  #cancellation({ clock }: ClientProcess): AbortSignal | undefined {
+    const { random, workload } = this.#parts;
+    if (!random.chance(workload.cancelChance)) return undefined;
+    const controller = new AbortController();
+    clock.setTimer(random.exponential(5), () => controller.abort(null));
+    return controller.signal;
+  }
+
+  #answered(open: OpenCall, answer: Answer): void {
+    this.#parts.recorder.answered(open, answer);
+    this.#tell(open, answer, 'is answered');
+    const result = toResult(answer);
+    if (result !== null) this.#generator.learn(result);
+  }
+
+  #failed(open: OpenCall, error: QuorateError): void {
+    const { code, outcome } = error;
+    if (isStateDependent(code)) return this.#answered(open, { kind: 'refused', code });
+    if (code === 'database-full') return this.#answered(open, { kind: 'refused', code: 'no-space' });
+    if (!error.isOutage && !faultErrors.has(code)) throw error;
+    this.#hasFailed = true;
+    if (outcome === 'unknown') this.#parts.recorder.unknown(open);
+    else this.#parts.recorder.failed(open);
+    this.#tell(open, null, `fails with ${code}, outcome ${outcome}: ${error.message}`);
+  }
+
+  #tell({ call, place }: OpenCall, answer: Answer | null, what: string): void {
+    this.#parts.trace.detail(this.#name, () => {
+      const text = describeStoreOperation(toOperation(call), answer && toResult(answer));
+      return `${text}${place === null ? '' : ` (session and sequence ${place})`} ${what}`;
+    });
+  }
+}
