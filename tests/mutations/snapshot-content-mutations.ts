@@ -102,8 +102,8 @@ export const snapshotContentMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/snapshot/snapshot-installation.ts`,
-        find: '  const removedFacts = namesOfFacts(engine).filter((name) => name !== markerName);',
-        replace: '  const removedFacts = namesOfFacts(engine).slice(0, 0);',
+        find: '  const removedFacts = metadataNames(engine).filter((name) => name !== markerName);',
+        replace: '  const removedFacts = metadataNames(engine).slice(0, 0);',
       },
     ],
     detectors: [tests(...kvTests)],

@@ -35,48 +35,9 @@
  * - `invalid-auth-change`: the range of a permission is empty, or the change would leave nobody who may administer.
  * - `auth-limit`: the name is too long, or there are too many users, roles or permissions.
  */
-export type StoreErrorCode =
-  | 'key-not-provided'
-  | 'key-not-found'
-  | 'value-provided'
-  | 'lease-provided'
-  | 'too-many-operations'
-  | 'duplicate-key'
-  | 'compacted'
-  | 'future-revision'
-  | 'invalid-sort-option'
-  | 'lease-not-found'
-  | 'lease-exists'
-  | 'lease-ttl-too-large'
-  | 'installing'
-  | 'no-space'
-  | 'answer-too-large'
-  | 'reads-too-much'
-  | 'answer-lost'
-  | 'invalid-alarm'
-  | 'session-expired'
-  | 'session-exists'
-  | 'session-shared'
-  | 'request-finished'
-  | 'too-many-sessions'
-  | 'too-many-answers'
-  | 'permission-denied'
-  | 'auth-revision-old'
-  | 'root-user-missing'
-  | 'root-role-missing'
-  | 'user-name-empty'
-  | 'user-exists'
-  | 'user-not-found'
-  | 'role-name-empty'
-  | 'role-exists'
-  | 'role-not-found'
-  | 'role-not-granted'
-  | 'permission-not-given'
-  | 'permission-not-granted'
-  | 'invalid-auth-change'
-  | 'auth-limit';
+export type StoreErrorCode = keyof typeof messages;
 
-const messages: Readonly<Record<StoreErrorCode, string>> = {
+const messages = {
   'key-not-provided': 'the key is empty',
   'key-not-found': 'the key does not exist, or an operation is empty',
   'value-provided': 'a value is given, although the old one is to be kept',

@@ -70,35 +70,31 @@ export class StoreReads {
   /** Reads keys. */
   range(request: RangeRequest, author?: Author): SlicedRead<RangeResponse> {
     validateRange(request);
-    return this.#readSteadily((reader) => {
-      checkReader(this.#auth, request, author);
-      return executeRange(reader, request, reader.map.counted);
-    });
+    return this.#readRange(request, author, (reader) => executeRange(reader, request, reader.map.counted));
   }
 
   /** Reads the first keys of a range, up to `maxBytes`: see `readPart`. */
   part(request: RangeRequest, maxBytes: number, author?: Author): SlicedRead<RangePart> {
     validateRange(request);
-    return this.#readSteadily((reader) => {
-      checkReader(this.#auth, request, author);
-      return readPart(reader, request, maxBytes);
-    });
+    return this.#readRange(request, author, (reader) => readPart(reader, request, maxBytes));
   }
 
   /** Lists keys as folders, like the next two for people who look around: see browse.proto. */
   folders(request: ListRequest, author?: Author): SlicedRead<ListResponse> {
-    return this.#look(request, author, (reader) => listFolders(reader, request));
+    return this.#readRange(request, author, (reader) => listFolders(reader, request));
   }
 
   versions(request: VersionsRequest, author?: Author): SlicedRead<VersionsResponse> {
-    return this.#look({ ...request, rangeEnd: noBytes }, author, (reader) => listVersions(reader, request));
+    return this.#readRange({ ...request, rangeEnd: noBytes }, author, (reader) =>
+      listVersions(reader, request),
+    );
   }
 
   deleted(request: DeletedRequest, author?: Author): SlicedRead<DeletedResponse> {
-    return this.#look(request, author, (reader) => listDeleted(reader, request));
+    return this.#readRange(request, author, (reader) => listDeleted(reader, request));
   }
 
-  #look<Result>(
+  #readRange<Result>(
     range: Pick<RangeRequest, 'key' | 'rangeEnd'>,
     author: Author | undefined,
     read: (reader: Reader) => SlicedRead<Result>,

@@ -30,11 +30,11 @@ export const initialState: StoreState = {
   nextPosition: 1,
 };
 
-/** The fact that holds the state. A store without it is empty. */
-export const stateFactName = 'state';
+/** The metadata entry that holds the state. A store without it is empty. */
+export const stateEntryName = 'state';
 const contentBytes = 4 + 6 * 8;
 
-/** Encodes the state as a fact: the format version (32 bits), then six counters as doubles, all little-endian. */
+/** Encodes the state: the format version (32 bits), then six counters as doubles, all little-endian. */
 export function encodeState(state: StoreState): Fact {
   const content = new Uint8Array(contentBytes);
   const view = new DataView(content.buffer);
@@ -45,12 +45,12 @@ export function encodeState(state: StoreState): Fact {
   view.setFloat64(28, state.compactedRevision, true);
   view.setFloat64(36, state.removedRevision, true);
   view.setFloat64(44, state.nextPosition, true);
-  return { name: stateFactName, content };
+  return { name: stateEntryName, content };
 }
 
 /** Decodes the state; without one the store is empty. Throws an EngineError `newer-format` or `damaged`. */
 export function decodeState(facts: readonly Fact[]): StoreState {
-  const content = facts.find((fact) => fact.name === stateFactName)?.content;
+  const content = facts.find((fact) => fact.name === stateEntryName)?.content;
   if (content === undefined) {
     return initialState;
   }

@@ -5,7 +5,7 @@ import { AuthTable, type StoreAuth } from './auth/auth-table.ts';
 import { checkAuthor } from './auth/command-rights.ts';
 import { type CommandBody, decodeCommand } from './commands/command.ts';
 import type { AnswerReceiver } from './apply/command-answer.ts';
-import type { Checkpoint } from './index-checkpoint/checkpoint-metadata.ts';
+import type { IndexCheckpoint } from './index-checkpoint/checkpoint-metadata.ts';
 import { IndexCheckpointer } from './index-checkpoint/index-checkpointer.ts';
 import { Compactor, removalsAfter } from './compaction/compactor.ts';
 import { stateDigest } from './checksums/digest.ts';
@@ -80,7 +80,7 @@ export class Store {
   #uncommittedEntries = 0;
   #isIndexFileDamaged = false;
   #failure: Error | null = null;
-  /** `incomplete`: the installation of a snapshot has failed after its first change, and must be repeated. */
+  /** `incomplete`: the installation of a snapshot has failed after its first change, and must be retried. */
   #phase: 'serving' | 'installing' | 'incomplete' = 'serving';
   /** The number of open snapshots that need records which compaction would remove. */
   #snapshotsInNeed = 0;
@@ -88,7 +88,7 @@ export class Store {
   #mayShrink = false;
 
   /**
-   * Opens the store in an engine, which then belongs to the store. It loads the index from its last checkpoint, and reads
+   * Opens the store in an engine, which then belongs to the store. It loads the index from the last index checkpoint, and reads
    * the headers of newer records, or of all if there is none. If the installation of a snapshot was interrupted, the
    * store is emptied, and the snapshot must be installed again. Throws an EngineError.
    */
@@ -147,7 +147,7 @@ export class Store {
     this.#executor = this.#createExecutor();
   }
 
-  #createCheckpointer(valid: Checkpoint | null): IndexCheckpointer {
+  #createCheckpointer(valid: IndexCheckpoint | null): IndexCheckpointer {
     return new IndexCheckpointer(this.#engine.indexFile ?? null, this.#options.checkpoint, valid);
   }
 
@@ -297,7 +297,7 @@ export class Store {
     this.#watchHub.onBehind(wake);
   }
 
-  /** The sessions of clients, which change with later entries. */
+  /** The client sessions, which change with later entries. */
   get sessions(): Pick<SessionTable, 'size' | 'clockMs' | 'has' | 'isFinished' | 'hasRoomFor' | 'latest'> {
     this.#checkUsable();
     return this.#sessionTable;
@@ -354,7 +354,7 @@ export class Store {
     const isWaiting = !this.isRemoving || this.#snapshotsInNeed > 0;
     if (this.#mayShrink || !isWaiting) this.removeCompacted(tidyMaxRecords);
     if (this.#engine.upkeep !== 'done' || !this.#checkpointer.isDue(this.#map)) return false;
-    return this.#guard(() => !this.#stepCheckpoint());
+    return this.#guard(() => !this.#stepIndexCheckpoint());
   }
 
   /**
@@ -505,7 +505,7 @@ export class Store {
       if (this.#failure === null && this.#phase === 'serving') {
         this.#commit();
         if (this.#checkpointer.isDue(this.#map, 0)) {
-          while (!this.#stepCheckpoint()) await pause();
+          while (!this.#stepIndexCheckpoint()) await pause();
         }
       }
     } finally {
@@ -519,7 +519,7 @@ export class Store {
   }
 
   /** Writes some of the index to its file. Returns whether that is complete. */
-  #stepCheckpoint(): boolean {
+  #stepIndexCheckpoint(): boolean {
     if (!this.#checkpointer.step(this.#map, this.#compactor.removedRevision)) return false;
     this.#commit();
     return true;
@@ -545,13 +545,13 @@ export class Store {
       nextPosition: this.#map.nextPosition,
     });
     this.#checkpointer.removingDeletion(this.#compactor.lastRemovedDeletion);
-    const changes = [this.#map.leases, this.#sessionTable, this.#authTable].map((table) => table.takeFacts());
-    changes.push(this.#checkpointer.takeFacts(this.#map, this.#applied.index));
-    const facts = changes.flatMap((change) => change.facts);
+    const tables = [this.#members, this.#alarmTable, this.#map.leases, this.#sessionTable, this.#authTable];
+    const changes = tables.map((table) => table.takeMetadata());
+    changes.push(this.#checkpointer.takeMetadata(this.#map, this.#applied.index));
     this.#engine.commit({
       records: this.#map.takeRecords(),
       removedPositions: this.#removedPositions,
-      facts: [...this.#members.takeFacts(), ...this.#alarmTable.takeFacts(), ...facts, state],
+      facts: [...changes.flatMap((change) => change.facts), state],
       removedFacts: changes.flatMap((change) => change.removedFacts),
     });
     this.#removedPositions = [];

@@ -11,7 +11,7 @@ export interface AnswerReceiver {
  * Decides how much of a command's answer is built. All members execute the command, also after a restart, but only one
  * of them has a client that waits. The limits of the reader apply to that client's answer.
  *
- * The answer to a command of a session is built on every member as long as it is small enough to be kept.
+ * The answer to a command of a client session is built on every member as long as it is small enough to be kept.
  */
 export class CommandAnswer {
   readonly reader: Reader;

@@ -7,8 +7,8 @@ import { StoreError } from '../store-error.ts';
 type Changes = { readonly puts: readonly Key[]; readonly deletes: readonly KeyRange[] };
 
 /** A change, and the number of its operation in the list. */
-type PlacedPut = { readonly key: Key; readonly operation: number };
-type PlacedDelete = { readonly range: KeyRange; readonly operation: number };
+type NumberedPut = { readonly key: Key; readonly operation: number };
+type NumberedDelete = { readonly range: KeyRange; readonly operation: number };
 
 /**
  * Throws `duplicate-key` if two operations could put the same key, or one could put a key that another deletes, because
@@ -22,8 +22,8 @@ export function checkDuplicateKeys(operations: readonly RequestOp[]): void {
 }
 
 function changesOf(operations: readonly RequestOp[]): Changes {
-  const puts: PlacedPut[] = [];
-  const deletes: PlacedDelete[] = [];
+  const puts: NumberedPut[] = [];
+  const deletes: NumberedDelete[] = [];
   for (const [operation, { request }] of operations.entries()) {
     switch (request?.$case) {
       case 'requestPut':
@@ -76,7 +76,7 @@ function hasDuplicates(keys: readonly Key[]): boolean {
 }
 
 /** Whether an operation deletes a key that another one puts. */
-function overlap(puts: readonly PlacedPut[], deletes: readonly PlacedDelete[]): boolean {
+function overlap(puts: readonly NumberedPut[], deletes: readonly NumberedDelete[]): boolean {
   const sorted = puts.toSorted((a, b) => (a.key < b.key ? -1 : 1));
   // For each put, the index of the next put of another operation. It avoids a search through many puts of the same
   // operation.
@@ -94,12 +94,12 @@ function overlap(puts: readonly PlacedPut[], deletes: readonly PlacedDelete[]): 
 }
 
 /** The index of the first put whose key is not before `key`. */
-function firstNotBefore(sorted: readonly PlacedPut[], key: Key): number {
+function firstNotBefore(sorted: readonly NumberedPut[], key: Key): number {
   let low = 0;
   let high = sorted.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((sorted[middle] as PlacedPut).key < key) {
+    if ((sorted[middle] as NumberedPut).key < key) {
       low = middle + 1;
     } else {
       high = middle;

@@ -19,7 +19,7 @@ import type {
   PutOutcome,
 } from '../commands/command.ts';
 import { CommandAnswer } from './command-answer.ts';
-import { executeCheckpoint, executeGrant, executePutWithTtl, executeRevoke } from './lease-commands.ts';
+import { executeLeaseCheckpoint, executeGrant, executePutWithTtl, executeRevoke } from './lease-commands.ts';
 import type { MemberAttributesTable } from '../cluster/member-attributes.ts';
 import type { Reader } from '../reads/reader.ts';
 import { responseHeader } from '../response-header.ts';
@@ -52,7 +52,7 @@ export type Execution = {
   readonly isAcknowledged?: boolean;
 };
 
-/** Executes the commands of the log. A command that is refused changes nothing but its session. */
+/** Executes the commands of the log. A command that is refused changes nothing but its client session. */
 export class Executor {
   readonly #tables: StoreTables;
 
@@ -107,9 +107,9 @@ export class Executor {
     const { map, watches, sessions } = this.#tables;
     const { keys, values } = request;
     const revisions: number[] = [];
-    for (let place = 0; place < keys.length; place++) {
+    for (let index = 0; index < keys.length; index++) {
       const position = map.nextPosition;
-      map.put(keys[place] as Uint8Array, values[place] as Uint8Array, 0n);
+      map.put(keys[index] as Uint8Array, values[index] as Uint8Array, 0n);
       map.endStep();
       watches.changed(position, position + 1);
       revisions.push(map.revision);
@@ -143,7 +143,7 @@ export class Executor {
       checkAuthor(auth, map.leases, body, author);
     } catch (error) {
       const refused = refusal(error);
-      // After another login the client may repeat the write. Any other refusal is final, as the client was told.
+      // After another login the client may retry the write. Any other refusal is final, as the client was told.
       const isFinal = !refused.ok && refused.error.code !== 'auth-revision-old';
       if (stamp !== null && isFinal) sessions.keep(stamp, refused, 0);
       return refused;
@@ -194,7 +194,7 @@ export class Executor {
       case 'leaseRevoke':
         return { $case: 'leaseRevoke', leaseRevoke: executeRevoke(map, body.leaseRevoke, term) };
       case 'leaseCheckpoint':
-        executeCheckpoint(map, body.leaseCheckpoint, term);
+        executeLeaseCheckpoint(map, body.leaseCheckpoint, term);
         return { $case: 'leaseCheckpoint' };
       case 'putWithTtl': {
         const { put, ttl } = body.putWithTtl;
@@ -228,7 +228,7 @@ export class Executor {
   }
 }
 
-/** A repetition gets the first answer to its number, which was no put if the client has used the number twice. */
+/** A duplicate gets the first answer to its sequence number, which was no put if the client has used the number twice. */
 function toPutOutcome(outcome: CommandOutcome): PutOutcome {
   if (!outcome.ok) return outcome.error;
   const { response } = outcome;

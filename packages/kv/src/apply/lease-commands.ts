@@ -45,7 +45,7 @@ export function executeRevoke(
  * Stores the remaining times of leases. They count only in the log of the leader's own term, because the leases may
  * have been renewed since a deposed leader measured them.
  */
-export function executeCheckpoint(map: VersionedMap, checkpoint: CheckpointLeases, term: number): void {
+export function executeLeaseCheckpoint(map: VersionedMap, checkpoint: CheckpointLeases, term: number): void {
   if (checkpoint.term === term) {
     for (const { id, remainingMs } of checkpoint.leases) {
       map.leases.checkpoint(id, remainingMs);

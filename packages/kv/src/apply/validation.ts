@@ -1,9 +1,8 @@
 import {
-  RangeRequest_SortOrder as SortOrder,
-  RangeRequest_SortTarget as SortTarget,
-  type DeleteRangeRequest,
   PutRequest,
   type RangeRequest,
+  RangeRequest_SortOrder as SortOrder,
+  RangeRequest_SortTarget as SortTarget,
   type RequestOp,
   type TxnRequest,
 } from '@quorate/protocol';
@@ -29,7 +28,7 @@ export function validateCommand(body: CommandBody): void {
       body.putMany.keys.forEach(requireKey);
       return;
     case 'deleteRange':
-      validateDeleteRange(body.deleteRange);
+      requireKey(body.deleteRange.key);
       return;
     case 'txn':
       validateTransaction(body.txn);
@@ -173,7 +172,7 @@ function validateOperation({ request }: RequestOp): void {
       validatePut(request.requestPut);
       return;
     case 'requestDeleteRange':
-      validateDeleteRange(request.requestDeleteRange);
+      requireKey(request.requestDeleteRange.key);
       return;
     case 'requestTxn':
       validateOperations(request.requestTxn);
@@ -197,10 +196,6 @@ function validateTtl(seconds: number): void {
   if (seconds > leaseTtlMaxSeconds) {
     throw new StoreError('lease-ttl-too-large');
   }
-}
-
-function validateDeleteRange(request: DeleteRangeRequest): void {
-  requireKey(request.key);
 }
 
 function requireKey(key: Uint8Array): void {

@@ -107,7 +107,7 @@ function changeRole(table: AuthTable, change: RoleChange): void {
     case 'roleGrantPermission': {
       const { name, perm } = change.roleGrantPermission;
       if (perm === undefined) throw new StoreError('permission-not-given');
-      if (!isSound(perm)) throw new StoreError('invalid-auth-change');
+      if (!isValid(perm)) throw new StoreError('invalid-auth-change');
       const others = existingRole(table, name).filter((existing) => !hasRange(existing, perm));
       table.setRole(name, [...others, perm].sort(byRange));
       return;
@@ -158,7 +158,7 @@ type Range = Pick<auth.Permission, 'key' | 'rangeEnd'>;
 const types: ReadonlySet<number> = new Set(Object.values(auth.Permission_Type));
 
 /** Whether a permission is for a key, or for a range that is not empty. */
-function isSound({ permType, key, rangeEnd }: auth.Permission): boolean {
+function isValid({ permType, key, rangeEnd }: auth.Permission): boolean {
   if (key.length === 0 || !types.has(permType)) return false;
   const isUnbounded = rangeEnd.length === 1 && rangeEnd[0] === 0;
   return rangeEnd.length === 0 || isUnbounded || toKey(key) < toKey(rangeEnd);

@@ -1,7 +1,6 @@
 import { auth, AuthSettings, type Author, RoleState, UserState } from '@quorate/protocol';
-import { ChangedFacts } from '../engine/changed-metadata.ts';
+import { ChangedMetadata, invalidMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
-import { EngineError } from '../engine/engine-error.ts';
 import { toKeyRange } from '../key-range.ts';
 import { StoreError } from '../store-error.ts';
 import { thisMember } from '../commands/this-member.ts';
@@ -12,7 +11,7 @@ import { type Permissions, rootName, type User } from './user.ts';
 const settingsName = 'auth';
 const userPrefix = 'user/';
 const rolePrefix = 'role/';
-/** Backups leave this fact out, because whoever has the key can act as any user. */
+/** Backups leave this metadata entry out, because whoever has the key can act as any user. */
 export const tokenKeyName = 'auth-token-key';
 
 /** The limits are the same on every member, because all must refuse the same. */
@@ -20,8 +19,9 @@ const entriesMax = 16_384;
 const nameMaxBytes = 256;
 
 /**
- * The users, the roles, and what they may do. The engine stores each user and each role as a fact. Only commands change
- * them (`executeAuthChange`), so a member enforces exactly what the log says at the point that it has applied.
+ * The users, the roles, and what they may do. The engine stores each user and each role as a metadata entry. Only
+ * commands change them (`executeAuthChange`), so a member enforces exactly what the log says at the point that it has
+ * applied.
  */
 export class AuthTable {
   readonly #users = new Map<string, User>();
@@ -31,7 +31,7 @@ export class AuthTable {
   #tokenKey: Uint8Array | null = null;
   /** The rights of users that were asked for since the last change. */
   readonly #rights = new Map<string, Rights>();
-  readonly #changed = new ChangedFacts();
+  readonly #changed = new ChangedMetadata();
   readonly #listeners = new Set<() => void>();
 
   /** Whether users must log in. */
@@ -132,7 +132,7 @@ export class AuthTable {
     this.#tellListeners();
   }
 
-  /** Replaces everything by what an engine's facts say. Throws an EngineError `damaged`. */
+  /** Replaces everything by what an engine's metadata says. Throws an EngineError `damaged`. */
   restore(facts: readonly Fact[]): void {
     this.#users.clear();
     this.#roles.clear();
@@ -142,16 +142,16 @@ export class AuthTable {
     this.#changed.take();
     for (const fact of facts) {
       try {
-        this.#restoreFact(fact);
+        this.#restoreEntry(fact);
       } catch (cause) {
-        throw new EngineError('damaged', `the fact ${fact.name} of the store is invalid`, { cause });
+        throw invalidMetadata(fact.name, cause);
       }
     }
     this.#tellListeners();
   }
 
   /** Hands over what the engine does not have, for it to commit at once. */
-  takeFacts(): ReturnType<ChangedFacts['take']> {
+  takeMetadata(): MetadataChanges {
     return this.#changed.take();
   }
 
@@ -169,7 +169,7 @@ export class AuthTable {
     return JSON.stringify([this.#isEnabled, this.#revision, key, sorted(this.#users), roles]);
   }
 
-  #restoreFact({ name, content }: Fact): void {
+  #restoreEntry({ name, content }: Fact): void {
     if (name === settingsName) {
       const settings = AuthSettings.decode(content);
       this.#isEnabled = settings.isEnabled;

@@ -67,7 +67,7 @@ function permitsCommand(rights: Rights, leases: Leases, body: CommandBody): bool
     case 'advanceSessionClock':
     case 'raiseVersion':
       return rights.mayAdminister;
-    // Every user may have leases and sessions. The writes of a batch are checked one by one.
+    // Every user may have leases and client sessions. The writes of a batch are checked one by one.
     case 'leaseGrant':
     case 'openSession':
     case 'closeSession':

@@ -5,11 +5,12 @@ import {
   AlarmResponse,
   AlarmType,
 } from '@quorate/protocol';
+import { ChangedMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
 import { EngineError } from '../engine/engine-error.ts';
 import { StoreError } from '../store-error.ts';
 
-const factName = 'alarms';
+const entryName = 'alarms';
 const alarmTypes: ReadonlySet<number> = new Set(Object.values(AlarmType));
 const alarmActions: ReadonlySet<number> = new Set(Object.values(AlarmAction));
 /** The most alarms, which is more than a cluster ever has members. It limits invalid requests. */
@@ -21,14 +22,14 @@ export function validateAlarm({ action, alarm }: AlarmRequest): void {
 }
 
 /**
- * The raised alarms, each with a type and a member. The engine stores them as one fact. Only commands raise and clear
- * them, so all members have the same alarms.
+ * The raised alarms, each with a type and a member. The engine stores them as one metadata entry. Only commands raise
+ * and clear them, so all members have the same alarms.
  *
  * Member 0 means the whole cluster when an alarm is raised, and every member when it is cleared.
  */
 export class AlarmTable {
   #alarms: readonly AlarmMember[] = [];
-  #isChanged = false;
+  readonly #changed = new ChangedMetadata();
 
   /** All raised alarms, sorted by type and member. */
   get all(): readonly AlarmMember[] {
@@ -39,10 +40,10 @@ export class AlarmTable {
     return this.#alarms.some(({ alarm }) => alarm === type);
   }
 
-  /** Restores the alarms from an engine's facts. Throws an EngineError `damaged`. */
+  /** Restores the alarms from an engine's metadata. Throws an EngineError `damaged`. */
   restore(facts: readonly Fact[]): void {
-    const content = facts.find((fact) => fact.name === factName)?.content;
-    this.#isChanged = false;
+    const content = facts.find((fact) => fact.name === entryName)?.content;
+    this.#changed.take();
     this.#alarms = [];
     if (content === undefined) return;
     try {
@@ -64,12 +65,9 @@ export class AlarmTable {
     }
   }
 
-  /** Returns the fact if it has changed since the last call. The caller must commit it. */
-  takeFacts(): readonly Fact[] {
-    if (!this.#isChanged) return [];
-    this.#isChanged = false;
-    const content = AlarmResponse.encode({ header: undefined, alarms: [...this.#alarms] }).finish();
-    return [{ name: factName, content }];
+  /** Hands over what the engine does not have, for it to commit at once. */
+  takeMetadata(): MetadataChanges {
+    return this.#changed.take();
   }
 
   #raise(memberID: bigint, alarm: AlarmType): readonly AlarmMember[] {
@@ -92,7 +90,7 @@ export class AlarmTable {
 
   #replace(alarms: readonly AlarmMember[]): void {
     this.#alarms = alarms;
-    this.#isChanged = true;
+    this.#changed.set(entryName, AlarmResponse.encode({ header: undefined, alarms: [...alarms] }).finish());
   }
 }
 

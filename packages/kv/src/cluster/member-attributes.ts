@@ -1,24 +1,25 @@
 import { PublishMember } from '@quorate/protocol';
+import { ChangedMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
 
 /** The name and the URLs that a member published when it started. */
 export type MemberAttributes = { readonly name: string; readonly clientUrls: readonly string[] };
 
-const factPrefix = 'member/';
+const entryPrefix = 'member/';
 
-/** The attributes of all members that have published some. The engine stores each one as a fact. */
+/** The attributes of all members that have published some. The engine stores each one as a metadata entry. */
 export class MemberAttributesTable {
   readonly #attributesById = new Map<bigint, MemberAttributes>();
-  #changed: Fact[] = [];
+  readonly #changed = new ChangedMetadata();
 
   get all(): ReadonlyMap<bigint, MemberAttributes> {
     return this.#attributesById;
   }
 
-  /** Restores the attributes from an engine's facts. */
+  /** Restores the attributes from an engine's metadata. */
   restore(facts: readonly Fact[]): void {
     for (const { name, content } of facts) {
-      if (name.startsWith(factPrefix)) {
+      if (name.startsWith(entryPrefix)) {
         const { memberId, name, clientUrls } = PublishMember.decode(content);
         this.#attributesById.set(memberId, { name, clientUrls });
       }
@@ -28,14 +29,11 @@ export class MemberAttributesTable {
   publish(request: PublishMember): void {
     const { memberId, name, clientUrls } = request;
     this.#attributesById.set(memberId, { name, clientUrls });
-    const fact = `${factPrefix}${memberId.toString(16)}`;
-    this.#changed.push({ name: fact, content: PublishMember.encode(request).finish() });
+    this.#changed.set(`${entryPrefix}${memberId.toString(16)}`, PublishMember.encode(request).finish());
   }
 
-  /** Returns the facts that have changed since the last call. The caller must commit them. */
-  takeFacts(): readonly Fact[] {
-    const taken = this.#changed;
-    this.#changed = [];
-    return taken;
+  /** Hands over what the engine does not have, for it to commit at once. */
+  takeMetadata(): MetadataChanges {
+    return this.#changed.take();
   }
 }

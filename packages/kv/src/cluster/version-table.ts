@@ -3,13 +3,13 @@ import type { DecodedCommand } from '../commands/command.ts';
 import type { Fact } from '../engine/engine.ts';
 import { decodeState, firstFormatVersion } from '../store-state.ts';
 
-/** The names of the facts that only commands of version 2 leave: sessions and their clock, users, roles and their settings. */
-const factOfVersion2 = /^(?:session[/-]|auth(?:$|-)|user\/|role\/)/;
+/** The metadata that only commands of version 2 leave: client sessions and their clock, users, roles and settings. */
+const entryOfVersion2 = /^(?:session[/-]|auth(?:$|-)|user\/|role\/)/;
 
 /** The cluster version as the state machine knows it. */
 export class VersionTable {
   #formatVersion = firstFormatVersion;
-  /** The version that commands or facts have used without a raise. */
+  /** The version that commands or metadata entries have used without a raise. */
   #usedVersion = 1;
 
   get clusterVersion(): number {
@@ -21,10 +21,10 @@ export class VersionTable {
     return this.#formatVersion;
   }
 
-  /** Restores the version from an engine's facts. */
+  /** Restores the version from an engine's metadata. */
   restore(facts: readonly Fact[]): void {
     this.#formatVersion = decodeState(facts).formatVersion;
-    if (facts.some(({ name }) => factOfVersion2.test(name))) this.#usedVersion = 2;
+    if (facts.some(({ name }) => entryOfVersion2.test(name))) this.#usedVersion = 2;
   }
 
   /** Called with every command in the log. Releases of version 2 propose theirs without a raise. */

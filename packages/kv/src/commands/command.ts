@@ -56,7 +56,7 @@ export type CommandOutcome =
 export type PutOutcome = number | StoreError;
 
 /**
- * Encodes a command for the log. `session` is its place in a client's session, if it has one. `author` is the user in
+ * Encodes a command for the log. `session` has its client session and sequence number, if any. `author` is the user in
  * whose name it is executed, if users must log in, or `thisMember`.
  */
 export function encodeCommand(command: {

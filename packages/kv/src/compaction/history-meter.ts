@@ -1,5 +1,4 @@
 import type { StoredRecord } from '../engine/engine.ts';
-import { EngineError } from '../engine/engine-error.ts';
 import { decodeHeader } from '../mvcc/record.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import { ChangeLog } from '../watch/change-log.ts';
@@ -75,7 +74,7 @@ export class HistoryMeter {
     // Each change since the compacted revision is the newest version of its key, or a replaced one.
     const versions = nextPosition - this.#oldest.position - index.size;
     if (versions <= maxVersions) return 0;
-    const { header } = this.#recordAt(this.#oldest.position + Math.floor(versions - keptVersions));
+    const { header } = this.#map.neededRecordAt(this.#oldest.position + Math.floor(versions - keptVersions));
     const { modRevision } = decodeHeader(header);
     return modRevision > compactedRevision ? modRevision : 0;
   }
@@ -103,12 +102,12 @@ export class HistoryMeter {
 
   /** Returns the number of bytes that it has read. */
   #readChange(precisionBytes: number): number {
-    const record = this.#recordAt(this.#position);
+    const record = this.#map.neededRecordAt(this.#position);
     const { key, modRevision, version } = decodeHeader(record.header);
     // What a change of the compacted revision has replaced is compacted already.
     const replaces = version !== 1 && modRevision > this.#map.compactedRevision;
     const replaced = replaces ? (this.#map.index.get(key)?.at(modRevision - 1) ?? null) : null;
-    const replacedBytes = replaced === null ? 0 : sizeOf(this.#recordAt(replaced.position));
+    const replacedBytes = replaced === null ? 0 : sizeOf(this.#map.neededRecordAt(replaced.position));
     if (modRevision > this.#revision) {
       this.#add(modRevision, this.#deletionBytes, precisionBytes);
       this.#deletionBytes = 0;
@@ -130,13 +129,6 @@ export class HistoryMeter {
       last.revision = revision;
       last.bytes += bytes;
     }
-  }
-
-  #recordAt(position: number): StoredRecord {
-    const record = this.#map.recordAt(position);
-    if (record === null)
-      throw new EngineError('damaged', `the engine lost the record at position ${position}`);
-    return record;
   }
 }
 

@@ -1,8 +1,17 @@
-import type { Fact } from './engine.ts';
+import { EngineError } from './engine-error.ts';
+import type { EngineBatch, Fact } from './engine.ts';
 
-/** The facts of a table that have changed since the engine got them. */
-export class ChangedFacts {
-  /** By name; null for a fact that was removed. */
+/** The part of a commit that sets and removes metadata entries. */
+export type MetadataChanges = Pick<EngineBatch, 'facts' | 'removedFacts'>;
+
+/** The error for a metadata entry that cannot be decoded. */
+export function invalidMetadata(name: string, cause?: unknown): EngineError {
+  return new EngineError('damaged', `the fact ${name} of the store is invalid`, { cause });
+}
+
+/** The metadata entries of a table that have changed since the engine got them. */
+export class ChangedMetadata {
+  /** By name; null for a metadata entry that was removed. */
   #changed = new Map<string, Uint8Array | null>();
 
   set(name: string, content: Uint8Array): void {
@@ -14,7 +23,7 @@ export class ChangedFacts {
   }
 
   /** Hands over what the engine does not have, for it to commit at once. */
-  take(): { readonly facts: readonly Fact[]; readonly removedFacts: readonly string[] } {
+  take(): MetadataChanges {
     const facts: Fact[] = [];
     const removedFacts: string[] = [];
     for (const [name, content] of this.#changed) {

@@ -7,7 +7,7 @@ export type StoredRecord = { readonly header: Uint8Array; readonly value: Uint8A
 /** A record and its position, which is its number among all records that were ever written, from 1. */
 export type PositionedRecord = { readonly position: number } & StoredRecord;
 
-/** A named value about the whole store, such as its revision. */
+/** A metadata entry: a named value about the whole store, such as its revision. */
 export type Fact = { readonly name: string; readonly content: Uint8Array };
 
 /** The changes of one transaction. */
@@ -16,9 +16,9 @@ export type EngineBatch = {
   readonly records: readonly PositionedRecord[];
   /** Records to remove. Missing ones are ignored. */
   readonly removedPositions: readonly number[];
-  /** Facts to set. */
+  /** Metadata entries to set. */
   readonly facts: readonly Fact[];
-  /** Names of facts to remove, none of which is in `facts`. Missing ones are ignored. */
+  /** Names of metadata entries to remove, none of which is in `facts`. Missing ones are ignored. */
   readonly removedFacts: readonly string[];
 };
 
@@ -34,7 +34,7 @@ export type EngineBatch = {
 export type EngineUpkeep = 'done' | 'behind' | 'finishing';
 
 /**
- * Stores the records and facts of one store. Records are only appended and removed, which makes every engine fast.
+ * Stores the records and metadata of one store. Records are only appended and removed, which makes every engine fast.
  *
  * An engine knows nothing of keys and revisions. Methods that every request needs are synchronous. Errors are
  * EngineErrors. After a failed `commit` the engine must be closed.
@@ -85,7 +85,7 @@ export interface Engine {
 
 /** A consistent state of an engine. */
 export interface EngineView {
-  /** All facts, in no particular order. */
+  /** All metadata entries, in no particular order. */
   facts(): readonly Fact[];
   /** The headers of all records from a position on, in their order. The bytes are valid until the next step. */
   headers(firstPosition?: number): Iterable<{ readonly position: number; readonly header: Uint8Array }>;

@@ -13,11 +13,11 @@ export type LmdbEngineOptions = {
 };
 
 type RecordDatabase = Database<Uint8Array, number>;
-type FactDatabase = Database<Uint8Array, string>;
+type MetadataDatabase = Database<Uint8Array, string>;
 
 const dataFileName = 'data.mdb';
-/** The name under which the format version is stored. It is not a fact. */
-const formatFact = 'lmdb-format';
+/** The name under which the format version is stored. It is not a metadata entry. */
+const formatKey = 'lmdb-format';
 const formatVersion = 1;
 /** If a write fails and the file system has less free space than this, the disk counts as full. */
 const freeBytesMin = 16 * 1024 * 1024;
@@ -36,7 +36,7 @@ export class LmdbEngine implements Engine {
   readonly #directory: string;
   readonly #root: RootDatabase;
   readonly #records: RecordDatabase;
-  readonly #facts: FactDatabase;
+  readonly #metadata: MetadataDatabase;
 
   /** Throws an EngineError. */
   static open(options: LmdbEngineOptions): LmdbEngine {
@@ -46,7 +46,7 @@ export class LmdbEngine implements Engine {
     try {
       const root = open({ path: directory, noSubdir: false, maxDbs: 2 });
       const records: RecordDatabase = root.openDB({ name: 'record', encoding: 'binary' });
-      const facts: FactDatabase = root.openDB({ name: 'fact', encoding: 'binary' });
+      const facts: MetadataDatabase = root.openDB({ name: 'fact', encoding: 'binary' });
       const engine = new LmdbEngine(directory, root, records, facts);
       engine.#checkFormat();
       syncDirectory(directory);
@@ -56,12 +56,17 @@ export class LmdbEngine implements Engine {
     }
   }
 
-  private constructor(directory: string, root: RootDatabase, records: RecordDatabase, facts: FactDatabase) {
+  private constructor(
+    directory: string,
+    root: RootDatabase,
+    records: RecordDatabase,
+    facts: MetadataDatabase,
+  ) {
     this.#directory = directory;
     this.indexFile = new DiskIndexFile(directory);
     this.#root = root;
     this.#records = records;
-    this.#facts = facts;
+    this.#metadata = facts;
   }
 
   commit(batch: EngineBatch): void {
@@ -78,11 +83,11 @@ export class LmdbEngine implements Engine {
           this.#records.removeSync(removed);
         }
         for (const { name, content } of batch.facts) {
-          // An idle store commits the same facts again and again. A transaction without changes is not flushed.
-          if (this.#facts.getBinary(name)?.equals(content) !== true) this.#facts.putSync(name, content);
+          // An idle store commits the same metadata again and again. A transaction without changes is not flushed.
+          if (this.#metadata.getBinary(name)?.equals(content) !== true) this.#metadata.putSync(name, content);
         }
         for (const name of batch.removedFacts) {
-          this.#facts.removeSync(name);
+          this.#metadata.removeSync(name);
         }
       });
     } catch (error) {
@@ -110,7 +115,7 @@ export class LmdbEngine implements Engine {
 
   openView(): EngineView {
     try {
-      return new LmdbView(this.#root.useReadTransaction(), this.#records, this.#facts);
+      return new LmdbView(this.#root.useReadTransaction(), this.#records, this.#metadata);
     } catch (error) {
       throw lmdbError(error, this.#directory);
     }
@@ -141,9 +146,9 @@ export class LmdbEngine implements Engine {
   }
 
   #checkFormat(): void {
-    const found = this.#facts.getBinary(formatFact)?.[0];
+    const found = this.#metadata.getBinary(formatKey)?.[0];
     if (found === undefined) {
-      this.#facts.putSync(formatFact, Uint8Array.of(formatVersion));
+      this.#metadata.putSync(formatKey, Uint8Array.of(formatVersion));
     } else if (found > formatVersion) {
       throw new EngineError(
         'newer-format',
@@ -168,25 +173,23 @@ type ReadTransaction = ReturnType<RootDatabase['useReadTransaction']>;
 class LmdbView implements EngineView {
   readonly #transaction: ReadTransaction;
   readonly #recordDatabase: RecordDatabase;
-  readonly #factDatabase: FactDatabase;
+  readonly #metadataDatabase: MetadataDatabase;
 
-  constructor(transaction: ReadTransaction, records: RecordDatabase, facts: FactDatabase) {
+  constructor(transaction: ReadTransaction, records: RecordDatabase, facts: MetadataDatabase) {
     this.#transaction = transaction;
     this.#recordDatabase = records;
-    this.#factDatabase = facts;
+    this.#metadataDatabase = facts;
   }
 
   facts(): readonly Fact[] {
-    const entries = this.#factDatabase.getRange({ transaction: this.#transaction });
+    const entries = this.#metadataDatabase.getRange({ transaction: this.#transaction });
     return [...entries]
-      .filter(({ key }) => key !== formatFact)
+      .filter(({ key }) => key !== formatKey)
       .map(({ key, value }) => ({ name: key, content: value }));
   }
 
-  *headers(start = 1): Iterable<{ readonly position: number; readonly header: Uint8Array }> {
-    for (const { key, value } of this.#recordDatabase.getRange({ transaction: this.#transaction, start })) {
-      yield { position: key, header: split(value).header };
-    }
+  headers(start?: number): Iterable<PositionedRecord> {
+    return this.records(start);
   }
 
   *records(start = 1): Iterable<PositionedRecord> {

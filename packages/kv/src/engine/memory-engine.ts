@@ -17,7 +17,7 @@ export class MemoryEngine implements Engine {
   #chunks: MemoryChunk[] = [];
   #emptyChunks = 0;
   #generation = 0;
-  readonly #factsByName = new Map<string, Uint8Array>();
+  readonly #metadataByName = new Map<string, Uint8Array>();
   #totalBytes = 0;
   #inUseBytes = 0;
 
@@ -34,10 +34,10 @@ export class MemoryEngine implements Engine {
       this.#remove(position);
     }
     for (const { name, content } of batch.facts) {
-      this.#factsByName.set(name, content.slice());
+      this.#metadataByName.set(name, content.slice());
     }
     for (const name of batch.removedFacts) {
-      this.#factsByName.delete(name);
+      this.#metadataByName.delete(name);
     }
   }
 
@@ -57,7 +57,7 @@ export class MemoryEngine implements Engine {
   }
 
   openView(): EngineView {
-    const facts = [...this.#factsByName].map(([name, content]) => ({ name, content }));
+    const facts = [...this.#metadataByName].map(([name, content]) => ({ name, content }));
     this.#generation += 1;
     return new MemoryView(facts, this.#chunks.slice());
   }
@@ -135,16 +135,16 @@ export class MemoryEngine implements Engine {
 
 /** The chunks of a view do not change, so a list of them is a consistent state. */
 class MemoryView implements EngineView {
-  readonly #factList: readonly Fact[];
+  readonly #metadata: readonly Fact[];
   readonly #chunks: readonly MemoryChunk[];
 
   constructor(facts: readonly Fact[], chunks: readonly MemoryChunk[]) {
-    this.#factList = facts;
+    this.#metadata = facts;
     this.#chunks = chunks;
   }
 
   facts(): readonly Fact[] {
-    return this.#factList;
+    return this.#metadata;
   }
 
   headers(firstPosition?: number): Iterable<{ readonly position: number; readonly header: Uint8Array }> {

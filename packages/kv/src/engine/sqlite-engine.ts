@@ -1,5 +1,5 @@
 import path from 'node:path';
-import { DatabaseSync, type StatementSync } from 'node:sqlite';
+import { DatabaseSync } from 'node:sqlite';
 import type {
   Engine,
   EngineBatch,
@@ -75,8 +75,8 @@ export class SqliteEngine implements Engine {
   readonly indexFile: IndexFile;
   readonly #file: string;
   readonly #database: DatabaseSync;
-  readonly #statements: Statements;
-  /** Null if commits make the checkpoints from the start. */
+  readonly #statements: ReturnType<typeof prepareStatements>;
+  /** Null if commits make the WAL checkpoints from the start. */
   readonly #checkpointer: SqliteCheckpointer | null = null;
   #warn = (warning: Error): void => process.emitWarning(warning);
   /** Those that read the file for a snapshot. */
@@ -129,7 +129,7 @@ export class SqliteEngine implements Engine {
   }
 
   commit(batch: EngineBatch): void {
-    const { remove, setFact, removeFact, commit } = this.#statements;
+    const { remove, setEntry, removeEntry, commit } = this.#statements;
     try {
       this.#beginWriting();
       let bytes = this.#insert(batch.records);
@@ -140,10 +140,10 @@ export class SqliteEngine implements Engine {
         lastRemoved = removed;
       }
       for (const { name, content } of batch.facts) {
-        setFact.run(name, asBlob(content));
+        setEntry.run(name, asBlob(content));
       }
       for (const name of batch.removedFacts) {
-        removeFact.run(name);
+        removeEntry.run(name);
       }
       commit.run();
       this.#isReading = false;
@@ -162,7 +162,7 @@ export class SqliteEngine implements Engine {
     // This comes before the read, because a transaction that has read does not wait for the write lock.
     insert.run(first.position, asBlob(first.header), asBlob(first.value));
     let [last] = lastPosition.get() as unknown as [number];
-    if (last !== first.position) throw this.#misplaced(first.position);
+    if (last !== first.position) throw this.#outOfOrder(first.position);
     let bytes = first.header.length + first.value.length;
     for (let at = 1; at < records.length; at += recordsPerStatement) {
       const group = records.slice(at, at + recordsPerStatement);
@@ -170,7 +170,7 @@ export class SqliteEngine implements Engine {
       const isGapless = group.at(-1)?.position === last + group.length;
       const parameters: (number | Uint8Array)[] = [];
       for (const { position, header, value } of group) {
-        if (position <= last) throw this.#misplaced(position);
+        if (position <= last) throw this.#outOfOrder(position);
         last = position;
         bytes += header.length + value.length;
         if (!isFull) insert.run(position, asBlob(header), asBlob(value));
@@ -182,7 +182,7 @@ export class SqliteEngine implements Engine {
     return bytes;
   }
 
-  #misplaced(position: number): EngineError {
+  #outOfOrder(position: number): EngineError {
     const message = `${this.#file} has a record at or after position ${position} already`;
     return new EngineError('failed', message, { path: this.#file });
   }
@@ -220,7 +220,7 @@ export class SqliteEngine implements Engine {
   }
 
   async sync(): Promise<void> {
-    // Commits are in SQLite's log or were copied into the file, which a checkpoint flushes. So only the log must be
+    // Commits are in SQLite's log or were copied into the file, which a WAL checkpoint flushes. So only the log must be
     // flushed, and that does not block the event loop.
     await syncFile(`${this.#file}-wal`);
   }
@@ -291,39 +291,23 @@ export class SqliteEngine implements Engine {
   }
 }
 
-type Statements = {
-  readonly begin: StatementSync;
-  readonly insert: StatementSync;
-  readonly insertMany: StatementSync;
-  /** Gives the records the positions after the last one, and need not search for the places of their rows. */
-  readonly appendMany: StatementSync;
-  readonly lastPosition: StatementSync;
-  readonly remove: StatementSync;
-  readonly setFact: StatementSync;
-  readonly removeFact: StatementSync;
-  readonly commit: StatementSync;
-  readonly read: StatementSync;
-  readonly readFrom: StatementSync;
-  readonly pages: StatementSync;
-  readonly shrink: StatementSync;
-};
-
 /** With OR FAIL, SQLite keeps no journal to undo a single statement. A failure rolls back the whole transaction. */
 function insertion(columns: readonly string[], rows: number): string {
   const row = `(${columns.map(() => '?').join(', ')})`;
   return `INSERT OR FAIL INTO record (${columns.join(', ')}) VALUES ${new Array(rows).fill(row).join(', ')}`;
 }
 
-function prepareStatements(database: DatabaseSync): Statements {
+function prepareStatements(database: DatabaseSync) {
   return {
     begin: database.prepare('BEGIN'),
     insert: database.prepare(insertion(['position', 'header', 'value'], 1)),
     insertMany: database.prepare(insertion(['position', 'header', 'value'], recordsPerStatement)),
+    // It gives the records the positions after the last one, and need not search the tree for them.
     appendMany: database.prepare(insertion(['header', 'value'], recordsPerStatement)),
     lastPosition: asArrays(database.prepare('SELECT max(position) FROM record')),
     remove: database.prepare('DELETE FROM record WHERE position = ?'),
-    setFact: database.prepare('INSERT OR REPLACE INTO fact (name, content) VALUES (?, ?)'),
-    removeFact: database.prepare('DELETE FROM fact WHERE name = ?'),
+    setEntry: database.prepare('INSERT OR REPLACE INTO fact (name, content) VALUES (?, ?)'),
+    removeEntry: database.prepare('DELETE FROM fact WHERE name = ?'),
     commit: database.prepare('COMMIT'),
     read: asArrays(database.prepare('SELECT header, value FROM record WHERE position = ?')),
     readFrom: asArrays(
@@ -362,13 +346,8 @@ function prepareDatabase(database: DatabaseSync, file: string, options: SqliteEn
     throw new EngineError('damaged', `${file} is a database of another application`, { path: file });
   }
   if (version > formatVersion) {
-    throw new EngineError(
-      'newer-format',
-      `${file} has format ${version}, this release knows ${formatVersion}`,
-      {
-        path: file,
-      },
-    );
+    const message = `${file} has format ${version}, this release knows ${formatVersion}`;
+    throw new EngineError('newer-format', message, { path: file });
   }
 }
 

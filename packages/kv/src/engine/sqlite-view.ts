@@ -5,8 +5,8 @@ import { type RecordsOfState, RecordThread } from './record-thread.ts';
 import { sqliteError } from './sqlite-error.ts';
 
 const busyTimeoutMs = 5000;
-/** A row that earlier releases wrote to cause a flush. It is not a fact. */
-const syncFact = 'synced';
+/** A row that earlier releases wrote to cause a flush. It is not a metadata entry. */
+const syncRowName = 'synced';
 /** Reading less than this takes no longer than the start of a thread. */
 const threadMinRecords = 50_000;
 
@@ -28,7 +28,7 @@ const joinRecords = `
 export class SqliteView implements EngineView {
   readonly #file: string;
   readonly #database: DatabaseSync;
-  readonly #factList: readonly Fact[];
+  readonly #metadata: readonly Fact[];
   readonly #threads: Set<RecordThread>;
 
   /** Adds the threads that it starts to `threads`. Each removes itself when it ends. */
@@ -37,11 +37,11 @@ export class SqliteView implements EngineView {
     try {
       database = new DatabaseSync(file, { readOnly: true, timeout: busyTimeoutMs });
       database.exec('BEGIN');
-      // The transaction sees the state at its first read, so read the facts now.
+      // The transaction sees the state at its first read, so read the metadata entries now.
       const facts = database.prepare('SELECT name, content FROM fact WHERE name <> ?');
-      const rows = asArrays(facts).all(syncFact) as unknown as [string, Uint8Array][];
-      const factList = rows.map(([name, content]) => ({ name, content }));
-      return new SqliteView(file, database, factList, threads);
+      const rows = asArrays(facts).all(syncRowName) as unknown as [string, Uint8Array][];
+      const metadata = rows.map(([name, content]) => ({ name, content }));
+      return new SqliteView(file, database, metadata, threads);
     } catch (error) {
       database?.close();
       throw sqliteError(error, file);
@@ -51,17 +51,17 @@ export class SqliteView implements EngineView {
   private constructor(
     file: string,
     database: DatabaseSync,
-    factList: readonly Fact[],
+    metadata: readonly Fact[],
     threads: Set<RecordThread>,
   ) {
     this.#file = file;
     this.#database = database;
-    this.#factList = factList;
+    this.#metadata = metadata;
     this.#threads = threads;
   }
 
   facts(): readonly Fact[] {
-    return this.#factList;
+    return this.#metadata;
   }
 
   *headers(firstPosition = 1): Iterable<{ readonly position: number; readonly header: Uint8Array }> {

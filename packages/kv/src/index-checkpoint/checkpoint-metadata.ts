@@ -1,7 +1,7 @@
 import type { Fact } from '../engine/engine.ts';
 
 /** What the engine knows about the content of its index file. */
-export type Checkpoint = {
+export type IndexCheckpoint = {
   /** The index has all records before this position. */
   readonly nextPosition: number;
   /** The `removedRevision` of the store when the checkpoint was begun. */
@@ -12,13 +12,13 @@ export type Checkpoint = {
   readonly crc: number;
 };
 
-/** The fact that makes an index file valid. */
-export const checkpointFactName = 'index-checkpoint';
+/** The metadata entry that makes an index file valid. */
+export const checkpointEntryName = 'index-checkpoint';
 const formatVersion = 1;
 const contentBytes = 4 + 4 + 4 * 8;
 
 /** `appliedIndex` and `deletions` are those of the same commit. */
-export function encodeCheckpoint(checkpoint: Checkpoint, appliedIndex: number, deletions: number): Fact {
+export function encodeCheckpoint(checkpoint: IndexCheckpoint, appliedIndex: number, deletions: number): Fact {
   const content = new Uint8Array(contentBytes);
   const view = new DataView(content.buffer);
   view.setUint32(0, formatVersion, true);
@@ -27,15 +27,16 @@ export function encodeCheckpoint(checkpoint: Checkpoint, appliedIndex: number, d
   view.setFloat64(16, checkpoint.removedRevision, true);
   view.setFloat64(24, appliedIndex, true);
   view.setFloat64(32, deletions - checkpoint.deletions, true);
-  return { name: checkpointFactName, content };
+  return { name: checkpointEntryName, content };
 }
 
 /**
- * Returns the checkpoint of a store, or null if there is none that this release can use. Every commit writes the fact
- * again. So if it does not have the store's applied index, then a release that does not know it has changed the store.
+ * Returns the checkpoint of a store, or null if there is none that this release can use. Every commit writes the
+ * metadata entry again. So if it does not have the store's applied index, then a release that does not know it has
+ * changed the store.
  */
-export function decodeCheckpoint(facts: readonly Fact[], appliedIndex: number): Checkpoint | null {
-  const content = facts.find(({ name }) => name === checkpointFactName)?.content;
+export function decodeCheckpoint(facts: readonly Fact[], appliedIndex: number): IndexCheckpoint | null {
+  const content = facts.find(({ name }) => name === checkpointEntryName)?.content;
   if (content?.length !== contentBytes) return null;
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
   if (view.getUint32(0, true) !== formatVersion || view.getFloat64(24, true) !== appliedIndex) return null;

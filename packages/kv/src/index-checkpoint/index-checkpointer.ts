@@ -1,10 +1,10 @@
-import type { Fact } from '../engine/engine.ts';
+import type { MetadataChanges } from '../engine/changed-metadata.ts';
 import { EngineError } from '../engine/engine-error.ts';
 import type { IndexFile } from '../engine/index-file.ts';
 import { type Key, keysAfter } from '../key-range.ts';
 import { initialState } from '../store-state.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
-import { type Checkpoint, checkpointFactName, encodeCheckpoint } from './checkpoint-metadata.ts';
+import { type IndexCheckpoint, checkpointEntryName, encodeCheckpoint } from './checkpoint-metadata.ts';
 import { PartWriter } from './checkpoint-part.ts';
 
 /** When checkpoints are written, and how. */
@@ -26,7 +26,7 @@ const partMaxKeyBytes = 1024 * 1024;
 const visitsPerKey = 4;
 
 /** A checkpoint that is being written. */
-type Unfinished = Checkpoint & {
+type Unfinished = IndexCheckpoint & {
   /** How many versions were written. */
   readonly versions: number;
   /** The last key that was visited, or null. */
@@ -46,9 +46,9 @@ type Unfinished = Checkpoint & {
 export class IndexCheckpointer {
   readonly #file: IndexFile | null;
   readonly #options: CheckpointOptions;
-  #valid: Checkpoint | null;
+  #valid: IndexCheckpoint | null;
   #unfinished: Unfinished | null = null;
-  /** Whether the engine may have a fact about a checkpoint that is not valid any more. */
+  /** Whether the engine may have a metadata entry about a checkpoint that is not valid any more. */
   #mustForget = false;
   /** After a failure the next attempt waits for this position. */
   #notBefore = 0;
@@ -56,7 +56,7 @@ export class IndexCheckpointer {
   #fileVersions = 0;
 
   /** `valid` is the checkpoint from which the index was loaded, or null. */
-  constructor(file: IndexFile | null, options: CheckpointOptions, valid: Checkpoint | null) {
+  constructor(file: IndexFile | null, options: CheckpointOptions, valid: IndexCheckpoint | null) {
     this.#file = file;
     this.#options = options;
     this.#valid = valid;
@@ -75,7 +75,7 @@ export class IndexCheckpointer {
 
   /**
    * Begins a checkpoint or writes the next part of it. Returns whether it is finished. It is valid after the next
-   * commit, which must contain `takeFacts`. An error of the file ends the checkpoint, but does no harm to the store.
+   * commit, which must contain `takeMetadata`. An error of the file ends the checkpoint, but does no harm to the store.
    */
   step(map: VersionedMap, removedRevision: number): boolean {
     const file = this.#file;
@@ -125,16 +125,10 @@ export class IndexCheckpointer {
   }
 
   /** The changes for a commit of all records of `map`. `appliedIndex` is that of the commit. */
-  takeFacts(
-    map: VersionedMap,
-    appliedIndex: number,
-  ): {
-    readonly facts: readonly Fact[];
-    readonly removedFacts: readonly string[];
-  } {
+  takeMetadata(map: VersionedMap, appliedIndex: number): MetadataChanges {
     if (this.#valid !== null)
       return { facts: [encodeCheckpoint(this.#valid, appliedIndex, map.deletions)], removedFacts: [] };
-    const removedFacts = this.#mustForget ? [checkpointFactName] : [];
+    const removedFacts = this.#mustForget ? [checkpointEntryName] : [];
     this.#mustForget = false;
     return { facts: [], removedFacts };
   }

@@ -5,14 +5,18 @@ import { KeyOrder } from '../index/key-order.ts';
 import type { Key } from '../key-range.ts';
 import { KeyTable } from '../index/key-table.ts';
 import type { LeaseTable } from '../leases/lease-table.ts';
-import type { Checkpoint } from './checkpoint-metadata.ts';
+import type { IndexCheckpoint } from './checkpoint-metadata.ts';
 import { checkPart, decodePart, type VersionReceiver } from './checkpoint-part.ts';
 
 /**
  * Loads the index of a checkpoint, and attaches the keys to their leases. Returns null if the file does not have exactly
  * the content of the checkpoint. Then `leases` must not be used any more.
  */
-export function loadCheckpoint(file: IndexFile, { crc }: Checkpoint, leases: LeaseTable): KeyIndex | null {
+export function loadCheckpoint(
+  file: IndexFile,
+  { crc }: IndexCheckpoint,
+  leases: LeaseTable,
+): KeyIndex | null {
   const loader = new IndexLoader(leases);
   let foundCrc = 0;
   for (const part of file.parts()) {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type Checkpoint, decodeCheckpoint } from './checkpoint-metadata.ts';
+import { type IndexCheckpoint, decodeCheckpoint } from './checkpoint-metadata.ts';
 import { loadCheckpoint } from './load-checkpoint.ts';
 import type { EngineView, Fact } from '../engine/engine.ts';
 import type { IndexFile } from '../engine/index-file.ts';
@@ -14,7 +14,7 @@ export type RestoredIndex = {
   readonly index: KeyIndex;
   readonly leases: LeaseTable;
   /** The checkpoint from which the index was loaded, or null. */
-  readonly checkpoint: Checkpoint | null;
+  readonly checkpoint: IndexCheckpoint | null;
   /** Whether there should be a checkpoint, but its file cannot be used. */
   readonly isFileDamaged: boolean;
 };

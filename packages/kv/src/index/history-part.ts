@@ -44,8 +44,8 @@ export class HistoryPart {
 }
 
 /**
- * Replaced versions on their way to the lists of their rows. Each list is at another place in memory, for which a single
- * put would wait. In a loop over many, the processor waits for several places at once.
+ * Replaced versions on their way to the lists of their rows. Each list is at another address in memory, for which a single
+ * put would wait. In a loop over many, the processor waits for several addresses at once.
  */
 export class ReplacedVersions {
   readonly #parts: HistoryPart[] = [];
@@ -64,9 +64,9 @@ export class ReplacedVersions {
 
   /** Moves all versions to their lists. */
   flush(): void {
-    for (let place = 0; place < this.#count; place++) {
-      const part = this.#parts[place] as HistoryPart;
-      part.appendOlder(this.#rows[place] as number, this.#versions, place * width);
+    for (let index = 0; index < this.#count; index++) {
+      const part = this.#parts[index] as HistoryPart;
+      part.appendOlder(this.#rows[index] as number, this.#versions, index * width);
     }
     this.#count = 0;
   }

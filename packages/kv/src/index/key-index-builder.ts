@@ -1,3 +1,4 @@
+import { readAtOnce, type SlicedRead } from '../sliced-read.ts';
 import { HistoryTable, type KeyVersion } from './key-history.ts';
 import { KeyIndex } from './key-index.ts';
 import { KeyOrder } from './key-order.ts';
@@ -29,15 +30,11 @@ export class KeyIndexBuilder {
 
   /** Builds the index. */
   build(): KeyIndex {
-    const steps = this.buildInSteps();
-    for (;;) {
-      const { done, value } = steps.next();
-      if (done === true) return value;
-    }
+    return readAtOnce(this.buildInSteps());
   }
 
   /** Builds the index in steps of a few milliseconds, and yields after each one. */
-  *buildInSteps(): Generator<void, KeyIndex> {
+  *buildInSteps(): SlicedRead<KeyIndex> {
     const order = new KeyOrder(this.#keys);
     for (const rows of this.#runs.slices()) {
       for (const row of rows) order.append(row);

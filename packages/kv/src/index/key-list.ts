@@ -1,7 +1,7 @@
 import type { Key } from '../key-range.ts';
 import { PackedLists, partBits, partRows } from './packed-lists.ts';
 
-const placeMask = partRows - 1;
+const slotMask = partRows - 1;
 
 /** The key of each row, as bytes outside of V8's heap. A million strings would cause long pauses of the garbage collector. */
 export class KeyList {
@@ -10,8 +10,8 @@ export class KeyList {
   /** Makes a new string each time. */
   get(row: number): Key {
     const part = this.#partOf(row);
-    const place = row & placeMask;
-    return part.itemsOf(place).toString('latin1', part.startOf(place), part.endOf(place));
+    const slot = row & slotMask;
+    return part.itemsOf(slot).toString('latin1', part.startOf(slot), part.endOf(slot));
   }
 
   /**
@@ -20,10 +20,10 @@ export class KeyList {
    */
   compare(row: number, key: Key, equalBytes = 0): number {
     const part = this.#partOf(row);
-    const place = row & placeMask;
-    const bytes = part.itemsOf(place);
-    const start = part.startOf(place);
-    const length = part.endOf(place) - start;
+    const slot = row & slotMask;
+    const bytes = part.itemsOf(slot);
+    const start = part.startOf(slot);
+    const length = part.endOf(slot) - start;
     const common = Math.min(length, key.length);
     for (let index = equalBytes; index < common; index++) {
       const difference = (bytes[start + index] as number) - key.charCodeAt(index);
@@ -35,10 +35,10 @@ export class KeyList {
   equals(row: number, key: Key | Uint8Array): boolean {
     if (typeof key === 'string') return this.compare(row, key) === 0;
     const part = this.#partOf(row);
-    const place = row & placeMask;
-    const bytes = part.itemsOf(place);
-    const start = part.startOf(place);
-    if (part.endOf(place) - start !== key.length) return false;
+    const slot = row & slotMask;
+    const bytes = part.itemsOf(slot);
+    const start = part.startOf(slot);
+    if (part.endOf(slot) - start !== key.length) return false;
     for (let index = 0; index < key.length; index++) if (bytes[start + index] !== key[index]) return false;
     return true;
   }
@@ -47,14 +47,14 @@ export class KeyList {
   set(row: number, key: Key): void {
     if (row >>> partBits === this.#parts.length) this.#parts.push(new PackedLists(allocate));
     const part = this.#partOf(row);
-    const place = row & placeMask;
-    const start = part.extend(place, key.length);
-    part.itemsOf(place).write(key, start, 'latin1');
+    const slot = row & slotMask;
+    const start = part.extend(slot, key.length);
+    part.itemsOf(slot).write(key, start, 'latin1');
   }
 
   remove(row: number): void {
     const part = this.#partOf(row);
-    part.dropBefore(row & placeMask, part.endOf(row & placeMask));
+    part.dropBefore(row & slotMask, part.endOf(row & slotMask));
   }
 
   #partOf(row: number): PackedLists<Buffer> {

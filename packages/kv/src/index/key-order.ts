@@ -4,8 +4,8 @@ import type { KeyTable } from './key-table.ts';
 /** The most rows of a block. Larger blocks need fewer objects, and smaller ones move fewer rows on insertion. */
 const blockMaxRows = 256;
 
-/** A place in the order: the index of a block, and an index in it. */
-type Place = { readonly block: number; readonly at: number };
+/** Points to a row in the order: the index of a block, and an index in it. */
+type Cursor = { readonly block: number; readonly at: number };
 
 /** The rows of a KeyTable in the order of their keys. They are in blocks, none of which is empty. */
 export class KeyOrder {
@@ -26,7 +26,7 @@ export class KeyOrder {
 
   /** Adds the row of a key, which must not be in the order yet. */
   insert(key: Key, row: number): void {
-    const { block, at } = this.#lastBlockPlace(key);
+    const { block, at } = this.#seek(key);
     const rows = this.#blocks[block];
     if (rows === undefined) {
       this.#blocks.push([row]);
@@ -45,7 +45,7 @@ export class KeyOrder {
 
   /** Removes the row of a key, which must be in the order. */
   remove(key: Key): void {
-    const { block, at } = this.#lastBlockPlace(key);
+    const { block, at } = this.#seek(key);
     const rows = this.#blocks[block] as number[];
     rows.splice(at, 1);
     const next = this.#blocks[block + 1];
@@ -59,11 +59,11 @@ export class KeyOrder {
 
   /** The rows of a range of keys, some hundred at a time. The order must not change meanwhile. */
   *within({ start, end }: KeyRange): Generator<readonly number[], void> {
-    let { block, at } = this.#lastBlockPlace(start);
+    let { block, at } = this.#seek(start);
     for (; block < this.#blocks.length; block += 1) {
       const rows = this.#blocks[block] as number[];
       if (end !== null && this.#keys.compare(rows.at(-1) as number, end) >= 0) {
-        yield rows.slice(at, this.#placeIn(rows, end));
+        yield rows.slice(at, this.#indexIn(rows, end));
         return;
       }
       yield at === 0 ? rows : rows.slice(at);
@@ -71,18 +71,18 @@ export class KeyOrder {
     }
   }
 
-  /** The place of the first key that is not less than `key`, in the last block that begins before it or with it. */
-  #lastBlockPlace(key: Key): Place {
+  /** Finds the first key that is not less than `key`, in the last block that begins before it or with it. */
+  #seek(key: Key): Cursor {
     const blocks = this.#blocks;
     const firstRowOf = (block: number): number => (blocks[block] as number[])[0] as number;
     const next = this.#search(key, blocks.length, firstRowOf);
     if (next < blocks.length && this.#keys.compare(firstRowOf(next), key) === 0)
       return { block: next, at: 0 };
     const block = Math.max(0, next - 1);
-    return { block, at: this.#placeIn(blocks[block] ?? [], key) };
+    return { block, at: this.#indexIn(blocks[block] ?? [], key) };
   }
 
-  #placeIn(rows: readonly number[], key: Key): number {
+  #indexIn(rows: readonly number[], key: Key): number {
     return this.#search(key, rows.length, (at) => rows[at] as number);
   }
 

@@ -76,7 +76,7 @@ export class PackedLists<Items extends Uint8Array | Float64Array> {
     this.#bounds[row * boundsWidth + 2] = start + room;
   }
 
-  /** Moves a list to a place with room for so many items. */
+  /** Moves a list to where there is room for so many items. */
   #move(row: number, room: number): void {
     const isShort = room * this.#shared.BYTES_PER_ELEMENT <= sharingMaxBytes;
     if (isShort && this.#used + room > this.#shared.length) this.#repack(room);

@@ -79,9 +79,9 @@ class Merge {
   /** Replaces the first element of the heap, and restores the order. */
   #sink(rest: Rest): void {
     const rests = this.#rests;
-    let place = 0;
+    let at = 0;
     for (;;) {
-      let child = 2 * place + 1;
+      let child = 2 * at + 1;
       const left = rests[child];
       const right = rests[child + 1];
       if (left === undefined) break;
@@ -91,9 +91,9 @@ class Merge {
         child += 1;
       }
       if (rest.key < smaller.key) break;
-      rests[place] = smaller;
-      place = child;
+      rests[at] = smaller;
+      at = child;
     }
-    rests[place] = rest;
+    rests[at] = rest;
   }
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
-import { ChangedFacts } from '../engine/changed-metadata.ts';
+import { ChangedMetadata, invalidMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
-import { EngineError } from '../engine/engine-error.ts';
 import type { Key } from '../key-range.ts';
 import { ShardedMap } from './sharded-map.ts';
 import { StoreError } from '../store-error.ts';
@@ -44,21 +43,21 @@ export function recentKeysOf(lease: Lease, attachments: number | null): Iterable
   return count <= lease.lastAttached.length ? lease.lastAttached.slice(-count) : lease.keys;
 }
 
-const factPrefix = 'lease/';
+const entryPrefix = 'lease/';
 const contentBytes = 2 * 8;
 
 /**
  * All leases and the keys that are attached to them. A key is attached to at most one lease, which is that of its
  * newest version.
  *
- * The engine stores each lease as a fact. It does not store the keys, because the record of each version contains its
- * lease.
+ * The engine stores each lease as a metadata entry. It does not store the keys, because the record of each version
+ * contains its lease.
  */
 export class LeaseTable {
   readonly #leases = new Map<bigint, MutableLease>();
   readonly #owners = new ShardedMap<MutableLease>();
   #attachedKeys = 0;
-  readonly #changed = new ChangedFacts();
+  readonly #changed = new ChangedMetadata();
 
   get size(): number {
     return this.#leases.size;
@@ -78,10 +77,10 @@ export class LeaseTable {
     return this.#leases.values();
   }
 
-  /** Restores the leases from facts, without their keys (see `attach`). Throws an EngineError `damaged`. */
+  /** Restores the leases from the metadata, without their keys (see `attach`). Throws an EngineError `damaged`. */
   restore(facts: readonly Fact[]): void {
     for (const { name, content } of facts) {
-      if (name.startsWith(factPrefix)) {
+      if (name.startsWith(entryPrefix)) {
         const lease = decodeLease(name, content);
         this.#leases.set(lease.id, lease);
       }
@@ -105,7 +104,7 @@ export class LeaseTable {
     const lease = this.#leases.get(id);
     assert(lease !== undefined && lease.keys.size === 0, 'a lease ends after its keys');
     this.#leases.delete(id);
-    this.#changed.remove(factName(id));
+    this.#changed.remove(entryName(id));
   }
 
   /** Stores the remaining time of a lease. Does nothing if the lease has ended. */
@@ -150,12 +149,12 @@ export class LeaseTable {
   }
 
   /** Hands over what the engine does not have, for it to commit at once. */
-  takeFacts(): ReturnType<ChangedFacts['take']> {
+  takeMetadata(): MetadataChanges {
     return this.#changed.take();
   }
 
   #remember(lease: Lease): void {
-    this.#changed.set(factName(lease.id), encodeLease(lease));
+    this.#changed.set(entryName(lease.id), encodeLease(lease));
   }
 }
 
@@ -163,8 +162,8 @@ function newLease(id: bigint, ttlSeconds: number, remainingMs: number): MutableL
   return { id, ttlSeconds, remainingMs, keys: new Set(), attachments: 0, lastAttached: [] };
 }
 
-function factName(id: bigint): string {
-  return `${factPrefix}${BigInt.asUintN(64, id).toString(16)}`;
+function entryName(id: bigint): string {
+  return `${entryPrefix}${BigInt.asUintN(64, id).toString(16)}`;
 }
 
 function encodeLease({ ttlSeconds, remainingMs }: Lease): Uint8Array {
@@ -176,16 +175,16 @@ function encodeLease({ ttlSeconds, remainingMs }: Lease): Uint8Array {
 }
 
 function decodeLease(name: string, content: Uint8Array): MutableLease {
-  const digits = name.slice(factPrefix.length);
+  const digits = name.slice(entryPrefix.length);
   if (content.length !== contentBytes || !/^[\da-f]{1,16}$/.test(digits)) {
-    throw new EngineError('damaged', `the fact ${name} of the store is invalid`);
+    throw invalidMetadata(name);
   }
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
   const id = BigInt.asIntN(64, BigInt(`0x${digits}`));
   const ttlSeconds = view.getFloat64(0, true);
   const remainingMs = view.getFloat64(8, true);
   if (!(ttlSeconds > 0 && remainingMs >= 0 && remainingMs <= ttlSeconds * 1000)) {
-    throw new EngineError('damaged', `the fact ${name} of the store is invalid`);
+    throw invalidMetadata(name);
   }
   return newLease(id, ttlSeconds, remainingMs);
 }

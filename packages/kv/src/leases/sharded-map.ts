@@ -1,11 +1,12 @@
-import { GrowingList } from './growing-list.ts';
 import type { Key } from '../key-range.ts';
 import { KeyTable, noRow } from '../index/key-table.ts';
+import { partBits, partRows } from '../index/packed-lists.ts';
 
 /** A map from keys to values that never pauses for long when it grows. */
 export class ShardedMap<Value> {
   readonly #table: KeyTable;
-  readonly #values = new GrowingList<Value | undefined>(undefined);
+  /** The values by row. They are in parts, because one long array copies all items when it grows. */
+  readonly #parts: (Value | undefined)[][] = [];
 
   /** `reach` is that of the KeyTable. */
   constructor(reach?: number) {
@@ -14,16 +15,21 @@ export class ShardedMap<Value> {
 
   get(key: Key): Value | undefined {
     const row = this.#table.find(key);
-    return row === noRow ? undefined : this.#values.get(row);
+    return row === noRow ? undefined : this.#partOf(row)[row % partRows];
   }
 
   set(key: Key, value: Value): void {
-    const row = this.#table.find(key);
-    this.#values.set(row === noRow ? this.#table.add(key) : row, value);
+    const found = this.#table.find(key);
+    const row = found === noRow ? this.#table.add(key) : found;
+    this.#partOf(row)[row % partRows] = value;
   }
 
   delete(key: Key): void {
     const row = this.#table.remove(key);
-    if (row !== noRow) this.#values.set(row, undefined);
+    if (row !== noRow) this.#partOf(row)[row % partRows] = undefined;
+  }
+
+  #partOf(row: number): (Value | undefined)[] {
+    return (this.#parts[row >>> partBits] ??= new Array<Value | undefined>(partRows).fill(undefined));
   }
 }

@@ -6,7 +6,7 @@ const bufferBytes = 64 * 1024;
 const recordMaxBytes = 16 * 1024;
 /** The lengths of a record's header and value, with 2 bytes each, stand before it. */
 const lengthsBytes = 4;
-/** The number of places for records. */
+/** The number of slots for records. */
 const slotsCount = 2 ** 18;
 
 /**

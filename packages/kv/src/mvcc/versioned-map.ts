@@ -243,6 +243,13 @@ export class VersionedMap {
       : this.#engine.read(position);
   }
 
+  /** The record at a position that is not compacted. Throws an EngineError `damaged` if it is missing. */
+  neededRecordAt(position: number): StoredRecord {
+    const record = this.recordAt(position);
+    if (record !== null) return record;
+    throw new EngineError('damaged', `the engine lost the record at position ${position}`);
+  }
+
   #append(header: Uint8Array, value: Uint8Array): number {
     const position = this.nextPosition;
     this.#pendingRecords.push({ position, header, value });
@@ -254,10 +261,7 @@ export class VersionedMap {
   #record(position: number, cache: RecordCache | ListCache | null): StoredRecord {
     const known = cache?.get(position);
     if (known !== undefined) return known;
-    const record = this.recordAt(position);
-    if (record === null) {
-      throw new EngineError('damaged', `the engine lost the record at position ${position}`);
-    }
+    const record = this.neededRecordAt(position);
     if (position < this.#pendingPosition) cache?.add(position, record);
     return record;
   }

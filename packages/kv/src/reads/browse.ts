@@ -54,15 +54,15 @@ function folderOf(key: Key, separator: Key, prefixLength: number): Key | null {
   if (separator === '') return null;
   let start = prefixLength;
   while (key.startsWith(separator, start)) start += separator.length;
-  const place = key.indexOf(separator, start);
-  return place === -1 ? null : key.slice(0, place + separator.length);
+  const at = key.indexOf(separator, start);
+  return at === -1 ? null : key.slice(0, at + separator.length);
 }
 
 /** The part of a range after all keys of a folder. */
 function after(folder: Key, { end }: KeyRange): KeyRange | null {
-  const place = folder.search(/[^\xff]\xff*$/);
-  if (place === -1) return null;
-  const start = folder.slice(0, place) + String.fromCharCode(folder.charCodeAt(place) + 1);
+  const at = folder.search(/[^\xff]\xff*$/);
+  if (at === -1) return null;
+  const start = folder.slice(0, at) + String.fromCharCode(folder.charCodeAt(at) + 1);
   return end !== null && start >= end ? null : { start, end };
 }
 

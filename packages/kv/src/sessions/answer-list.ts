@@ -3,7 +3,7 @@ import type { Answer } from './kept-answer.ts';
 const none: readonly Answer[] = [];
 
 /**
- * The answers of a session. A Map would serve as well, but V8 links each table that a Map has outgrown to the next one.
+ * The answers of a client session. A Map would serve as well, but V8 links each table that a Map has outgrown to the next one.
  * Such tables are garbage that keeps all later answers alive until the next full collection.
  */
 export class AnswerList {
@@ -20,26 +20,26 @@ export class AnswerList {
   }
 
   get(sequence: number): Answer | undefined {
-    const answer = this.#answers[this.#placeOf(sequence)];
+    const answer = this.#answers[this.#indexOf(sequence)];
     return answer?.sequence === sequence ? answer : undefined;
   }
 
   /** Adds an answer, whose sequence number must be new. */
   add(answer: Answer): void {
-    const place = this.#placeOf(answer.sequence);
-    if (place === this.#answers.length) this.#answers.push(answer);
-    else this.#answers.splice(place, 0, answer);
+    const index = this.#indexOf(answer.sequence);
+    if (index === this.#answers.length) this.#answers.push(answer);
+    else this.#answers.splice(index, 0, answer);
   }
 
   /** Removes and returns the answers with earlier sequence numbers. */
   takeBefore(sequence: number): readonly Answer[] {
     const [first] = this.#answers;
     if (first === undefined || first.sequence >= sequence) return none;
-    return this.#answers.splice(0, this.#placeOf(sequence));
+    return this.#answers.splice(0, this.#indexOf(sequence));
   }
 
   /** The index of the first answer with this sequence number or a later one. */
-  #placeOf(sequence: number): number {
+  #indexOf(sequence: number): number {
     let end = this.#answers.length;
     // Most writes arrive in their order.
     if (end === 0 || (this.#answers[end - 1] as Answer).sequence < sequence) return end;

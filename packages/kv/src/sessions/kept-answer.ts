@@ -5,7 +5,7 @@ import { isStoreErrorCode, StoreError } from '../store-error.ts';
 
 /** The first answer to a write. */
 export type Answer = {
-  /** The number of the write in its session. */
+  /** The sequence number of the write in its client session. */
   readonly sequence: number;
   readonly nonce: number;
   /** Null if the answer was too large to be kept. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type PutManyRequest, type SessionStamp, SessionState } from '@quorate/protocol';
 import type { CommandOutcome } from '../commands/command.ts';
+import { invalidMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
-import { EngineError } from '../engine/engine-error.ts';
 import { firstOf, type SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import { AnswerList } from './answer-list.ts';
@@ -28,13 +28,13 @@ type Session = {
   readonly answers: AnswerList;
 };
 
-/** What operators see of a session. */
+/** What operators see of a client session. */
 export type SessionSummary = {
   readonly id: bigint;
   /** How long no write has used it, on the clock of the sessions. It ends when this reaches `idleMs`. */
   readonly unusedMs: number;
   readonly idleMs: number;
-  /** How many answers are kept for repeated writes, and the memory for their data. */
+  /** How many answers are kept for retried writes, and the memory for their data. */
   readonly answers: number;
   readonly answerBytes: number;
 };
@@ -43,7 +43,7 @@ const sessionPrefix = 'session/';
 const clockName = 'session-clock';
 
 /**
- * The sessions of clients. They make a write take effect exactly once, however often the client sends it (dissertation,
+ * The client sessions. They make a write take effect exactly once, however often the client sends it (dissertation,
  * section 6.3). A session keeps the first answer to each write until the client says that it has received it. One number
  * for the newest write would not be enough, because clients have many writes under way, which arrive in any order.
  *
@@ -108,7 +108,7 @@ export class SessionTable {
     return session.usedMs === null || this.#clockMs + ms - session.usedMs < session.idleMs;
   }
 
-  /** Restores the sessions from an engine's facts. Throws an EngineError `damaged`. */
+  /** Restores the sessions from an engine's metadata. Throws an EngineError `damaged`. */
   restore(facts: readonly Fact[]): void {
     assert(this.#sessions.size === 0, 'sessions are restored once');
     for (const { name, content } of facts) {
@@ -214,21 +214,21 @@ export class SessionTable {
     revisions: readonly number[],
   ): void {
     const session = this.#use(id, firstIncomplete);
-    for (let place = 0; place < revisions.length; place++) {
-      const sequence = sequences[place] as number;
-      const nonce = nonces[place] as number;
-      this.#add(session, { sequence, nonce, outcome: revisions[place] as number, dataBytes: 0 });
+    for (let index = 0; index < revisions.length; index++) {
+      const sequence = sequences[index] as number;
+      const nonce = nonces[index] as number;
+      this.#add(session, { sequence, nonce, outcome: revisions[index] as number, dataBytes: 0 });
     }
   }
 
   /** Hands over what the engine does not have, for it to commit at once. */
-  takeFacts(): { readonly facts: readonly Fact[]; readonly removedFacts: readonly string[] } {
+  takeMetadata(): MetadataChanges {
     const facts: Fact[] = [];
     const removedFacts: string[] = [];
     for (const id of this.#changed) {
       const session = this.#sessions.get(id);
-      if (session === undefined) removedFacts.push(factName(id));
-      else facts.push({ name: factName(id), content: encodeSession(session) });
+      if (session === undefined) removedFacts.push(entryName(id));
+      else facts.push({ name: entryName(id), content: encodeSession(session) });
     }
     if (this.#isClockChanged) facts.push({ name: clockName, content: encodeClock(this.#clockMs) });
     this.#changed.clear();
@@ -236,10 +236,10 @@ export class SessionTable {
     return { facts, removedFacts };
   }
 
-  /** All sessions as facts, sorted by name, for digests. */
+  /** All client sessions as metadata entries, sorted by name, for digests. */
   facts(): readonly Fact[] {
     const facts = [...this.#sessions].map(([id, session]) => ({
-      name: factName(id),
+      name: entryName(id),
       content: encodeSession(session),
     }));
     return facts.sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -271,7 +271,7 @@ export class SessionTable {
       for (const kept of answers) this.#add(session, fromKeptAnswer(kept));
       this.#sessions.set(BigInt(`0x${name.slice(sessionPrefix.length)}`), session);
     } catch (cause) {
-      throw new EngineError('damaged', `the fact ${name} of the store is invalid`, { cause });
+      throw invalidMetadata(name, cause);
     }
   }
 
@@ -281,7 +281,7 @@ export class SessionTable {
   }
 }
 
-function factName(id: bigint): string {
+function entryName(id: bigint): string {
   return `${sessionPrefix}${id.toString(16)}`;
 }
 
@@ -301,6 +301,6 @@ function encodeClock(clockMs: number): Uint8Array {
 }
 
 function decodeClock(content: Uint8Array): number {
-  if (content.length !== 8) throw new EngineError('damaged', `the fact ${clockName} of the store is invalid`);
+  if (content.length !== 8) throw invalidMetadata(clockName);
   return new DataView(content.buffer, content.byteOffset, 8).getFloat64(0, true);
 }

@@ -2,7 +2,7 @@ import type { BatchedWrite, SessionStamp } from '@quorate/protocol';
 import { batchedWritesOf } from '../commands/batched-writes.ts';
 import type { DecodedCommand } from '../commands/command.ts';
 
-/** The places of a command's writes in the sessions of clients. Once it is applied, their repetitions have no effect. */
+/** The client sessions and sequence numbers of a command's writes. Once it is applied, their duplicates have no effect. */
 export function sessionWritesOf({ body, session }: DecodedCommand): readonly SessionStamp[] {
   if (body.$case === 'putMany') return stampsOf(batchedWritesOf(body.putMany));
   if (body.$case === 'writeBatch') return stampsOf(body.writeBatch.writes);

@@ -1,6 +1,6 @@
 import { clusterVersionMax } from '../commands/cluster-version.ts';
 import type { Fact, PositionedRecord } from '../engine/engine.ts';
-import { chunkKinds, factPrefixBytes, recordPrefixBytes } from './snapshot-encoder.ts';
+import { chunkKinds, entryPrefixBytes, recordPrefixBytes } from './snapshot-encoder.ts';
 import { SnapshotError } from './snapshot-error.ts';
 
 /** The content of a chunk. Its bytes are views of the chunk. */
@@ -10,16 +10,16 @@ export type SnapshotPart =
   | { readonly kind: 'records'; readonly records: readonly PositionedRecord[] }
   | { readonly kind: 'end' };
 
-/** Decodes the chunks of `encodeSnapshot`. It checks their form, order and counts, but not each byte. */
+/** Decodes the chunks of a `StoreSnapshot`. It checks their form, order and counts, but not each byte. */
 export class SnapshotDecoder {
   #stage: SnapshotPart['kind'] = 'start';
   #lastPosition = 0;
-  #facts = 0;
+  #entries = 0;
   #records = 0;
 
-  /** The number of facts and records so far. */
+  /** The number of metadata entries and records so far. */
   get factCount(): number {
-    return this.#facts;
+    return this.#entries;
   }
 
   get recordCount(): number {
@@ -36,8 +36,8 @@ export class SnapshotDecoder {
         return { kind: 'start', formatVersion: readVersion(input) };
       case chunkKinds.facts: {
         this.#enter('facts', ['facts']);
-        const facts = input.all(() => readFact(input));
-        this.#facts += facts.length;
+        const facts = input.all(() => readEntry(input));
+        this.#entries += facts.length;
         return { kind: 'facts', facts };
       }
       case chunkKinds.records: {
@@ -78,7 +78,7 @@ export class SnapshotDecoder {
   #checkEnd(input: ChunkReader): void {
     const at = input.take(16);
     input.expectEnd();
-    if (input.number(at) !== this.#facts || input.number(at + 8) !== this.#records) {
+    if (input.number(at) !== this.#entries || input.number(at + 8) !== this.#records) {
       throw damaged('it does not hold as much as its end says');
     }
   }
@@ -97,8 +97,8 @@ function readVersion(input: ChunkReader): number {
   return version;
 }
 
-function readFact(input: ChunkReader): Fact {
-  const at = input.take(factPrefixBytes);
+function readEntry(input: ChunkReader): Fact {
+  const at = input.take(entryPrefixBytes);
   const name = input.text(input.view.getUint16(at, true));
   return { name, content: input.bytes(input.view.getUint32(at + 2, true)) };
 }

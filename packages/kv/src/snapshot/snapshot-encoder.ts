@@ -1,48 +1,28 @@
 import type { Fact, PositionedRecord } from '../engine/engine.ts';
 
-/** The kinds of chunks, which their first byte contains. */
+/** The kinds of chunks in their order. The first byte of a chunk has its kind. The same content gives the same chunks. */
 export const chunkKinds = { start: 1, facts: 2, records: 3, end: 4 } as const;
 
-/** The fixed part of a fact: lengths of its name (16 bits) and its content (32 bits). */
-export const factPrefixBytes = 6;
+/** The fixed part of a metadata entry: lengths of its name (16 bits) and its content (32 bits). */
+export const entryPrefixBytes = 6;
 /** The fixed part of a record: its position (64 bits), lengths of its header and its value (32 bits each). */
 export const recordPrefixBytes = 16;
 
-/** The size of a chunk, unless a single fact or record is larger. */
+/** The size of a chunk, unless a single metadata entry or record is larger. */
 const chunkTargetBytes = 64 * 1024;
 
-/**
- * Encodes a store's content as chunks: a start, the facts, the records in the order of their positions, and an end. The
- * same content gives the same chunks. Each step of the iteration encodes one.
- */
-export function* encodeSnapshot(
-  formatVersion: number,
-  facts: Iterable<Fact>,
-  records: Iterable<PositionedRecord>,
-): Iterable<Uint8Array> {
-  const counts = { facts: 0, records: 0 };
-  yield startChunk(formatVersion);
-  yield* factChunks(facts, counts);
-  yield* recordChunks(records, counts);
-  yield endChunk(counts);
-}
-
-/** The number of encoded facts and records, which the end contains. */
+/** The number of encoded metadata entries and records, which the end contains. */
 export type EncodedCounts = { facts: number; records: number };
 
-export function* factChunks(facts: Iterable<Fact>, counts: EncodedCounts): Iterable<Uint8Array> {
-  const chunk = new ChunkWriter();
-  chunk.begin(chunkKinds.facts);
+export function* metadataChunks(facts: Iterable<Fact>, counts: EncodedCounts): Iterable<Uint8Array> {
+  const chunk = new ChunkWriter(chunkKinds.facts);
   for (const { name, content } of facts) {
     const nameBytes = new TextEncoder().encode(name);
-    const at = chunk.reserve(factPrefixBytes, nameBytes, content);
+    const at = chunk.reserve(entryPrefixBytes, nameBytes, content);
     chunk.view.setUint16(at, nameBytes.length, true);
     chunk.view.setUint32(at + 2, content.length, true);
     counts.facts += 1;
-    if (chunk.isFull) {
-      yield chunk.take();
-      chunk.begin(chunkKinds.facts);
-    }
+    if (chunk.isFull) yield chunk.take();
   }
   if (!chunk.isEmpty) yield chunk.take();
 }
@@ -51,18 +31,14 @@ export function* recordChunks(
   records: Iterable<PositionedRecord>,
   counts: EncodedCounts,
 ): Iterable<Uint8Array<ArrayBuffer>> {
-  const chunk = new ChunkWriter();
-  chunk.begin(chunkKinds.records);
+  const chunk = new ChunkWriter(chunkKinds.records);
   for (const { position, header, value } of records) {
     const at = chunk.reserve(recordPrefixBytes, header, value);
     writeNumber(chunk.view, at, position);
     chunk.view.setUint32(at + 8, header.length, true);
     chunk.view.setUint32(at + 12, value.length, true);
     counts.records += 1;
-    if (chunk.isFull) {
-      yield chunk.take();
-      chunk.begin(chunkKinds.records);
-    }
+    if (chunk.isFull) yield chunk.take();
   }
   if (!chunk.isEmpty) yield chunk.take();
 }
@@ -93,10 +69,11 @@ function writeNumber(view: DataView, at: number, value: number): void {
 class ChunkWriter {
   view: DataView;
   #bytes: Uint8Array<ArrayBuffer>;
-  #length = 0;
+  #length = 1;
 
-  constructor() {
+  constructor(kind: number) {
     this.#bytes = new Uint8Array(chunkTargetBytes + 4096);
+    this.#bytes[0] = kind;
     this.view = new DataView(this.#bytes.buffer);
   }
 
@@ -106,11 +83,6 @@ class ChunkWriter {
 
   get isEmpty(): boolean {
     return this.#length <= 1;
-  }
-
-  begin(kind: number): void {
-    this.#bytes[0] = kind;
-    this.#length = 1;
   }
 
   /** Adds both parts after space for a prefix, and returns the offset of that space. */
@@ -124,9 +96,11 @@ class ChunkWriter {
     return at;
   }
 
-  /** A copy of the chunk so far. */
+  /** Returns a copy of the chunk, and begins the next one of the same kind. */
   take(): Uint8Array<ArrayBuffer> {
-    return this.#bytes.slice(0, this.#length);
+    const chunk = this.#bytes.slice(0, this.#length);
+    this.#length = 1;
+    return chunk;
   }
 
   #grow(size: number): void {

@@ -1,15 +1,15 @@
-import type { Checkpoint } from '../index-checkpoint/checkpoint-metadata.ts';
+import type { IndexCheckpoint } from '../index-checkpoint/checkpoint-metadata.ts';
 import type { Engine, Fact, PositionedRecord } from '../engine/engine.ts';
 import type { KeyIndex } from '../index/key-index.ts';
 import { KeyIndexBuilder } from '../index/key-index-builder.ts';
 import { LeaseTable } from '../leases/lease-table.ts';
 import { decodeHeader, type RecordHeader } from '../mvcc/record.ts';
 import { damaged, SnapshotDecoder } from './snapshot-decoder.ts';
-import { decodeState, stateFactName } from '../store-state.ts';
+import { decodeState, stateEntryName } from '../store-state.ts';
 
 /**
- * This fact exists from before the first old record is removed until all new records are there. An engine with it
- * contains parts of both, and is treated as empty.
+ * This metadata entry exists from before the first old record is removed until all new records are there. An engine
+ * with it contains parts of both, and is treated as empty.
  */
 const markerName = 'installing';
 
@@ -21,23 +21,23 @@ const positionsMax = 2000;
 /** The part of an engine's content that a store has in memory. */
 export type EngineContent = {
   readonly facts: readonly Fact[];
-  /** The leases of the facts, with the keys of the records. */
+  /** The leases of the metadata entries, with the keys of the records. */
   readonly leases: LeaseTable;
   readonly index: KeyIndex;
   /** The checkpoint from which the index was loaded, if it was. */
-  readonly checkpoint: Checkpoint | null;
+  readonly checkpoint: IndexCheckpoint | null;
 };
 
 /** Removes all content of an engine if the installation of a snapshot was interrupted. */
 export function discardPartlyInstalled(engine: Engine): void {
-  if (!namesOfFacts(engine).includes(markerName)) return;
+  if (!metadataNames(engine).includes(markerName)) return;
   for (const _ of emptyEngine(engine));
   engine.commit({ records: [], removedPositions: [], facts: [], removedFacts: [markerName] });
 }
 
 /** Removes everything except the marker, with one commit in each step of the iteration. */
 function* emptyEngine(engine: Engine): Generator<void, void> {
-  const removedFacts = namesOfFacts(engine).filter((name) => name !== markerName);
+  const removedFacts = metadataNames(engine).filter((name) => name !== markerName);
   const marker = { name: markerName, content: new Uint8Array(0) };
   yield engine.commit({ records: [], removedPositions: [], facts: [marker], removedFacts });
   for (;;) {
@@ -90,7 +90,7 @@ export async function installContent(
     await pause();
   }
   decoder.expectEnd();
-  if (!facts.some(({ name }) => name === stateFactName)) throw damaged('it has no state');
+  if (!facts.some(({ name }) => name === stateEntryName)) throw damaged('it has no state');
   decodeState(facts);
   const index = await drain(builder.buildInSteps(), pause);
   engine.commit({ records: [], removedPositions: [], facts, removedFacts: [markerName] });
@@ -106,7 +106,7 @@ async function drain<Result>(steps: Iterator<void, Result>, pause: () => Promise
   }
 }
 
-function namesOfFacts(engine: Engine): readonly string[] {
+function metadataNames(engine: Engine): readonly string[] {
   const view = engine.openView();
   try {
     return view.facts().map(({ name }) => name);

@@ -2,7 +2,13 @@ import type { Fact, PositionedRecord } from '../engine/engine.ts';
 import type { Key } from '../key-range.ts';
 import { decodeHeader } from '../mvcc/record.ts';
 import { SnapshotDecoder } from './snapshot-decoder.ts';
-import { endChunk, type EncodedCounts, factChunks, recordChunks, startChunk } from './snapshot-encoder.ts';
+import {
+  endChunk,
+  type EncodedCounts,
+  metadataChunks,
+  recordChunks,
+  startChunk,
+} from './snapshot-encoder.ts';
 import { decodeState, encodeState, type StoreState } from '../store-state.ts';
 
 /** The figures of a snapshot's content. */
@@ -30,16 +36,7 @@ export type Restoration = {
 
 /** Reads a snapshot's content and counts it. Rejects with a SnapshotError or an error of `content`. */
 export async function summarizeSnapshot(content: AsyncIterable<Uint8Array>): Promise<SnapshotSummary> {
-  const facts: Fact[] = [];
-  const live = new LiveKeys();
-  let records = 0;
-  await readSnapshot(content, {
-    facts: (found) => void facts.push(...found),
-    records: (found) => {
-      records += found.length;
-      live.note(found);
-    },
-  });
+  const { facts, live, records } = await survey(content);
   const { formatVersion, appliedIndex, appliedTerm, revision, compactedRevision } = decodeState(facts);
   const leases = facts.filter(({ name }) => name.startsWith('lease/')).length;
   const keys = live.count;
@@ -54,7 +51,7 @@ export async function* restoredContent(
   open: () => AsyncIterable<Uint8Array>,
   restoration: Restoration,
 ): AsyncGenerator<Uint8Array, void> {
-  const kept = restoration.markCompacted ? await findLiveKeys(open()) : null;
+  const kept = restoration.markCompacted ? (await survey(open())).live : null;
   const counts: EncodedCounts = { facts: 0, records: 0 };
   const decoder = new SnapshotDecoder();
   for await (const chunk of open()) {
@@ -62,7 +59,7 @@ export async function* restoredContent(
     if (part.kind === 'start') {
       yield startChunk(part.formatVersion);
     } else if (part.kind === 'facts') {
-      yield* factChunks(restoredFacts(part.facts, restoration), counts);
+      yield* metadataChunks(restoredMetadata(part.facts, restoration), counts);
     } else if (part.kind === 'records') {
       yield* recordChunks(kept === null ? part.records : kept.filter(part.records), counts);
     }
@@ -71,7 +68,7 @@ export async function* restoredContent(
   yield endChunk(counts);
 }
 
-function restoredFacts(facts: readonly Fact[], restoration: Restoration): readonly Fact[] {
+function restoredMetadata(facts: readonly Fact[], restoration: Restoration): readonly Fact[] {
   return facts
     .filter(({ name }) => !name.startsWith('member/') && name !== 'alarms')
     .map((fact) => (fact.name === 'state' ? restoredState(fact, restoration) : fact));
@@ -86,30 +83,22 @@ function restoredState(fact: Fact, restoration: Restoration): Fact {
   return encodeState({ ...state, appliedIndex, appliedTerm, revision, compactedRevision, removedRevision });
 }
 
-async function findLiveKeys(content: AsyncIterable<Uint8Array>): Promise<LiveKeys> {
-  const live = new LiveKeys();
-  await readSnapshot(content, { facts: () => undefined, records: (found) => live.note(found) });
-  return live;
-}
-
-type SnapshotReader = {
-  readonly facts: (facts: readonly Fact[]) => void;
-  readonly records: (records: readonly PositionedRecord[]) => void;
-};
-
-async function readSnapshot(content: AsyncIterable<Uint8Array>, reader: SnapshotReader): Promise<void> {
+/** Reads a whole snapshot for its metadata, the keys that exist at its end, and the number of its records. */
+async function survey(
+  content: AsyncIterable<Uint8Array>,
+): Promise<{ facts: Fact[]; live: LiveKeys; records: number }> {
   const decoder = new SnapshotDecoder();
+  const facts: Fact[] = [];
+  const live = new LiveKeys();
   for await (const chunk of content) {
     const part = decoder.decode(chunk);
-    // Copy the facts, because the chunk's memory may be reused.
-    if (part.kind === 'facts') reader.facts(part.facts.map(copyOf));
-    else if (part.kind === 'records') reader.records(part.records);
+    if (part.kind === 'records') live.note(part.records);
+    if (part.kind !== 'facts') continue;
+    // Copy the entries, because the chunk's memory may be reused.
+    for (const fact of part.facts) facts.push({ name: fact.name, content: fact.content.slice() });
   }
   decoder.expectEnd();
-}
-
-function copyOf({ name, content }: Fact): Fact {
-  return { name, content: content.slice() };
+  return { facts, live, records: decoder.recordCount };
 }
 
 /** The keys that exist after the last record, with the positions of their newest versions. */

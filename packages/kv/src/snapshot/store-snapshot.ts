@@ -1,13 +1,12 @@
 import { tokenKeyName } from '../auth/auth-table.ts';
-import { checkpointFactName } from '../index-checkpoint/checkpoint-metadata.ts';
+import { checkpointEntryName } from '../index-checkpoint/checkpoint-metadata.ts';
 import type { EngineView, Fact, PositionedRecord } from '../engine/engine.ts';
 import type { KeyIndex } from '../index/key-index.ts';
 import { decodeHeader } from '../mvcc/record.ts';
 import {
-  encodeSnapshot,
-  endChunk,
   type EncodedCounts,
-  factChunks,
+  endChunk,
+  metadataChunks,
   recordChunks,
   startChunk,
 } from './snapshot-encoder.ts';
@@ -67,8 +66,12 @@ export class StoreSnapshot {
    * The content (DESIGN.md, "Snapshots") for `Store.install`. Each step reads the records of one chunk of about 64 KiB.
    * Pause between steps to let other work run. Each call returns the same chunks.
    */
-  chunks(): Iterable<Uint8Array> {
-    return encodeSnapshot(this.#state.formatVersion, this.#facts(), this.#records());
+  *chunks(): Iterable<Uint8Array> {
+    const counts: EncodedCounts = { facts: 0, records: 0 };
+    yield startChunk(this.#state.formatVersion);
+    yield* metadataChunks(this.#metadata(), counts);
+    yield* recordChunks(this.#records(), counts);
+    yield endChunk(counts);
   }
 
   /**
@@ -76,19 +79,19 @@ export class StoreSnapshot {
    * snapshot is closed meanwhile.
    */
   stream(): AsyncGenerator<Uint8Array, void> {
-    return this.#stream(this.#facts());
+    return this.#stream(this.#metadata());
   }
 
   /** The same for a backup. It lacks the key for tokens, with which a thief of the backup could act as any user. */
   backupStream(): AsyncGenerator<Uint8Array, void> {
-    return this.#stream(this.#facts().filter(({ name }) => name !== tokenKeyName));
+    return this.#stream(this.#metadata().filter(({ name }) => name !== tokenKeyName));
   }
 
   async *#stream(facts: readonly Fact[]): AsyncGenerator<Uint8Array, void> {
     if (this.isComplete) this.#startThread();
     const counts: EncodedCounts = { facts: 0, records: 0 };
     yield startChunk(this.#state.formatVersion);
-    yield* factChunks(facts, counts);
+    yield* metadataChunks(facts, counts);
     let next = 1;
     if (this.#thread !== null) {
       for await (const { chunk, records, lastPosition } of this.#thread.chunks()) {
@@ -125,12 +128,12 @@ export class StoreSnapshot {
     this.#released();
   }
 
-  /** The facts, sorted by name so that all members have the same order. */
-  #facts(): readonly Fact[] {
+  /** The metadata entries, sorted by name so that all members have the same order. */
+  #metadata(): readonly Fact[] {
     const state = encodeState({ ...this.#state, removedRevision: this.#state.compactedRevision });
     return this.#view
       .facts()
-      .filter(({ name }) => name !== checkpointFactName)
+      .filter(({ name }) => name !== checkpointEntryName)
       .map((fact) => (fact.name === state.name ? state : fact))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
