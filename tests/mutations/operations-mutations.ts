@@ -45,7 +45,7 @@ export const operationsMutations: readonly Mutation[] = [
     fault: 'a member whose data is wrong goes on answering',
     edits: [
       {
-        file: `${replica}/driver/soundness.ts`,
+        file: `${replica}/driver/corruption-gate.ts`,
         find: '    if (this.isDoubted) {',
         replace: '    if (this.isDoubted && this.isUnopposed) {',
       },
@@ -106,8 +106,8 @@ export const operationsMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/membership/membership.ts`,
-        find: 'judges.filter(isWitness).length * 2 > judges.length',
-        replace: 'judges.some(isWitness)',
+        find: 'judges.filter(hasDismissed).length * 2 > judges.length',
+        replace: 'judges.some(hasDismissed)',
       },
     ],
     detectors: [tests(`${replica}/membership/membership.test.ts`)],
@@ -154,7 +154,7 @@ export const operationsMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/snapshot/snapshots.ts`,
-        find: '    this.#driver.soundness.checkGiving();\n',
+        find: '    this.#driver.corruptionGate.checkGiving();\n',
         replace: '',
       },
     ],

@@ -141,7 +141,7 @@ export const replicaMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/driver/driver.ts`,
-        find: 'turnedAway: (peer, asOf) => witness.turnedAway(peer, asOf),',
+        find: 'turnedAway: (peer, asOf) => membership.turnedAway(peer, asOf),',
         replace: 'turnedAway: () => undefined,',
       },
     ],

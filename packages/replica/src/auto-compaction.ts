@@ -25,7 +25,7 @@ const hourMs = 3_600_000;
 const samplesPerCompaction = 10;
 /** The interval of checks in the mode `revision`. */
 const revisionIntervalMs = 5 * 60_000;
-/** The time limit of a proposal. A later check repeats a failed one. */
+/** The time limit of a proposal. A later check retries a failed one. */
 const proposalTimeoutMs = 10_000;
 
 /**

@@ -15,7 +15,7 @@ export type Call = {
   /** Requests with the same caller share one caller's part of the read time. Default: a caller of its own. */
   readonly caller?: object;
   /**
-   * The place of the request's write in its client's session, so that the write takes effect once, however often it is
+   * The client session and sequence number of the write, so that the write takes effect once, however often it is
    * sent. A request that makes several writes must not have one.
    */
   readonly session?: SessionStamp | undefined;

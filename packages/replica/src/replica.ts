@@ -190,7 +190,7 @@ export class Replica {
 
   /** Whether an alarm CORRUPT concerns this member. It then serves no data. */
   get isIsolated(): boolean {
-    return this.#driver.soundness.isDoubted;
+    return this.#driver.corruptionGate.isDoubted;
   }
 
   /** The space that the state machine may use, in bytes. */

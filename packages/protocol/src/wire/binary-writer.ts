@@ -34,8 +34,8 @@ const spares: Memory[] = [];
 const sparesMax = 2;
 
 /** Messages that are longer than `sharedBytes` are written here, and copied when their length is known. */
-let desk: Memory | null = null;
-const deskMaxBytes = 2 * 1024 * 1024;
+let scratchBuffer: Memory | null = null;
+const scratchMaxBytes = 2 * 1024 * 1024;
 
 /**
  * The bytes that the length of the last nested message took, by depth. The next one is probably similar, and is not moved
@@ -78,9 +78,9 @@ export class BinaryWriter {
     const memory = this.#memory;
     const start = this.#start;
     const length = this.#position - start;
-    if (memory.bytes.length > deskMaxBytes) return new Uint8Array(memory.buffer, start, length);
+    if (memory.bytes.length > scratchMaxBytes) return new Uint8Array(memory.buffer, start, length);
     if (memory.bytes.length !== sharedBytes) {
-      desk = memory;
+      scratchBuffer = memory;
       // Unlike slice, the constructor does not fill its memory with zeros first.
       return new Uint8Array(new Uint8Array(memory.buffer, start, length));
     }
@@ -315,9 +315,9 @@ export class BinaryWriter {
 function makeRoom(written: number, bytes: number): Memory {
   if (written + bytes <= sharedBytes) return allocate(sharedBytes);
   const roomBytes = Math.max(written + bytes, 2 * written);
-  const free = desk;
+  const free = scratchBuffer;
   if (free === null || free.bytes.length < roomBytes) return allocate(roomBytes);
-  desk = null;
+  scratchBuffer = null;
   return free;
 }
 

@@ -29,9 +29,9 @@ export class DecodedCommands {
    */
   take(data: Uint8Array): DecodedCommand | undefined {
     if (data.length < keptMinBytes) return undefined;
-    const place = this.#kept.findIndex((each) => each.data === data);
-    const command = this.#kept[place]?.command;
-    this.#drop(place + 1);
+    const index = this.#kept.findIndex((each) => each.data === data);
+    const command = this.#kept[index]?.command;
+    this.#drop(index + 1);
     return command;
   }
 

@@ -24,7 +24,7 @@ import { memberName } from './member-name.ts';
 import { MessageCheck } from './message-check.ts';
 import type { HeldWriteQueue, WriteRepeats } from './pending-writes.ts';
 import { Persister } from './persister.ts';
-import { Soundness } from './soundness.ts';
+import { CorruptionGate } from './corruption-gate.ts';
 
 /** In how many turns after a tick the store is tidied, if there is so much to do. Each takes a few milliseconds. */
 const tidyTurnsMax = 4;
@@ -53,7 +53,7 @@ export class Driver {
   readonly writes: HeldWriteQueue;
   /** For reads that may be long. */
   readonly readTurns: ReadTurns;
-  readonly soundness: Soundness;
+  readonly corruptionGate: CorruptionGate;
   /** Resolves if the member has stopped because its disk failed or an invariant is broken. Never rejects. */
   readonly failed: Promise<Error>;
 
@@ -94,7 +94,7 @@ export class Driver {
     this.logger = logger;
     this.failed = this.#failing.promise;
     this.readTurns = new ReadTurns(clock);
-    this.soundness = new Soundness(memberId, store);
+    this.corruptionGate = new CorruptionGate(memberId, store);
     this.#requests = new ClientRequests(options);
     this.writes = this.#requests.writes;
     this.applier = new Applier(options, this.#requests.writes, this.#requests.reads);
@@ -144,16 +144,16 @@ export class Driver {
     if (feature.holds !== undefined) this.#holding.push(feature);
   }
 
-  /** Connects the member with its peers, and starts the ticks. `witness` learns what peers know about this member. */
-  start(witness: Pick<PeerEvents, 'turnedAway' | 'knownBefore'>): void {
+  /** Connects the member with its peers, and starts the ticks. `membership` learns what peers know about this member. */
+  start(membership: Pick<PeerEvents, 'turnedAway' | 'knownBefore'>): void {
     this.options.observer?.restored(this.core);
     this.#transport = this.options.connect({
       receive: (message) => this.#receive(message),
       connected: (peer) => this.enqueue({ type: 'peer-connected', peer }),
       closed: (peer) => this.enqueue({ type: 'peer-closed', peer }),
       unreachable: (peer) => this.enqueue({ type: 'peer-unreachable', peer }),
-      turnedAway: (peer, asOf) => witness.turnedAway(peer, asOf),
-      knownBefore: (peer) => witness.knownBefore(peer),
+      turnedAway: (peer, asOf) => membership.turnedAway(peer, asOf),
+      knownBefore: (peer) => membership.knownBefore(peer),
       asked: async (from, request) => this.#answer(from, request),
     });
     this.store.onWatchersBehind(() => this.wake());
@@ -198,7 +198,7 @@ export class Driver {
   linearize(call: Call, keys: ReadKeys = 'everything'): Promise<void> {
     try {
       this.checkCall(call);
-      this.soundness.check();
+      this.corruptionGate.check();
       const settled = this.#settling.flatMap((feature) => feature.settles?.(keys, call) ?? []);
       return settled.length === 0 ? this.#read(call) : Promise.all(settled).then(() => this.#read(call));
     } catch (error) {
@@ -368,7 +368,7 @@ export class Driver {
   ): Promise<CommandResponse> {
     this.checkCall(call);
     if (body.$case !== 'alarm') {
-      this.soundness.check();
+      this.corruptionGate.check();
       this.applier.checkLag(this.core.commit);
     }
     const request = this.#requests.encode(body, call);

@@ -101,7 +101,7 @@ export class PendingWrites {
     return this.#releasedBytes;
   }
 
-  /** Holds a write that was just added. It fails with `overloaded` if it leaves no place for the compaction. */
+  /** Holds a write that was just added. It fails with `overloaded` if it leaves no room for the compaction. */
   hold(sequence: number, body: CommandBody): void {
     const write = this.#pending.get(sequence);
     if (write === undefined) return;

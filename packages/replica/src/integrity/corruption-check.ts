@@ -75,7 +75,7 @@ export class CorruptionCheck implements Feature {
 
   /** Compares the next slice if it is due. Called at each tick, on every member. */
   ticked(nowMs: MonotonicMs): void {
-    const { core, clock, memberId, stopping, soundness, options } = this.#driver;
+    const { core, clock, memberId, stopping, corruptionGate, options } = this.#driver;
     const { corruptionCheckIntervalMs: intervalMs } = options;
     const { role, configuration } = core.status();
     const isLeader = role === 'leader';
@@ -84,7 +84,7 @@ export class CorruptionCheck implements Feature {
     if (accused !== this.#accused) {
       this.#accused = accused;
       this.#isOpposed = false;
-      soundness.isUnopposed = false;
+      corruptionGate.isUnopposed = false;
       this.#nextPosition = 1;
       this.#nextRoundMs = nowMs;
     }
@@ -129,12 +129,12 @@ export class CorruptionCheck implements Feature {
       this.#hasMajority = (this.#hasMajority || slice.firstPosition === 1) && majority !== undefined;
       this.#nextPosition = slice.lastPosition + 1;
       if (!isLast || this.#accused === null) return true;
-      this.#driver.soundness.isUnopposed = !this.#isOpposed;
+      this.#driver.corruptionGate.isUnopposed = !this.#isOpposed;
       // An accused member needs a majority with the same records.
       if (this.#hasMajority) await this.#acquit(this.#accused, call);
       return this.#hasMajority;
     } catch (error) {
-      // A failed engine stops the member anyway. Everything else is repeated.
+      // A failed engine stops the member anyway. Everything else is retried.
       if (!(error instanceof EngineError)) logger.debug({ err: error }, 'could not compare records yet');
       return false;
     }
@@ -142,7 +142,7 @@ export class CorruptionCheck implements Feature {
 
   #opposed(): void {
     this.#isOpposed = true;
-    this.#driver.soundness.isUnopposed = false;
+    this.#driver.corruptionGate.isUnopposed = false;
   }
 
   async #digestNext(call: Call): Promise<{ slice: Slice; checksum: SliceChecksum; isLast: boolean }> {

@@ -58,7 +58,7 @@ export class LeaseExpiry {
     await Promise.all(this.#checkpoints);
   }
 
-  /** Revokes leases. The leader repeats a failure at a later tick. */
+  /** Revokes leases. The leader retries a failure at a later tick. */
   async #revoke(term: Term, ids: readonly bigint[]): Promise<void> {
     try {
       await this.#driver.linearize(this.#call());

@@ -2,7 +2,7 @@
 export type LeaseLimits = {
   /** The most expired leases that a leader revokes in a second. Default 1,000, as in etcd. */
   readonly revokesPerSecondMax: number;
-  /** The most leases in one checkpoint entry. Default 1,000. */
+  /** The most leases in the log entry of one lease checkpoint. Default 1,000. */
   readonly checkpointMaxLeases: number;
 };
 

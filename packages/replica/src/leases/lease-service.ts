@@ -203,7 +203,7 @@ export class LeaseService implements Feature {
   }
 
   /**
-   * Asks the leader, and repeats that until the deadline. That is safe, because these requests can be repeated without
+   * Asks the leader, and retries until the deadline. That is safe, because these requests can be retried without
    * harm.
    */
   async #askLeader<Answer>(
@@ -263,7 +263,7 @@ export class LeaseService implements Feature {
   async #restoreWholeTtl(lease: Lease, term: Term, call: Call): Promise<void> {
     const applied = this.#timekeeper.proposesWholeTtl(lease);
     const leases = [{ id: lease.id, remainingMs: lease.ttlSeconds * 1000 }];
-    // Only members write checkpoints, so this one is not in the name of the user who renews the lease.
+    // Only members write lease checkpoints, so this one is not in the name of the user who renews the lease.
     const ownCall = { ...call, author: thisMember, session: undefined };
     await this.#driver.proposeOnce({ $case: 'leaseCheckpoint', leaseCheckpoint: { term, leases } }, ownCall);
     applied();
@@ -312,7 +312,7 @@ function notLeader(): ReplicaError {
   return new ReplicaError('not-leader', 'this member is not the leader');
 }
 
-/** The error for the caller. Null if the request should be repeated. */
+/** The error for the caller. Null if the request should be retried. */
 function failureOf(error: unknown): Error | null {
   if (error instanceof PeerCallError) {
     if (error.code === 'timed-out') return new ReplicaError('timed-out', error.message);

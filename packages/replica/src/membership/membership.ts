@@ -150,13 +150,13 @@ export class Membership implements Feature {
     const nowMs = this.#driver.clock.monotonicMs();
     this.#dismissals.set(by, asOf);
     const electorates = [this.#others(), this.#remaining()];
-    const isWitness = (id: MemberId): boolean => (this.#dismissals.get(id) ?? noIndex) > this.#knownAt;
-    if (!electorates.flat().some(isWitness)) return;
+    const hasDismissed = (id: MemberId): boolean => (this.#dismissals.get(id) ?? noIndex) > this.#knownAt;
+    if (!electorates.flat().some(hasDismissed)) return;
     this.#dismissedSinceMs ??= nowMs;
     const isLate = nowMs - this.#dismissedSinceMs >= silenceMs;
     const isBelieved = electorates.some((members) => {
-      const judges = members.filter((id) => !isLate || isWitness(id) || this.#isActive(id));
-      return judges.filter(isWitness).length * 2 > judges.length;
+      const judges = members.filter((id) => !isLate || hasDismissed(id) || this.#isActive(id));
+      return judges.filter(hasDismissed).length * 2 > judges.length;
     });
     if (isBelieved) this.#leave(this.#removed());
   }

@@ -24,7 +24,7 @@ type Group = { readonly writes: DurableWrite[]; readonly durable: PromiseWithRes
 type GroupEntry = { readonly index: LogIndex; readonly bytes: number; needed: number };
 
 /**
- * The writes on this member's disk that have no place in the Raft log yet. It has the files and the recovery of the
+ * The writes on this member's disk that are not in the Raft log yet. It has the files and the recovery of the
  * write-ahead log, in a directory of its own.
  *
  * Writes that arrive during a sync are made durable together by the next one.
@@ -72,7 +72,7 @@ export class DurabilityLog {
     return promise;
   }
 
-  /** Forgets a write that has its place in the Raft log and is applied. */
+  /** Forgets a write that is in the Raft log and is applied. */
   remove(write: DurableWrite): void {
     const entry = this.#entryOf.get(write);
     if (entry === undefined) {

@@ -49,7 +49,7 @@ type WaitingRead = {
 
 /**
  * One-round-trip writes (Skyros, SOSP 2021). A client sends a write without a result to all voters, and it is complete
- * when enough of them have it in their durability logs. The leader gives it a place in the Raft log later, before
+ * when enough of them have it in their durability logs. The leader appends it to the Raft log later, before
  * anything can observe it. docs/one-round-trip-writes.md explains why that is safe.
  *
  * - A leader first recovers the writes that were complete before its term, and until they are applied it serves nothing.
@@ -345,7 +345,7 @@ export class FastWrites implements Feature {
     this.#unordered = own.filter(({ stamp }) => !identities.has(`${stamp.session}/${stamp.sequence}`));
   }
 
-  /** Appends the writes that have no place yet. Returns false if the log takes none now. */
+  /** Appends the writes that are not in the log yet. Returns false if the log takes none now. */
   #order(): boolean {
     const writes = this.#unordered;
     if (writes.length === 0) return true;
@@ -442,8 +442,8 @@ export class FastWrites implements Feature {
   #remove(held: HeldWrite | null): void {
     if (held === null) return;
     this.#log?.remove(held.write);
-    const place = this.#unordered.indexOf(held);
-    if (place !== -1) this.#unordered.splice(place, 1);
+    const index = this.#unordered.indexOf(held);
+    if (index !== -1) this.#unordered.splice(index, 1);
   }
 
   #reject(waiting: WaitingRead, error: Error): void {

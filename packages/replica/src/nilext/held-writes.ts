@@ -4,7 +4,7 @@ import { PendingKeys } from './pending-keys.ts';
 
 /** How far a client's clock may be ahead of the member's, in microseconds. */
 const clockAheadMaxUs = 1_000_000;
-/** The most writes, and bytes of writes, that wait for their places in the log. */
+/** The most writes, and bytes of writes, that wait to be appended to the log. */
 const writesMax = 8_192;
 const bytesMax = 4 * 1024 * 1024;
 /** A larger write gains little by a saved round trip. */
@@ -26,7 +26,7 @@ export type HeldWrite = {
 /** Waits for writes to be applied. */
 export type Settlement = { readonly left: Set<HeldWrite>; readonly settled: () => void };
 
-/** The writes that are durable on this member, and have no place in the log or are not applied yet. */
+/** The writes that are durable on this member, and are not in the log or are not applied yet. */
 export class HeldWrites {
   readonly #writes = new Map<string, HeldWrite>();
   readonly #keys = new PendingKeys(clockAheadMaxUs);

@@ -21,7 +21,7 @@ export type IdentifiedOperation = {
  *   comes first.
  *
  * `logs` are the durability logs of a majority of the voters or more, one for each voter. Operations may be in the leader's
- * Raft log already. They keep their place there, because a session takes each write once.
+ * Raft log already. They keep their log index, because a client session takes each write once.
  *
  * The order is that of the timestamps, because from five voters on, the order in which operations arrived at the members
  * cannot tell what clients saw. It relies on `PendingKeys`: a member that has an operation accepts no older one on the

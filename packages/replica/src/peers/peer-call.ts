@@ -15,10 +15,10 @@ import type { MembershipChange, MembershipOutcome } from './membership-change.ts
  * - `change-membership`: asks the leader for a change. Any other member refuses with `not-leader`, without effect.
  * - `transfer-leadership`: asks the leader to hand leadership over to a voter. Any other member refuses with `not-leader`.
  * - `raise-version`: asks the leader to raise the cluster version. Any other member refuses with `not-leader`.
- * - `renew-lease`: asks the leader to renew a lease. Can be repeated without harm.
+ * - `renew-lease`: asks the leader to renew a lease. Can be retried without harm.
  * - `lease-remaining`: asks the leader for the remaining time of a lease.
  * - `lease-times`: the same for several leases. See `LeaseQuestion`.
- * - `durability-log`: a new leader asks for the writes that are durable and have no place in the log yet, from a position
+ * - `durability-log`: a new leader asks for the writes that are durable and are not in the log yet, from a position
  *   on. A member that is not in this term refuses with `not-applied`.
  * - `report`: asks what the peer says about itself, with so many of its latest samples.
  */
@@ -63,7 +63,7 @@ export type LeaseQuestion = { readonly ids: readonly bigint[]; readonly soonest:
 /** The remaining time of a lease in milliseconds. 0 if it has expired and will end soon. */
 export type LeaseTime = { readonly id: bigint; readonly remainingMs: number };
 
-/** Comes after some writes in the order of timestamp, session and sequence, and before all others. */
+/** Comes after some writes in the order of timestamp, client session and sequence, and before all others. */
 export type LogPosition = {
   readonly afterTimestamp: number;
   readonly afterSession: bigint;

@@ -2,7 +2,7 @@ import type { LoggedConfiguration, LogIndex, MemberId, Message } from '@quorate/
 import type { Call } from '../call.ts';
 import type { PeerRequest, PeerResponse, ResponseTo } from './peer-call.ts';
 
-/** The connections of a member with its peers. Messages may be lost, repeated or late, but never altered. */
+/** The connections of a member with its peers. Messages may be lost, duplicated or late, but never altered. */
 export interface PeerTransport {
   /**
    * Sets the peers. Closes the connections to all other members, with their timers.

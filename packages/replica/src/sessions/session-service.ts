@@ -6,7 +6,7 @@ import type { AppliedBatch, Feature } from '../driver/feature.ts';
 import { randomId } from '../random-id.ts';
 import { ReplicaError } from '../replica-error.ts';
 
-/** How long a session may be idle, in milliseconds. */
+/** How long a client session may be idle, in milliseconds. */
 const idleDefaultMs = 10 * 60 * 1000;
 const idleMinMs = 60 * 1000;
 const idleMaxMs = 24 * 60 * 60 * 1000;
@@ -27,7 +27,7 @@ export type SessionDriver = Pick<
 type Measure = { readonly term: Term; sinceMs: MonotonicMs; isProposed: boolean };
 
 /**
- * Opens and closes sessions for clients, and lets those end that are idle. The leader measures the time in which
+ * Opens and closes client sessions, and lets those end that are idle. The leader measures the time in which
  * sessions exist, and writes it to the log, so that a session ends at the same entry on every member.
  */
 export class SessionService implements Feature {
@@ -41,7 +41,7 @@ export class SessionService implements Feature {
 
   /**
    * Opens a session that ends when it is not used for `idleMs`; 0 means ten minutes. The call cannot be a write of another
-   * session: repeating it opens another one, which does no harm.
+   * session: retrying it opens another one, which does no harm.
    */
   async open(idleMs: number, call: Call): Promise<{ readonly id: bigint; readonly idleMs: number }> {
     const id = randomId(this.#driver.random);

@@ -6,7 +6,7 @@ import { seededRandom } from '@quorate/raft/testing';
 import { SnapshotDirectory, WriteAheadLog } from '@quorate/storage';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 import type { PeerRequest, ResponseTo } from '../peers/peer-call.ts';
-import { Soundness } from '../driver/soundness.ts';
+import { CorruptionGate } from '../driver/corruption-gate.ts';
 import { Persister } from '../driver/persister.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { loadSnapshot } from '../opening/load-snapshot.ts';
@@ -118,7 +118,7 @@ async function follower(seed = 1) {
       snapshots: { directory, compaction: defaultCompactionPolicy, transfer: defaultTransferLimits },
     },
     persister,
-    soundness: new Soundness(leader, parts.store),
+    corruptionGate: new CorruptionGate(leader, parts.store),
     core: {
       commit: toLogIndex(3),
       snapshotIndex: toLogIndex(0),

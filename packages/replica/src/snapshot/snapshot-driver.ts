@@ -16,7 +16,7 @@ export type SnapshotDriver = Pick<
   | 'enqueue'
   | 'step'
   | 'stepNow'
-  | 'soundness'
+  | 'corruptionGate'
   | 'fail'
 > & {
   readonly options: Pick<ReplicaOptions, 'clusterId' | 'random' | 'snapshots'>;

@@ -282,7 +282,7 @@ export class SnapshotSource implements DraftReader {
 
   /**
    * The damaged file goes last: until there is another one, it may be all that a crash would leave of the state
-   * machine. One of the same entry takes its place, and compacting the log removes it.
+   * machine. One of the same entry replaces it, and compacting the log removes it.
    */
   async #replace(damaged: SnapshotName, damage: StorageError): Promise<void> {
     const { logger } = this.#driver;

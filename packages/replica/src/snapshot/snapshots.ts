@@ -75,7 +75,7 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
   }
 
   async #open(from: MemberId, index: number, takesDraft: boolean): Promise<SnapshotOffer> {
-    this.#driver.soundness.checkGiving();
+    this.#driver.corruptionGate.checkGiving();
     this.#offers.heard(from, this.#driver.clock.monotonicMs());
     return this.#source.open(from, index, takesDraft);
   }

@@ -125,7 +125,7 @@ export class ClusterVersion implements Feature {
     await this.#driver.linearize(call, () => []);
     const needed = versionOfCommand(body, call);
     if (needed <= this.current) return;
-    // A cluster that cannot have sessions does not have this one.
+    // A cluster that cannot have client sessions does not have this one.
     if (call.session !== undefined && this.current === 1) throw new StoreError('session-expired');
     throw new ReplicaError(
       'cluster-version-too-low',

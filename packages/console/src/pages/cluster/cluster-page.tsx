@@ -4,7 +4,7 @@ import { counted, formatCount } from '../../components/units.ts';
 import type { PageProps } from '../page.ts';
 import { AddMember } from './add-member.tsx';
 import { Alarms } from './alarms.tsx';
-import { CoursePlots } from './course-plots.tsx';
+import { HistoryPlots } from './history-plots.tsx';
 import { HealthBanner } from './health-banner.tsx';
 import { MemberTable } from './member-table.tsx';
 import { latestTermOf, quorumOf } from './quorum.ts';
@@ -37,7 +37,7 @@ export function ClusterPage({ api }: PageProps) {
       </div>
       <MemberTable api={api} view={view} />
       <CommandBlock command="quorate status" />
-      <CoursePlots view={view} />
+      <HistoryPlots view={view} />
     </>
   );
 }

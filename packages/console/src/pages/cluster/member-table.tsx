@@ -3,7 +3,7 @@ import type { Api } from '../../api/api.ts';
 import type { MemberReport, MemberState } from '../../api/cluster-report.ts';
 import { type Column, Table } from '../../components/table.tsx';
 import { formatBytes, formatCount, formatSpan } from '../../components/units.ts';
-import type { Lag } from './cluster-course.ts';
+import type { Lag } from './metrics-history.ts';
 import { MemberActions } from './member-actions.tsx';
 import { hasStarted, isAnswering, leaderOf, nameOf } from './quorum.ts';
 import type { ClusterView } from './use-cluster.ts';
@@ -22,7 +22,7 @@ export function MemberTable({ api, view }: MemberTableProps) {
   );
 }
 
-function columnsFor(api: Api, { report, versions, course }: ClusterView): readonly Column<MemberReport>[] {
+function columnsFor(api: Api, { report, versions, metrics }: ClusterView): readonly Column<MemberReport>[] {
   const leader = leaderOf(report);
   const figures = (draw: (state: MemberState) => ComponentChild) => (member: MemberReport) =>
     member.state === null ? <span class="muted">–</span> : draw(member.state);
@@ -35,7 +35,7 @@ function columnsFor(api: Api, { report, versions, course }: ClusterView): readon
         return (
           <>
             <Role member={member} isLeader={isLeader} />
-            {member.state !== null && !isLeader && <Progress lag={course.lagOf(member.state)} />}
+            {member.state !== null && !isLeader && <Progress lag={metrics.lagOf(member.state)} />}
           </>
         );
       },

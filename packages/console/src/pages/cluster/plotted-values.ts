@@ -1,5 +1,5 @@
 import type { Durations, Sample } from '../../api/cluster-report.ts';
-import { type MemberCourse, sampleMs, samplesMax } from './cluster-course.ts';
+import { type MemberHistory, sampleMs, samplesMax } from './metrics-history.ts';
 
 /** Null where the member has no such value, because it was away or did nothing. */
 export type Value = number | null;
@@ -13,7 +13,7 @@ const timesMin = 30;
  * The times for which plots have values, in milliseconds and oldest first: ten minutes, or the time since the first
  * sample. They are the same for all members.
  */
-export function plottedTimes(members: Iterable<MemberCourse>, nowMs: number): readonly number[] {
+export function plottedTimes(members: Iterable<MemberHistory>, nowMs: number): readonly number[] {
   const firstMs = Math.min(nowMs, ...[...members].map(({ samples }) => samples[0]?.endMs ?? nowMs));
   const length = Math.min(samplesMax, Math.max(timesMin, Math.ceil((nowMs - firstMs) / sampleMs)));
   const lastMs = Math.floor(nowMs / sampleMs) * sampleMs;

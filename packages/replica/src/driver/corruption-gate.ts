@@ -4,7 +4,7 @@ import type { MemberId } from '@quorate/raft';
 import { ReplicaError } from '../replica-error.ts';
 
 /** Whether this member may serve its data. It may not while an alarm CORRUPT names it or all members (0). */
-export class Soundness {
+export class CorruptionGate {
   /**
    * Set when this member has compared all its records since the alarm and no member differs. That does not clear the
    * alarm, but other members may fetch its snapshots. Otherwise a majority that needs a snapshot could never be

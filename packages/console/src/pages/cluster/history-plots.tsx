@@ -43,21 +43,21 @@ const plots: readonly Plot[] = [
 const percentiles: Readonly<Record<Percentile, string>> = { median: 'Median', p99: '99th percentile' };
 
 /** What the members did in the last ten minutes, as plots and as a table. */
-export function CoursePlots({ view }: { readonly view: ClusterView }) {
+export function HistoryPlots({ view }: { readonly view: ClusterView }) {
   const [percentile, setPercentile] = useState<Percentile>('p99');
-  const { report, course, receivedMs } = view;
+  const { report, metrics, receivedMs } = view;
   const name = (id: string): string =>
     nameOf(report.members.find((member) => member.id === id) ?? { id, name: '' });
-  const changes = course.leaderChanges();
-  const times = useMemo(() => plottedTimes(course.members.values(), receivedMs), [view]);
+  const changes = metrics.leaderChanges();
+  const times = useMemo(() => plottedTimes(metrics.members.values(), receivedMs), [view]);
   const lines = useMemo(
     () => plots.map(({ valueOf }) => linesOf(view, times, (sample) => valueOf(sample, percentile))),
     [view, percentile],
   );
   return (
-    <section aria-labelledby="course">
+    <section aria-labelledby="metrics-history">
       <div class="heading">
-        <h2 id="course">The last ten minutes</h2>
+        <h2 id="metrics-history">The last ten minutes</h2>
         <span class="muted">Requests count at the member that answers the client.</span>
         <label class="inline-field">
           Latency
@@ -105,12 +105,12 @@ export function CoursePlots({ view }: { readonly view: ClusterView }) {
 }
 
 function linesOf(
-  { report, course }: ClusterView,
+  { report, metrics }: ClusterView,
   times: readonly number[],
   valueOf: (sample: Sample) => Value,
 ): readonly Line[] {
   return report.members.flatMap((member) => {
-    const { place = 0, samples = [] } = course.members.get(member.id) ?? {};
+    const { place = 0, samples = [] } = metrics.members.get(member.id) ?? {};
     const line = { name: nameOf(member), place, values: valuesAt(times, samples, valueOf) };
     return samples.length === 0 ? [] : line;
   });

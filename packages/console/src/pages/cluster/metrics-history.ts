@@ -6,7 +6,7 @@ import { leaderOf } from './quorum.ts';
 export const sampleMs = 2_000;
 export const samplesMax = 300;
 
-export type MemberCourse = {
+export type MemberHistory = {
   /** Numbers the members from 0. It stays the same, and so does the member's colour. */
   readonly place: number;
   /** Oldest first, with the times of this browser. */
@@ -32,10 +32,10 @@ const clockToleranceMs = 5_000;
  * What the members did in the last ten minutes, put together from reports that have only the newest samples. It never
  * changes: `with` returns another one.
  */
-export class ClusterCourse {
-  static readonly empty = new ClusterCourse(new Map(), [], 0, true);
+export class MetricsHistory {
+  static readonly empty = new MetricsHistory(new Map(), [], 0, true);
 
-  readonly members: ReadonlyMap<string, MemberCourse>;
+  readonly members: ReadonlyMap<string, MemberHistory>;
   /** What the leader had committed when it reported, oldest first. */
   readonly #commits: readonly Commit[];
   readonly #updatedMs: number;
@@ -43,7 +43,7 @@ export class ClusterCourse {
   readonly #isIncomplete: boolean;
 
   private constructor(
-    members: ReadonlyMap<string, MemberCourse>,
+    members: ReadonlyMap<string, MemberHistory>,
     commits: readonly Commit[],
     updatedMs: number,
     isIncomplete: boolean,
@@ -61,8 +61,8 @@ export class ClusterCourse {
   }
 
   /** Adds a report that has up to `asked` samples of each member. */
-  with(report: ClusterReport, asked: number, nowMs: number): ClusterCourse {
-    const members = new Map<string, MemberCourse>();
+  with(report: ClusterReport, asked: number, nowMs: number): MetricsHistory {
+    const members = new Map<string, MemberHistory>();
     const used = new Set([...this.members.values()].map(({ place }) => place));
     let isIncomplete = false;
     for (const { id, state } of report.members) {
@@ -77,7 +77,7 @@ export class ClusterCourse {
     }
     const index = leaderOf(report)?.state?.commitIndex;
     const commits = index === undefined ? this.#commits : [...this.#commits, { timeMs: nowMs, index }];
-    return new ClusterCourse(members, commits.slice(-samplesMax), nowMs, isIncomplete);
+    return new MetricsHistory(members, commits.slice(-samplesMax), nowMs, isIncomplete);
   }
 
   /** Null if the member has applied what the leader had committed before the latest report, and most of the rest. */
