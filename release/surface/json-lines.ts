@@ -37,9 +37,15 @@ type Writer = {
 const writers: readonly Writer[] = [
   { kind: 'json', files: /^cli\//, callee: /^(writeJson|cli\.print)$/, argument: 1 },
   { kind: 'json', files: /^cli\/.*\/commands\/get/, callee: /^JSON\.stringify$/, argument: 0 },
-  { kind: 'http', files: /^server\/src\/http\//, callee: /^json$/, argument: 1 },
-  { kind: 'http', files: /^server\/src\/gateway\//, callee: /^failureOf$/, argument: -1, within: '.body' },
-  { kind: 'http', files: /^server\/src\/gateway\//, callee: /^streamFailureOf$/, argument: -1 },
+  { kind: 'http', files: /^server\/src\/fronts\/http\//, callee: /^json$/, argument: 1 },
+  {
+    kind: 'http',
+    files: /^server\/src\/fronts\/gateway\//,
+    callee: /^failureOf$/,
+    argument: -1,
+    within: '.body',
+  },
+  { kind: 'http', files: /^server\/src\/fronts\/gateway\//, callee: /^streamFailureOf$/, argument: -1 },
   { kind: 'audit', files: /\/audit-/, callee: /^JSON\.stringify$/, argument: 0 },
   { kind: 'log', files: /./, callee: /logger\??\.(info|warn|error|child)$/i, argument: 0 },
 ];

@@ -39,8 +39,8 @@ export const permissionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/store-reads.ts`,
-        find: '      checkReader(this.#auth, request, author);\n      return executeRange(reader, request, reader.map.counted);',
-        replace: '      return executeRange(reader, request, reader.map.counted);',
+        find: '      checkReader(this.#auth, range, author);\n',
+        replace: '',
       },
     ],
     detectors: [simulate(60)],
