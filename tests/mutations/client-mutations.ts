@@ -27,8 +27,8 @@ export const clientMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/api/src/calls/fair-pool.ts',
-        find: 'const leftForAddress = this.#size - this.#taken - ofAddress.amount;',
-        replace: 'const leftForAddress = this.#size - this.#taken;',
+        find: 'const leftForAddress = this.size - this.#taken - ofAddress.amount;',
+        replace: 'const leftForAddress = this.size - this.#taken;',
       },
     ],
     detectors: [tests('packages/api/src/calls/fair-pool.test.ts')],

@@ -3,7 +3,7 @@ import { Api } from './api.ts';
 import type { Authentication } from './auth/authentication.ts';
 import { LoginAttempts } from './auth/login-attempts.ts';
 import { SimpleTokens } from './auth/simple-tokens.ts';
-import { markPublished } from './cluster/mark-published.ts';
+import { callTimes } from './calls/call-context.ts';
 import { Publication } from './cluster/publication.ts';
 import { ApiError } from './errors/api-error.ts';
 import { CallStatistics } from './metrics/call-statistics.ts';
@@ -24,8 +24,6 @@ export type SimulatedApiOptions = {
 const requestMaxBytes = 1_572_864;
 const watchProgressIntervalMs = 10 * 60 * 1000;
 const tokenTtlMs = 5 * 60 * 1000;
-/** The time that a response needs to reach its client, in milliseconds. */
-const answerTravelMs = 50;
 
 /**
  * Starts the API of a member on a simulated host, and publishes the member. It has the defaults of the server, but no
@@ -36,7 +34,7 @@ export function startSimulatedApi(
   logins: Pick<Authentication, 'passwords' | 'randomBytes'>,
 ): Api {
   const { member, clock, version } = options;
-  const timeoutMaxMs = 5_000 + 2 * options.electionTimeoutMs;
+  const times = callTimes(options.tickMs, options.electionTimeoutMs);
   const tokens = new SimpleTokens({
     keys: { current: () => member.store.auth.tokenKey },
     ttlMs: tokenTtlMs,
@@ -45,7 +43,7 @@ export function startSimulatedApi(
   const { memberId } = member.status();
   const api = new Api({
     ...options,
-    times: { timeoutMaxMs, answerReserveMs: options.tickMs + answerTravelMs },
+    times,
     requestMaxBytes,
     watchProgressIntervalMs,
     statistics: new CallStatistics(),
@@ -60,14 +58,6 @@ export function startSimulatedApi(
       },
     },
   });
-  new Publication({
-    ...options,
-    timeoutMs: timeoutMaxMs,
-    beforePublishing: async (call) => {
-      await member.clusterVersion.raiseIfNew(call);
-      await markPublished(member.directory, member, call);
-    },
-    ready: () => api.caughtUp(),
-  }).start();
+  new Publication({ ...options, timeoutMs: times.timeoutMaxMs, ready: () => api.caughtUp() }).start();
   return api;
 }

@@ -1,9 +1,10 @@
 import {
-  type Authentication,
+  type Api,
+  type ApiOptions,
+  callTimes,
   CallStatistics,
   ClusterReports,
   LoginAttempts,
-  markPublished,
   PasswordHashes,
   Publication,
 } from '@quorate/api/internal';
@@ -13,12 +14,11 @@ import { NodeFileSystem } from '@quorate/storage/node';
 import { AuditLog } from './observability/audit-log.ts';
 import { openTokens } from './authentication/open-tokens.ts';
 import { BackupSchedule } from './lifecycle/backup/backup-schedule.ts';
-import {
-  ClientInterface,
-  type ClientInterfaceOptions,
-  clientConnectionsMax,
-} from './fronts/client-interface.ts';
-import { isLocal, networkUrls, parseUrl } from './configuration/network-address.ts';
+import { frontOptions } from './configuration/options.ts';
+import { Fronts } from './fronts/fronts.ts';
+import { announce, announceReady } from './lifecycle/announce.ts';
+import { type Ports, takePorts } from './lifecycle/ports.ts';
+import { networkUrls } from './configuration/network-address.ts';
 import type { ServerConfiguration } from './configuration/server-configuration.ts';
 import { type MemberHost, openConfiguredMember } from './lifecycle/configured-member.ts';
 import { Diagnosis } from './observability/diagnosis/diagnosis.ts';
@@ -26,14 +26,12 @@ import { discoverMembers } from './lifecycle/discovery/discover-members.ts';
 import { type Dns, SystemDns } from './lifecycle/discovery/dns.ts';
 import { compareWithLog } from './lifecycle/joining/compare-with-log.ts';
 import { discardFalseStart } from './lifecycle/joining/discard-false-start.ts';
-import { ConsolePages } from './fronts/http/console-pages.ts';
-import { Listener } from './network/listen/listener.ts';
 import { MemberSecurity } from './network/member-security.ts';
 import { MemberRegistry } from './observability/metrics/member-registry.ts';
 import { DiskSpace, type Space } from './platform/disk-space.ts';
 import { SystemClock } from './platform/system-clock.ts';
 import { SystemRandom } from './platform/system-random.ts';
-import { Course } from './observability/reports/metrics-history.ts';
+import { MetricsHistory } from './observability/reports/metrics-history.ts';
 import { OwnState } from './observability/reports/own-state.ts';
 import { RepairingServer } from './lifecycle/repairing-server.ts';
 import type { RunningServer } from './lifecycle/running-server.ts';
@@ -50,15 +48,6 @@ export type StartOptions = {
   /** DNS for `discovery-srv`. Default: the host's name servers. */
   readonly dns?: Dns;
 };
-
-/** The most connections of peers, for each URL. */
-const peerConnectionsMax = 1024;
-/** The most connections to the URLs that serve only metrics and health. */
-const probeConnectionsMax = 128;
-/** The time that a response needs to reach its client, in milliseconds. */
-const answerTravelMs = 50;
-/** The time that connections have to end by themselves when the server closes, in milliseconds. */
-const closeGraceMs = 2_000;
 
 /**
  * Starts one member. It takes the ports first, because they are most often wrong, and nothing has been written by then.
@@ -100,8 +89,8 @@ async function start(
   const security = await MemberSecurity.open(configuration, { fileSystem, clock, logger });
   parts.defer(async () => security.close());
   metrics.followCertificates(() => security.expiries());
-  const ports = await takePorts(configuration, security, clock, parts);
-  const { clientListener, peerListener, probeListener, memcachedListener } = ports;
+  const ports = await takePorts(configuration, { security, clock }, parts);
+  const { listenClientUrls: clientListener, listenPeerUrls: peerListener } = ports;
   throwIfCancelled(signal);
   await restartAlone({ configuration, fileSystem, random, logger });
   const founders = memoized(async () =>
@@ -117,66 +106,30 @@ async function start(
   for (const warning of compareWithLog(configuration, memberId, inForce)) logger.warn({}, warning);
 
   const running: RunningMember = { configuration, replica, host, security, parts };
-  const identity = await openIdentity(running);
-  const clients = serveClients(running, identity, ports);
-  const ready = publish(running, clients, clientListener.urls);
+  const api = await serveClients(running, ports);
+  const ready = publish(running, api, clientListener.urls);
   scheduleBackups(running);
   compactRegularly(running);
   // This runs first when the server closes, while it still serves.
   parts.defer(async () => handOver(running));
-  announce(running, clientListener, peerListener);
+  announce(configuration, replica.status(), ports, logger);
 
   const owned = parts.move();
   let closing: Promise<void> | null = null;
   return {
     clientUrls: clientListener.urls,
-    metricsUrls: probeListener.urls,
-    memcachedUrls: memcachedListener.urls,
+    metricsUrls: ports.listenMetricsUrls.urls,
+    memcachedUrls: ports.memcachedUrl.urls,
     peerUrls: peerListener.urls,
     ready,
     failed: replica.failed,
-    methods: clients.methods,
+    methods: api.methods,
     status: () => replica.status(),
     peers: () => metrics.peers(),
     close: async () => {
       closing ??= owned.disposeAsync().then(() => logger.info({}, 'stopped'));
       return closing;
     },
-  };
-}
-
-type Ports = Readonly<
-  Record<'clientListener' | 'httpListener' | 'memcachedListener' | 'probeListener' | 'peerListener', Listener>
->;
-
-/** Listens on all URLs of the member. Whoever connects waits until it serves. */
-async function takePorts(
-  configuration: ServerConfiguration,
-  security: MemberSecurity,
-  clock: SystemClock,
-  parts: CleanupStack,
-): Promise<Ports> {
-  const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls, listenPeerUrls, memcachedUrl } =
-    configuration;
-  const siblings: Listener[] = [];
-  const listen = async (
-    urls: readonly string[],
-    option: string,
-    connectionsMax: number,
-    tls = security.acceptClients(),
-  ): Promise<Listener> => {
-    const listener = await Listener.open({ urls, option, siblings, connectionsMax, tls, clock });
-    siblings.push(listener);
-    return parts.adopt(listener, async () => listener.close(clock, closeGraceMs));
-  };
-  const otherUrls = listenClientHttpUrls.filter((url) => !listenClientUrls.includes(url));
-  const peerTls = security.acceptPeers();
-  return {
-    clientListener: await listen(listenClientUrls, 'listen-client-urls', clientConnectionsMax),
-    httpListener: await listen(otherUrls, 'listen-client-http-urls', clientConnectionsMax),
-    memcachedListener: await listen(memcachedUrl, 'memcached-url', clientConnectionsMax),
-    probeListener: await listen(listenMetricsUrls, 'listen-metrics-urls', probeConnectionsMax),
-    peerListener: await listen(listenPeerUrls, 'listen-peer-urls', peerConnectionsMax, peerTls),
   };
 }
 
@@ -192,7 +145,7 @@ type RunningMember = {
 /** Publishes the client URLs of this member. Returns `RunningServer.ready`. */
 function publish(
   { configuration, replica, host, parts }: RunningMember,
-  clients: ClientInterface,
+  api: Api,
   listening: readonly string[],
 ): Promise<void> {
   const { clock, logger } = host;
@@ -203,38 +156,53 @@ function publish(
     clientUrls: configuration.advertiseClientUrls ?? networkUrls(listening),
     clock,
     logger,
-    timeoutMs: requestTimeoutMs(configuration),
-    beforePublishing: async (call) => {
-      await replica.clusterVersion.raiseIfNew(call);
-      await markPublished(replica.directory, replica, call);
-    },
+    timeoutMs: timesOf(configuration).timeoutMaxMs,
     ready: () => {
-      clients.caughtUp();
+      api.caughtUp();
       announceReady(listening, logger);
       ready.resolve();
     },
-    failed: () => clients.stopWaiting(),
+    // The member will never be ready, so no call must wait for that.
+    failed: () => api.gate.open(),
   });
   parts.defer(async () => publication.stop());
   publication.start();
   return ready.promise;
 }
 
-/** Who calls, and what is written down about it. */
-type Identity = Pick<ClientInterfaceOptions, 'authentication' | 'audit'>;
-
-async function openIdentity(running: RunningMember): Promise<Identity> {
-  return { authentication: await openAuthentication(running), audit: await openAuditLog(running) };
-}
-
-async function openAuthentication({ configuration, replica, host }: RunningMember): Promise<Authentication> {
-  const { clock } = host;
-  const keys = { current: () => replica.store.auth.tokenKey };
-  return {
-    tokens: await openTokens(configuration, keys, clock, host.logger),
-    passwords: new PasswordHashes(),
-    attempts: new LoginAttempts(clock),
-  };
+/** Makes the API, and lets the fronts serve it on their ports. */
+async function serveClients(running: RunningMember, ports: Ports): Promise<Api> {
+  const { configuration, replica: member, host, parts } = running;
+  const { clock, random, logger, metrics } = host;
+  const keys = { current: () => member.store.auth.tokenKey };
+  const fronts = new Fronts({
+    configuration,
+    member,
+    clock,
+    random,
+    logger,
+    times: timesOf(configuration),
+    requestMaxBytes: configuration.maxRequestBytes,
+    electionTimeoutMs: configuration.electionTimeout,
+    watchProgressIntervalMs: configuration.watchProgressNotifyInterval,
+    authentication: {
+      tokens: await openTokens(configuration, keys, clock, logger),
+      passwords: new PasswordHashes(),
+      attempts: new LoginAttempts(clock),
+    },
+    audit: await openAuditLog(running),
+    metrics: async () => metrics.read(),
+    ...observe(running),
+  });
+  parts.defer(async () => fronts.drain(clock));
+  for (const option of frontOptions) {
+    const listener = ports[option];
+    if (listener.urls.length === 0) continue;
+    const front = fronts.open(option);
+    listener.serve((socket) => front.accept(socket));
+    parts.defer(() => listener.stopListening());
+  }
+  return fronts.api;
 }
 
 /** It is closed after the last call has ended. */
@@ -247,59 +215,27 @@ async function openAuditLog({ configuration, host, parts }: RunningMember): Prom
   return log;
 }
 
-function serveClients(
-  { configuration, replica, host, security, parts }: RunningMember,
-  identity: Identity,
-  { clientListener, httpListener, memcachedListener, probeListener }: Ports,
-): ClientInterface {
-  const { fileSystem, clock, random, logger, version, metrics } = host;
+/** Connects the metrics, the reports and the diagnosis to the member. */
+function observe(running: RunningMember): Pick<ApiOptions, 'statistics' | 'diagnosis' | 'reports'> {
+  const { configuration, replica: member, host, security, parts } = running;
+  const { fileSystem, clock, version, metrics } = host;
+  const { dataDir: dataDirectory, plaintextUrls = [] } = configuration;
   const statistics = new CallStatistics();
-  const { dataDir: dataDirectory } = configuration;
   const disk = new DiskSpace(dataDirectory);
   const space = (): Space | null => disk.read();
-  metrics.describe({ replica, calls: statistics, version, space });
-  const course = new Course(clock, {
-    changes: () => replica.store.operations.puts + replica.store.operations.deletes,
+  metrics.describe({ replica: member, calls: statistics, version, space });
+  const history = new MetricsHistory(clock, {
+    changes: () => member.store.operations.puts + member.store.operations.deletes,
     writes: statistics.writes,
     reads: statistics.reads,
     flushes: metrics.logFlushes,
-    status: () => replica.status(),
+    status: () => member.status(),
   });
-  parts.defer(() => course.stop());
-  const { plaintextUrls = [] } = configuration;
-  const own = new OwnState({ member: replica, course, version, space, security, plaintextUrls });
-  replica.reportFrom(own);
-  const clients = new ClientInterface({
-    member: replica,
-    clock,
-    logger,
-    times: {
-      timeoutMaxMs: requestTimeoutMs(configuration),
-      // The replica checks deadlines once a heartbeat.
-      answerReserveMs: configuration.heartbeatInterval + answerTravelMs,
-    },
-    requestMaxBytes: configuration.maxRequestBytes,
-    electionTimeoutMs: configuration.electionTimeout,
-    watchProgressIntervalMs: configuration.watchProgressNotifyInterval,
-    random,
-    statistics,
-    metrics: async () => metrics.read(),
-    webAccess: { allowedOrigins: configuration.cors, allowedHosts: configuration.hostWhitelist },
-    memcachedPrefix: configuration.memcachedPrefix,
-    ...identity,
-    diagnosis: new Diagnosis({ member: replica, version, fileSystem, dataDirectory, plaintextUrls }),
-    reports: new ClusterReports({ member: replica, own }),
-    console: configuration.console ? new ConsolePages() : null,
-  });
-  parts.defer(async () => clients.drain(clock));
-  parts.defer(() => {
-    for (const listener of [clientListener, httpListener, memcachedListener]) listener.stopListening();
-  });
-  parts.defer(() => probeListener.stopListening());
-  for (const listener of [clientListener, httpListener]) listener.serve((socket) => clients.accept(socket));
-  memcachedListener.serve((socket) => clients.acceptMemcached(socket));
-  probeListener.serve((socket) => clients.acceptProbe(socket));
-  return clients;
+  parts.defer(() => history.stop());
+  const own = new OwnState({ member, history, version, space, security, plaintextUrls });
+  member.reportFrom(own);
+  const diagnosis = new Diagnosis({ member, version, fileSystem, dataDirectory, plaintextUrls });
+  return { statistics, diagnosis, reports: new ClusterReports({ member, own }) };
 }
 
 function scheduleBackups({ configuration, replica: member, host, parts }: RunningMember): void {
@@ -331,9 +267,8 @@ async function handOver({ configuration, replica, host }: RunningMember): Promis
   }
 }
 
-/** As in etcd: five seconds, and two election timeouts for a change of leaders. */
-function requestTimeoutMs(configuration: ServerConfiguration): number {
-  return 5_000 + 2 * configuration.electionTimeout;
+function timesOf({ heartbeatInterval, electionTimeout }: ServerConfiguration): ApiOptions['times'] {
+  return callTimes(heartbeatInterval, electionTimeout);
 }
 
 function compactRegularly({ configuration, replica, host, parts }: RunningMember): void {
@@ -352,59 +287,4 @@ function memoized<Result>(work: () => Promise<Result>): () => Promise<Result> {
 
 function throwIfCancelled(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw new ServerError('start-cancelled', 'the start was cancelled');
-}
-
-/** These are etcd's messages. Scripts wait for them. */
-function announceReady(clientUrls: readonly string[], logger: Logger): void {
-  logger.info({ clientUrls }, 'ready to serve client requests');
-  for (const url of clientUrls) {
-    logger.info(
-      { traffic: 'grpc+http', address: url.replace(/^\w+:\/\//, '') },
-      parseUrl(url).isSecure
-        ? 'serving client traffic securely'
-        : 'serving client traffic insecurely; this is strongly discouraged!',
-    );
-  }
-}
-
-/** Logs the identity, the addresses and security warnings. */
-function announce(
-  { configuration, replica, host: { logger } }: RunningMember,
-  clientListener: Listener,
-  peerListener: Listener,
-): void {
-  const { name, dataDir, engine, replication } = configuration;
-  const { memberId, clusterId, configuration: inForce } = replica.status();
-  const members = inForce.addresses;
-  const id = memberId.toString(16);
-  const cluster = clusterId.toString(16);
-  logger.info(
-    { id, cluster, members: members.length, dataDir, engine, replication },
-    `member ${name} (${id})${members.length === 0 ? '' : ` of ${members.length}`} in cluster ${cluster}; data in ${dataDir}, engine ${engine}, replication ${replication}`,
-  );
-  const places = ({ urls }: Listener): string => urls.join(', ') || 'no port';
-  logger.info(
-    { clientUrls: clientListener.urls, peerUrls: peerListener.urls },
-    `listening for clients on ${places(clientListener)} and for members on ${places(peerListener)}`,
-  );
-  const { clientSecurity, peerSecurity, plaintextUrls = [] } = configuration;
-  for (const url of plaintextUrls) {
-    const remedy = 'make certificates with "quorate certs create", unless you trust the network completely';
-    logger.warn(
-      { url },
-      `INSECURE: ${url} has no TLS: anyone on the network can read and change everything; ${remedy}`,
-    );
-  }
-  const demands = [
-    { urls: clientListener.urls, security: clientSecurity, option: 'trusted-ca-file' },
-    { urls: peerListener.urls, security: peerSecurity, option: 'peer-trusted-ca-file' },
-  ];
-  for (const { urls, security, option } of demands) {
-    for (const url of urls.filter((each) => !isLocal(parseUrl(each)))) {
-      if (parseUrl(url).isSecure && security?.authorities === null) {
-        const remedy = `state ${option} to admit only those with a certificate`;
-        logger.warn({ url }, `${url} demands no certificates: anyone who reaches it may connect; ${remedy}`);
-      }
-    }
-  }
 }

@@ -30,6 +30,17 @@ export type CallTimes = {
   readonly answerReserveMs: number;
 };
 
+/** The time that a response needs to reach its client, in milliseconds. */
+const answerTravelMs = 50;
+
+/**
+ * As in etcd, a call has five seconds, and two election timeouts for a change of leaders. The replica checks deadlines once a
+ * tick.
+ */
+export function callTimes(tickMs: number, electionTimeoutMs: number): CallTimes {
+  return { timeoutMaxMs: 5_000 + 2 * electionTimeoutMs, answerReserveMs: tickMs + answerTravelMs };
+}
+
 /** What a handler knows about its call. It can be passed to the replica as a `Call`. */
 export class CallContext implements Call {
   /** When the replica gives up, on the member's monotonic clock. */

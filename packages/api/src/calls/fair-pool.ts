@@ -19,7 +19,7 @@ type Share = { readonly address: string; amount: number };
  * for its address.
  */
 export class FairPool {
-  readonly #size: number;
+  readonly size: number;
   readonly #connectionParts: number;
   #taken = 0;
   /** A connection keeps its share when it holds nothing: it will soon hold something again. */
@@ -28,7 +28,7 @@ export class FairPool {
   readonly #byAddress = new Map<string, { amount: number }>();
 
   constructor({ size, connectionParts }: FairPoolOptions) {
-    this.#size = size;
+    this.size = size;
     this.#connectionParts = connectionParts;
   }
 
@@ -45,7 +45,7 @@ export class FairPool {
   take(connection: Connection, amount = 1): boolean {
     const share = this.#byConnection.get(connection) ?? this.#addShare(connection);
     const ofAddress = this.#byAddress.get(share.address) ?? { amount: 0 };
-    const leftForAddress = this.#size - this.#taken - ofAddress.amount;
+    const leftForAddress = this.size - this.#taken - ofAddress.amount;
     if (share.amount * this.#connectionParts + amount > leftForAddress) return false;
     if (ofAddress.amount === 0) this.#byAddress.set(share.address, ofAddress);
     share.amount += amount;

@@ -1,11 +1,14 @@
 import { thisMember } from '@quorate/kv';
-import type { Call, Clock, Logger, Replica, Timer } from '@quorate/replica';
+import type { Clock, Logger, Replica, Timer } from '@quorate/replica';
 import { isVoter } from '@quorate/raft';
 import { ReplicaError } from '@quorate/replica';
+import { markPublished } from './mark-published.ts';
 
 export type PublicationOptions = {
   readonly member: Pick<Replica, 'propose' | 'linearize' | 'status'> & {
     readonly store: Pick<Replica['store'], 'memberAttributes'>;
+    readonly clusterVersion: Pick<Replica['clusterVersion'], 'raiseIfNew'>;
+    readonly directory: Pick<Replica['directory'], 'identity' | 'changeIdentity'>;
   };
   readonly name: string;
   readonly clientUrls: readonly string[];
@@ -13,8 +16,6 @@ export type PublicationOptions = {
   readonly logger: Logger;
   /** The time limit of one attempt, in milliseconds. */
   readonly timeoutMs: number;
-  /** Called before each attempt to publish. If it rejects, the attempt fails. */
-  readonly beforePublishing: (call: Call) => Promise<void>;
   /**
    * Called once, when the member is ready for clients: the cluster knows its attributes, and the member has the role
    * for which it was added. A member that was added as a voter is a learner first, and clients wait.
@@ -28,7 +29,7 @@ export type PublicationOptions = {
 const retryMs = 500;
 
 /**
- * Publishes this member's name and client URLs through the log, so that every member answers MemberList alike. Repeats
+ * Publishes this member's name and client URLs through the log, so that every member answers MemberList alike. Retries
  * until the command is applied, which is harmless because it is always the same.
  */
 export class Publication {
@@ -83,7 +84,8 @@ export class Publication {
     if (this.#isPublished()) {
       await member.linearize(call);
     } else {
-      await this.#options.beforePublishing(call);
+      await member.clusterVersion.raiseIfNew(call);
+      await markPublished(member.directory, member, call);
       const publishMember = { memberId, name, clientUrls: [...clientUrls] };
       await member.propose({ $case: 'publishMember', publishMember }, { ...call, author: thisMember });
     }

@@ -14,17 +14,15 @@ function publish(
   logger = new RecordingLogger(),
   ready: () => void = () => undefined,
 ): Publication {
-  const beforePublishing = async (): Promise<void> => undefined;
-  const options = {
-    member,
-    name: 'n1',
-    clientUrls,
-    clock,
-    logger,
-    timeoutMs: 1_000,
-    beforePublishing,
-    ready,
-  };
+  // Its cluster has a version, and its directory is marked already.
+  const started = Object.assign(member, {
+    clusterVersion: { ...member.clusterVersion, raiseIfNew: async () => undefined },
+    directory: {
+      identity: { clusterId: 1n, memberId: member.id, name: 'n1' },
+      changeIdentity: async () => assert.fail('the identity stays'),
+    },
+  });
+  const options = { member: started, name: 'n1', clientUrls, clock, logger, timeoutMs: 1_000, ready };
   const publication = new Publication(options);
   publication.start();
   return publication;

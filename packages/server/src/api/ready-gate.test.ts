@@ -52,7 +52,7 @@ async function setUp(kind: 'starts' | 'joins') {
   if (kind === 'starts') member.leader = null;
   else Object.assign(member, { votes: false, becomesVoter: true });
   const call = async (path: string, request: object, from: IncomingCall): Promise<unknown> => {
-    const method = clients.methods.get(path);
+    const method = clients.api.methods.get(path);
     assert.ok(method?.kind === 'unary');
     return method.call(request, from);
   };
@@ -66,7 +66,7 @@ async function setUp(kind: 'starts' | 'joins') {
     status: (fields: Fields) =>
       follow(call(maintenanceService.methods.status.path, {}, incoming(fields, 60_000))),
     watch(fields: Fields) {
-      const method = clients.methods.get(watchService.methods.watch.path);
+      const method = clients.api.methods.get(watchService.methods.watch.path);
       assert.ok(method?.kind === 'bidi-stream');
       const createRequest = WatchCreateRequest.create({ key: put.key });
       const requests = (async function* () {
@@ -76,7 +76,7 @@ async function setUp(kind: 'starts' | 'joins') {
     },
     async getReady(): Promise<void> {
       Object.assign(member, { leader: member.id, votes: true });
-      clients.caughtUp();
+      clients.api.caughtUp();
       await clock.advance(1);
     },
     [Symbol.asyncDispose]: async () => frontend[Symbol.asyncDispose](),
@@ -204,7 +204,7 @@ test('a probe does not wait long for a member that is not ready', async () => {
     return linearize(call);
   };
   await (await fetch(`${frontend.url}/readyz`)).text();
-  frontend.clients.caughtUp();
+  frontend.clients.api.caughtUp();
   await (await fetch(`${frontend.url}/readyz`)).text();
   assert.deepEqual(timeoutsMs, [250, 7_000]);
 });

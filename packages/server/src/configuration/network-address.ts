@@ -2,6 +2,10 @@ import { isIP } from 'node:net';
 import { MalformedValue } from './configuration-error.ts';
 import { scalarText, type ValueType } from './value-type.ts';
 
+/** The schemes of URLs besides `http`. With TLS they end with `s`. */
+const protocols = ['memcached'] as const;
+type Protocol = (typeof protocols)[number];
+
 /** An address for `node:net` to listen on or to connect to. */
 export type NetworkAddress = HostAddress | SocketFile;
 
@@ -13,7 +17,7 @@ export type HostAddress = {
   /** 0 to 65535. With 0, the system chooses a port to listen on. */
   readonly port: number;
   /** Absent: HTTP, and gRPC over it. */
-  readonly protocol?: 'memcached';
+  readonly protocol?: Protocol;
 };
 
 /** A Unix socket, which only this machine can reach. */
@@ -25,19 +29,20 @@ export type SocketFile = { readonly isSecure: boolean; readonly path: string };
  * anything else, such as a URL without a port, with a path or with a user.
  */
 export function parseUrl(url: string): NetworkAddress {
-  const isSecure = /^(https|memcacheds|unixs):/.test(url);
   const socket = /^unixs?:(?:\/\/)?([^\s,?#]+)$/.exec(url)?.[1];
-  if (socket !== undefined) return { isSecure, path: socket };
-  const match = /^(http|memcached)s?:\/\/(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):([0-9]{1,5})\/?$/.exec(url);
+  if (socket !== undefined) return { isSecure: url.startsWith('unixs:'), path: socket };
+  const match = /^([a-z]+):\/\/(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):([0-9]{1,5})\/?$/.exec(url);
   const host = match?.[2]?.replace(/^\[|\]$/g, '') ?? '';
   const port = Number(match?.[3] ?? Number.NaN);
+  const scheme = match?.[1];
+  const protocol = ['http' as const, ...protocols].find((name) => scheme === name || scheme === `${name}s`);
   const bracketed = url.includes('[');
-  if (match === null || port > 65_535 || (bracketed && isIP(host) !== 6)) {
+  if (protocol === undefined || port > 65_535 || (bracketed && isIP(host) !== 6)) {
     throw new MalformedValue(
       `"${url}" is no base URL; write it as https://HOST:PORT or http://HOST:PORT, such as http://127.0.0.1:2379`,
     );
   }
-  return { isSecure, host, port, ...(match[1] === 'memcached' && { protocol: 'memcached' }) };
+  return { isSecure: scheme !== protocol, host, port, ...(protocol !== 'http' && { protocol }) };
 }
 
 /** The normalized base URL of an address. Equal addresses have equal URLs. */
@@ -74,12 +79,11 @@ export function isWildcard(address: NetworkAddress): boolean {
 /** One or more base URLs to listen on. */
 export const listenUrls: ValueType<readonly string[]> = urlList(() => undefined);
 
-/** One or more URLs to listen on for clients of memcached's protocol. */
-export const memcachedUrls: ValueType<readonly string[]> = {
-  ...urlList(() => undefined, 'memcached'),
-  description:
-    'URLs `memcached://HOST:PORT`, `memcacheds://HOST:PORT` for TLS, or `unix://FILE`, separated by commas',
-};
+/** One or more URLs to listen on for clients of another protocol than HTTP. */
+export function protocolUrls(protocol: Protocol): ValueType<readonly string[]> {
+  const description = `URLs \`${protocol}://HOST:PORT\`, \`${protocol}s://HOST:PORT\` for TLS, or \`unix://FILE\`, separated by commas`;
+  return { ...urlList(() => undefined, protocol), description };
+}
 
 /** One or more base URLs that others connect to. The port must not be 0. */
 export const advertiseUrls: ValueType<readonly string[]> = urlList((url, address) => {
@@ -106,7 +110,7 @@ export function normalizedUrl(url: string): string | null {
 
 function urlList(
   check: (url: string, address: NetworkAddress) => void,
-  protocol?: 'memcached',
+  protocol?: Protocol,
 ): ValueType<readonly string[]> {
   const parseList = (parts: readonly string[]): readonly string[] => {
     const urls = parts.map((part) => {

@@ -2,7 +2,7 @@ import { defaultCompactionPolicy } from '@quorate/replica/snapshot-options';
 import { hostNameList, originList } from './allow-list.ts';
 import { authToken } from './auth-token.ts';
 import { foundingMembers } from './founding-members.ts';
-import { advertiseUrls, listenUrls, memcachedUrls } from './network-address.ts';
+import { advertiseUrls, listenUrls, protocolUrls } from './network-address.ts';
 import { type DerivedOption, derivedOption, option, type Option } from './option.ts';
 import { tlsOptions } from './tls-options.ts';
 import {
@@ -23,6 +23,44 @@ const quotaDefaultBytes = 2 * 1024 * 1024 * 1024;
 export const quotaWarnBytes = 8 * 1024 * 1024 * 1024;
 export const quotaMaxBytes = 1024 * 1024 * 1024 * 1024;
 
+/** The options with the URLs of a front. They have the certificate for clients, and the same checks. */
+const frontUrlOptions = {
+  listenClientUrls: option({
+    name: 'listen-client-urls',
+    type: listenUrls,
+    default: ['http://127.0.0.1:2379'],
+    summary: 'The member listens here for clients, with gRPC and HTTP/1.1 on the same port.',
+    reason:
+      'By default only this machine can connect. Other addresses need `https://` URLs, and a certificate in cert-file.',
+  }),
+  listenClientHttpUrls: derivedOption({
+    name: 'listen-client-http-urls',
+    type: listenUrls,
+    derivedDefault: 'none',
+    summary: 'The member listens here for clients as well, but does not advertise these addresses.',
+    reason: 'They serve gRPC and HTTP/1.1, as listen-client-urls does.',
+  }),
+  listenMetricsUrls: derivedOption({
+    name: 'listen-metrics-urls',
+    type: listenUrls,
+    derivedDefault: 'none',
+    summary: 'The member serves metrics and health here as well.',
+    reason:
+      'Only `/metrics`, `/health`, `/livez`, `/readyz` and `/version` are served, so monitoring needs no access to the data.',
+  }),
+  memcachedUrl: derivedOption({
+    name: 'memcached-url',
+    type: protocolUrls('memcached'),
+    derivedDefault: 'none',
+    summary: "The member serves memcached's protocol here, such as `memcached://127.0.0.1:11211`.",
+    reason:
+      'Any client of memcached then has a [cache that survives machines](memcached.md). Other hosts need a `memcacheds://` URL, which has the certificate in cert-file. State auto-compaction-retention as well, because replaced values take space until then.',
+  }),
+} as const;
+
+export type FrontOption = keyof typeof frontUrlOptions;
+export const frontOptions = Object.keys(frontUrlOptions) as readonly FrontOption[];
+
 /** All options of a member, in the order of the documentation. */
 export const options = {
   name: option({
@@ -40,43 +78,13 @@ export const options = {
     summary: 'Holds everything that this member must not lose.',
     reason: 'Use a local disk that flushes quickly: every write waits for a flush.',
   }),
-  listenClientUrls: option({
-    name: 'listen-client-urls',
-    type: listenUrls,
-    default: ['http://127.0.0.1:2379'],
-    summary: 'The member listens here for clients, with gRPC and HTTP/1.1 on the same port.',
-    reason:
-      'By default only this machine can connect. Other addresses need `https://` URLs, and a certificate in cert-file.',
-  }),
-  listenClientHttpUrls: derivedOption({
-    name: 'listen-client-http-urls',
-    type: listenUrls,
-    derivedDefault: 'none',
-    summary: 'The member listens here for clients as well, but does not advertise these addresses.',
-    reason: 'They serve gRPC and HTTP/1.1, as listen-client-urls does.',
-  }),
+  ...frontUrlOptions,
   advertiseClientUrls: derivedOption({
     name: 'advertise-client-urls',
     type: advertiseUrls,
     derivedDefault: 'where it listens for clients, but no Unix sockets if there is anything else',
     summary: 'Clients learn these URLs for this member.',
     reason: 'Set it if clients reach the member by another address than the one it listens on.',
-  }),
-  listenMetricsUrls: derivedOption({
-    name: 'listen-metrics-urls',
-    type: listenUrls,
-    derivedDefault: 'none',
-    summary: 'The member serves metrics and health here as well.',
-    reason:
-      'Only `/metrics`, `/health`, `/livez`, `/readyz` and `/version` are served, so monitoring needs no access to the data.',
-  }),
-  memcachedUrl: derivedOption({
-    name: 'memcached-url',
-    type: memcachedUrls,
-    derivedDefault: 'none',
-    summary: "The member serves memcached's protocol here, such as `memcached://127.0.0.1:11211`.",
-    reason:
-      'Any client of memcached then has a [cache that survives machines](memcached.md). Other hosts need a `memcacheds://` URL, which has the certificate in cert-file. State auto-compaction-retention as well, because replaced values take space until then.',
   }),
   memcachedPrefix: option({
     name: 'memcached-prefix',

@@ -1,12 +1,11 @@
 import { isWildcard, parseUrl } from './network-address.ts';
-import { options, type OptionKey, quotaWarnBytes, type StatedOptions } from './options.ts';
+import { frontOptions, options, type OptionKey, quotaWarnBytes, type StatedOptions } from './options.ts';
 import type { ServerConfiguration } from './server-configuration.ts';
 import { checksOfCallers, clientSide, peerSide } from './transport-security.ts';
 
 /** Warnings about values that are allowed, but probably mistakes. */
 export function riskyValues(configuration: ServerConfiguration, stated: StatedOptions): readonly string[] {
-  const { listenClientUrls, listenClientHttpUrls, listenMetricsUrls, listenPeerUrls, memcachedUrl } =
-    configuration;
+  const { listenClientUrls, listenPeerUrls, memcachedUrl } = configuration;
   const memberUrls = configuration.initialCluster.map(({ peerUrl }) => peerUrl);
   const warnings: string[] = [];
   if (configuration.quotaBackendBytes > quotaWarnBytes) {
@@ -14,7 +13,7 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
       `${nameOf('quotaBackendBytes')} is above 8GiB: the index of all keys is in memory, and starting and joining read everything`,
     );
   }
-  const clientUrls = [...listenClientUrls, ...listenClientHttpUrls, ...listenMetricsUrls, ...memcachedUrl];
+  const clientUrls = frontOptions.flatMap((option) => configuration[option] ?? []);
   if (configuration.clientSecurity !== null && !clientUrls.some(isSecure)) {
     warnings.push(unused('certFile', 'listenClientUrls'));
   }

@@ -4,10 +4,10 @@ import { clusterIdentity } from './cluster-identity.ts';
 import { ConfigurationError, type ConfigurationProblem } from './configuration-error.ts';
 import { type FoundingMember, withOneUrlEach } from './founding-members.ts';
 import { isWildcard, parseUrl } from './network-address.ts';
-import { options, type OptionKey, type StatedOptions } from './options.ts';
+import { type FrontOption, frontOptions, options, type OptionKey, type StatedOptions } from './options.ts';
 import type { Origins } from './origins.ts';
 import { ownPeerUrl } from './own-peer-url.ts';
-import type { tlsOptions } from './tls-options.ts';
+import { tlsOptions } from './tls-options.ts';
 import {
   clientSide,
   exposedUrls,
@@ -70,70 +70,41 @@ export type ServerConfiguration = Required<
   readonly members: readonly MemberAddress[];
 };
 
+type KeyWithDefault = {
+  [Key in OptionKey]: 'default' extends keyof (typeof options)[Key] ? Key : never;
+}[OptionKey];
+type PlainValues = Pick<ServerConfiguration, (KeyWithDefault | FrontOption) & keyof ServerConfiguration>;
+
 /** The fewest heartbeats in an election timeout. A single lost heartbeat must not cause an election. */
 const heartbeatsPerElectionTimeoutMin = 5;
 
 /** Adds the defaults, checks the relations between options, and derives the ids. Throws `ConfigurationError`. */
 export function completeConfiguration(stated: StatedOptions): ServerConfiguration {
   const problems: ConfigurationProblem[] = [];
-  const name = stated.name ?? options.name.default;
-  const listenClientUrls = stated.listenClientUrls ?? options.listenClientUrls.default;
-  const listenPeerUrls = stated.listenPeerUrls ?? options.listenPeerUrls.default;
+  const values = withDefaults(stated);
+  const { name, listenClientUrls, listenPeerUrls } = values;
   const { url: peerUrl, alias } = ownPeerUrl(stated, name, listenPeerUrls, problems);
   const initialCluster = withOneUrlEach(stated.initialCluster ?? [{ name, peerUrl }]);
   const complete = {
-    name,
+    ...values,
     dataDir: dataDirOf(stated),
-    listenClientUrls,
     advertiseClientUrls: stated.advertiseClientUrls ?? null,
-    listenMetricsUrls: stated.listenMetricsUrls ?? [],
-    memcachedUrl: stated.memcachedUrl ?? [],
-    memcachedPrefix: stated.memcachedPrefix ?? options.memcachedPrefix.default,
-    cors: stated.cors ?? [],
-    hostWhitelist: stated.hostWhitelist ?? options.hostWhitelist.default,
-    listenClientHttpUrls: stated.listenClientHttpUrls ?? [],
-    console: stated.console ?? options.console.default,
-    listenPeerUrls,
     initialAdvertisePeerUrls: [peerUrl],
     ...(alias !== null && { peerUrlAlias: alias }),
     initialCluster,
     discovery: discoveryOf(stated, problems),
-    initialClusterState: stated.initialClusterState ?? options.initialClusterState.default,
-    initialClusterToken: stated.initialClusterToken ?? options.initialClusterToken.default,
-    forceNewCluster: stated.forceNewCluster ?? options.forceNewCluster.default,
-    engine: stated.engine ?? options.engine.default,
-    replication: stated.replication ?? options.replication.default,
-    reads: stated.reads ?? options.reads.default,
-    heartbeatInterval: stated.heartbeatInterval ?? options.heartbeatInterval.default,
-    electionTimeout: stated.electionTimeout ?? options.electionTimeout.default,
-    ...completeCompaction(stated),
-    maxRequestBytes: stated.maxRequestBytes ?? options.maxRequestBytes.default,
-    quotaBackendBytes: stated.quotaBackendBytes ?? options.quotaBackendBytes.default,
-    quotaCompaction: stated.quotaCompaction ?? options.quotaCompaction.default,
-    corruptionCheckInterval: stated.corruptionCheckInterval ?? options.corruptionCheckInterval.default,
-    holdClusterVersion: stated.holdClusterVersion ?? options.holdClusterVersion.default,
-    clusterVersionDelay: stated.clusterVersionDelay ?? options.clusterVersionDelay.default,
     autoCompaction: autoCompactionOf(stated),
-    maxTxnOps: stated.maxTxnOps ?? options.maxTxnOps.default,
-    watchProgressNotifyInterval:
-      stated.watchProgressNotifyInterval ?? options.watchProgressNotifyInterval.default,
-    ...completeSecurity(stated, listenClientUrls, listenPeerUrls, problems),
+    cors: stated.cors ?? [],
+    ...completeSecurity(stated, values, problems),
     backupDir: stated.backupDir ?? null,
-    backupInterval: stated.backupInterval ?? options.backupInterval.default,
-    backupKeep: stated.backupKeep ?? options.backupKeep.default,
-    authToken: stated.authToken ?? options.authToken.default,
-    authTokenTtl: stated.authTokenTtl ?? options.authTokenTtl.default,
     auditLog: stated.auditLog ?? null,
-    auditLogCalls: stated.auditLogCalls ?? options.auditLogCalls.default,
-    logLevel: stated.logLevel ?? options.logLevel.default,
-    logFormat: stated.logFormat ?? options.logFormat.default,
   };
   checkTiming(complete.heartbeatInterval, complete.electionTimeout, problems);
   const all =
     complete.initialClusterState === 'auto'
       ? withNewcomer({ name, peerUrl }, initialCluster, problems)
       : initialCluster;
-  if (problems.length === 0) checkOwnPlace(name, all, problems);
+  if (problems.length === 0) checkListed(name, all, problems);
   checkReachable(listenClientUrls, complete.advertiseClientUrls, problems);
   const identity = clusterIdentity(complete.initialClusterToken, all);
   const own = identity.members.find((member) => member.name === name);
@@ -146,14 +117,20 @@ export function dataDirOf({ dataDir, name = options.name.default }: StatedOption
   return dataDir ?? `${name}.quorate`;
 }
 
-function completeSecurity(
-  stated: StatedOptions,
-  listenClientUrls: readonly string[],
-  listenPeerUrls: readonly string[],
-  problems: ConfigurationProblem[],
-) {
-  const { listenClientHttpUrls = [], listenMetricsUrls = [], memcachedUrl = [] } = stated;
-  const clientUrls = { listenClientUrls, listenClientHttpUrls, listenMetricsUrls, memcachedUrl };
+/** The values that the configuration has as they were stated, or by default. A front has no URL by default. */
+function withDefaults(stated: StatedOptions): PlainValues {
+  const values: Partial<Record<OptionKey, unknown>> = {};
+  for (const key of frontOptions) values[key] = stated[key] ?? [];
+  for (const [key, option] of Object.entries(options) as [OptionKey, object][]) {
+    const isCombined = key in tlsOptions || key === 'autoCompactionMode' || key === 'autoCompactionRetention';
+    if ('default' in option && !isCombined) values[key] = stated[key] ?? option.default;
+  }
+  return values as PlainValues;
+}
+
+function completeSecurity(stated: StatedOptions, values: PlainValues, problems: ConfigurationProblem[]) {
+  const { listenPeerUrls } = values;
+  const clientUrls = Object.fromEntries(frontOptions.map((option) => [option, values[option]]));
   return {
     clientSecurity: transportSecurity(clientSide, stated, clientUrls, problems),
     peerSecurity: transportSecurity(peerSide, stated, { listenPeerUrls }, problems),
@@ -163,15 +140,6 @@ function completeSecurity(
       stated.peerSkipClientSanVerification ?? options.peerSkipClientSanVerification.default,
     allowPlaintext: plaintextRefusal(stated) === null,
     plaintextUrls: exposedUrls({ ...clientUrls, listenPeerUrls }).map(([, url]) => url),
-  };
-}
-
-function completeCompaction(stated: StatedOptions) {
-  return {
-    snapshotCount: stated.snapshotCount ?? options.snapshotCount.default,
-    snapshotLogBytes: stated.snapshotLogBytes ?? options.snapshotLogBytes.default,
-    snapshotCatchupEntries: stated.snapshotCatchupEntries ?? options.snapshotCatchupEntries.default,
-    snapshotCatchupBytes: stated.snapshotCatchupBytes ?? options.snapshotCatchupBytes.default,
   };
 }
 
@@ -252,7 +220,7 @@ function withNewcomer(
 }
 
 /** `initial-cluster` must have this member. */
-function checkOwnPlace(
+function checkListed(
   name: string,
   initialCluster: readonly FoundingMember[],
   problems: ConfigurationProblem[],

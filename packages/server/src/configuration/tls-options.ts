@@ -21,7 +21,7 @@ export const tlsOptions = {
     name: 'cert-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary: 'Has the certificate that clients see at `https://` URLs, and those that lead to its authority.',
+    summary: 'Has the certificate that clients see at `https://` URLs, and those that lead to its CA.',
     reason: `The file is in PEM format, as all files for TLS. ${reloaded}`,
   }),
   keyFile: derivedOption({
@@ -35,9 +35,8 @@ export const tlsOptions = {
     name: 'trusted-ca-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary:
-      'Has the certificates of the authorities for clients. Only clients with a certificate may connect.',
-    reason: `It must have a root certificate, and can have several while an authority is replaced. ${reloaded}`,
+    summary: 'Has the certificates of the CAs for clients. Only clients with a certificate may connect.',
+    reason: `It must have a root certificate, and can have several while a CA is replaced. ${reloaded}`,
   }),
   clientCertAuth: option({
     name: 'client-cert-auth',
@@ -59,7 +58,7 @@ export const tlsOptions = {
     type: hostNameList,
     default: ['*'],
     summary: 'Only clients may connect whose certificate is for one of these hosts.',
-    reason: 'Use it if the authority also makes certificates for others.',
+    reason: 'Use it if the CA also makes certificates for others.',
   }),
   clientCrlFile: derivedOption({
     name: 'client-crl-file',
@@ -94,7 +93,7 @@ export const tlsOptions = {
     type: text('FILE'),
     derivedDefault: 'peer-cert-file',
     summary: 'Has another certificate for connections that this member opens to others.',
-    reason: 'Use it if your authority does not make certificates for both purposes.',
+    reason: 'Use it if your CA does not make certificates for both purposes.',
   }),
   peerClientKeyFile: derivedOption({
     name: 'peer-client-key-file',
@@ -107,8 +106,7 @@ export const tlsOptions = {
     name: 'peer-trusted-ca-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary:
-      'Has the certificates of the authorities for members. Only members with a certificate may connect.',
+    summary: 'Has the certificates of the CAs for members. Only members with a certificate may connect.',
     reason: `It must have a root certificate. Each certificate lets its owner act as the member that it names, and as no other. ${reloaded}`,
   }),
   peerClientCertAuth: option({

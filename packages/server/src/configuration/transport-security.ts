@@ -1,6 +1,6 @@
 import type { ConfigurationProblem } from './configuration-error.ts';
 import { isExposed, parseUrl } from './network-address.ts';
-import { options, type OptionKey, type StatedOptions } from './options.ts';
+import { type FrontOption, options, type OptionKey, type StatedOptions } from './options.ts';
 
 /** The files with a certificate and with its private key. */
 export type CertificateFiles = { readonly certificate: string; readonly key: string };
@@ -11,7 +11,7 @@ export type TransportSecurity = {
   readonly own: CertificateFiles | null;
   /** The certificate for connections that this member opens. Null: the same. */
   readonly calling: CertificateFiles | null;
-  /** The file with the certificates of authorities. Null: callers need no certificate. */
+  /** The file with the certificates of CAs. Null: callers need no certificate. */
   readonly authorities: string | null;
   /** The file with the list of revoked certificates. */
   readonly revocations: string | null;
@@ -35,12 +35,7 @@ export type TlsParameters = {
 };
 
 type FileKey = Extract<OptionKey, `${string}File`>;
-type UrlKey =
-  | 'listenClientUrls'
-  | 'listenClientHttpUrls'
-  | 'memcachedUrl'
-  | 'listenMetricsUrls'
-  | 'listenPeerUrls';
+type UrlKey = FrontOption | 'listenPeerUrls';
 
 /** The options for one kind of connections. */
 type Side = {
@@ -115,7 +110,7 @@ export function transportSecurity(
   const refusal = plaintextRefusal(stated);
   if (exposed !== undefined && refusal !== null) {
     const [option, url] = exposed;
-    const scheme = option === 'memcachedUrl' ? 'memcacheds' : 'https';
+    const scheme = url.replace(/:.*/, 's');
     report(
       `${nameOf(option)} has ${url}, where everyone on the network could read and change what is sent, although ${refusal}; use ${scheme}:// with ${nameOf(certificate)} and ${nameOf(key)}, or set ${nameOf('allowPlaintext')} to true if you trust the network`,
     );

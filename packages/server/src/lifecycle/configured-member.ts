@@ -18,7 +18,7 @@ import type { FileSystem, Identity } from '@quorate/storage';
 import { foundingConfiguration } from '../configuration/cluster-identity.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { openEngine } from './engine.ts';
-import { findPlace } from './joining/found-or-join.ts';
+import { foundOrJoin } from './joining/found-or-join.ts';
 import { joinCluster } from './joining/join-cluster.ts';
 import { memberIdentity } from './joining/member-identity.ts';
 import { nameTheDifference } from './joining/name-the-difference.ts';
@@ -111,7 +111,7 @@ async function identityOf(
   const { initialCluster: members } = known;
   return memberIdentity(known, found, async () =>
     known.initialClusterState === 'auto'
-      ? findPlace({ configuration: known, peerListener, links, clock, logger, signal })
+      ? foundOrJoin({ configuration: known, peerListener, links, clock, logger, signal })
       : joinCluster({ name, peerUrl, members, links, clock, logger, signal }),
   );
 }

@@ -5,13 +5,13 @@ import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
 import { connect as connectSecurely } from 'node:tls';
-import type { ApiMethod } from '@quorate/api/internal';
+import { FairPool, type ApiMethod } from '@quorate/api/internal';
 import { CertificateAuthority } from '@quorate/certificates';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { parseConfiguration } from '../configuration/parse-configuration.ts';
 import { GrpcServer } from '../fronts/grpc/grpc-server.ts';
 import { HttpServer } from '../fronts/http/http-server.ts';
-import { ClientConnections } from '../fronts/client-connections.ts';
+import { ClientPort } from '../fronts/client-port.ts';
 import { Listener } from './listen/listener.ts';
 import { MemberSecurity } from './member-security.ts';
 import { SystemClock } from '../platform/system-clock.ts';
@@ -51,8 +51,12 @@ async function tellNames(context: TestContext, ...flags: readonly string[]): Pro
     invoke: async (_, { connection }) => Buffer.from(String(certifiedNameOf(connection))),
     call: async (_, { connection }) => certifiedNameOf(connection),
   };
-  const limits = { messageMaxBytes: 1_000, memoryMaxBytes: 1_000_000, connectionCallsMax: 10 };
-  const connections = new ClientConnections({
+  const limits = {
+    messageMaxBytes: 1_000,
+    memory: new FairPool({ size: 1_000_000, connectionParts: 2 }),
+    connectionCallsMax: 10,
+  };
+  const connections = new ClientPort({
     clock,
     http1: new HttpServer(
       async ({ socket }, response) => void response.end(String(certifiedNameOf(socket))),
@@ -63,7 +67,7 @@ async function tellNames(context: TestContext, ...flags: readonly string[]): Pro
     ),
     http2: new GrpcServer([name], { clock, ...limits, keepaliveIntervalMs: 60_000 }),
     silenceMaxMs: 600_000,
-    connectionsMax: 10,
+    connections: new FairPool({ size: 10, connectionParts: 1 }),
   });
   const urls = configuration.listenClientUrls;
   const tls = security.acceptClients();

@@ -129,7 +129,7 @@ async function openCredentials(
   }
 }
 
-/** Makes a certificate for the hosts of these URLs. Nobody knows its authority, so nobody can check it. */
+/** Makes a certificate for the hosts of these URLs. Nobody knows its CA, so nobody can check it. */
 async function makeCertificate(name: string, urls: readonly string[], years: number): Promise<CertifiedKey> {
   // Load the package here, because it takes time and most members do not need it.
   const { CertificateAuthority, validFor } = await import('@quorate/certificates');

@@ -3,8 +3,8 @@ import { connect, type Socket } from 'node:net';
 import { RecordingLogger, soloApiOptions, SoloMember } from '@quorate/api/testing';
 import { type AuditEvent, CallStatistics } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
-import { ClientInterface } from '../fronts/client-interface.ts';
-import { ConsolePages } from '../fronts/http/console-pages.ts';
+import { completeConfiguration } from '../configuration/server-configuration.ts';
+import { Fronts } from '../fronts/fronts.ts';
 import type { WebAccessOptions } from '../fronts/http/web-access.ts';
 import { Listener } from '../network/listen/listener.ts';
 import { MemberRegistry } from '../observability/metrics/member-registry.ts';
@@ -17,7 +17,7 @@ const anyHost: WebAccessOptions = { allowedOrigins: [], allowedHosts: ['*'] };
 export class TestFrontend implements AsyncDisposable {
   readonly clock: Clock;
   readonly member: SoloMember;
-  readonly clients: ClientInterface;
+  readonly clients: Fronts;
   readonly logger = new RecordingLogger();
   readonly listener: Listener;
   readonly client: TestClient;
@@ -29,11 +29,11 @@ export class TestFrontend implements AsyncDisposable {
 
   static async open(clock: Clock = new SystemClock(), webAccess = anyHost): Promise<TestFrontend> {
     const frontend = await TestFrontend.starting(clock, webAccess);
-    frontend.clients.caughtUp();
+    frontend.clients.api.caughtUp();
     return frontend;
   }
 
-  /** One that is not ready before `clients.caughtUp` is called. */
+  /** One that is not ready before `clients.api.caughtUp` is called. */
   static async starting(clock: Clock, webAccess = anyHost): Promise<TestFrontend> {
     const urls = ['http://127.0.0.1:0'];
     const listener = await Listener.open({
@@ -46,20 +46,20 @@ export class TestFrontend implements AsyncDisposable {
   }
 
   private constructor(clock: Clock, listener: Listener, webAccess: WebAccessOptions) {
+    const { allowedOrigins, allowedHosts } = webAccess;
     this.clock = clock;
     this.listener = listener;
     this.member = new SoloMember(clock);
-    this.clients = new ClientInterface({
+    this.clients = new Fronts({
       ...soloApiOptions(this.member),
       logger: this.logger,
       statistics: this.statistics,
       metrics: async () => this.metrics.read(),
-      console: new ConsolePages(),
-      webAccess,
-      memcachedPrefix: 'memcached/',
+      configuration: completeConfiguration({ cors: allowedOrigins, hostWhitelist: allowedHosts }),
       audit: { record: (event) => this.audited.push(event) },
     });
-    listener.serve((socket) => this.clients.accept(socket));
+    const front = this.clients.open('listenClientUrls');
+    listener.serve((socket) => front.accept(socket));
     this.client = new TestClient(this.url);
   }
 

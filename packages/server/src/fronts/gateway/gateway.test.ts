@@ -3,7 +3,14 @@ import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { describe, test } from 'node:test';
 import { RecordingLogger, SoloMember, testAccess } from '@quorate/api/testing';
-import { type BidiHandler, bidiStream, bindMethod, CallStatistics, StreamLimit } from '@quorate/api/internal';
+import {
+  FairPool,
+  type BidiHandler,
+  bidiStream,
+  bindMethod,
+  CallStatistics,
+  StreamLimit,
+} from '@quorate/api/internal';
 import { kvService, WatchResponse, watchService } from '@quorate/protocol';
 import { ReplicaError } from '@quorate/replica';
 import { HttpServer } from '../http/http-server.ts';
@@ -238,7 +245,7 @@ class StreamGateway implements AsyncDisposable {
       clock,
       bodyMaxBytes: 1_000,
       bodyTimeoutMs,
-      memoryMaxBytes: 10_000,
+      memory: new FairPool({ size: 10_000, connectionParts: 2 }),
     });
     const server = new HttpServer(
       async (request, response) => gateway.handle(request, response, request.url ?? ''),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ApiError, type ApiMethod, FairPool, toApiError } from '@quorate/api/internal';
+import { ApiError, type ApiMethod, type FairPool, toApiError } from '@quorate/api/internal';
 import type { JoinedMessages, MethodDescription } from '@quorate/protocol';
 import {
   fromJson,
@@ -11,7 +11,7 @@ import {
   parseJson,
 } from '@quorate/protocol/json';
 import { type Clock, ReadTurns } from '@quorate/replica';
-import { ClientBudget, Reservation } from '../reservation.ts';
+import { Reservation } from '../reservation.ts';
 import { HttpCall } from './http-call.ts';
 import { failureOf, streamFailureOf } from './http-failure.ts';
 import { readBody, readObjects } from './request-body.ts';
@@ -22,8 +22,8 @@ export type GatewayOptions = {
   readonly bodyMaxBytes: number;
   /** The time in which the request of a unary call must be complete, in milliseconds. */
   readonly bodyTimeoutMs: number;
-  /** The most memory for requests that are being received or executed, in bytes, shared by all connections. */
-  readonly memoryMaxBytes: number;
+  /** The bytes for requests that are being received or executed. */
+  readonly memory: FairPool;
 };
 
 /** A method with the conversions between JSON and protobuf. */
@@ -43,7 +43,6 @@ export const prefixes = /^\/v3(beta)?\//;
  */
 export class Gateway {
   readonly #options: GatewayOptions;
-  readonly #memory: FairPool;
   /** Writing long responses takes turns. */
   readonly #turns: ReadTurns;
   readonly #methods: ReadonlyMap<string, JsonMethod>;
@@ -55,7 +54,6 @@ export class Gateway {
   ) {
     this.#options = options;
     this.#turns = new ReadTurns(options.clock);
-    this.#memory = new FairPool({ size: options.memoryMaxBytes, connectionParts: 1 });
     const described = new Map(descriptions.map((description) => [description.path, description]));
     const spoken = methods.map((method) => [method.path, jsonMethod(method, described)] as const);
     this.#methods = new Map(
@@ -95,12 +93,11 @@ export class Gateway {
     assert(found !== undefined, `the gateway has the method ${route}`);
     const { method, encodeRequest, decodeResponse } = found;
     const call = new HttpCall(request, response);
-    const budget = new ClientBudget(this.#memory, call.connection);
-    const limits = { maxBytes: this.#options.bodyMaxBytes, budget };
+    const { clock, memory, bodyMaxBytes, bodyTimeoutMs } = this.#options;
+    const limits = { maxBytes: bodyMaxBytes, reservation: new Reservation(memory, call.connection) };
     // A request stays in memory while its call waits, such as for a leader.
-    const held = new Reservation(budget);
+    const held = new Reservation(memory, call.connection);
     const readOne = async (): Promise<Uint8Array> => {
-      const { clock, bodyTimeoutMs } = this.#options;
       const bytes = encodeRequest(await readBody(request, { ...limits, clock, timeoutMs: bodyTimeoutMs }));
       held.resize(bytes.length);
       return bytes;

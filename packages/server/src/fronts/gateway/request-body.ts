@@ -2,24 +2,28 @@ import type { IncomingMessage } from 'node:http';
 import { ApiError } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
 import { ByteQueue } from './byte-queue.ts';
-import { type ClientBudget, Reservation } from '../reservation.ts';
+import type { Reservation } from '../reservation.ts';
 import { JsonSplitter } from './json-splitter.ts';
 
 export type BodyLimits = {
   /** The largest body in bytes. In a stream, the largest object. */
   readonly maxBytes: number;
-  /** The share of the memory for requests that are being received or executed. */
-  readonly budget: ClientBudget;
+  /** Holds the memory for what is being received. It is empty afterwards. */
+  readonly reservation: Reservation;
 };
 
 /** Reads a whole body. Rejects with an ApiError if it is too large, too late or incomplete. */
 export async function readBody(
   request: IncomingMessage,
-  { maxBytes, budget, clock, timeoutMs }: BodyLimits & { readonly clock: Clock; readonly timeoutMs: number },
+  {
+    maxBytes,
+    reservation,
+    clock,
+    timeoutMs,
+  }: BodyLimits & { readonly clock: Clock; readonly timeoutMs: number },
 ): Promise<string> {
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const body = new ByteQueue();
-  const reservation = new Reservation(budget);
   const timer = clock.setTimer(timeoutMs, () => {
     reject(new ApiError('deadline-exceeded', `the request was not complete after ${timeoutMs} ms`, 'none'));
   });
@@ -51,10 +55,9 @@ export async function readBody(
 /** Yields the JSON objects of a body as they arrive. Throws an ApiError. Ends when the client disconnects. */
 export async function* readObjects(
   request: IncomingMessage,
-  { maxBytes, budget }: BodyLimits,
+  { maxBytes, reservation }: BodyLimits,
 ): AsyncGenerator<string> {
   const splitter = new JsonSplitter(maxBytes);
-  const reservation = new Reservation(budget);
   try {
     for await (const chunk of chunksOf(request)) {
       splitter.add(chunk);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { test } from 'node:test';
-import type { ApiMethod } from '@quorate/api/internal';
+import { FairPool, type ApiMethod } from '@quorate/api/internal';
 import { type ServiceError, status } from '@grpc/grpc-js';
 import { kvService, PutRequest, RangeRequest, RangeStreamResponse } from '@quorate/protocol';
 import { ReplicaError } from '@quorate/replica';
@@ -192,7 +192,11 @@ test('requests that are begun and not finished share a budget, which their end g
   const clock = new SystemClock();
   const urls = ['http://127.0.0.1:0'];
   const listener = await Listener.open({ urls, option: 'test', connectionsMax: 1, clock });
-  const limits = { messageMaxBytes: 200_000, memoryMaxBytes: 1_000_000, connectionCallsMax: 10 };
+  const limits = {
+    messageMaxBytes: 200_000,
+    memory: new FairPool({ size: 1_000_000, connectionParts: 2 }),
+    connectionCallsMax: 10,
+  };
   const echo: ApiMethod = {
     kind: 'unary',
     path: '/echo',

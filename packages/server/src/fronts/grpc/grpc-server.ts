@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { ApiError, type ApiMethod, FairPool, replicaFailure } from '@quorate/api/internal';
+import { ApiError, type ApiMethod, type FairPool, replicaFailure } from '@quorate/api/internal';
 import {
   type CallHandler,
   MessageError,
@@ -11,6 +11,7 @@ import {
 import type { JoinedMessages } from '@quorate/protocol';
 import type { Clock, Timer } from '@quorate/replica';
 import { carryCertifiedName } from '../../network/tls/certified-name.ts';
+import type { Front } from '../front.ts';
 import { errorStatus } from './grpc-status.ts';
 import { RequestStream } from './request-stream.ts';
 
@@ -18,8 +19,8 @@ export type GrpcServerOptions = {
   readonly clock: Clock;
   /** The largest message that is accepted, in bytes. A larger one is answered `RESOURCE_EXHAUSTED`. */
   readonly messageMaxBytes: number;
-  /** What requests that are under way, and answers that were not read, may take together, in bytes. */
-  readonly memoryMaxBytes: number;
+  /** The bytes for requests that are under way, and for answers that were not read. */
+  readonly memory: FairPool;
   /** The most calls that one connection may have under way; further ones wait at the client. */
   readonly connectionCallsMax: number;
   /** A client that is silent for so long is asked for a sign of life. */
@@ -32,10 +33,9 @@ const sweepIntervalMs = 10_000;
 /**
  * Carries the API over gRPC. Only adapts: connections come from outside, and calls go to the methods as bytes.
  */
-export class GrpcServer implements CallHandler {
+export class GrpcServer implements Front, CallHandler {
   readonly #options: GrpcServerOptions;
   readonly #methods: ReadonlyMap<string, ApiMethod>;
-  readonly #memory: FairPool;
   readonly #connections = new Set<ServerConnection>();
   /** Runs while there are connections. */
   #sweepTimer: Timer | null = null;
@@ -43,18 +43,17 @@ export class GrpcServer implements CallHandler {
 
   constructor(methods: readonly ApiMethod[], options: GrpcServerOptions) {
     this.#options = options;
-    this.#memory = new FairPool({ size: options.memoryMaxBytes, connectionParts: 2 });
     this.#methods = new Map(methods.map((method) => [method.path, method]));
   }
 
   /** Takes a connection that speaks HTTP/2. What was read from it must have been put back (`unshift`). */
   accept(socket: Socket): void {
-    const { messageMaxBytes, connectionCallsMax, keepaliveIntervalMs } = this.#options;
+    const { messageMaxBytes, memory, connectionCallsMax, keepaliveIntervalMs } = this.#options;
     const connection = new ServerConnection(socket, {
       handler: this,
       messageMaxBytes,
       callsMax: connectionCallsMax,
-      memory: this.#memory,
+      memory,
       silentSweepsMax: Math.ceil(keepaliveIntervalMs / sweepIntervalMs),
     });
     carryCertifiedName(socket, connection);
@@ -65,7 +64,7 @@ export class GrpcServer implements CallHandler {
   }
 
   /** Asks all clients to open no more calls here. Those that run go on. */
-  refuseNewCalls(): void {
+  stop(): void {
     this.#refusesCalls = true;
     for (const connection of this.#connections) connection.leave();
   }

@@ -47,7 +47,7 @@ for (const name of ['go', 'goWithHeaderLimit'] as const) {
     await using server = await setUp();
     const client = await server.greet(settings[name]);
     assert.equal(client.state, 'waits');
-    server.frontend.clients.caughtUp();
+    server.frontend.clients.api.caughtUp();
     await until('it has its handshake', () => client.state === 'greeted');
   });
 }

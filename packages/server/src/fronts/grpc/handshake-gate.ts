@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { ApiError, type ReadyGate } from '@quorate/api/internal';
-import type { ProtocolServer } from '../client-connections.ts';
+import type { Front } from '../front.ts';
 
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
@@ -20,11 +20,11 @@ const goHandshakes = [
  * etcd's client for Go spreads its calls over all endpoints that have completed the handshake, and retries no write at
  * another one. A client that sends anything else, such as a request, gets the handshake at once.
  */
-export class HandshakeGate implements ProtocolServer {
+export class HandshakeGate implements Front {
   readonly #gate: ReadyGate;
-  readonly #server: ProtocolServer;
+  readonly #server: Front;
 
-  constructor(gate: ReadyGate, server: ProtocolServer) {
+  constructor(gate: ReadyGate, server: Front) {
     this.#gate = gate;
     this.#server = server;
   }
@@ -32,6 +32,10 @@ export class HandshakeGate implements ProtocolServer {
   accept(socket: Socket): void {
     if (this.#gate.isClosed) void this.#hold(socket);
     else this.#server.accept(socket);
+  }
+
+  stop(): void {
+    this.#server.stop();
   }
 
   async #hold(socket: Socket): Promise<void> {

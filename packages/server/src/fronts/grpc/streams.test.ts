@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { RecordingLogger, SoloMember, testAccess } from '@quorate/api/testing';
 import {
+  FairPool,
   type BidiHandler,
   bidiStream,
   bindMethod,
@@ -56,7 +57,7 @@ class StreamServer implements AsyncDisposable {
     const server = new GrpcServer([method], {
       clock,
       messageMaxBytes,
-      memoryMaxBytes: 1024 * 1024,
+      memory: new FairPool({ size: 1024 * 1024, connectionParts: 2 }),
       connectionCallsMax: 100,
       keepaliveIntervalMs: 60_000,
     });

@@ -1,48 +1,39 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { etcdVersion } from '@quorate/api/internal';
 import type { Gateway } from '../gateway/gateway.ts';
-import type { MetricsText } from '../../observability/metrics/member-registry.ts';
+import type { Front, FrontContext } from '../front.ts';
 import { type Answer, json } from './answer.ts';
-import type { ConsolePages } from './console-pages.ts';
-import type { WebAccess } from './web-access.ts';
-import { answerHealth, answerProbe, type HealthOptions, isProbe } from './health.ts';
-
-export type HttpApiOptions = HealthOptions & {
-  readonly metrics: () => Promise<MetricsText>;
-  /** Absent on listeners that do not serve the API. */
-  readonly gateway?: Gateway;
-  /** Null if the member has no console. */
-  readonly console?: ConsolePages | null;
-  /** Absent on listeners without restrictions for web pages. */
-  readonly webAccess?: WebAccess;
-};
+import { ConsolePages } from './console-pages.ts';
+import { HttpServer } from './http-server.ts';
+import { WebAccess } from './web-access.ts';
+import { answerHealth, answerProbe, isProbe } from './health.ts';
 
 /** The paths that are neither the gateway's, the console's nor probes. */
 export const plainPaths: readonly string[] = ['/version', '/health', '/metrics'];
 
-/**
- * Handles HTTP/1.1 requests like etcd: the JSON gateway, `/metrics`, `/version`, `/health`, and the probes `/livez` and
- * `/readyz`. Browsers also get the console.
- */
-export function createHttpApi(
-  options: HttpApiOptions,
-): (request: IncomingMessage, response: ServerResponse) => Promise<void> {
-  return async (request, response) => {
-    // The target is only compared, never resolved. One that is not a plain path is not found.
-    const [path = '/', query = ''] = (request.url ?? '/').split('?', 2);
-    const instead = options.webAccess?.check(request, response) ?? null;
-    if (instead !== null) {
-      send(response, instead);
-    } else if (options.gateway?.serves(path) === true) {
-      await options.gateway.handle(request, response, path);
-    } else {
-      const page = (await options.console?.answer(request, path)) ?? null;
-      send(
-        response,
-        page ?? (await answer(request.method ?? 'GET', path, new URLSearchParams(query), options)),
-      );
-    }
-  };
+/** Serves HTTP/1.1 like etcd: the JSON gateway, and all that `openProbes` serves. Browsers also get the console. */
+export function openHttp(context: FrontContext, gateway: Gateway): Front {
+  const { cors, hostWhitelist, console: hasConsole } = context.configuration;
+  const webAccess = new WebAccess({ allowedOrigins: cors, allowedHosts: hostWhitelist });
+  const pages = hasConsole ? new ConsolePages() : null;
+  return new HttpServer(async (request, response) => {
+    const [path] = targetOf(request);
+    const instead = webAccess.check(request, response);
+    if (instead !== null) send(response, instead);
+    else if (gateway.serves(path)) await gateway.handle(request, response, path);
+    else send(response, (await pages?.answer(request, path)) ?? (await answer(request, context)));
+  }, context);
+}
+
+/** Serves only `/metrics`, `/version`, `/health`, and the probes `/livez` and `/readyz`. */
+export function openProbes(context: FrontContext): Front {
+  return new HttpServer(async (request, response) => send(response, await answer(request, context)), context);
+}
+
+/** The target is only compared, never resolved. One that is not a plain path is not found. */
+function targetOf({ url = '/' }: IncomingMessage): readonly [path: string, query: string] {
+  const [path = '/', query = ''] = url.split('?', 2);
+  return [path, query];
 }
 
 function send(response: ServerResponse, { status, contentType, headers, body: content }: Answer): void {
@@ -57,30 +48,27 @@ function send(response: ServerResponse, { status, contentType, headers, body: co
   response.end(response.req.method === 'HEAD' ? undefined : body);
 }
 
-async function answer(
-  method: string,
-  path: string,
-  query: URLSearchParams,
-  options: HttpApiOptions,
-): Promise<Answer> {
+async function answer(request: IncomingMessage, context: FrontContext): Promise<Answer> {
+  const [path, query] = targetOf(request);
   const isServed = plainPaths.includes(path) || isProbe(path);
   if (!isServed) {
     return json(404, { error: 'not found', message: `nothing is served at ${path}`, code: 5 });
   }
-  if (method !== 'GET') {
+  if (request.method !== 'GET') {
     const message = `${path} answers GET only`;
     return { ...json(405, { error: 'method not allowed', message, code: 12 }), headers: { allow: 'GET' } };
   }
+  const health = { ...context, ...context.times, counts: context.statistics.health, gate: context.api.gate };
   switch (path) {
     case '/version':
       return json(200, { etcdserver: etcdVersion, etcdcluster: etcdVersion, storage: etcdVersion });
     case '/metrics': {
-      const { contentType, text } = await options.metrics();
+      const { contentType, text } = await context.metrics();
       return { status: 200, contentType, body: text };
     }
     case '/health':
-      return answerHealth(query, options);
+      return answerHealth(new URLSearchParams(query), health);
     default:
-      return answerProbe(path, query, options);
+      return answerProbe(path, new URLSearchParams(query), health);
   }
 }

@@ -1,6 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Clock, Logger, Timer } from '@quorate/replica';
+import type { Front } from '../front.ts';
 
 // An import would load all that the module loads on demand, such as its WebSocket client, at each start of a member.
 const { createServer } = process.getBuiltinModule('node:http');
@@ -16,7 +17,7 @@ const connectionRequestsMax = 1000;
  * Serves HTTP/1.1 on connections that a listener has accepted. Node's server enforces its timeouts only if it listens
  * itself. So this class closes a connection that has no complete request for too long, even if it sends bytes slowly.
  */
-export class HttpServer {
+export class HttpServer implements Front {
   readonly #server: Server;
   readonly #clock: Clock;
   /** The connections without a running request, each with the timer that closes it. */

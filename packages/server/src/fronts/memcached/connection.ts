@@ -3,7 +3,7 @@ import { type IncomingCall, toApiError } from '@quorate/api/internal';
 import { StoreError } from '@quorate/kv';
 import type { Author } from '@quorate/protocol';
 import type { CancelSignal, Timer } from '@quorate/replica';
-import { ClientBudget, Reservation } from '../reservation.ts';
+import { Reservation } from '../reservation.ts';
 import { carryCertifiedName, certifiedNameOf } from '../../network/tls/certified-name.ts';
 import type { Command, StorageCommand } from './command.ts';
 import { type ItemCommand, failure } from './command-executor.ts';
@@ -59,7 +59,7 @@ export class Connection implements IncomingCall {
     carryCertifiedName(socket, this.connection);
     this.#parser = new CommandParser(service.valueMaxBytes);
     this.#writer = new ReplyWriter(socket, this.connection, service);
-    this.#memory = new Reservation(new ClientBudget(service.memory, this.connection));
+    this.#memory = new Reservation(service.memory, this.connection);
   }
 
   metadata(): null {
@@ -155,8 +155,8 @@ export class Connection implements IncomingCall {
       running.catch(() => undefined); // It is awaited below, unless another one fails first.
       return running;
     });
-    for (const [place, command] of commands.entries()) {
-      const running = started[place] ?? null;
+    for (const [index, command] of commands.entries()) {
+      const running = started[index] ?? null;
       if (running !== null) this.#writer.add(await running);
       else await this.#answer(command, caughtUp);
       await this.#writer.room();

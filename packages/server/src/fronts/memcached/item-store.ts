@@ -118,21 +118,21 @@ export class ItemStore {
    * are made together, so that a counter can be incremented more often than the log is written.
    */
   async calculate<Result>(key: string, change: ItemChange<Result>, call: IncomingCall): Promise<Result> {
-    const place = `${call.connection.remoteAddress} ${key} ${call.login?.user ?? ''}`;
-    const waiting = this.#waiting.get(place) as WaitingChanges<Result> | undefined;
+    const group = `${call.connection.remoteAddress} ${key} ${call.login?.user ?? ''}`;
+    const waiting = this.#waiting.get(group) as WaitingChanges<Result> | undefined;
     if (waiting !== undefined && waiting.changes.length < togetherMax) {
       const position = waiting.changes.push(change) - 1;
       return (await waiting.results)[position] as Result;
     }
     const changes = [change];
     const close = (): void => {
-      if (this.#waiting.get(place)?.changes === changes) this.#waiting.delete(place);
+      if (this.#waiting.get(group)?.changes === changes) this.#waiting.delete(group);
     };
     const results = this.#turns.run(key, async () => {
       close();
       return (await this.#change(key, inOneStep(changes), call)).result;
     });
-    this.#waiting.set(place, { changes, results });
+    this.#waiting.set(group, { changes, results });
     try {
       return (await results)[0] as Result;
     } finally {

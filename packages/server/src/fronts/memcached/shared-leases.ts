@@ -60,28 +60,28 @@ export class SharedLeases {
     const stepMs =
       stepMinMs * 2 ** Math.max(0, Math.floor(Math.log2((seconds * 1_000 * stepPart) / stepMinMs)));
     const endMs = Math.ceil((nowMs + seconds * 1_000) / stepMs) * stepMs;
-    const place = `${endMs} ${owner}`;
-    const shared = this.#open.get(place);
+    const group = `${endMs} ${owner}`;
+    const shared = this.#open.get(group);
     if (shared !== undefined && shared.items < itemsMax) {
       shared.items += 1;
       return shared.id;
     }
     for (const [past, lease] of this.#open) if (lease.endMs <= nowMs) this.#open.delete(past);
     const opened = { id: grant(Math.ceil((endMs - nowMs) / 1_000)), owner, items: 1, endMs };
-    this.#open.set(place, opened);
+    this.#open.set(group, opened);
     try {
       const id = await opened.id;
       if (seconds <= endedHereMaxSeconds) this.#endAt(endMs, id);
       return id;
     } catch (error) {
-      if (this.#open.get(place) === opened) this.#open.delete(place);
+      if (this.#open.get(group) === opened) this.#open.delete(group);
       throw error;
     }
   }
 
   /** Somebody has revoked a lease of this owner, or the owner has lost a permission. */
   forget(owner: string): void {
-    for (const [place, lease] of this.#open) if (lease.owner === owner) this.#open.delete(place);
+    for (const [group, lease] of this.#open) if (lease.owner === owner) this.#open.delete(group);
   }
 
   /** Leaves it to the leader to end the leases. */

@@ -127,9 +127,9 @@ async function membersAt(
   const own = new Set(await ask(host, async () => dns.addresses(host)));
   const matching: FoundingMember[] = [];
   for (const member of members) {
-    const place = parseUrl(member.peerUrl);
-    if ('path' in place || place.port !== port) continue;
-    const addresses = await ask(place.host, async () => dns.addresses(place.host));
+    const address = parseUrl(member.peerUrl);
+    if ('path' in address || address.port !== port) continue;
+    const addresses = await ask(address.host, async () => dns.addresses(address.host));
     if (addresses.some((address) => own.has(address))) matching.push(member);
   }
   return matching;

@@ -13,7 +13,7 @@ import { PlainLinks } from '../../network/peer/peer-links.ts';
 import { portOf } from '../../network/peer/testing/peer-host.ts';
 import { SystemClock } from '../../platform/system-clock.ts';
 import { until } from '../../testing/until.ts';
-import { findPlace } from './found-or-join.ts';
+import { foundOrJoin } from './found-or-join.ts';
 
 const servers: Server[] = [];
 after(() => {
@@ -88,7 +88,7 @@ function place(
 ) {
   const { clusterId, members } = clusterIdentity('token', founders);
   const memberId = members.find(({ peerUrls }) => peerUrls.includes(url))?.id ?? toMemberId(99n);
-  return findPlace({
+  return foundOrJoin({
     configuration: {
       ...{ name, clusterId, memberId, initialCluster: founders, initialAdvertisePeerUrls: [url] },
     },
@@ -168,7 +168,7 @@ describe('a member without data', () => {
     const own = members.find(({ peerUrls }) => peerUrls.includes(port.url));
     assert(own !== undefined);
     const options = { clusterId, memberId: own.id, initialCluster: asked };
-    const found = await findPlace({
+    const found = await foundOrJoin({
       configuration: { ...options, name: 'n1', initialAdvertisePeerUrls: [port.url] },
       peerListener: port.listener,
       links: new PlainLinks(false),

@@ -8,7 +8,7 @@ import type { PeerLinks } from '../../network/peer/peer-links.ts';
 import { ServerError } from '../../server-error.ts';
 import { admitted, type Asked, ask, findOwn, type Joined, pause } from './join-cluster.ts';
 
-export type PlaceOptions = {
+export type FoundOrJoinOptions = {
   readonly configuration: Pick<
     ServerConfiguration,
     'name' | 'clusterId' | 'memberId' | 'initialCluster' | 'initialAdvertisePeerUrls'
@@ -48,7 +48,7 @@ const reportEveryMs = 60_000;
  * Rejects with a ServerError: `not-added` or `already-started` if a running cluster must add this member first,
  * `clusters-differ`, or `start-cancelled`.
  */
-export async function findPlace(options: PlaceOptions): Promise<Joined | null> {
+export async function foundOrJoin(options: FoundOrJoinOptions): Promise<Joined | null> {
   const { configuration, peerListener, clock, logger, signal } = options;
   const { clusterId, memberId, initialAdvertisePeerUrls } = configuration;
   const [peerUrl = ''] = initialAdvertisePeerUrls;
@@ -67,11 +67,11 @@ export async function findPlace(options: PlaceOptions): Promise<Joined | null> {
     if (signal?.aborted === true) throw new ServerError('start-cancelled', 'the start was cancelled');
     const found = isRunning(own) ? 'taken' : judge(asked, configuration, answers.heardOf);
     const isJoining = found !== null && typeof found !== 'string';
-    const place = isJoining && !(await isConfirmed(found, asked, options)) ? 'unconfirmed' : found;
+    const decision = isJoining && !(await isConfirmed(found, asked, options)) ? 'unconfirmed' : found;
     const isEarly = clock.monotonicMs() - sinceMs < (options.listenMs ?? defaultListenMs);
-    if (typeof place !== 'string' && (place !== null || !isEarly)) return place;
-    if (place !== null) {
-      const reason = explainWaiting(place, peerUrl, asked);
+    if (typeof decision !== 'string' && (decision !== null || !isEarly)) return decision;
+    if (decision !== null) {
+      const reason = explainWaiting(decision, peerUrl, asked);
       if (reason !== reported.reason || clock.monotonicMs() - reported.atMs >= reportEveryMs) {
         reported = { reason, atMs: clock.monotonicMs() };
         logger.warn({}, reason);
@@ -119,7 +119,7 @@ function isRunning(own: Asked): boolean {
 async function isConfirmed(
   { memberId }: Joined,
   asked: readonly Asked[],
-  options: PlaceOptions,
+  options: FoundOrJoinOptions,
 ): Promise<boolean> {
   const [peerUrl = ''] = options.configuration.initialAdvertisePeerUrls;
   const { voters = [], addresses = [] } =
@@ -141,7 +141,7 @@ function answersOf(asked: readonly Asked[]): readonly Answer[] {
   return asked.flatMap((each) => ('description' in each ? [each] : []));
 }
 
-type Configured = PlaceOptions['configuration'];
+type Configured = FoundOrJoinOptions['configuration'];
 type Answer = { readonly url: string; readonly description: ClusterDescription };
 
 /** Returns the obstacle if the members must be asked again. `heardOf` is the latest configuration of a running member. */

@@ -4,7 +4,7 @@ import type { Clock, Logger } from '@quorate/replica';
 const intervalMs = 10_000;
 const linesMax = 10;
 
-/** Logs why callers were refused. Up to ten in ten seconds, because strangers decide how many callers there are. */
+/** Logs why callers were refused. Up to ten in ten seconds, because anybody can connect. */
 export class RefusalLog {
   readonly #clock: Clock;
   readonly #logger: Logger;

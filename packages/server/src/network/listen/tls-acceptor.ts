@@ -117,7 +117,7 @@ export class TlsAcceptor {
       }
       return problem;
     } catch (error) {
-      // Strangers write certificates. One that Node.js cannot read must not end this process.
+      // The certificate is untrusted input. One that Node.js cannot read must not end this process.
       return `its certificate cannot be read: ${String(error)}`;
     }
   }

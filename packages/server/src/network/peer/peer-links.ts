@@ -109,7 +109,7 @@ export class SecureLinks implements PeerLinks {
       if (problem === null) return undefined;
       return new Error(`its certificate for ${describeCertificate(certificate)} ${problem}`);
     } catch (error) {
-      // Strangers write certificates. One that Node.js cannot read must not end this process.
+      // The certificate is untrusted input. One that Node.js cannot read must not end this process.
       return new Error(`its certificate cannot be read: ${String(error)}`);
     }
   }

@@ -11,7 +11,7 @@ export function commonNameOf(certificate: X509Certificate): string | null {
   return typeof name === 'string' ? name : null;
 }
 
-/** The number that its authority has given to the certificate. It can be negative. */
+/** The number that its CA has given to the certificate. It can be negative. */
 export function serialNumberOf({ serialNumber }: X509Certificate): bigint {
   return serialNumber.startsWith('-') ? -BigInt(`0x${serialNumber.slice(1)}`) : BigInt(`0x${serialNumber}`);
 }

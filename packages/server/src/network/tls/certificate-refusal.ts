@@ -4,7 +4,7 @@ import { commonNameOf, isForHost, serialNumberOf } from './certificate-names.ts'
 import type { Credentials } from './credentials.ts';
 
 /**
- * Why a certificate is refused that a trusted authority has signed. Null if it is accepted. The text completes a
+ * Why a certificate is refused that a trusted CA has signed. Null if it is accepted. The text completes a
  * sentence that begins with "its certificate".
  */
 export function certificateRefusal(

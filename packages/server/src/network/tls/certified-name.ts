@@ -8,7 +8,7 @@ const namesBySocket = new WeakMap<Socket, string>();
 const namesByConnection = new WeakMap<object, string>();
 
 /**
- * The common name in the client's certificate, if `client-cert-auth` is on and an authority in `trusted-ca-file` has
+ * The common name in the client's certificate, if `client-cert-auth` is on and a CA in `trusted-ca-file` has
  * signed the certificate. Null for any other connection, and for HTTP/1.1: a proxy may have opened such a connection for
  * somebody else.
  */

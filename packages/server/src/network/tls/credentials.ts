@@ -10,11 +10,11 @@ import { CredentialsError } from './credentials-error.ts';
 
 /** What a member needs to prove who it is, and to check others. */
 export type Credentials = {
-  /** Its certificate, followed by those that lead to its authority. */
+  /** Its certificate, followed by those that lead to its CA. */
   readonly own: CertifiedKey;
   /** The same for connections that it opens. */
   readonly calling: CertifiedKey;
-  /** The certificates of the authorities for others, in PEM. Null: callers need no certificate. */
+  /** The certificates of the CAs for others, in PEM. Null: callers need no certificate. */
   readonly authorities: string | null;
   /** The serial numbers of revoked certificates. */
   readonly revoked: ReadonlySet<bigint>;
@@ -67,7 +67,7 @@ export function readPair(
 }
 
 /**
- * Reads the certificates of authorities. Throws a CredentialsError if they are malformed. One that has expired is no
+ * Reads the certificates of CAs. Throws a CredentialsError if they are malformed. One that has expired is no
  * error, because the file may have its successor, too.
  */
 export function readAuthorities(file: string, contents: FileContents, logger: Logger): Dated<string> {
@@ -79,7 +79,7 @@ export function readAuthorities(file: string, contents: FileContents, logger: Lo
   return { value: text, expiry };
 }
 
-/** OpenSSL trusts an authority only if it also has the certificates of those above it, up to one that signed itself. */
+/** OpenSSL trusts a CA only if it also has the certificates of those above it, up to one that signed itself. */
 function checkRoots(file: string, certificates: readonly X509Certificate[], logger: Logger): void {
   const rootless = certificates.filter((each) => !certificates.some((other) => each.checkIssued(other)));
   if (!certificates.some((each) => each.checkIssued(each))) {

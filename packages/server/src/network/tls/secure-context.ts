@@ -8,7 +8,7 @@ import type { TlsParameters } from '../../configuration/transport-security.ts';
  * The options of Node.js for TLS.
  *
  * Sessions are never resumed: every connection shows its certificate, so none outlives a revocation or a change of the
- * authority. Clients keep their connections, so this costs little. A client cannot ask for another handshake on the same
+ * CA. Clients keep their connections, so this costs little. A client cannot ask for another handshake on the same
  * connection either, because a handshake costs the server more than the client.
  */
 export function secureContextOptions(

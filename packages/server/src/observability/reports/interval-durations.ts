@@ -13,7 +13,7 @@ export class IntervalDurations {
 
   next(): Durations {
     const { counts, bounds } = this.#histogram;
-    const added = counts.map((count, place) => count - (this.#before[place] ?? 0));
+    const added = counts.map((count, index) => count - (this.#before[index] ?? 0));
     this.#before = [...counts];
     const count = added.reduce((total, each) => total + each, 0);
     const microseconds = (quantile: number): number =>
@@ -25,10 +25,10 @@ export class IntervalDurations {
 /** Assumes, like Prometheus, that the values of a bucket are spread evenly in it. */
 function quantileOf(counts: readonly number[], bounds: readonly number[], rank: number): number {
   let below = 0;
-  for (const [place, upper] of bounds.entries()) {
-    const count = counts[place] ?? 0;
+  for (const [index, upper] of bounds.entries()) {
+    const count = counts[index] ?? 0;
     if (count > 0 && below + count >= rank) {
-      const lower = bounds[place - 1] ?? 0;
+      const lower = bounds[index - 1] ?? 0;
       return lower + ((upper - lower) * (rank - below)) / count;
     }
     below += count;

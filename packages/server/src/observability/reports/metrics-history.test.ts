@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { fineDurationBounds, Histogram } from '@quorate/api/internal';
 import { toMemberId, toTerm } from '@quorate/raft';
 import { ManualClock } from '@quorate/replica/testing';
-import { Course, samplesMax } from './metrics-history.ts';
+import { MetricsHistory, samplesMax } from './metrics-history.ts';
 
 test('it has a sample for every two seconds, and forgets those older than ten minutes', async () => {
   const clock = new ManualClock();
@@ -14,22 +14,22 @@ test('it has a sample for every two seconds, and forgets those older than ten mi
   ];
   let changes = 10;
   const status = () => ({ term: toTerm(7), leader: toMemberId(1n) });
-  const course = new Course(clock, { changes: () => changes, writes, reads, flushes, status });
-  assert.deepEqual(course.latest(samplesMax), []);
+  const history = new MetricsHistory(clock, { changes: () => changes, writes, reads, flushes, status });
+  assert.deepEqual(history.latest(samplesMax), []);
   changes = 17;
   writes.observe(0.001, 5);
   await clock.advance(2_000);
-  const [first] = course.latest(samplesMax);
+  const [first] = history.latest(samplesMax);
   assert.deepEqual(
     [first?.lengthMs, first?.changes, first?.writes?.count, first?.reads?.count, first?.term, first?.leader],
     [2_000, 7, 5, 0, 7, 1n],
   );
   await clock.advance(2_000 * samplesMax);
-  const samples = course.latest(samplesMax);
+  const samples = history.latest(samplesMax);
   assert.equal(samples.length, samplesMax);
   assert.equal(samples[0]?.changes, 0);
-  assert.equal(course.latest(2).at(-1), samples.at(-1));
-  assert.deepEqual(course.latest(0), []);
-  course.stop();
+  assert.equal(history.latest(2).at(-1), samples.at(-1));
+  assert.deepEqual(history.latest(0), []);
+  history.stop();
   assert.equal(clock.pendingTimers, 0);
 });

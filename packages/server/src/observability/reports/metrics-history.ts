@@ -4,7 +4,7 @@ import type { Clock, Replica, Timer } from '@quorate/replica';
 import { IntervalDurations } from './interval-durations.ts';
 
 /** What the samples are made of. All of it is counted for metrics anyway. */
-export type CourseSources = {
+export type MetricsHistorySources = {
   /** Puts and deletions that the member has applied since its start. */
   readonly changes: () => number;
   /** Requests of clients, and writes to the log, in seconds. */
@@ -20,9 +20,9 @@ const intervalMs = 2_000;
 export const samplesMax = 300;
 
 /** Remembers what the member did in the last ten minutes. */
-export class Course {
+export class MetricsHistory {
   readonly #clock: Clock;
-  readonly #sources: CourseSources;
+  readonly #sources: MetricsHistorySources;
   readonly #writes: IntervalDurations;
   readonly #reads: IntervalDurations;
   readonly #flushes: IntervalDurations;
@@ -32,7 +32,7 @@ export class Course {
   #timer: Timer;
 
   /** Begins to take samples, until `stop`. */
-  constructor(clock: Clock, sources: CourseSources) {
+  constructor(clock: Clock, sources: MetricsHistorySources) {
     this.#clock = clock;
     this.#sources = sources;
     this.#writes = new IntervalDurations(sources.writes);

@@ -3,13 +3,13 @@ import type { MemberState } from '@quorate/protocol';
 import type { Replica, ReportSource } from '@quorate/replica';
 import type { Space } from '../../platform/disk-space.ts';
 import type { Expiry } from '../../network/tls/credentials.ts';
-import type { Course } from './metrics-history.ts';
+import type { MetricsHistory } from './metrics-history.ts';
 
 export type OwnStateOptions = {
   readonly member: Pick<Replica, 'status' | 'clock' | 'spaceQuotaBytes'> & {
     readonly store: Pick<Store, 'revision' | 'sizeBytes' | 'sizeInUseBytes'>;
   };
-  readonly course: Pick<Course, 'latest'>;
+  readonly history: Pick<MetricsHistory, 'latest'>;
   /** The version of this release. */
   readonly version: string;
   /** The space on the disk of the data directory, or null if it is not known. */
@@ -31,7 +31,7 @@ export class OwnState implements ReportSource {
   }
 
   async state(samples: number): Promise<MemberState> {
-    const { member, course, version, space, security } = this.#options;
+    const { member, history, version, space, security } = this.#options;
     const disk = space();
     const { leader, term, commitIndex, appliedIndex } = member.status();
     const expiries = security.expiries().map(({ untilMs }) => untilMs);
@@ -50,7 +50,7 @@ export class OwnState implements ReportSource {
       diskFreeBytes: disk?.freeBytes ?? 0,
       diskTotalBytes: disk?.sizeBytes ?? 0,
       memoryBytes: process.memoryUsage.rss(),
-      samples: [...course.latest(samples)],
+      samples: [...history.latest(samples)],
       certificatesUntilMs: expiries.length === 0 ? 0 : Math.min(...expiries),
       plaintextUrls: [...this.#options.plaintextUrls],
     };

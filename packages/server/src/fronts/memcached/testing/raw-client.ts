@@ -34,10 +34,10 @@ export class RawClient implements Disposable {
   /** Returns what comes before `end`, or until the connection closes. */
   async until(end: string): Promise<string> {
     for (;;) {
-      const place = this.#received.indexOf(end);
-      if (place !== -1) {
-        const text = this.#received.slice(0, place);
-        this.#received = this.#received.slice(place + end.length);
+      const index = this.#received.indexOf(end);
+      if (index !== -1) {
+        const text = this.#received.slice(0, index);
+        this.#received = this.#received.slice(index + end.length);
         return text;
       }
       if (this.#socket.closed || this.#socket.readableEnded) return `${this.#received}(closed)`;

@@ -22,9 +22,10 @@ export class TestCache implements AsyncDisposable {
   private constructor(frontend: TestFrontend, listener: Listener) {
     this.frontend = frontend;
     this.#listener = listener;
+    const front = frontend.clients.open('memcachedUrl');
     listener.serve((socket) => {
       if (this.certifiedName !== null) rememberCertifiedName(socket, this.certifiedName);
-      frontend.clients.acceptMemcached(socket);
+      front.accept(socket);
     });
   }
 

@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, Socket } from 'node:net';
 import { test } from 'node:test';
+import { FairPool } from '@quorate/api/internal';
 import { TLSSocket } from 'node:tls';
 import { ManualClock } from '@quorate/replica/testing';
 import { SystemClock } from '../platform/system-clock.ts';
 import { until } from '../testing/until.ts';
-import { ClientConnections } from './client-connections.ts';
+import { ClientPort } from './client-port.ts';
 import { Listener } from '../network/listen/listener.ts';
 
 test('one address gets at most half of all connections', async () => {
@@ -16,13 +17,14 @@ test('one address gets at most half of all connections', async () => {
     accept: (socket: Socket): void => {
       served.push(socket.resume());
     },
+    stop: (): void => undefined,
   };
-  const connections = new ClientConnections({
+  const connections = new ClientPort({
     clock,
     http1: server,
     http2: server,
     silenceMaxMs: 600_000,
-    connectionsMax: 4,
+    connections: new FairPool({ size: 4, connectionParts: 1 }),
   });
   const listener = await Listener.open({
     urls: ['http://127.0.0.1:0'],
@@ -50,13 +52,13 @@ test('one address gets at most half of all connections', async () => {
 });
 
 test('a connection with TLS counts as four', () => {
-  const server = { accept: (): void => undefined };
-  const connections = new ClientConnections({
+  const server = { accept: (): void => undefined, stop: (): void => undefined };
+  const connections = new ClientPort({
     clock: new ManualClock(),
     http1: server,
     http2: server,
     silenceMaxMs: 600_000,
-    connectionsMax: 10,
+    connections: new FairPool({ size: 10, connectionParts: 1 }),
   });
   const sockets = [new TLSSocket(new Socket()), new TLSSocket(new Socket()), new Socket()];
   for (const socket of sockets) connections.accept(socket);

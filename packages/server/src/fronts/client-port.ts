@@ -1,0 +1,76 @@
+import type { Socket } from 'node:net';
+import { type FairPool, methodDescriptions } from '@quorate/api/internal';
+import type { Clock } from '@quorate/replica';
+import { sniffProtocol } from '../network/listen/protocol-sniffer.ts';
+import { admitConnection, type Front, type FrontContext } from './front.ts';
+import { Gateway } from './gateway/gateway.ts';
+import { GrpcServer } from './grpc/grpc-server.ts';
+import { HandshakeGate } from './grpc/handshake-gate.ts';
+import { openHttp } from './http/http-api.ts';
+
+/** The most calls at a time on one connection. */
+const connectionCallsMax = 2_048;
+/** A request in JSON may be larger by this factor, because it has bytes in base64. */
+const jsonExpansion = 1.5;
+/** The time that a client of the JSON gateway has to send a request, in milliseconds. */
+const bodyTimeoutMs = 10_000;
+/** The value is etcd's. */
+const keepaliveIntervalMs = 2 * 60 * 60 * 1000;
+const silenceMaxMs = 10_000;
+
+/** Opens what etcd's clients expect on one port: gRPC, and HTTP/1.1 with the JSON gateway. */
+export function openClientPort(context: FrontContext): Front {
+  const { api, clock, memory, connections } = context;
+  const { messageMaxBytes } = api;
+  const methods = [...api.methods.values()];
+  const limits = { clock, memory, messageMaxBytes, connectionCallsMax, keepaliveIntervalMs };
+  const bodyMaxBytes = jsonExpansion * messageMaxBytes;
+  const gateway = new Gateway(methods, methodDescriptions, { clock, memory, bodyMaxBytes, bodyTimeoutMs });
+  const http2 = new HandshakeGate(api.gate, new GrpcServer(methods, limits));
+  return new ClientPort({ clock, connections, http1: openHttp(context, gateway), http2, silenceMaxMs });
+}
+
+export type ClientPortOptions = {
+  readonly clock: Clock;
+  readonly connections: FairPool;
+  readonly http1: Front;
+  readonly http2: Front;
+  /** The time that a client has to send the first bytes, in milliseconds. */
+  readonly silenceMaxMs: number;
+};
+
+/** Passes each connection to the front for the protocol that its first bytes show. */
+export class ClientPort implements Front {
+  readonly #options: ClientPortOptions;
+  /** Connections that have sent nothing yet. */
+  readonly #silent = new Set<Socket>();
+
+  constructor(options: ClientPortOptions) {
+    this.#options = options;
+  }
+
+  accept(socket: Socket): void {
+    const { clock, connections, http1, http2, silenceMaxMs } = this.#options;
+    if (!admitConnection(connections, socket)) return;
+    this.#silent.add(socket);
+    const forget = (): void => {
+      this.#silent.delete(socket);
+    };
+    socket.once('close', forget);
+    sniffProtocol(socket, {
+      clock,
+      timeoutMs: silenceMaxMs,
+      found: (protocol) => {
+        socket.off('close', forget);
+        forget();
+        (protocol === 'http1' ? http1 : http2).accept(socket);
+      },
+    });
+  }
+
+  stop(): void {
+    for (const socket of this.#silent) socket.destroy();
+    this.#options.http1.stop();
+    this.#options.http2.stop();
+  }
+}

@@ -1,0 +1,43 @@
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import type { Api, ApiOptions, FairPool } from '@quorate/api/internal';
+import type { ServerConfiguration } from '../configuration/server-configuration.ts';
+import type { MetricsText } from '../observability/metrics/member-registry.ts';
+
+/** Carries the API in one protocol. It only translates: limits, permissions, metrics and the audit log are the API's. */
+export interface Front {
+  /** Takes a connection, after its TLS handshake if it has one. */
+  accept(socket: Socket): void;
+  /** Takes no more requests, and closes each connection when its requests are answered. Called once. */
+  stop(): void;
+}
+
+export type OpenFront = (context: FrontContext) => Front;
+
+/** What the server gives to the API and to its fronts. */
+export type FrontOptions = ApiOptions & {
+  readonly configuration: ServerConfiguration;
+  /** The response to `/metrics`. */
+  readonly metrics: () => Promise<MetricsText>;
+};
+
+/** What all fronts of a member share. */
+export type FrontContext = FrontOptions & {
+  readonly api: Api;
+  /** The bytes for requests that are under way, and for answers that were not read. */
+  readonly memory: FairPool;
+  /** See `admitConnection`. */
+  readonly connections: FairPool;
+};
+
+/**
+ * Counts a connection until it closes. Closes it, and returns false, if its address has its share already. One with TLS
+ * counts as four, because it takes more memory.
+ */
+export function admitConnection(connections: FairPool, socket: Socket): boolean {
+  const amount = socket instanceof TLSSocket ? 4 : 1;
+  const isAdmitted = connections.take(socket, amount);
+  if (isAdmitted) socket.once('close', () => connections.giveBack(socket, amount));
+  else socket.destroy();
+  return isAdmitted;
+}

@@ -1,0 +1,61 @@
+import type { Logger, ReplicaStatus } from '@quorate/replica';
+import { isLocal, parseUrl } from '../configuration/network-address.ts';
+import type { ServerConfiguration } from '../configuration/server-configuration.ts';
+import type { Ports } from './ports.ts';
+
+/** These are etcd's messages. Scripts wait for them. */
+export function announceReady(clientUrls: readonly string[], logger: Logger): void {
+  logger.info({ clientUrls }, 'ready to serve client requests');
+  for (const url of clientUrls) {
+    logger.info(
+      { traffic: 'grpc+http', address: url.replace(/^\w+:\/\//, '') },
+      parseUrl(url).isSecure
+        ? 'serving client traffic securely'
+        : 'serving client traffic insecurely; this is strongly discouraged!',
+    );
+  }
+}
+
+/** Logs the identity, the addresses and security warnings. */
+export function announce(
+  configuration: ServerConfiguration,
+  { memberId, clusterId, configuration: inForce }: ReplicaStatus,
+  ports: Ports,
+  logger: Logger,
+): void {
+  const members = inForce.addresses;
+  const clientUrls = ports.listenClientUrls.urls;
+  const peerUrls = ports.listenPeerUrls.urls;
+  const { name, dataDir, engine, replication } = configuration;
+  const id = memberId.toString(16);
+  const cluster = clusterId.toString(16);
+  logger.info(
+    { id, cluster, members: members.length, dataDir, engine, replication },
+    `member ${name} (${id})${members.length === 0 ? '' : ` of ${members.length}`} in cluster ${cluster}; data in ${dataDir}, engine ${engine}, replication ${replication}`,
+  );
+  const listed = (urls: readonly string[]): string => urls.join(', ') || 'no port';
+  logger.info(
+    { clientUrls, peerUrls },
+    `listening for clients on ${listed(clientUrls)} and for members on ${listed(peerUrls)}`,
+  );
+  const { clientSecurity, peerSecurity, plaintextUrls = [] } = configuration;
+  for (const url of plaintextUrls) {
+    const remedy = 'make certificates with "quorate certs create", unless you trust the network completely';
+    logger.warn(
+      { url },
+      `INSECURE: ${url} has no TLS: anyone on the network can read and change everything; ${remedy}`,
+    );
+  }
+  const demands = [
+    { urls: clientUrls, security: clientSecurity, option: 'trusted-ca-file' },
+    { urls: peerUrls, security: peerSecurity, option: 'peer-trusted-ca-file' },
+  ];
+  for (const { urls, security, option } of demands) {
+    for (const url of urls.filter((each) => !isLocal(parseUrl(each)))) {
+      if (parseUrl(url).isSecure && security?.authorities === null) {
+        const remedy = `state ${option} to admit only those with a certificate`;
+        logger.warn({ url }, `${url} demands no certificates: anyone who reaches it may connect; ${remedy}`);
+      }
+    }
+  }
+}

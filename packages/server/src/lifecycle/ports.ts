@@ -1,0 +1,39 @@
+import type { Clock } from '@quorate/replica';
+import type { CleanupStack } from '@quorate/replica/internal';
+import { type FrontOption, frontOptions, options } from '../configuration/options.ts';
+import type { ServerConfiguration } from '../configuration/server-configuration.ts';
+import { clientConnectionsMax } from '../fronts/fronts.ts';
+import { Listener } from '../network/listen/listener.ts';
+import type { MemberSecurity } from '../network/member-security.ts';
+
+/** The most connections to each URL of these options. */
+const connectionMaxima: Readonly<Record<string, number>> = { listenPeerUrls: 1_024, listenMetricsUrls: 128 };
+/** The time that connections have to end by themselves when the server closes, in milliseconds. */
+const closeGraceMs = 2_000;
+
+/** The listeners of a member, by the option that has their URLs. */
+export type Ports = Readonly<Record<FrontOption | 'listenPeerUrls', Listener>>;
+
+/** Listens on all URLs of the member, until `parts` is closed. Whoever connects waits until the listener serves. */
+export async function takePorts(
+  configuration: ServerConfiguration,
+  { security, clock }: { readonly security: MemberSecurity; readonly clock: Clock },
+  parts: CleanupStack,
+): Promise<Ports> {
+  const { listenClientUrls, listenClientHttpUrls } = configuration;
+  const otherUrls = listenClientHttpUrls.filter((url) => !listenClientUrls.includes(url));
+  const urls = { ...configuration, listenClientHttpUrls: otherUrls };
+  const ports: Partial<Record<keyof Ports, Listener>> = {};
+  for (const key of [...frontOptions, 'listenPeerUrls'] as const) {
+    const listener = await Listener.open({
+      urls: urls[key] ?? [],
+      option: options[key].name,
+      siblings: Object.values(ports),
+      connectionsMax: connectionMaxima[key] ?? clientConnectionsMax,
+      tls: key === 'listenPeerUrls' ? security.acceptPeers() : security.acceptClients(),
+      clock,
+    });
+    ports[key] = parts.adopt(listener, async () => listener.close(clock, closeGraceMs));
+  }
+  return ports as Ports;
+}
