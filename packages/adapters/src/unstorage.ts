@@ -40,7 +40,7 @@ export function quorateDriver(options: QuorateDriverOptions): Driver<QuorateDriv
     getItem: async (key) => (await space.get(key))?.text() ?? null,
     async getItems(items) {
       const found = await space.getMany(items.map(({ key }) => key));
-      return items.map(({ key }, place) => ({ key, value: found[place]?.text() ?? null }));
+      return items.map(({ key }, index) => ({ key, value: found[index]?.text() ?? null }));
     },
     async getItemRaw(key) {
       const entry = await space.get(key);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { systemClock } from './clock.ts';
-import { sessionRetryMs } from './calls/session-opener.ts';
+import { sessionRetryMs } from './calls/client-sessions.ts';
 import type { Fault } from './testing/fake-member.ts';
 import { FakeSessions } from './testing/fake-sessions.ts';
 import { FakeStore } from './testing/fake-store.ts';

@@ -1,7 +1,7 @@
 export type { Alarm, AlarmName } from './administration/alarm.ts';
 export type { Authentication } from './administration/authentication.ts';
 export type { Bytes } from './bytes.ts';
-export type { CallOptions } from './calls/caller.ts';
+export type { CallOptions } from './calls/call-options.ts';
 export type { QuorateClientOptions } from './calls/client-options.ts';
 export {
   type ConnectResult,
@@ -33,7 +33,7 @@ export type { KeyRange } from './keys/key-range.ts';
 export type { JobRules } from './jobs/job-definition.ts';
 export type { RunRecord, RunState } from './jobs/job-records.ts';
 export type { Jobs, JobStatus } from './jobs/jobs.ts';
-export { KeyValue } from './key-value.ts';
+export { KeyValue } from './keys/key-value.ts';
 export type { UserOptions } from './calls/login.ts';
 export type { Leader, Leadership } from './coordination/election.ts';
 export type { Lease, LeaseOptions, LeaseStatus } from './keys/lease.ts';
@@ -47,9 +47,9 @@ export {
   operation,
   type OperationResult,
   type PutOptions,
+  type PutResult,
   type TransactionParts,
 } from './keys/operation.ts';
-export type { PutResult } from './calls/put-result.ts';
 export type { OperationConnection } from './transport/operation-stream.ts';
 export { Operations } from './transport/operations.ts';
 export type { LockOptions, WaitOptions } from './coordination/ownership.ts';

@@ -1,5 +1,4 @@
-import { callNames } from './calls/call-options.ts';
-import type { CallOptions } from './calls/caller.ts';
+import { type CallOptions, callNames } from './calls/call-options.ts';
 import { insteadOfPrefix } from './keys/key-range.ts';
 import type { LeaseOptions } from './keys/lease.ts';
 import type { ManyOptions, PutManyOptions } from './keys/many.ts';

@@ -13,9 +13,11 @@ import {
 } from '@quorate/protocol/internal';
 import { type Alarm, fromAlarm, toAlarm } from './administration/alarm.ts';
 import { Authentication } from './administration/authentication.ts';
+import { FastWriter } from './batching/fast-writer.ts';
+import { PutBatcher } from './batching/put-batcher.ts';
 import type { Bytes } from './bytes.ts';
-import { callOptions, toCallOptions } from './calls/call-options.ts';
-import { Caller, type CallOptions } from './calls/caller.ts';
+import { type CallOptions, callOptions, toCallOptions } from './calls/call-options.ts';
+import { Caller } from './calls/caller.ts';
 import { clientOptions, type QuorateClientOptions, toSettings } from './calls/client-options.ts';
 import {
   type AddedMember,
@@ -34,7 +36,7 @@ import { putExpiring } from './keys/expiring-put.ts';
 import { checkRangeCall, type KeyRange, toKeyRange } from './keys/key-range.ts';
 import { type Leader, Leadership, observeLeaders, toLeader } from './coordination/election.ts';
 import { Jobs } from './jobs/jobs.ts';
-import type { KeyValue } from './key-value.ts';
+import type { KeyValue } from './keys/key-value.ts';
 import { Lease, type LeaseOptions, type LeaseStatus, renewLease, toLeaseRequest } from './keys/lease.ts';
 import { Lock } from './coordination/lock.ts';
 import { getMany, type ManyOptions, putMany, type PutManyOptions } from './keys/many.ts';
@@ -45,11 +47,11 @@ import {
   type ExpiringPutOptions,
   type Operation,
   type PutOptions,
+  type PutResult,
   toDeleteRequest,
   toDeleteResult,
   toPutRequest,
 } from './keys/operation.ts';
-import type { PutResult } from './calls/put-result.ts';
 import { noOptions } from './options/option-names.ts';
 import { type LockOptions, own, ownerOf } from './coordination/ownership.ts';
 import type { UnaryMethod } from './calls/prepared-call.ts';
@@ -90,6 +92,8 @@ export class QuorateClient implements AsyncDisposable {
   readonly authentication: Authentication;
   readonly jobs: Jobs;
   readonly #caller: Caller;
+  readonly #puts: PutBatcher;
+  readonly #fastWriter: FastWriter;
   readonly #watches: WatchPool;
   /** The leases that the client renews. */
   readonly #leases = new Set<Lease>();
@@ -99,6 +103,8 @@ export class QuorateClient implements AsyncDisposable {
   constructor(options: QuorateClientOptions) {
     clientOptions.check('QuorateClient', options, arguments[1]);
     this.#caller = new Caller(toSettings(options));
+    this.#puts = new PutBatcher(this.#caller);
+    this.#fastWriter = new FastWriter(this.#caller);
     this.#watches = new WatchPool(this.#caller);
     this.users = new Users(this.#caller);
     this.roles = new Roles(this.#caller);
@@ -108,7 +114,7 @@ export class QuorateClient implements AsyncDisposable {
 
   /** The endpoints, each as `host:port`, or as `https://host:port` if the client uses TLS there. */
   get endpoints(): readonly string[] {
-    return this.#caller.endpoints.routes.map(({ endpoint: { address, isSecure } }) =>
+    return this.#caller.sender.endpoints.routes.map(({ endpoint: { address, isSecure } }) =>
       isSecure ? `https://${address}` : address,
     );
   }
@@ -131,7 +137,7 @@ export class QuorateClient implements AsyncDisposable {
       optionsOf.put.check('put', options, arguments[3]);
       if (options.ttlSeconds !== undefined)
         return putExpiring(this.#caller, key, value, options.ttlSeconds, options);
-      return this.#caller.put(toPutRequest(key, value, options), options);
+      return this.#puts.put(toPutRequest(key, value, options), options);
     } catch (error) {
       return rejected(error);
     }
@@ -143,22 +149,16 @@ export class QuorateClient implements AsyncDisposable {
    */
   async set(key: Bytes, value: Bytes, options: CallOptions = {}): Promise<void> {
     optionsOf.set.check('set', options, arguments[3]);
-    const request = toPutRequest(key, value, {});
-    const call = { method: kvService.methods.put, request, kind: 'session-write', to: 'leader' } as const;
-    await this.#caller.write(call, { $case: 'put', put: request }, options);
+    await this.#fastWriter.write({ $case: 'put', put: toPutRequest(key, value, {}) }, options);
   }
 
   /** Deletes a key if it exists, and tells nothing about it: see `set`. */
   async remove(key: Bytes, options: CallOptions = {}): Promise<void> {
     optionsOf.remove.check('remove', options, arguments[2]);
-    const request = toDeleteRequest({ key }, {});
-    const call = {
-      method: kvService.methods.deleteRange,
-      request,
-      kind: 'session-write',
-      to: 'leader',
-    } as const;
-    await this.#caller.write(call, { $case: 'deleteRange', deleteRange: request }, options);
+    await this.#fastWriter.write(
+      { $case: 'deleteRange', deleteRange: toDeleteRequest({ key }, {}) },
+      options,
+    );
   }
 
   /** Deletes a key. `deleted` is 0 if it does not exist. */
@@ -248,8 +248,7 @@ export class QuorateClient implements AsyncDisposable {
   ): Promise<void> {
     optionsOf.compact.check('compact', options, arguments[2]);
     const request = { revision: natural('revision', revision), physical: options.physical ?? false };
-    const method = kvService.methods.compact;
-    await this.#caller.call({ method, request, kind: 'session-write', to: 'leader' }, options);
+    await this.#caller.write(kvService.methods.compact, request, options);
   }
 
   /**
@@ -358,16 +357,14 @@ export class QuorateClient implements AsyncDisposable {
   async raiseClusterVersion(options: CallOptions = {}): Promise<number> {
     callOptions.check('raiseClusterVersion', options, arguments[1]);
     // A second raise changes nothing, so it is retried like a read.
-    const call = { method: versionsService.methods.raise, request: {}, kind: 'read', to: 'leader' } as const;
-    return (await this.#caller.call(call, options)).clusterVersion;
+    return (await this.#caller.read(versionsService.methods.raise, {}, options)).clusterVersion;
   }
 
   /** Lists the active alarms. */
   async alarms(options: CallOptions = {}): Promise<readonly Alarm[]> {
     callOptions.check('alarms', options, arguments[1]);
     const request = { action: AlarmRequest_AlarmAction.GET, memberID: 0n, alarm: AlarmType.NONE };
-    const method = maintenanceService.methods.alarm;
-    const { alarms } = await this.#caller.call({ method, request, kind: 'read', to: 'leader' }, options);
+    const { alarms } = await this.#caller.read(maintenanceService.methods.alarm, request, options);
     return alarms.map(toAlarm);
   }
 
@@ -375,8 +372,7 @@ export class QuorateClient implements AsyncDisposable {
   async clearAlarm(alarm: Alarm, options: CallOptions = {}): Promise<void> {
     callOptions.check('clearAlarm', options, arguments[2]);
     const request = { action: AlarmRequest_AlarmAction.DEACTIVATE, ...fromAlarm(alarm) };
-    const method = maintenanceService.methods.alarm;
-    await this.#caller.call({ method, request, kind: 'session-write', to: 'leader' }, options);
+    await this.#caller.write(maintenanceService.methods.alarm, request, options);
   }
 
   /**
@@ -389,10 +385,8 @@ export class QuorateClient implements AsyncDisposable {
   ): AsyncIterableIterator<SnapshotPart> {
     optionsOf.snapshot.check('snapshot', options, arguments[1]);
     const { endpoint, signal = new AbortController().signal } = options;
-    const { endpoints } = this.#caller;
-    const route =
-      endpoint === undefined ? endpoints.pick(endpoints.next(), new Set()) : this.#route(endpoint);
-    yield* readSnapshot(this.#caller, route, signal);
+    const { sender } = this.#caller;
+    yield* readSnapshot(sender, endpoint === undefined ? sender.pick('any') : this.#route(endpoint), signal);
   }
 
   /**
@@ -415,7 +409,7 @@ export class QuorateClient implements AsyncDisposable {
     optionsOf.lease.check('createLease', options, arguments[1]);
     const request = toLeaseRequest(options);
     const method = leaseService.methods.leaseGrant;
-    // Without a given id it is safe to repeat the request: a lease that was granted without an answer expires.
+    // Without a given id it is safe to retry the request: a lease that was granted without an answer expires.
     const kind = request.ID === 0n ? 'read' : 'session-write';
     const { ID, TTL } = await this.#caller.call({ method, request, kind, to: 'leader' }, options);
     return { id: ID, ttlSeconds: TTL };
@@ -430,8 +424,7 @@ export class QuorateClient implements AsyncDisposable {
   /** Ends a lease and deletes its keys. Rejects with `lease-not-found`. */
   async revokeLease(id: bigint, options: CallOptions = {}): Promise<void> {
     callOptions.check('revokeLease', options, arguments[2]);
-    const method = leaseService.methods.leaseRevoke;
-    await this.#caller.call({ method, request: { ID: id }, kind: 'session-write', to: 'leader' }, options);
+    await this.#caller.write(leaseService.methods.leaseRevoke, { ID: id }, options);
   }
 
   /** Reads the state of a lease, with `keys` also its attached keys. Resolves to null if there is no such lease. */
@@ -441,8 +434,7 @@ export class QuorateClient implements AsyncDisposable {
   ): Promise<LeaseStatus | null> {
     optionsOf.leaseStatus.check('leaseStatus', options, arguments[2]);
     const request = { ID: id, keys: options.keys ?? false };
-    const method = leaseService.methods.leaseTimeToLive;
-    const answer = await this.#caller.call({ method, request, kind: 'read', to: 'leader' }, options);
+    const answer = await this.#caller.read(leaseService.methods.leaseTimeToLive, request, options);
     if (answer.TTL < 0) return null;
     const { TTL: remainingSeconds, grantedTTL: ttlSeconds, keys } = answer;
     return { id, ttlSeconds, remainingSeconds, keys };
@@ -451,8 +443,7 @@ export class QuorateClient implements AsyncDisposable {
   /** Lists the ids of all leases. */
   async leases(options: CallOptions = {}): Promise<readonly bigint[]> {
     callOptions.check('leases', options, arguments[1]);
-    const method = leaseService.methods.leaseLeases;
-    const { leases } = await this.#caller.call({ method, request: {}, kind: 'read', to: 'leader' }, options);
+    const { leases } = await this.#caller.read(leaseService.methods.leaseLeases, {}, options);
     return leases.map(({ ID }) => ID);
   }
 
@@ -548,6 +539,7 @@ export class QuorateClient implements AsyncDisposable {
     noOptions.checkLeniently('close', arguments[0]);
     for (const lease of this.#leases) lease.abandon();
     this.#closing ??= this.#caller.close();
+    this.#fastWriter.close();
     return this.#closing;
   }
 
@@ -588,7 +580,7 @@ export class QuorateClient implements AsyncDisposable {
 
   #route(endpoint: string): Route {
     const { address } = parseEndpoint(endpoint);
-    const route = this.#caller.endpoints.routes.find((each) => each.endpoint.address === address);
+    const route = this.#caller.sender.endpoints.routes.find((each) => each.endpoint.address === address);
     if (route !== undefined) return route;
     throw new QuorateError('invalid-argument', `${address} is not one of this client's endpoints`);
   }

@@ -295,3 +295,8 @@ export class QuorateError extends Error {
 export function rejected(error: unknown): Promise<never> {
   return Promise.reject(error instanceof Error ? error : new Error(String(error)));
 }
+
+/** The error of a call whose signal was aborted. */
+export function cancelled(signal: AbortSignal, outcome: Outcome): QuorateError {
+  return new QuorateError('cancelled', 'the call was cancelled', { outcome, cause: signal.reason });
+}

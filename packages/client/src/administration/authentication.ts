@@ -1,6 +1,6 @@
 import { authService } from '@quorate/protocol/internal';
-import { callOptions } from '../calls/call-options.ts';
-import type { Caller, CallOptions } from '../calls/caller.ts';
+import { type CallOptions, callOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
 
 const { methods } = authService;
 
@@ -15,15 +15,13 @@ export class Authentication {
   /** From now on, users must log in. There must be a user `root` with the role `root`, else it rejects. */
   async enable(options: CallOptions = {}): Promise<void> {
     callOptions.check('authentication.enable', options, arguments[1]);
-    const call = { method: methods.authEnable, request: {}, kind: 'session-write', to: 'leader' } as const;
-    await this.#caller.call(call, options);
+    await this.#caller.write(methods.authEnable, {}, options);
   }
 
   /** From now on, everybody may do everything. Users and roles are kept. */
   async disable(options: CallOptions = {}): Promise<void> {
     callOptions.check('authentication.disable', options, arguments[1]);
-    const call = { method: methods.authDisable, request: {}, kind: 'session-write', to: 'leader' } as const;
-    await this.#caller.call(call, options);
+    await this.#caller.write(methods.authDisable, {}, options);
   }
 
   /** Whether users must log in, and the number of changes of users, roles and permissions. */
@@ -31,8 +29,7 @@ export class Authentication {
     options: CallOptions = {},
   ): Promise<{ readonly isEnabled: boolean; readonly revision: number }> {
     callOptions.check('authentication.status', options, arguments[1]);
-    const call = { method: methods.authStatus, request: {}, kind: 'read', to: 'leader' } as const;
-    const { enabled, authRevision } = await this.#caller.call(call, options);
+    const { enabled, authRevision } = await this.#caller.read(methods.authStatus, {}, options);
     return { isEnabled: enabled, revision: authRevision };
   }
 }

@@ -1,5 +1,6 @@
 import { diagnosticsService, type GetVersionsResponse } from '@quorate/protocol/internal';
-import type { Caller, CallOptions } from '../calls/caller.ts';
+import type { CallOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
 import type { Route } from '../calls/endpoint-set.ts';
 import { QuorateError } from '../quorate-error.ts';
 

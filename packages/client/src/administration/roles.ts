@@ -1,7 +1,6 @@
 import { auth, authService } from '@quorate/protocol/internal';
-import { callOptions } from '../calls/call-options.ts';
-import type { Caller, CallOptions } from '../calls/caller.ts';
-import type { UnaryMethod } from '../calls/prepared-call.ts';
+import { type CallOptions, callOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
 import { checkRangeCall, fromWireRange, type KeyRange, toWireRange } from '../keys/key-range.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { named } from './users.ts';
@@ -30,13 +29,13 @@ export class Roles {
   /** Adds a role without permissions. */
   async add(name: string, options: CallOptions = {}): Promise<void> {
     callOptions.check('roles.add', options, arguments[2]);
-    await this.#change(methods.roleAdd, { name: named('role', name) }, options);
+    await this.#caller.write(methods.roleAdd, { name: named('role', name) }, options);
   }
 
   /** Deletes a role, and takes it from all users. */
   async remove(name: string, options: CallOptions = {}): Promise<void> {
     callOptions.check('roles.remove', options, arguments[2]);
-    await this.#change(methods.roleDelete, { role: named('role', name) }, options);
+    await this.#caller.write(methods.roleDelete, { role: named('role', name) }, options);
   }
 
   /** Permits access to keys. If the role has a permission for exactly this range, it is replaced. */
@@ -52,38 +51,28 @@ export class Roles {
       throw new QuorateError('invalid-argument', message);
     }
     const perm = { permType: accessTypes[access], ...toWireRange(range) };
-    await this.#change(methods.roleGrantPermission, { name: named('role', name), perm }, options);
+    await this.#caller.write(methods.roleGrantPermission, { name: named('role', name), perm }, options);
   }
 
   /** Takes back the permission for a range, which must be the same as when it was granted. */
   async revokePermission(name: string, range: KeyRange, options: CallOptions = {}): Promise<void> {
     checkRangeCall(callOptions, 'roles.revokePermission', range, options, arguments[3]);
     const request = { role: named('role', name), ...toWireRange(range) };
-    await this.#change(methods.roleRevokePermission, request, options);
+    await this.#caller.write(methods.roleRevokePermission, request, options);
   }
 
   /** The names of all roles. */
   async list(options: CallOptions = {}): Promise<readonly string[]> {
     callOptions.check('roles.list', options, arguments[1]);
-    const call = { method: methods.roleList, request: {}, kind: 'read', to: 'leader' } as const;
-    return (await this.#caller.call(call, options)).roles;
+    return (await this.#caller.read(methods.roleList, {}, options)).roles;
   }
 
   /** The permissions of a role. Users may ask for those of their own roles. */
   async permissions(name: string, options: CallOptions = {}): Promise<readonly Permission[]> {
     callOptions.check('roles.permissions', options, arguments[2]);
     const request = { role: named('role', name) };
-    const call = { method: methods.roleGet, request, kind: 'read', to: 'leader' } as const;
-    const { perm } = await this.#caller.call(call, options);
+    const { perm } = await this.#caller.read(methods.roleGet, request, options);
     return perm.map((each) => ({ access: accessOf(each.permType), range: fromWireRange(each) }));
-  }
-
-  async #change<Request extends object, Response extends object>(
-    method: UnaryMethod<Request, Response>,
-    request: Request,
-    options: CallOptions,
-  ): Promise<void> {
-    await this.#caller.call({ method, request, kind: 'session-write', to: 'leader' }, options);
   }
 }
 

@@ -1,8 +1,9 @@
 import { maintenanceService, SnapshotResponse } from '@quorate/protocol/internal';
-import type { Caller } from '../calls/caller.ts';
 import type { Route } from '../calls/endpoint-set.ts';
 import { loginsMax } from '../calls/login.ts';
-import { QuorateError } from '../quorate-error.ts';
+import type { Sender } from '../calls/sender.ts';
+import { openStream, streamFailed } from '../calls/streams.ts';
+import { cancelled, QuorateError } from '../quorate-error.ts';
 
 /** A part of a snapshot. */
 export type SnapshotPart = {
@@ -18,15 +19,15 @@ export type SnapshotPart = {
  * received only as fast as the caller takes them. Throws a QuorateError.
  */
 export async function* readSnapshot(
-  caller: Caller,
+  sender: Sender,
   route: Route,
   signal: AbortSignal,
   logins = 0,
 ): AsyncGenerator<SnapshotPart, void, undefined> {
   const { path, request } = maintenanceService.methods.snapshot;
-  const opened = await caller.openStreamAt(route, path, signal, false);
+  const opened = await openStream(sender, route, path, signal, false);
   const { stream, failure } = opened;
-  if (stream === null) throw signal.aborted ? cancelled() : failure.error;
+  if (stream === null) throw signal.aborted ? cancelled(signal, 'none') : failure.error;
   const cancel = (): void => stream.cancel();
   signal.addEventListener('abort', cancel);
   if (signal.aborted) cancel();
@@ -38,11 +39,11 @@ export async function* readSnapshot(
   try {
     for (let next = await messages.next(); ; next = await messages.next()) {
       if (next.done === true) {
-        if (signal.aborted) throw cancelled();
+        if (signal.aborted) throw cancelled(signal, 'none');
         if (next.value !== null) {
-          const { error, advice } = caller.streamFailed(opened, next.value);
+          const { error, advice } = streamFailed(sender, opened, next.value);
           if (advice !== 'log-in' || hasBegun || logins === loginsMax) throw error;
-          yield* readSnapshot(caller, route, signal, logins + 1);
+          yield* readSnapshot(sender, route, signal, logins + 1);
           return;
         }
         if (!isComplete) throw cutShort(route);
@@ -67,10 +68,6 @@ function decode(bytes: Uint8Array, route: Route): SnapshotResponse {
     const message = `${address} answered with a malformed message`;
     throw new QuorateError('server-error', message, { endpoint: address, cause });
   }
-}
-
-function cancelled(): QuorateError {
-  return new QuorateError('cancelled', 'the call was cancelled');
 }
 
 function cutShort({ endpoint }: Route): QuorateError {

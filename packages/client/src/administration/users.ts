@@ -1,8 +1,7 @@
 import { authService } from '@quorate/protocol/internal';
-import { callNames, callOptions } from '../calls/call-options.ts';
-import type { Caller, CallOptions } from '../calls/caller.ts';
+import { type CallOptions, callNames, callOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
 import { OptionNames } from '../options/option-names.ts';
-import type { UnaryMethod } from '../calls/prepared-call.ts';
 import { QuorateError } from '../quorate-error.ts';
 
 const { methods } = authService;
@@ -38,55 +37,45 @@ export class Users {
       options: { noPassword },
       hashedPassword: '',
     };
-    await this.#change(methods.userAdd, request, options);
+    await this.#caller.write(methods.userAdd, request, options);
   }
 
   /** Deletes a user. Whoever has logged in as this user can do nothing more. */
   async remove(name: string, options: CallOptions = {}): Promise<void> {
     callOptions.check('users.remove', options, arguments[2]);
-    await this.#change(methods.userDelete, { name: named('user', name) }, options);
+    await this.#caller.write(methods.userDelete, { name: named('user', name) }, options);
   }
 
   async changePassword(name: string, password: string, options: CallOptions = {}): Promise<void> {
     callOptions.check('users.changePassword', options, arguments[3]);
     if (password === '') throw new QuorateError('invalid-argument', 'the password is empty');
     const request = { name: named('user', name), password, hashedPassword: '' };
-    await this.#change(methods.userChangePassword, request, options);
+    await this.#caller.write(methods.userChangePassword, request, options);
   }
 
   async grantRole(name: string, role: string, options: CallOptions = {}): Promise<void> {
     callOptions.check('users.grantRole', options, arguments[3]);
     const request = { user: named('user', name), role: named('role', role) };
-    await this.#change(methods.userGrantRole, request, options);
+    await this.#caller.write(methods.userGrantRole, request, options);
   }
 
   async revokeRole(name: string, role: string, options: CallOptions = {}): Promise<void> {
     callOptions.check('users.revokeRole', options, arguments[3]);
     const request = { name: named('user', name), role: named('role', role) };
-    await this.#change(methods.userRevokeRole, request, options);
+    await this.#caller.write(methods.userRevokeRole, request, options);
   }
 
   /** The names of all users. */
   async list(options: CallOptions = {}): Promise<readonly string[]> {
     callOptions.check('users.list', options, arguments[1]);
-    const call = { method: methods.userList, request: {}, kind: 'read', to: 'leader' } as const;
-    return (await this.#caller.call(call, options)).users;
+    return (await this.#caller.read(methods.userList, {}, options)).users;
   }
 
   /** The names of the roles of a user. Everybody may ask for their own. */
   async roles(name: string, options: CallOptions = {}): Promise<readonly string[]> {
     callOptions.check('users.roles', options, arguments[2]);
     const request = { name: named('user', name) };
-    const call = { method: methods.userGet, request, kind: 'read', to: 'leader' } as const;
-    return (await this.#caller.call(call, options)).roles;
-  }
-
-  async #change<Request extends object, Response extends object>(
-    method: UnaryMethod<Request, Response>,
-    request: Request,
-    options: CallOptions,
-  ): Promise<void> {
-    await this.#caller.call({ method, request, kind: 'session-write', to: 'leader' }, options);
+    return (await this.#caller.read(methods.userGet, request, options)).roles;
   }
 }
 

@@ -41,7 +41,7 @@ test('a refused write had no effect, and each refusal has its code', () => {
   }
 });
 
-test('a refused token is no failure of the call: it can be repeated with another one', () => {
+test('a refused token is no failure of the call: it can be retried with another one', () => {
   const refusals: [number, string][] = [
     [16, 'etcdserver: invalid auth token'],
     [3, 'etcdserver: revision of auth store is old'],
@@ -58,7 +58,7 @@ test('a proxy that refuses proves nothing about a write', () => {
   assert.equal(judge('read', refused), 'permission-denied none give-up');
 });
 
-test('a read is repeated where that can help', () => {
+test('a read is retried where that can help', () => {
   const lost = failure(grpcStatus.unavailable, 'the connection was lost');
   assert.equal(judge('read', lost), 'unavailable none next-endpoint');
   const noLeader = failure(grpcStatus.unavailable, 'etcdserver: no leader');
@@ -108,7 +108,7 @@ test('a write that was not sent is sent to another endpoint', () => {
   assert.equal(error.endpoint, '1.2.3.4:5');
 });
 
-test('after an overload, reads and writes are repeated, because they had no effect', () => {
+test('after an overload, reads and writes are retried, because they had no effect', () => {
   const overloaded = failure(grpcStatus.resourceExhausted, 'etcdserver: too many requests');
   assert.equal(judge('read', overloaded), 'overloaded none pause');
   assert.equal(judge('write', overloaded), 'overloaded none pause');

@@ -5,9 +5,9 @@ import { refusalMessage } from './refusal-message.ts';
 import { loginWanted, type TransportFailure, wantsLogin } from '../transport/transport-failure.ts';
 
 /**
- * - `read`: it may always be repeated.
- * - `write`: it may be repeated only if it certainly had no effect.
- * - `session-write`: it may always be repeated, because the cluster recognizes repetitions in the client's session.
+ * - `read`: it may always be retried.
+ * - `write`: it may be retried only if it certainly had no effect.
+ * - `session-write`: it may always be retried, because the cluster recognizes duplicates in the client session.
  */
 export type CallKind = 'read' | 'write' | 'session-write';
 
@@ -24,7 +24,7 @@ export type Advice = 'give-up' | 'next-endpoint' | 'pause' | 'log-in';
 export type CallFailure = { readonly error: QuorateError; readonly advice: Advice };
 
 /**
- * These errors of a repeated write are found before the cluster looks for its first answer, so they do not tell what an
+ * These errors of a retried write are found before the cluster looks for its first answer, so they do not tell what an
  * earlier attempt did.
  */
 export const saysNothingOfEarlierAttempts: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
@@ -144,7 +144,7 @@ const refusals: ReadonlySet<number> = new Set<number>([
 ]);
 
 /**
- * Translates the failure of an attempt to an error, and decides whether to repeat the call. The error names the
+ * Translates the failure of an attempt to an error, and decides whether to retry the call. The error names the
  * revision, lease or member in `request`.
  */
 export function judgeFailure(
@@ -224,7 +224,7 @@ function outcomeOfWrite(failure: TransportFailure, code: QuorateErrorCode): Outc
   return code === 'request-too-large' || code === 'database-full' ? 'none' : 'unknown';
 }
 
-/** Decides about another attempt, for a call that may be repeated. */
+/** Decides about another attempt, for a call that may be retried. */
 function adviceFor(code: QuorateErrorCode, failure: TransportFailure): Advice {
   if (code === 'unavailable' || failure.connectionCode !== undefined) return 'next-endpoint';
   if (wantsLogin(failure.details)) return 'log-in';

@@ -1,5 +1,12 @@
-import type { CallOptions } from './caller.ts';
 import { type NameList, OptionNames } from '../options/option-names.ts';
+
+/** The options of every call. */
+export type CallOptions = {
+  /** The time limit of the whole call, in milliseconds. Default: the client's `timeoutMs`. */
+  readonly timeoutMs?: number;
+  /** Cancels the call when aborted. A write that was already sent may still take effect. */
+  readonly signal?: AbortSignal | undefined;
+};
 
 export const callNames: NameList<CallOptions> = {
   timeoutMs: true,

@@ -27,7 +27,7 @@ export type QuorateClientOptions = {
   /** How long to wait for a connection to one endpoint before trying the next. Default 1,000. */
   readonly connectTimeoutMs?: number;
   readonly retry?: {
-    /** How many times a call is repeated after a pause. Default 1,000, so that only `timeoutMs` ends it. */
+    /** How many times a call is retried after a pause. Default 1,000, so that only `timeoutMs` ends it. */
     readonly retriesMax?: number;
     /** The longest first pause. The bound doubles with each pause. Default 50. */
     readonly baseMs?: number;

@@ -18,6 +18,9 @@ export type Route = {
   avoidUntilMs: number;
 };
 
+/** What a call has tried before its first attempt. */
+export const noRoutes: ReadonlySet<Route> = new Set();
+
 /** How long other endpoints are preferred after a failure. */
 const avoidance: BackoffPolicy = { baseMs: 200, maxMs: 5_000 };
 
@@ -65,6 +68,11 @@ export class EndpointSet {
   next(): Route {
     this.#turn = (this.#turn + 1) % this.routes.length;
     return this.routes[this.#turn] as Route;
+  }
+
+  /** Any open connection. */
+  readyConnection(): Connection | null {
+    return this.routes.find(({ connection }) => connection.isReady)?.connection ?? null;
   }
 
   succeeded(route: Route): void {

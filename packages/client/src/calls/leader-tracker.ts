@@ -1,6 +1,7 @@
-import { maintenanceService, type ResponseHeader } from '@quorate/protocol/internal';
+import { maintenanceService, type ResponseHeader, type StatusResponse } from '@quorate/protocol/internal';
 import type { Settings } from './client-options.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
+import { askOnce } from './prepared-call.ts';
 
 /** The shortest interval between two searches, and the time limit of one status request. */
 const searchIntervalMs = 1_000;
@@ -84,28 +85,11 @@ export class LeaderTracker {
     }
   }
 
-  async #status(route: Route): Promise<ReturnType<typeof method.response.decode> | null> {
+  async #status(route: Route): Promise<StatusResponse | null> {
     if (!route.connection.isReady) {
       const connected = await route.connection.connect(this.#settings.connectTimeoutMs, undefined);
       if (connected !== 'ready') return null;
     }
-    const body = method.request.encode({}).finish();
-    const result = await route.connection.unary({
-      path: method.path,
-      body,
-      timeoutMs: statusTimeoutMs,
-      signal: undefined,
-      session: null,
-      operation: null,
-    });
-    if (!result.ok) return null;
-    try {
-      return method.response.decode(result.body);
-    } catch {
-      // Ignore a malformed answer: calls to this endpoint report the error.
-      return null;
-    }
+    return askOnce(route.connection, maintenanceService.methods.status, {}, statusTimeoutMs);
   }
 }
-
-const method = maintenanceService.methods.status;

@@ -108,7 +108,7 @@ test('a call stops waiting for a login when it is cancelled', async (context) =>
   await assert.rejects(client.get('a', { timeoutMs: 5 }), { code: 'deadline-exceeded' });
 });
 
-test('a write may have taken effect if the login fails before it can be repeated', async (context) => {
+test('a write may have taken effect if the login fails before it can be retried', async (context) => {
   const answers = ['secret'];
   const password = (): string => answers.pop() ?? assert.fail('the vault is closed');
   const { client, cluster } = await start(context, { name: 'ada', password }, { retry: { retriesMax: 1 } });

@@ -1,29 +1,61 @@
-import type { Clock } from '../clock.ts';
+import { backoffDelayMs } from '../backoff.ts';
+import { cancelled, QuorateError } from '../quorate-error.ts';
+import type { Settings } from './client-options.ts';
 
 /** The pauses of a client's calls, which end early when it is closed. */
 export class Pauses {
-  readonly #clock: Clock;
+  /** Set when the client begins to close. No call is retried afterwards. */
+  isClosed = false;
+  readonly #settings: Settings;
   /** A function for each current pause, which ends it. */
   readonly #ends = new Set<() => void>();
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
+  constructor(settings: Settings) {
+    this.#settings = settings;
   }
 
-  /** Resolves after `delayMs`, or earlier if the signal is aborted or `endAll` is called. */
-  async wait(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
-    if (signal?.aborted === true) return;
+  /** Resolves after `delayMs`, or earlier if a signal is aborted or `endAll` is called. */
+  async wait(delayMs: number, ...signals: readonly (AbortSignal | undefined)[]): Promise<void> {
+    if (signals.some((signal) => signal?.aborted)) return;
     await new Promise<void>((resolve) => {
       const end = (): void => {
         cancelTimer();
-        signal?.removeEventListener('abort', end);
+        for (const signal of signals) signal?.removeEventListener('abort', end);
         this.#ends.delete(end);
         resolve();
       };
-      const cancelTimer = this.#clock.setTimer(delayMs, end);
-      signal?.addEventListener('abort', end);
+      const cancelTimer = this.#settings.clock.setTimer(delayMs, end);
+      for (const signal of signals) signal?.addEventListener('abort', end);
       this.#ends.add(end);
     });
+  }
+
+  /** Pauses before retry number `retry`, from 1 on. */
+  before(retry: number, signal: AbortSignal): Promise<void> {
+    return this.wait(backoffDelayMs(retry, this.#settings.backoff, this.#settings.random), signal);
+  }
+
+  /**
+   * Retries `work` after each outage until it succeeds, the signal is aborted or the client is closed. `work` must have
+   * the same effect if it runs twice.
+   */
+  async throughOutages<Result>(work: () => Promise<Result>, signal: AbortSignal): Promise<Result> {
+    for (let retry = 1; ; retry += 1) {
+      try {
+        return await work();
+      } catch (error) {
+        const isOutage = error instanceof QuorateError && error.isOutage;
+        if (!isOutage || signal.aborted || this.isClosed) throw error;
+      }
+      await this.before(retry, signal);
+    }
+  }
+
+  /** Throws `cancelled` or `client-closed`, with the outcome of `error`, if the signal or `close` has ended a call. */
+  throwIfEnded(signal: AbortSignal | undefined, { outcome }: QuorateError): void {
+    if (signal?.aborted === true) throw cancelled(signal, outcome);
+    if (this.isClosed)
+      throw new QuorateError('client-closed', 'the client was closed during the call', { outcome });
   }
 
   endAll(): void {

@@ -8,11 +8,13 @@ import {
 } from '@quorate/protocol/internal';
 import { answerMarginMs } from '../transport/answer-margin.ts';
 import type { CallKind } from './call-failure.ts';
-import type { UnaryAnswer, UnaryAttempt } from '../transport/connection.ts';
+import type { CallOptions } from './call-options.ts';
+import { integer, type Settings } from './client-options.ts';
+import type { WriteId } from './client-session.ts';
+import type { Connection, UnaryAnswer, UnaryAttempt } from '../transport/connection.ts';
 import type { Route } from './endpoint-set.ts';
 import { operationMethodOf } from '../transport/operation-stream.ts';
 import { QuorateError } from '../quorate-error.ts';
-import type { WritePlace } from './write-sessions.ts';
 
 /** A method of the API with one request and one response. */
 export type UnaryMethod<Request, Response> = {
@@ -32,6 +34,12 @@ export type UnaryCall<Request, Response> = {
 /** When a call ends, by the client's clock, and how much time it had at first. */
 export type TimeLimit = { readonly deadlineMs: number; readonly timeoutMs: number };
 
+/** The time limit of a call that begins now. Throws `invalid-argument`. */
+export function timeLimitOf(options: CallOptions, settings: Settings): TimeLimit {
+  const timeoutMs = integer('timeoutMs', options.timeoutMs ?? settings.timeoutMs, 1);
+  return { deadlineMs: settings.clock.nowMs() + timeoutMs, timeoutMs };
+}
+
 /**
  * If there are several endpoints, a read waits for one of them for half of its remaining time, and at least this long.
  */
@@ -47,27 +55,29 @@ const newerServices = [authService, versionsService].map(({ serviceName }) => `/
  * literal survive a collection, it creates all later ones in its old generation. There they keep the rest of their call
  * alive until the next full collection, which took a quarter of a busy client's time.
  */
-export class PreparedCall<Request extends object = object, Response extends object = object> {
+export class PreparedCall<Response extends object = object, Request extends object = object> {
   readonly to: 'leader' | 'any' | Route;
   readonly deadlineMs: number;
   /** No further attempt begins if less time than this is left. */
   readonly retryMinMs: number;
   readonly signal: AbortSignal | undefined;
-  /** The place of a write in the client's session. Null for other calls, and if the cluster has no sessions. */
-  place: WritePlace | null = null;
+  /** The id of a write in the client session. Null for other calls, and if the cluster has no sessions. */
+  writeId: WriteId | null = null;
   /** The last attempt that may have had an effect, or null. */
   uncertain: QuorateError | null = null;
+  /** The encoded request. */
+  readonly body: Uint8Array;
   readonly #method: UnaryMethod<Request, Response>;
-  readonly #request: Uint8Array;
   readonly #kind: CallKind;
   readonly #operation: OperationMethod | null;
 
-  /** Throws `request-too-large`. */
+  /** `body` is the request if it is encoded already. Throws `request-too-large`. */
   constructor(
     { method, request, kind, to }: UnaryCall<Request, Response>,
     { deadlineMs, timeoutMs }: TimeLimit,
     signal: AbortSignal | undefined,
     requestMaxBytes: number,
+    body: Uint8Array = method.request.encode(request).finish(),
   ) {
     this.to = to;
     this.deadlineMs = deadlineMs;
@@ -77,9 +87,9 @@ export class PreparedCall<Request extends object = object, Response extends obje
     this.#method = method;
     this.#kind = kind;
     this.#operation = operationMethodOf(method.path, request);
-    this.#request = method.request.encode(request).finish();
-    if (this.#request.length > requestMaxBytes) {
-      const message = `the request is too large: ${this.#request.length} bytes, and at most ${requestMaxBytes} are sent`;
+    this.body = body;
+    if (this.body.length > requestMaxBytes) {
+      const message = `the request is too large: ${this.body.length} bytes, and at most ${requestMaxBytes} are sent`;
       throw new QuorateError('request-too-large', message);
     }
   }
@@ -97,15 +107,15 @@ export class PreparedCall<Request extends object = object, Response extends obje
     return newerServices.some((service) => this.path.startsWith(service));
   }
 
-  /** Without a session, a write must not be repeated. */
+  /** Without a session, a write must not be retried. */
   get kind(): CallKind {
-    return this.wantsSession && this.place === null ? 'write' : this.#kind;
+    return this.wantsSession && this.writeId === null ? 'write' : this.#kind;
   }
 
   /** The request, for the message of an error. It is empty if it is nested too deep for anybody to decode it. */
   decodeRequest(): object {
     try {
-      return this.#method.request.decode(this.#request);
+      return this.#method.request.decode(this.body);
     } catch (error) {
       if (error instanceof WireError) return {};
       throw error;
@@ -123,12 +133,12 @@ export class PreparedCall<Request extends object = object, Response extends obje
     }
   }
 
-  /** The next attempt. A call that may be repeated leaves time for another one of so many endpoints. */
+  /** The next attempt. A call that may be retried leaves time for another one of so many endpoints. */
   attempt(nowMs: number, endpoints: number): UnaryAttempt {
     const isLast = typeof this.to !== 'string' || endpoints === 1 || this.kind === 'write';
     const timeoutMs = attemptTimeoutMs(this.deadlineMs - nowMs, isLast);
     // When a member stops, the writes on its stream have an unknown outcome. A call of its own is finished or refused.
-    return new Attempt(this, this.#request, timeoutMs, this.kind === 'write' ? null : this.#operation);
+    return new Attempt(this, timeoutMs, this.kind === 'write' ? null : this.#operation);
   }
 }
 
@@ -146,12 +156,31 @@ class Attempt implements UnaryAttempt {
   readonly session: SessionStamp | null;
   readonly operation: OperationMethod | null;
 
-  constructor(call: PreparedCall, request: Uint8Array, timeoutMs: number, operation: OperationMethod | null) {
+  constructor(call: PreparedCall, timeoutMs: number, operation: OperationMethod | null) {
     this.path = call.path;
-    this.body = request;
+    this.body = call.body;
     this.timeoutMs = timeoutMs;
     this.signal = call.signal;
-    this.session = call.place?.stamp() ?? null;
+    this.session = call.writeId?.stamp() ?? null;
     this.operation = operation;
+  }
+}
+
+/** Sends a request of the client's own, which it can do without. Resolves to null if that fails, for whatever reason. */
+export async function askOnce<Request, Response>(
+  connection: Connection,
+  method: UnaryMethod<Request, Response>,
+  request: Request,
+  timeoutMs: number,
+): Promise<Response | null> {
+  const body = method.request.encode(request).finish();
+  const attempt = { path: method.path, body, timeoutMs, signal: undefined, session: null, operation: null };
+  const result = await connection.unary(attempt);
+  try {
+    return result.ok ? method.response.decode(result.body) : null;
+  } catch (error) {
+    // Ordinary calls to this endpoint report a malformed answer.
+    if (error instanceof WireError) return null;
+    throw error;
   }
 }

@@ -10,7 +10,7 @@ import { startClient } from '../testing/start-client.ts';
 const overloaded: Fault = { kind: 'status', code: 8, details: 'etcdserver: too many requests' };
 const noLeader: Fault = { kind: 'status', code: 14, details: 'etcdserver: no leader', outcome: 'none' };
 
-test('a read is repeated at the next endpoint when a connection breaks', async (context) => {
+test('a read is retried at the next endpoint when a connection breaks', async (context) => {
   const { client, cluster, clock } = await startClient(context);
   await client.put('a', '1');
   cluster.member(0).faults.push({ kind: 'disconnect', when: 'before' });
@@ -19,7 +19,7 @@ test('a read is repeated at the next endpoint when a connection breaks', async (
   assert.deepEqual(clock.delays, [], 'at once');
 });
 
-test('a write is not repeated when its connection breaks, because its outcome is unknown', async (context) => {
+test('a write is not retried when its connection breaks, because its outcome is unknown', async (context) => {
   const { client, cluster } = await startClient(context);
   for (const when of ['before', 'after'] as const) {
     for (const member of cluster.members) member.faults.push({ kind: 'disconnect', when });
@@ -106,7 +106,7 @@ test('the error for an unknown host names it', async () => {
   await client.close();
 });
 
-test('a write that the server did not propose is repeated after a pause', async (context) => {
+test('a write that the server did not propose is retried after a pause', async (context) => {
   const { client, cluster, clock } = await startClient(context);
   cluster.member(0).faults.push(noLeader);
   assert.equal((await client.put('a', '1')).revision, 2);
@@ -114,7 +114,7 @@ test('a write that the server did not propose is repeated after a pause', async 
   assert.deepEqual(clock.delays, [25]);
 });
 
-test('a write that fails with an unknown outcome is not repeated', async (context) => {
+test('a write that fails with an unknown outcome is not retried', async (context) => {
   const { client, cluster } = await startClient(context);
   cluster.member(0).faults.push({ kind: 'status', code: 14, details: 'etcdserver: no leader' });
   await assert.rejects(client.put('a', '1'), { code: 'unknown-outcome' });
@@ -123,7 +123,7 @@ test('a write that fails with an unknown outcome is not repeated', async (contex
   assert.deepEqual(cluster.calls(), ['0:Put', '1:Put']);
 });
 
-test('calls to an overloaded cluster are repeated, and finally reject with `overloaded`', async (context) => {
+test('calls to an overloaded cluster are retried, and finally reject with `overloaded`', async (context) => {
   const { client, cluster, clock } = await startClient(context, { retry: { retriesMax: 2 } });
   cluster.member(0).faults.push(overloaded, overloaded);
   assert.equal((await client.put('a', '1')).revision, 2);

@@ -1,9 +1,9 @@
 import { Buffer } from 'node:buffer';
 import type { Bytes } from '../bytes.ts';
-import { callOptions } from '../calls/call-options.ts';
-import type { Caller, CallOptions } from '../calls/caller.ts';
+import { type CallOptions, callOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from '../keys/compare.ts';
-import type { KeyValue } from '../key-value.ts';
+import type { KeyValue } from '../keys/key-value.ts';
 import { type Owned, type Ownership, ownerOf, type QueueClient, queueRange } from './ownership.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 
@@ -83,7 +83,9 @@ export async function* observeLeaders(
   const end = signal ?? new AbortController().signal;
   for (let reads = 0; ; reads += 1) {
     // The first read fails if the cluster cannot be reached. Later reads wait for the end of an outage, like the watch.
-    const { revision, owner } = await (reads === 0 ? readOwner() : caller.throughOutages(readOwner, end));
+    const { revision, owner } = await (reads === 0
+      ? readOwner()
+      : caller.sender.pauses.throughOutages(readOwner, end));
     const target = owner === null ? queueRange(name) : owner.key;
     // Make the watch before the consumer gets control, so that it knows to which cluster the revision belongs.
     const watch = client.watch(target, { startRevision: revision + 1, signal });

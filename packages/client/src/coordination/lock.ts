@@ -1,5 +1,4 @@
-import { callOptions } from '../calls/call-options.ts';
-import type { CallOptions } from '../calls/caller.ts';
+import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Comparison } from '../keys/compare.ts';
 import type { Owned, Ownership } from './ownership.ts';
 

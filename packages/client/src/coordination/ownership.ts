@@ -1,10 +1,11 @@
 import { type Bytes, toBytes } from '../bytes.ts';
-import type { Caller, CallOptions } from '../calls/caller.ts';
+import type { CallOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
 import { integer } from '../calls/client-options.ts';
 import type { Clock } from '../clock.ts';
 import { compare, type Comparison, missing } from '../keys/compare.ts';
 import type { KeyRange } from '../keys/key-range.ts';
-import type { KeyValue } from '../key-value.ts';
+import type { KeyValue } from '../keys/key-value.ts';
 import type { Lease, LeaseOptions } from '../keys/lease.ts';
 import { operation } from '../keys/operation.ts';
 import { QuorateError } from '../quorate-error.ts';
@@ -75,7 +76,7 @@ export async function own(
         }
       }
       const lost = lease;
-      lease = await caller.throughOutages(grant, signal);
+      lease = await caller.sender.pauses.throughOutages(grant, signal);
       // The old lease may still exist in the cluster, with a place in the queue before the new one.
       await lost.revoke({ timeoutMs: cleanupMs }).catch(() => undefined);
     }
@@ -158,7 +159,7 @@ export class Ownership {
   async acquire(value: Bytes, stopped: AbortSignal): Promise<void> {
     const signal = AbortSignal.any([this.lease.lost, stopped]);
     try {
-      await this.#caller.throughOutages(async () => this.#enter(value, signal), signal);
+      await this.#caller.sender.pauses.throughOutages(async () => this.#enter(value, signal), signal);
       await this.#awaitOwnership(signal);
     } catch (error) {
       throw this.lease.lost.aborted ? this.lease.lost.reason : error;
@@ -201,7 +202,7 @@ export class Ownership {
 
   async #awaitOwnership(signal: AbortSignal): Promise<void> {
     for (;;) {
-      const { revision, items } = await this.#caller.throughOutages(
+      const { revision, items } = await this.#caller.sender.pauses.throughOutages(
         async () =>
           this.#client.rangePage(
             { prefix: this.#prefix },

@@ -1,9 +1,9 @@
 import { hostname } from 'node:os';
-import type { CallOptions } from '../calls/caller.ts';
+import type { CallOptions } from '../calls/call-options.ts';
 import { compare, type Comparison, exists } from '../keys/compare.ts';
 import type { JobDefinition } from './job-definition.ts';
 import type { KeyRange } from '../keys/key-range.ts';
-import type { KeyValue } from '../key-value.ts';
+import type { KeyValue } from '../keys/key-value.ts';
 import type { Lease } from '../keys/lease.ts';
 import { operation, type OperationResult } from '../keys/operation.ts';
 import type { QueueClient } from '../coordination/ownership.ts';
@@ -140,7 +140,7 @@ export class JobRecords {
   }
 
   /**
-   * Claims a due time. Resolves to null if the state has changed. It can be repeated with the same lease if the outcome
+   * Claims a due time. Resolves to null if the state has changed. It can be retried with the same lease if the outcome
    * is unknown. If it finds then that the lease has ended since the claim, it gives the claim back.
    */
   async claim(

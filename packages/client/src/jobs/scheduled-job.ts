@@ -193,7 +193,7 @@ export class ScheduledJob implements AsyncDisposable {
       if (problem !== this.#problem && problem !== 'lease-not-found') this.#report(error);
       this.#problem = problem;
       this.#failures += 1;
-      await this.#caller.pauseBefore(this.#failures, this.#closing.signal);
+      await this.#caller.sender.pauses.before(this.#failures, this.#closing.signal);
       return false;
     }
   }
@@ -313,7 +313,7 @@ export class ScheduledJob implements AsyncDisposable {
   }
 
   /**
-   * Repeats `work` until its outcome is known. It must be safe to do it twice. A job that is being closed gives up when
+   * Retries `work` until its outcome is known. It must be safe to do it twice. A job that is being closed gives up when
    * the lease has ended.
    */
   async #throughOutages<Result>(lease: Lease, work: () => Promise<Result>): Promise<Result> {
@@ -326,7 +326,7 @@ export class ScheduledJob implements AsyncDisposable {
         const isTooLate = closing.aborted && lease.lost.aborted;
         if (!mayPass || isTooLate || this.#caller.isClosed) throw error;
       }
-      await this.#caller.pauseBefore(attempt, lease.lost.aborted ? closing : lease.lost);
+      await this.#caller.sender.pauses.before(attempt, lease.lost.aborted ? closing : lease.lost);
     }
   }
 

@@ -1,10 +1,9 @@
 import { expiringService } from '@quorate/protocol/internal';
 import type { Bytes } from '../bytes.ts';
-import type { Caller, CallOptions } from '../calls/caller.ts';
-import { KeyValue } from '../key-value.ts';
+import type { CallOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
 import { toLeaseRequest } from './lease.ts';
-import { type PutOptions, toPutRequest } from './operation.ts';
-import type { PutResult } from '../calls/put-result.ts';
+import { type PutOptions, type PutResult, toPutRequest, toPutResult } from './operation.ts';
 import { QuorateError } from '../quorate-error.ts';
 
 /** Grants a lease and puts a key with it, in one write. */
@@ -21,8 +20,6 @@ export async function putExpiring(
   const { ID: lease, TTL: ttl } = toLeaseRequest({ ttlSeconds });
   const { key: keyBytes, value: valueBytes, prevKv } = toPutRequest(key, value, options);
   const request = { key: keyBytes, value: valueBytes, prevKv, lease, ttl };
-  const method = expiringService.methods.put;
-  const answer = await caller.call({ method, request, kind: 'session-write', to: 'leader' }, options);
-  const previous = answer.prevKv === undefined ? null : new KeyValue(answer.prevKv);
-  return { revision: answer.header?.revision ?? 0, previous, lease: answer.lease };
+  const answer = await caller.write(expiringService.methods.put, request, options);
+  return { ...toPutResult(answer), lease: answer.lease };
 }

@@ -1,6 +1,6 @@
 import { type LeaseKeepAliveResponse, leaseService } from '@quorate/protocol/internal';
-import { callOptions } from '../calls/call-options.ts';
-import type { Caller, CallOptions } from '../calls/caller.ts';
+import { type CallOptions, callOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
 import type { Clock } from '../clock.ts';
 import { integer } from '../calls/client-options.ts';
 import { QuorateError } from '../quorate-error.ts';
@@ -71,7 +71,7 @@ export class Lease implements AsyncDisposable {
     this.ttlSeconds = granted.ttlSeconds;
     this.lost = this.#ended.signal;
     this.#onEnd = () => onEnd(this);
-    this.#clusterId = caller.endpoints.lastSeen.clusterId;
+    this.#clusterId = caller.sender.endpoints.lastSeen.clusterId;
     this.#safeUntilMs = granted.askedMs + this.#ttlMs;
     this.#schedule(this.#ttlMs * renewalPart);
   }
@@ -86,12 +86,8 @@ export class Lease implements AsyncDisposable {
     callOptions.check('lease.revoke', options, arguments[1]);
     this.#end(new QuorateError('lease-lost', 'the lease was revoked by its owner'));
     await this.#renewing;
-    const method = leaseService.methods.leaseRevoke;
     try {
-      await this.#caller.call(
-        { method, request: { ID: this.id }, kind: 'session-write', to: 'leader' },
-        options,
-      );
+      await this.#caller.write(leaseService.methods.leaseRevoke, { ID: this.id }, options);
     } catch (error) {
       if (!(error instanceof QuorateError && error.code === 'lease-not-found')) throw error;
     }
@@ -165,8 +161,7 @@ export async function renewLease(
   options: CallOptions,
 ): Promise<LeaseKeepAliveResponse> {
   // The method takes a stream of requests, and one request with one answer is a valid stream.
-  const method = leaseService.methods.leaseKeepAlive;
-  return caller.call({ method, request: { ID: id }, kind: 'read', to: 'leader' }, options);
+  return caller.read(leaseService.methods.leaseKeepAlive, { ID: id }, options);
 }
 
 /** Makes the request for a new lease. Throws `invalid-argument`. */

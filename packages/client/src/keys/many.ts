@@ -1,6 +1,6 @@
 import { type Bytes, toBytes } from '../bytes.ts';
-import type { CallOptions } from '../calls/caller.ts';
-import type { KeyValue } from '../key-value.ts';
+import type { CallOptions } from '../calls/call-options.ts';
+import type { KeyValue } from './key-value.ts';
 import { type Operation, operation } from './operation.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { ReadOptions } from './read-options.ts';

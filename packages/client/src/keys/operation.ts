@@ -2,13 +2,14 @@ import {
   DeleteRangeRequest,
   type DeleteRangeResponse,
   type PutRequest,
+  type PutResponse,
   type RequestOp,
   type ResponseOp,
 } from '@quorate/protocol/internal';
 import { type Bytes, toBytes } from '../bytes.ts';
 import type { Comparison } from './compare.ts';
 import { checkRangeCall, insteadOfPrefix, type KeyRange, toWireRange } from './key-range.ts';
-import { KeyValue } from '../key-value.ts';
+import { KeyValue } from './key-value.ts';
 import { type NameList, OptionNames } from '../options/option-names.ts';
 import {
   pageAdvice,
@@ -37,6 +38,15 @@ export type ExpiringPutOptions = {
    * with the put. Cannot be combined with `lease` or `keepLease`. Only Quorate servers support it.
    */
   readonly ttlSeconds?: number;
+};
+
+export type PutResult = {
+  /** The revision of the put. */
+  readonly revision: number;
+  /** The previous entry. Null if there was none, or `previous` was not set. */
+  readonly previous: KeyValue | null;
+  /** The lease that was granted for `ttlSeconds`. 0n without that option. */
+  readonly lease: bigint;
 };
 
 /** The options of a deletion. */
@@ -165,6 +175,11 @@ export function toPutRequest(key: Bytes, value: Bytes, options: PutOptions): Put
     ignoreValue: false,
     ignoreLease: options.keepLease ?? false,
   };
+}
+
+export function toPutResult({ header, prevKv }: PutResponse): PutResult {
+  const previous = prevKv === undefined ? null : new KeyValue(prevKv);
+  return { revision: header?.revision ?? 0, previous, lease: 0n };
 }
 
 export function toDeleteRequest(range: KeyRange, options: DeleteOptions): DeleteRangeRequest {

@@ -1,7 +1,6 @@
-import { toCallOptions } from '../calls/call-options.ts';
-import type { CallOptions } from '../calls/caller.ts';
+import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import { type KeyRange, type WireRange, nextKey, toWireRange } from './key-range.ts';
-import type { KeyValue } from '../key-value.ts';
+import type { KeyValue } from './key-value.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { natural, type RangePage, type PageOptions, type ReadOptions } from './read-options.ts';
 

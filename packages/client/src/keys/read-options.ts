@@ -4,7 +4,7 @@ import {
   RangeRequest_SortTarget as SortTarget,
   type RangeResponse,
 } from '@quorate/protocol/internal';
-import { KeyValue } from '../key-value.ts';
+import { KeyValue } from './key-value.ts';
 import { type KeyRange, toWireRange } from './key-range.ts';
 import { type NameList, type OptionAdvice, OptionNames } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';

@@ -1,6 +1,6 @@
 import { kvService } from '@quorate/protocol/internal';
-import { callOptions } from '../calls/call-options.ts';
-import type { CallOptions, Caller } from '../calls/caller.ts';
+import { type CallOptions, callOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from './compare.ts';
 import { type Operation, type OperationResult, toOperationResult } from './operation.ts';
 import { QuorateError } from '../quorate-error.ts';
@@ -61,7 +61,7 @@ export class Transaction {
   }
 
   /**
-   * Runs the transaction. If it only reads, it is repeated like any read. Otherwise it is a write, and rejects with
+   * Runs the transaction. If it only reads, it is retried like any read. Otherwise it is a write, and rejects with
    * `unknown-outcome` if no answer comes. Also rejects with `too-many-operations` and `duplicate-key`.
    */
   async commit(options: CallOptions = {}): Promise<TransactionResult> {

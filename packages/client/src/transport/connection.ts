@@ -17,7 +17,7 @@ export type UnaryAttempt = {
   readonly body: Uint8Array;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
-  /** The place of a write in the client's session, or null. */
+  /** The id of a write in the client session, or null. */
   readonly session: SessionStamp | null;
   /** The method by which the request can travel with others in a message, or null. */
   readonly operation: OperationMethod | null;
@@ -26,7 +26,7 @@ export type UnaryAttempt = {
 /** An attempt whose request can travel with others. */
 export type OperationAttempt = UnaryAttempt & { readonly operation: OperationMethod };
 
-/** The metadata that carries the place of a write in the client's session (`quorate/v1/sessions.proto`). */
+/** The metadata that carries the id of a write in the client session (`quorate/v1/sessions.proto`). */
 export const sessionKey = 'quorate-session';
 
 export function toSessionMetadata({ session, sequence, firstIncomplete, nonce }: SessionStamp): string {

@@ -32,13 +32,13 @@ const resultsMaxBytes = 2 * 1024 * 1024;
 
 /**
  * - `connecting`: the HTTP/2 settings of the server have not arrived yet.
- * - `ready`: the session accepts calls.
- * - `ended`: the session accepts no new calls, because the server shuts down or the connection failed.
+ * - `ready`: the connection accepts calls.
+ * - `ended`: the connection accepts no new calls, because the server shuts down or the connection failed.
  */
-export type SessionState = 'connecting' | 'ready' | 'ended';
+export type Http2State = 'connecting' | 'ready' | 'ended';
 
 /** One network connection to an endpoint, from connecting to its end. */
-export class Session implements ConnectionOwner, OperationConnection {
+export class Http2Connection implements ConnectionOwner, OperationConnection {
   /** Resolves when the state is no longer `connecting`. */
   readonly settled: Promise<void>;
   /** Resolves when the connection is closed. */
@@ -80,7 +80,7 @@ export class Session implements ConnectionOwner, OperationConnection {
     this.#pingTimer = setInterval(() => this.#ping(), settings.keepaliveTimeMs).unref();
   }
 
-  get state(): SessionState {
+  get state(): Http2State {
     if (this.#grpc.takesCalls) return 'ready';
     return this.#isSettled || this.#grpc.isLost ? 'ended' : 'connecting';
   }
@@ -96,9 +96,9 @@ export class Session implements ConnectionOwner, OperationConnection {
   }
 
   async askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
-    const { path, body, timeoutMs, signal, session: place } = attempt;
+    const { path, body, timeoutMs, signal, session } = attempt;
     const fields = ['grpc-timeout', toGrpcTimeout(timeoutMs - answerMarginMs(timeoutMs))];
-    if (place !== null) fields.push(sessionKey, toSessionMetadata(place));
+    if (session !== null) fields.push(sessionKey, toSessionMetadata(session));
     if (token !== null) fields.push(tokenKey, token);
     const call = this.call(path, fields);
     const timer = setTimeout(() => {

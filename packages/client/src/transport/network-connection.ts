@@ -12,7 +12,7 @@ import {
 } from './connection.ts';
 import { NetworkStream } from './network-stream.ts';
 import type { NetworkSettings } from './network-settings.ts';
-import { Session } from './http2-connection.ts';
+import { Http2Connection } from './http2-connection.ts';
 import { type TransportFailure, unsent } from './transport-failure.ts';
 
 /** The pauses between attempts to connect. */
@@ -32,8 +32,8 @@ export class NetworkConnection implements Connection {
   /**
    * The open connections. New calls use the newest. A server that shuts down may still answer calls on an older one.
    */
-  readonly #sessions = new Set<Session>();
-  #newest: Session | null = null;
+  readonly #connections = new Set<Http2Connection>();
+  #newest: Http2Connection | null = null;
   /**
    * The number of failed attempts since the last connection, and the earliest time of the next by `performance.now()`.
    */
@@ -54,10 +54,10 @@ export class NetworkConnection implements Connection {
     if (this.#closed || signal?.aborted === true) return 'gave-up';
     if (this.isReady) return 'ready';
     if (this.#newest?.state !== 'connecting' && performance.now() < this.#retryAtMs) return 'failed';
-    const session = this.#newest?.state === 'connecting' ? this.#newest : this.#open();
-    const isSettled = await settlesWithin(session.settled, timeoutMs, signal);
+    const http2 = this.#newest?.state === 'connecting' ? this.#newest : this.#open();
+    const isSettled = await settlesWithin(http2.settled, timeoutMs, signal);
     if (!isSettled || this.#closed) return 'gave-up';
-    return session.state === 'ready' ? 'ready' : 'failed';
+    return http2.state === 'ready' ? 'ready' : 'failed';
   }
 
   forgetFailure(): void {
@@ -65,48 +65,48 @@ export class NetworkConnection implements Connection {
   }
 
   unary(attempt: UnaryAttempt): Promise<UnaryResult> {
-    const session = this.#session();
-    if (!(session instanceof Session)) return Promise.resolve({ ok: false, failure: session });
-    return session.operations.ask(attempt, this.#settings.login.token);
+    const http2 = this.#current();
+    if (!(http2 instanceof Http2Connection)) return Promise.resolve({ ok: false, failure: http2 });
+    return http2.operations.ask(attempt, this.#settings.login.token);
   }
 
   openStream(path: string, requireLeader: boolean): MessageStream {
-    const session = this.#session();
-    if (!(session instanceof Session)) return failedStream(session);
+    const http2 = this.#current();
+    if (!(http2 instanceof Http2Connection)) return failedStream(http2);
     const { token } = this.#settings.login;
     const fields = requireLeader ? ['hasleader', 'true'] : [];
     if (token !== null) fields.push(tokenKey, token);
     const { responseMaxBytes } = this.#settings;
     const isShared = path === watchService.methods.watch.path;
     const maxBytes = isShared ? Math.max(responseMaxBytes, watchResponseMaxBytes) : responseMaxBytes;
-    return new NetworkStream(session.call(path, fields, maxBytes), session);
+    return new NetworkStream(http2.call(path, fields, maxBytes), http2);
   }
 
   close(): void {
     this.#closed = true;
-    for (const session of this.#sessions) session.destroy();
+    for (const http2 of this.#connections) http2.destroy();
   }
 
-  #open(): Session {
-    const session = new Session(this.#endpoint, this.#settings);
-    this.#newest = session;
-    this.#sessions.add(session);
-    void session.settled.then(() => {
-      this.#failures = session.state === 'ready' ? 0 : this.#failures + 1;
+  #open(): Http2Connection {
+    const http2 = new Http2Connection(this.#endpoint, this.#settings);
+    this.#newest = http2;
+    this.#connections.add(http2);
+    void http2.settled.then(() => {
+      this.#failures = http2.state === 'ready' ? 0 : this.#failures + 1;
       if (this.#failures === 0) return;
       const pauseMs = backoffDelayMs(this.#failures, reconnectPauses, this.#settings.random);
       this.#retryAtMs = performance.now() + pauseMs;
     });
-    void session.lost.then(() => this.#sessions.delete(session));
-    return session;
+    void http2.lost.then(() => this.#connections.delete(http2));
+    return http2;
   }
 
-  /** The session for a new call, or the reason why there is none. */
-  #session(): Session | TransportFailure {
+  /** The connection for a new call, or the reason why there is none. */
+  #current(): Http2Connection | TransportFailure {
     if (this.#closed) return unsent({ reason: 'the client was closed', code: 'unavailable' });
-    const session = this.#newest;
-    if (session === null) return unsent({ reason: 'no connection', code: 'unavailable' });
-    return session.state === 'ready' ? session : unsent(session.problem);
+    const http2 = this.#newest;
+    if (http2 === null) return unsent({ reason: 'no connection', code: 'unavailable' });
+    return http2.state === 'ready' ? http2 : unsent(http2.problem);
   }
 }
 

@@ -23,22 +23,22 @@ export class OperationMessage {
     return this.#operations.length === 0;
   }
 
-  takes({ body, session: place, timeoutMs, operation }: OperationAttempt): boolean {
+  takes({ body, session: stamp, timeoutMs, operation }: OperationAttempt): boolean {
     if (this.isEmpty) return true;
     // In the message of earlier writes a PUT_MANY would overtake them.
     if (operation === OperationMethod.PUT_MANY) return false;
     const isFull = this.#operations.length >= operationsMax || this.#bytes + body.length > requestsMaxBytes;
-    const isOfOtherSession = place !== null && this.#session !== 0n && place.session !== this.#session;
+    const isOfOtherSession = stamp !== null && this.#session !== 0n && stamp.session !== this.#session;
     // The server gives all operations of a message the same time.
     const hasOtherTime = timeoutMs > 2 * this.#timeoutMs || timeoutMs < this.#timeoutMs / 2;
     return !isFull && !isOfOtherSession && !hasOtherTime;
   }
 
-  add(id: number, { body: request, session: place, timeoutMs, operation: method }: OperationAttempt): void {
-    this.#operations.push({ id, method, request, sequence: place?.sequence ?? 0, nonce: place?.nonce ?? 0 });
+  add(id: number, { body: request, session: stamp, timeoutMs, operation: method }: OperationAttempt): void {
+    this.#operations.push({ id, method, request, sequence: stamp?.sequence ?? 0, nonce: stamp?.nonce ?? 0 });
     this.#bytes += request.length;
     this.#timeoutMs = Math.min(this.#timeoutMs, timeoutMs);
-    if (place !== null) ({ session: this.#session, firstIncomplete: this.#firstIncomplete } = place);
+    if (stamp !== null) ({ session: this.#session, firstIncomplete: this.#firstIncomplete } = stamp);
   }
 
   /** Returns an encoded `OperationBatch`. */

@@ -137,8 +137,8 @@ function isPemText(source: string): boolean {
 }
 
 function notValid(title: string, source: string, reason: string): QuorateError {
-  const place = isPemText(source) ? '' : ` in ${source}`;
-  return new QuorateError('invalid-argument', `${title}${place} is not valid: ${reason}`);
+  const origin = isPemText(source) ? '' : ` in ${source}`;
+  return new QuorateError('invalid-argument', `${title}${origin} is not valid: ${reason}`);
 }
 
 function readBytes(title: string, path: string, isSecret: boolean): Uint8Array {

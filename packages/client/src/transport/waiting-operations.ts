@@ -27,7 +27,7 @@ export class WaitingOperations {
   /** Null for those that have their results. */
   #list: (WaitingOperation | null)[] = [];
   #firstId = 1;
-  /** Everything before this place in the list has its result. */
+  /** Everything before this index in the list has its result. */
   #finished = 0;
   #size = 0;
 

@@ -30,7 +30,7 @@ export class RestoreCheck {
   /** A member of this cluster has created the watcher at this revision. */
   created(watcher: Watcher, now: ClusterRevision): void {
     const { seen } = watcher;
-    this.#caller.endpoints.lastSeen = now;
+    this.#caller.sender.endpoints.lastSeen = now;
     if (seen.clusterId !== 0n && now.clusterId !== 0n && seen.clusterId !== now.clusterId) {
       if (watcher.next > now.revision) {
         this.#fail(watcher);
@@ -65,7 +65,7 @@ export class RestoreCheck {
     let failures = 0;
     while (this.#suspects.size > 0 && !this.#signal.aborted && !this.#caller.isClosed) {
       failures = (await this.#read()) ? 0 : failures + 1;
-      if (failures > 0) await this.#caller.pauseBefore(failures, this.#signal);
+      if (failures > 0) await this.#caller.sender.pauses.before(failures, this.#signal);
     }
     this.#isReading = false;
   }
@@ -80,10 +80,10 @@ export class RestoreCheck {
     const revision = foreign.length > 0 ? latest.next : 0;
     // The user may read this key, because it may watch it.
     const request = RangeRequest.create({ key: latest.request.key, revision, countOnly: true });
-    const call = { method: kvService.methods.range, request, kind: 'read', to: 'leader' } as const;
     let current = 0;
     try {
-      current = (await this.#caller.call(call, { signal: this.#signal })).header?.revision ?? 0;
+      const { header } = await this.#caller.read(kvService.methods.range, request, { signal: this.#signal });
+      current = header?.revision ?? 0;
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
       if (error.code === 'compacted') {

@@ -1,5 +1,5 @@
 import { type Event, Event_EventType as EventType, recognizeAcrossCopies } from '@quorate/protocol/internal';
-import { KeyValue } from '../../key-value.ts';
+import { KeyValue } from '../key-value.ts';
 
 /** One change of one key. */
 export class WatchEvent {

@@ -1,9 +1,10 @@
 import { grpcStatus } from '@quorate/grpc/client';
 import { watchService } from '@quorate/protocol/internal';
 import { type CallFailure, isStreamLimit } from '../../calls/call-failure.ts';
-import type { Caller, OpenedStream } from '../../calls/caller.ts';
+import type { Caller } from '../../calls/caller.ts';
 import type { Route } from '../../calls/endpoint-set.ts';
 import { loginsMax } from '../../calls/login.ts';
+import { type OpenedStream, openStream, streamFailed } from '../../calls/streams.ts';
 import { QuorateError, type QuorateErrorCode } from '../../quorate-error.ts';
 import type { TransportFailure } from '../../transport/transport-failure.ts';
 import { WatchStream, type WatchStreamOwner } from './watch-stream.ts';
@@ -95,7 +96,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     const details = isUncertain ? 'etcdserver: invalid auth token' : reason;
     const stated = { isStated: true, statedOutcome: null, neverSent: false };
     const failure = { grpcCode: grpcStatus.permissionDenied, details, ...stated };
-    const { advice, error } = this.#caller.streamFailed(opened, failure);
+    const { advice, error } = streamFailed(this.#caller.sender, opened, failure);
     // The client may have had a newer token already, which is not known to be good either.
     if (!this.#caller.settings.login.isReady || this.hasCurrentToken) watcher.logins += 1;
     watcher.needsNewToken = true;
@@ -105,7 +106,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
 
   #move(watcher: Watcher): void {
     this.remove(watcher);
-    this.#owner.place(watcher, this);
+    this.#owner.assign(watcher, this);
   }
 
   async #run(): Promise<void> {
@@ -132,13 +133,13 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       }
       if (advice === 'log-in') continue;
       mayRecover ||= !lastingProblems.has(error.code);
-      if (advice === 'next-endpoint' && tried.size < this.#caller.endpoints.routes.length) continue;
+      if (advice === 'next-endpoint' && tried.size < this.#caller.sender.endpoints.routes.length) continue;
       // Settings that have never worked are wrong. Later, somebody may be renewing the certificates.
       if (!mayRecover) this.#fail(error, (watcher) => !watcher.wasServed);
       mayRecover = false;
       tried.clear();
       pauses += 1;
-      await this.#caller.pauseBefore(pauses, signal);
+      await this.#caller.sender.pauses.before(pauses, signal);
     }
     if (!signal.aborted) throw new QuorateError('client-closed', 'the client was closed during the watch');
   }
@@ -146,7 +147,13 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   /** Watches at one endpoint until the stream ends. */
   async #runStream(tried: Set<Route>): Promise<StreamEnd> {
     const { signal } = this.#ended;
-    const opened = await this.#caller.openStream(watchService.methods.watch.path, tried, signal);
+    const { sender } = this.#caller;
+    const opened = await openStream(
+      sender,
+      sender.pick('any', tried),
+      watchService.methods.watch.path,
+      signal,
+    );
     tried.add(opened.route);
     if (opened.stream === null) return { ...opened.failure, wasServed: false };
     const stream = new WatchStream(this.#caller, opened, this);
@@ -167,7 +174,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       return { advice, error: new QuorateError('unavailable', `${endpoint} ended the watch`, { endpoint }) };
     if (isStreamLimit(failure.details))
       return { advice, error: new QuorateError('too-many-watches', failure.details, { endpoint }) };
-    const { error, ...judged } = this.#caller.streamFailed(opened, failure);
+    const { error, ...judged } = streamFailed(this.#caller.sender, opened, failure);
     // One request that is too large ends the whole stream. The other watchers go on.
     const culprit = error.code === 'request-too-large' ? stream.largestUnanswered() : null;
     culprit?.fail(error);

@@ -22,7 +22,7 @@ export class WatchPool implements WatcherOwner {
     this.caller = caller;
   }
 
-  place(watcher: Watcher, except?: WatcherGroup): void {
+  assign(watcher: Watcher, except?: WatcherGroup): void {
     this.#groups = this.#groups.filter(({ size }) => size > 0);
     const others = this.#groups.filter((group) => group !== except);
     // A stream keeps the token with which it was opened, and etcd checks it for each new watcher.

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { type Event, WatchRequest, WatchResponse } from '@quorate/protocol/internal';
-import type { Caller, OpenedStream } from '../../calls/caller.ts';
+import type { Caller } from '../../calls/caller.ts';
+import type { OpenedStream } from '../../calls/streams.ts';
 import type { MessageStream } from '../../transport/connection.ts';
 import { QuorateError } from '../../quorate-error.ts';
 import { RestoreCheck } from './restore-check.ts';

@@ -74,7 +74,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     this.#caller = pool.caller;
     this.#revision = Math.max(0, startRevision - 1);
     // A given revision belongs to the cluster that the client has heard from last.
-    const { clusterId, revision } = this.#caller.endpoints.lastSeen;
+    const { clusterId, revision } = this.#caller.sender.endpoints.lastSeen;
     const seen = {
       clusterId: this.#revision === 0 ? 0n : clusterId,
       revision: Math.min(revision, this.#revision),

@@ -13,7 +13,7 @@ export type ClusterRevision = { clusterId: bigint; revision: number };
 /** Has all watchers of a client. */
 export interface WatcherOwner {
   /** Puts a watcher into a group, but not into `except`. */
-  place(watcher: Watcher, except?: WatcherGroup): void;
+  assign(watcher: Watcher, except?: WatcherGroup): void;
   /** Counts the bytes that a watcher's queue has gained, or lost if they are negative. */
   queued(watcher: Watcher, bytes: number): void;
 }
@@ -83,7 +83,7 @@ export class Watcher {
     const first = this.#queue.shift();
     if (first !== undefined) this.#count(-first.bytes);
     if (this.group === null && !this.#isEnded && this.#queuedBytes <= queueMaxBytes / 4)
-      this.#owner.place(this);
+      this.#owner.assign(this);
     if (first !== undefined) return first.batches;
     if (this.#failure !== null) throw this.#failure;
     return new Promise((resolve) => {

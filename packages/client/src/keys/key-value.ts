@@ -1,6 +1,6 @@
 import type { KeyValue as WireKeyValue } from '@quorate/protocol';
 import { recognizeAcrossCopies } from '@quorate/protocol/internal';
-import { decodeText } from './bytes.ts';
+import { decodeText } from '../bytes.ts';
 
 /** The state of a key at one revision. */
 export class KeyValue {

@@ -1,11 +1,16 @@
-import { Acknowledgements, type FastWrite, fastWritesService } from '@quorate/protocol/internal';
-import type { Settings } from './client-options.ts';
+import { Acknowledgements, type FastWrite, fastWritesService, kvService } from '@quorate/protocol/internal';
+import type { CallOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
+import type { WriteId } from '../calls/client-session.ts';
+import { askOnce, type PreparedCall } from '../calls/prepared-call.ts';
+import { tryUntilDone } from '../calls/retries.ts';
+import { QuorateError } from '../quorate-error.ts';
+import type { Settings } from '../calls/client-options.ts';
 import type { Connection } from '../transport/connection.ts';
 import { parseEndpoint } from '../transport/endpoint.ts';
-import type { EndpointSet } from './endpoint-set.ts';
+import type { EndpointSet } from '../calls/endpoint-set.ts';
 import { NetworkConnection } from '../transport/network-connection.ts';
 import { RecordStream } from './record-stream.ts';
-import type { WritePlace } from './write-sessions.ts';
 
 /** How long to wait for acknowledgements before the leader is asked. */
 const patienceMs = 200;
@@ -25,14 +30,15 @@ type Voters = {
 /**
  * - `complete`: the write is durable, and everybody who asks from now on sees it.
  * - `refused`: nobody has it.
- * - `unknown`: some voters may have it. The leader must be asked, with the same place in the session.
+ * - `unknown`: some voters may have it. The leader must be asked, with the same id.
  */
-export type FastOutcome = 'complete' | 'refused' | 'unknown';
+type FastOutcome = 'complete' | 'refused' | 'unknown';
 
-export type FastOperation = NonNullable<FastWrite['operation']>;
+type FastOperation = NonNullable<FastWrite['operation']>;
 
 /** Sends writes to all voters at once, if the cluster takes writes that are durable after one round trip. */
 export class FastWriter {
+  readonly #caller: Caller;
   readonly #settings: Settings;
   readonly #endpoints: EndpointSet;
   /** Connections to voters that are not among the client's endpoints, by address. */
@@ -42,17 +48,42 @@ export class FastWriter {
   #nextDescriptionMs = Number.NEGATIVE_INFINITY;
   #lastTimestamp = 0;
 
-  constructor(endpoints: EndpointSet, settings: Settings) {
-    this.#endpoints = endpoints;
-    this.#settings = settings;
+  constructor(caller: Caller) {
+    this.#caller = caller;
+    this.#settings = caller.settings;
+    this.#endpoints = caller.sender.endpoints;
+  }
+
+  /** Makes a write whose response nobody needs. It goes to the leader unless the voters complete it. */
+  async write(operation: FastOperation, options: CallOptions): Promise<void> {
+    const caller = this.#caller;
+    const { put, deleteRange } = kvService.methods;
+    const write = { kind: 'session-write', to: 'leader' } as const;
+    const call: PreparedCall =
+      operation.$case === 'put'
+        ? caller.prepare({ method: put, request: operation.put, ...write }, options)
+        : caller.prepare({ method: deleteRange, request: operation.deleteRange, ...write }, options);
+    const wait = caller.limiter.acquire(call.deadlineMs, call.signal);
+    if (wait !== null) await wait;
+    try {
+      caller.heldWrites?.sendIndividually();
+      if ((call.writeId = caller.sessions.next()) === null) await caller.sessions.assign(call);
+      const recording = call.writeId && this.#record(call.writeId, operation, call);
+      const outcome = recording === null ? 'refused' : await recording;
+      if (outcome === 'complete') return;
+      if (outcome === 'unknown') {
+        const message = 'some members did not answer a write, which may or may not have taken effect';
+        call.uncertain = new QuorateError('unknown-outcome', message);
+      }
+      await tryUntilDone(caller.sender, call, null, caller.sessions);
+    } finally {
+      caller.end(call.writeId);
+    }
   }
 
   /** Ends at the deadline or when the signal is aborted, at the latest. Returns null if it sends nothing. */
-  write(
-    place: WritePlace,
-    operation: FastOperation,
-    { deadlineMs, signal }: { readonly deadlineMs: number; readonly signal: AbortSignal | undefined },
-  ): Promise<FastOutcome> | null {
+  #record(id: WriteId, operation: FastOperation, call: PreparedCall): Promise<FastOutcome> | null {
+    const { deadlineMs, signal } = call;
     if (this.#voters !== null && this.#voters.token !== this.#settings.login.token) this.#forgetVoters();
     const voters = this.#voters;
     // With fewer voters than needed the leader is asked at once.
@@ -61,7 +92,7 @@ export class FastWriter {
       this.#describe();
       return null;
     }
-    const { session, sequence, firstIncomplete, nonce } = place.stamp();
+    const { session, sequence, firstIncomplete, nonce } = id.stamp();
     const write = { sequence, nonce, timestamp: this.#nextTimestamp(), operation };
     return new Promise((resolve) => {
       const acknowledgements = new Acknowledgements(voters.needed);
@@ -119,19 +150,11 @@ export class FastWriter {
   /** A client that was told to use TLS ignores URLs without it: it would send them its password and its data. */
   async #learnVoters(): Promise<void> {
     const { token } = this.#settings.login;
-    const route = this.#endpoints.routes.find(({ connection }) => connection.isReady);
-    if (route === undefined) return;
-    const { path, request, response } = fastWritesService.methods.describe;
-    const result = await route.connection.unary({
-      path,
-      body: request.encode({}).finish(),
-      timeoutMs: describeIntervalMs,
-      signal: undefined,
-      session: null,
-      operation: null,
-    });
-    if (!result.ok) return;
-    const { isOffered, voters, acknowledgements: needed } = response.decode(result.body);
+    const connection = this.#endpoints.readyConnection();
+    const { describe } = fastWritesService.methods;
+    const answer = connection && (await askOnce(connection, describe, {}, describeIntervalMs));
+    if (answer === null || this.#caller.isClosed) return;
+    const { isOffered, voters, acknowledgements: needed } = answer;
     const usable = this.#settings.endpoints.every(({ isSecure }) => isSecure) ? /^https:/ : /^https?:/;
     const addresses = voters.map(({ clientUrls }) => clientUrls.find((url) => usable.test(url)) ?? '');
     const description = voters.map(({ id }, position) => `${id} ${addresses[position]}`).join();

@@ -2,8 +2,8 @@ import { type FastWrite, fastWritesService, RecordRequest, RecordResponse } from
 import { type Clock, defer } from '../clock.ts';
 import type { Connection, MessageStream } from '../transport/connection.ts';
 
-/** A write with its place in the client's session. */
-export type PlacedWrite = {
+/** A write in the client session. */
+export type SessionWrite = {
   readonly session: bigint;
   readonly firstIncomplete: number;
   readonly write: FastWrite;
@@ -30,7 +30,7 @@ export class RecordStream {
   readonly #clock: Clock;
   #stream: MessageStream | null = null;
   #isClosed = false;
-  #unsent: (PlacedWrite & { readonly resolve: Waiting['resolve'] })[] = [];
+  #unsent: (SessionWrite & { readonly resolve: Waiting['resolve'] })[] = [];
   /** The messages without an answer, in their order. */
   #sent: (readonly Waiting[])[] = [];
 
@@ -47,7 +47,7 @@ export class RecordStream {
     return false;
   }
 
-  record(write: PlacedWrite): Promise<Acknowledgement> {
+  record(write: SessionWrite): Promise<Acknowledgement> {
     return new Promise((resolve) => {
       if (this.#unsent.length === 0) defer(this.#clock, () => this.#send());
       this.#unsent.push({ ...write, resolve });
@@ -69,7 +69,7 @@ export class RecordStream {
     }
     const stream = this.#openStream();
     for (let start = 0; start < unsent.length; ) {
-      const { session, firstIncomplete } = unsent[start] as PlacedWrite;
+      const { session, firstIncomplete } = unsent[start] as SessionWrite;
       let end = start;
       while (end < unsent.length && end - start < writesMax && unsent[end]?.session === session) end += 1;
       const part = unsent.slice(start, end);

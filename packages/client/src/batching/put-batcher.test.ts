@@ -13,7 +13,7 @@ import {
   sessionsService,
 } from '@quorate/protocol';
 import type { Connection, UnaryAttempt, UnaryResult } from '../transport/connection.ts';
-import type { PutResult } from './put-result.ts';
+import type { PutResult } from '../keys/operation.ts';
 import { QuorateClient, type QuorateClientOptions } from '../index.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { refusalOf } from '../transport/transport-failure.ts';
@@ -37,6 +37,8 @@ class Member implements Connection {
   readonly takesPutMany = true;
   /** The requests since the session was opened: the keys of puts, each with its sequence. */
   readonly seen: string[] = [];
+  /** The puts that came alone. */
+  readonly alone: PutRequest[] = [];
   readonly batches: PutManyRequest[] = [];
   /** The nonces of the puts that came alone. */
   readonly nonces: number[] = [];
@@ -71,6 +73,7 @@ class Member implements Connection {
     }
     if (path === kvService.methods.put.path) {
       this.seen.push(`${textOf(PutRequest.decode(body).key)}${session?.sequence}`);
+      this.alone.push(PutRequest.decode(body));
       this.nonces.push(session?.nonce ?? -1);
       return this.answerOne();
     }
@@ -147,6 +150,20 @@ test('a put is a call of its own if it is alone, large, has options, or has much
   }
   await Promise.all([client.put('a', 'v'), client.put('b', new Uint8Array(100_000))]);
   assert.deepEqual([member.seen.length, member.batches.length], [13, 0]);
+});
+
+test('a put that leaves its batch keeps its key and value, whatever their lengths', async () => {
+  await using world = await start();
+  const { client, member } = world;
+  const puts = [0, 1, 127, 128, 20_000].flatMap((length) => [
+    PutRequest.create({ key: new Uint8Array(length).fill(26), value: Uint8Array.of(34) }),
+    PutRequest.create({ key: Uint8Array.of(26), value: new Uint8Array(length).fill(34) }),
+  ]);
+  for (const { key, value } of puts) await client.put(key, value);
+  assert.deepEqual(member.alone.splice(0), puts);
+  member.answerMany = () => refusal(grpcStatus.invalidArgument, 'no');
+  await Promise.all(puts.map(({ key, value }) => client.put(key, value)));
+  assert.deepEqual([member.batches.length, member.alone], [1, puts]);
 });
 
 test('writes leave in the order in which they were made', async () => {
@@ -228,7 +245,7 @@ test('puts that are refused together, perhaps for one of them, are sent again on
   }
 });
 
-test('after an unknown outcome each put is repeated at its place, and remembers that attempt', async () => {
+test('after an unknown outcome each put is retried with its id, and remembers that attempt', async () => {
   await using world = await start();
   const { member } = world;
   member.answerMany = () => refusal(grpcStatus.unavailable, 'no', true);

@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
+import { kvService } from '@quorate/protocol';
 import { type Clock, systemClock } from '../clock.ts';
+import { toPutRequest } from '../keys/operation.ts';
+import { toRangeRequest } from '../keys/read-options.ts';
 import type { QuorateClient } from '../quorate-client.ts';
-import type { FakeCluster } from '../testing/fake-cluster.ts';
+import { FakeCluster } from '../testing/fake-cluster.ts';
 import type { Fault } from '../testing/fake-member.ts';
 import { FakeSessions } from '../testing/fake-sessions.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { startClient } from '../testing/start-client.ts';
-import { WriteSessions } from './write-sessions.ts';
+import { Caller } from './caller.ts';
+import { toSettings } from './client-options.ts';
+import { ClientSession } from './client-session.ts';
 
 const answerLost: Fault = { kind: 'disconnect', when: 'after' };
 const noLeader: Fault = { kind: 'status', code: 14, details: 'etcdserver: no leader', outcome: 'none' };
@@ -24,7 +29,7 @@ async function start(context: TestContext, clock?: Clock): Promise<Started> {
   return { ...(await startClient(context, options, new FakeStore(sessions))), sessions };
 }
 
-test('a write whose answer was lost is repeated, and takes effect once', async (context) => {
+test('a write whose answer was lost is retried, and takes effect once', async (context) => {
   const { client, cluster } = await start(context);
   cluster.member(0).faults.push(answerLost);
   cluster.member(1).faults.push(answerLost);
@@ -34,7 +39,7 @@ test('a write whose answer was lost is repeated, and takes effect once', async (
   assert.equal((await client.get('a'))?.version, 2);
 });
 
-test('every kind of write is repeated', async (context) => {
+test('every kind of write is retried', async (context) => {
   const { client, cluster } = await start(context);
   const loseAnswer = (): void => {
     for (const member of cluster.members.slice(0, 2)) member.faults.splice(0, Infinity, answerLost);
@@ -65,7 +70,7 @@ test('writes that start together share one session, and the first that cannot op
   assert.equal(sessions.size, 1);
 });
 
-test('a session that has ended is replaced, and a write of which nothing is known is not repeated in the new one', async (context) => {
+test('a session that has ended is replaced, and a write of which nothing is known is not retried in the new one', async (context) => {
   const { client, cluster, sessions } = await start(context);
   await client.put('a', '1');
   sessions.expire();
@@ -111,59 +116,48 @@ test('a client that is closed ends its session', async (context) => {
 });
 
 test('the first incomplete write is the lowest one that has no answer', () => {
-  const ended: bigint[] = [];
-  const sessions = new WriteSessions(
-    () => 0.5,
-    (id) => ended.push(id),
-  );
-  assert.equal(sessions.next(), null);
-  sessions.opened(7n);
-  const places = [1, 2, 3].map(() => sessions.next() ?? assert.fail('the session is open'));
-  const [first, second, third] = places;
-  assert.ok(first !== undefined && second !== undefined && third !== undefined);
+  const session = new ClientSession(7n);
+  const [first, second, third] = [session.next(0.5), session.next(0.5), session.next(0.5)];
   second.release();
   assert.deepEqual({ ...third.stamp() }, { session: 7n, sequence: 3, firstIncomplete: 1, nonce: 2 ** 30 });
   first.release();
   assert.equal(third.stamp().firstIncomplete, 3);
   third.release();
-  assert.equal(sessions.next()?.stamp().firstIncomplete, 4);
-  assert.deepEqual(ended, []);
+  assert.equal(session.next(0).stamp().firstIncomplete, 4);
 });
 
 test('a session that the client leaves ends after its last write', () => {
   const ended: bigint[] = [];
-  const sessions = new WriteSessions(
-    () => 0,
-    (id) => ended.push(id),
-  );
-  sessions.opened(7n);
-  const place = sessions.next();
-  sessions.leave();
+  const session = new ClientSession(7n);
+  const write = session.next(0);
+  session.leave(() => ended.push(7n));
   assert.deepEqual(ended, []);
-  place?.release();
+  write.release();
   assert.deepEqual(ended, [7n]);
-  sessions.opened(8n);
-  sessions.leave();
+  new ClientSession(8n).leave(() => ended.push(8n));
   assert.deepEqual(ended, [7n, 8n]);
 });
 
-test('a session whose first write gets no answer is left before the cluster must keep too many answers', () => {
-  const ended: bigint[] = [];
-  const sessions = new WriteSessions(
-    () => 0,
-    (id) => ended.push(id),
-  );
-  sessions.opened(7n);
-  const stuck = sessions.next();
+test('a session whose first write gets no answer is left before the cluster must keep too many answers', async (context) => {
+  const cluster = await FakeCluster.start(1, new FakeStore(new FakeSessions()));
+  const caller = new Caller(toSettings({ endpoints: cluster.endpoints, timeoutMs: 600_000 }));
+  context.after(async () => {
+    await caller.close();
+    await cluster[Symbol.asyncDispose]();
+  });
+  await caller.write(kvService.methods.put, toPutRequest('a', '1', {}), {});
+  const stuck = caller.sessions.next();
   let count = 1;
-  for (let place = sessions.next(); place !== null; place = sessions.next()) {
-    place.release();
+  for (let id = caller.sessions.next(); id !== null && count < 16_384; id = caller.sessions.next()) {
+    id.release();
     count += 1;
   }
   assert.ok(count < 16_384, `${count} writes`);
-  assert.deepEqual(ended, []);
+  await caller.read(kvService.methods.range, toRangeRequest({ key: 'a' }, {}), {});
+  assert.ok(!cluster.calls().includes('0:Close'));
   stuck?.release();
-  assert.deepEqual(ended, [7n]);
+  await caller.close();
+  assert.ok(cluster.calls().includes('0:Close'));
 });
 
 test('writes fail at once, and are not sent, while the cluster has no room for a session', async (context) => {

@@ -1,0 +1,94 @@
+import {
+  BinaryWriter,
+  kvService,
+  PutManyRequest,
+  PutRequest,
+  type PutResponse,
+} from '@quorate/protocol/internal';
+import type { WriteId } from '../calls/client-session.ts';
+import { PreparedCall, type TimeLimit } from '../calls/prepared-call.ts';
+import type { PutResult } from '../keys/operation.ts';
+import { operationsMax, requestsMaxBytes } from '../transport/operation-message.ts';
+
+/** The tags of key and value in a PutManyRequest, and in a PutRequest. Their encodings differ in nothing else. */
+const batchTags = { key: 26, value: 34 };
+const putTags = { key: 10, value: 18 };
+
+const anyPut = putCall(PutRequest.create());
+
+/** A class, because it waits for an answer: see `PreparedCall`. */
+export class BatchedPut implements TimeLimit {
+  readonly writeId: WriteId;
+  readonly deadlineMs: number;
+  readonly timeoutMs: number;
+  readonly resolve: (result: PutResult | Promise<PutResult>) => void;
+  /** The offsets in the batch of the value's tag, and of the end of the value. */
+  valueAt = 0;
+  end = 0;
+
+  constructor(writeId: WriteId, { deadlineMs, timeoutMs }: TimeLimit, resolve: BatchedPut['resolve']) {
+    this.writeId = writeId;
+    this.deadlineMs = deadlineMs;
+    this.timeoutMs = timeoutMs;
+    this.resolve = resolve;
+  }
+}
+
+/**
+ * Independent puts that travel as one operation, a PUT_MANY of the wire. Keys and values are encoded at once, so a caller
+ * may fill its arrays again.
+ */
+export class PutBatch {
+  readonly puts: BatchedPut[] = [];
+  /** The earliest of all puts. */
+  deadlineMs = Infinity;
+  readonly #writer = new BinaryWriter();
+  #body: Uint8Array | null = null;
+
+  get isFull(): boolean {
+    return this.puts.length >= operationsMax;
+  }
+
+  /** Whether a put fits, is of the same session, and has a similar deadline, because the server gives all the same time. */
+  takes(bytes: number, { session }: WriteId, { deadlineMs, timeoutMs }: TimeLimit): boolean {
+    const first = this.puts[0] as BatchedPut;
+    if (this.#writer.length + bytes > requestsMaxBytes) return false;
+    const toleranceMs = Math.min(timeoutMs, first.timeoutMs) / 4;
+    return session === first.writeId.session && Math.abs(deadlineMs - first.deadlineMs) <= toleranceMs;
+  }
+
+  add({ key, value }: PutRequest, put: BatchedPut): void {
+    put.valueAt = this.#writer.uint32(batchTags.key).bytes(key).length;
+    put.end = this.#writer.uint32(batchTags.value).bytes(value).length;
+    this.puts.push(put);
+    this.deadlineMs = Math.min(this.deadlineMs, put.deadlineMs);
+  }
+
+  /** The encoded PutManyRequest. No put may be added afterwards. */
+  finish(): Uint8Array {
+    if (this.#body !== null) return this.#body;
+    const rest = PutManyRequest.create({
+      ...this.puts[0]?.writeId.stamp(),
+      sequences: this.puts.map(({ writeId }) => writeId.sequence),
+      nonces: this.puts.map(({ writeId }) => writeId.nonce),
+    });
+    return (this.#body = PutManyRequest.encode(rest, this.#writer).finish());
+  }
+
+  /** One of the puts as a call of its own, without encoding it again. No put may be added afterwards. */
+  callAt(index: number): PreparedCall<PutResponse> {
+    const put = this.puts[index] as BatchedPut;
+    const start = index === 0 ? 0 : (this.puts[index - 1] as BatchedPut).end;
+    // A lone put is never sent as a batch, so it needs no copy.
+    const body = this.puts.length === 1 ? this.#writer.finish() : this.finish().slice(start, put.end);
+    body[0] = putTags.key;
+    body[put.valueAt - start] = putTags.value;
+    const call = new PreparedCall(anyPut, put, undefined, Infinity, body);
+    call.writeId = put.writeId;
+    return call;
+  }
+}
+
+export function putCall(request: PutRequest) {
+  return { method: kvService.methods.put, request, kind: 'session-write', to: 'leader' } as const;
+}

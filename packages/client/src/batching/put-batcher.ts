@@ -1,0 +1,177 @@
+import { grpcStatus, localStatus } from '@quorate/grpc/client';
+import {
+  OperationMethod,
+  operationsService,
+  PutManyResponse,
+  type PutRequest,
+  WireError,
+} from '@quorate/protocol/internal';
+import type { CallOptions } from '../calls/call-options.ts';
+import type { Caller, HeldWrites } from '../calls/caller.ts';
+import type { Route } from '../calls/endpoint-set.ts';
+import { attemptTimeoutMs, PreparedCall, type TimeLimit, timeLimitOf } from '../calls/prepared-call.ts';
+import { defer } from '../clock.ts';
+import { type PutResult, toPutResult } from '../keys/operation.ts';
+import { rejected } from '../quorate-error.ts';
+import type { UnaryResult } from '../transport/connection.ts';
+import { refusalOf, toFailure, type TransportFailure } from '../transport/transport-failure.ts';
+import { BatchedPut, PutBatch, putCall } from './put-batch.ts';
+
+/** A larger put is a call of its own. Few would fit into a batch, and it would be copied more often. */
+const putMaxBytes = 64 * 1024;
+/** The most bytes for the tags and the lengths of key and value. */
+const overheadMaxBytes = 12;
+
+/** Each put has its id in the client session, and the batch has none. */
+const batchAttempt = {
+  path: operationsService.methods.execute.path,
+  operation: OperationMethod.PUT_MANY,
+  session: null,
+  signal: undefined,
+};
+
+/**
+ * Sends the puts of one turn of the event loop that set a value and do nothing else together, in as few batches as they
+ * fit into. That is their common first attempt. Each put that does not succeed with it continues as an ordinary call, so it is
+ * retried, and fails, like one.
+ */
+export class PutBatcher implements HeldWrites {
+  readonly #caller: Caller;
+  #batch: PutBatch | null = null;
+  #isSendScheduled = false;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+    caller.heldWrites = this;
+  }
+
+  /** Makes a put, in a batch if it can travel in one. Throws `invalid-argument`. */
+  put(request: PutRequest, options: CallOptions): Promise<PutResult> {
+    const caller = this.#caller;
+    if (options.signal !== undefined || !this.#takes(request))
+      return caller.callFor(putCall(request), options, toPutResult);
+    const limit = timeLimitOf(options, caller.settings);
+    const wait = caller.limiter.acquire(limit.deadlineMs, undefined);
+    if (wait === null) return this.#add(request, limit);
+    // The caller may fill its arrays again at once.
+    const kept = { ...request, key: Buffer.from(request.key), value: Buffer.from(request.value) };
+    return wait.then(() => this.#add(kept, limit));
+  }
+
+  /** Begins the waiting puts as calls of their own. */
+  sendIndividually(): void {
+    const batch = this.#batch;
+    this.#batch = null;
+    if (batch !== null) this.#beginEach(batch);
+  }
+
+  #takes({ key, value, lease, prevKv, ignoreValue, ignoreLease }: PutRequest): boolean {
+    if (lease !== 0n || prevKv || ignoreValue || ignoreLease) return false;
+    const maxBytes = Math.min(putMaxBytes, this.#caller.settings.requestMaxBytes - overheadMaxBytes);
+    if (key.length + value.length > maxBytes) return false;
+    return this.#batch !== null || this.#caller.sender.pick('leader').connection.takesPutMany === true;
+  }
+
+  #add(request: PutRequest, limit: TimeLimit): Promise<PutResult> {
+    const writeId = this.#caller.sessions.next();
+    if (writeId === null)
+      return this.#caller.begin(new PreparedCall(putCall(request), limit, undefined, Infinity), toPutResult);
+    if (this.#batch?.takes(request.key.length + request.value.length, writeId, limit) === false) this.#send();
+    const batch = (this.#batch ??= this.#open());
+    // This is quicker than Promise.withResolvers.
+    const promise = new Promise<PutResult>((resolve) =>
+      batch.add(request, new BatchedPut(writeId, limit, resolve)),
+    );
+    // A full batch does not wait, so that the member works on it while the callers make more puts.
+    if (batch.isFull) this.#send();
+    return promise;
+  }
+
+  #open(): PutBatch {
+    if (!this.#isSendScheduled) {
+      this.#isSendScheduled = true;
+      defer(this.#caller.settings.clock, () => {
+        this.#isSendScheduled = false;
+        this.#send();
+      });
+    }
+    return new PutBatch();
+  }
+
+  /** Ordinary calls know how to wait for a connection and a login. */
+  #send(): void {
+    const batch = this.#batch;
+    if (batch === null) return;
+    this.#batch = null;
+    const route = this.#caller.sender.pick('leader');
+    const { isReady, takesPutMany = false } = route.connection;
+    const isPossible = isReady && takesPutMany && this.#caller.settings.login.isReady;
+    if (batch.puts.length > 1 && isPossible) void this.#attempt(batch, route);
+    else this.#beginEach(batch);
+  }
+
+  #beginEach(batch: PutBatch): void {
+    batch.puts.forEach((put, index) => put.resolve(this.#caller.begin(batch.callAt(index), toPutResult)));
+  }
+
+  async #attempt(batch: PutBatch, route: Route): Promise<void> {
+    const { endpoints, leader, settings } = this.#caller.sender;
+    const { puts, deadlineMs } = batch;
+    const { token } = settings.login;
+    const timeoutMs = attemptTimeoutMs(deadlineMs - settings.clock.nowMs(), endpoints.routes.length === 1);
+    let result: UnaryResult;
+    try {
+      result = await route.connection.unary({ ...batchAttempt, body: batch.finish(), timeoutMs });
+    } catch (fault) {
+      for (const put of puts) this.#end(put, rejected(fault));
+      return;
+    }
+    const continueAlone = (put: BatchedPut, index: number, failure: TransportFailure): void => {
+      const call = batch.callAt(index);
+      const first = this.#caller.sender.judge(call, route, token, { ok: false, failure });
+      put.resolve(this.#caller.complete(call, first).then(toPutResult));
+    };
+    if (!result.ok) {
+      const { failure } = result;
+      if (mayBeCausedByOnePut(failure)) this.#beginEach(batch);
+      else puts.forEach((put, index) => continueAlone(put, index, failure));
+      return;
+    }
+    const response = decodeResponse(result.body);
+    endpoints.succeeded(route);
+    leader.observe(route, response);
+    const failures = new Map(response.failures.map(({ place: index, failure }) => [index, failure]));
+    puts.forEach((put, index) => {
+      const revision = response.revisions[index] ?? 0;
+      if (revision !== 0) return this.#end(put, { revision, previous: null, lease: 0n });
+      const stated = failures.get(index);
+      continueAlone(put, index, stated === undefined ? noResult : refusalOf(stated));
+    });
+  }
+
+  #end(put: BatchedPut, result: PutResult | Promise<never>): void {
+    this.#caller.end(put.writeId);
+    put.resolve(result);
+  }
+}
+
+const noResult = toFailure(localStatus(grpcStatus.internal, 'a put has neither a revision nor a failure'));
+
+/** Whether a batch had no effect, and was refused perhaps for one of its puts, their size together, or its form. */
+function mayBeCausedByOnePut({ statedOutcome, grpcCode }: TransportFailure): boolean {
+  if (grpcCode === grpcStatus.unimplemented) return statedOutcome !== 'unknown';
+  return (
+    statedOutcome === 'none' &&
+    (grpcCode === grpcStatus.invalidArgument || grpcCode === grpcStatus.permissionDenied)
+  );
+}
+
+/** A malformed response has no result for any put. */
+function decodeResponse(bytes: Uint8Array): PutManyResponse {
+  try {
+    return PutManyResponse.decode(bytes);
+  } catch (error) {
+    if (error instanceof WireError) return PutManyResponse.create();
+    throw error;
+  }
+}

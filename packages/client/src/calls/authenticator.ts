@@ -1,0 +1,58 @@
+import { authService } from '@quorate/protocol/internal';
+import { QuorateError } from '../quorate-error.ts';
+import type { CallFailure } from './call-failure.ts';
+import { PreparedCall, timeLimitOf } from './prepared-call.ts';
+import { RetryPolicy } from './retry-policy.ts';
+import type { Sender } from './sender.ts';
+
+/** Waits for a token. All calls wait for the same login, each for as long as it can. Resolves to the reason it fails. */
+export async function logIn(
+  sender: Sender,
+  deadlineMs: number,
+  signal: AbortSignal | undefined,
+): Promise<CallFailure | null> {
+  const { clock, login } = sender.settings;
+  const ended = new AbortController();
+  let failure: QuorateError | null = sender.endpoints.waitedTooLong('the login took too long');
+  void login
+    .renew((name, password) => authenticate(sender, name, password))
+    .then((result) => {
+      failure = result;
+      ended.abort();
+    });
+  await sender.pauses.wait(deadlineMs - clock.nowMs(), ended.signal, signal);
+  return failure === null ? null : { error: failure, advice: failure.isOutage ? 'pause' : 'give-up' };
+}
+
+/** Whether another login may help after a member refused something for which this token was sent. */
+export function mayLogInAgain(sender: Sender, { error, advice }: CallFailure, token: string | null): boolean {
+  const { login, tls } = sender.settings;
+  // A certificate is a login at the beginning of each call, but only if the member has authentication on by then.
+  if (advice === 'log-in') return login.refused(token) || tls.hasCertificate;
+  // Authentication was off, and is on now. The member has taken the client for the user whom its certificate names.
+  return token === null && error.code === 'permission-denied' && login.refused(token);
+}
+
+/**
+ * Exchanges a password for a token. Resolves to null if authentication is off, or the members have none. It tries each
+ * endpoint once, because the calls that wait for the login retry it.
+ */
+async function authenticate(sender: Sender, name: string, password: string): Promise<string | null> {
+  const { settings } = sender;
+  const method = authService.methods.authenticate;
+  const unary = { method, request: { name, password }, kind: 'read', to: 'leader' } as const;
+  const call = new PreparedCall(unary, timeLimitOf({}, settings), undefined, settings.requestMaxBytes);
+  const policy = new RetryPolicy(call, { ...settings, retriesMax: 0 });
+  try {
+    for (;;) {
+      const { route, answer, failure } = await sender.attempt(call, sender.pick(call.to, policy.tried));
+      if (failure === null) return sender.decode(call, answer, route).token;
+      sender.pauses.throwIfEnded(undefined, failure.error);
+      policy.pauseAfter(route, failure);
+    }
+  } catch (error) {
+    const code = error instanceof QuorateError ? error.code : null;
+    if (code === 'authentication-off' || code === 'unimplemented') return null;
+    throw error;
+  }
+}

@@ -1,0 +1,77 @@
+import {
+  clusterService,
+  diagnosticsService,
+  maintenanceService,
+  versionsService,
+} from '@quorate/protocol/internal';
+import { logIn, mayLogInAgain } from './authenticator.ts';
+import type { Route } from './endpoint-set.ts';
+import { loginsMax } from './login.ts';
+import type { PreparedCall } from './prepared-call.ts';
+import { RetryPolicy } from './retry-policy.ts';
+import type { EndedAttempt, Sender } from './sender.ts';
+
+/**
+ * Without a majority nobody can log in, and then people want to know the state of the members. They tell it to whom they
+ * know by a certificate, so these calls begin without a login.
+ */
+const sameForAllUsers: ReadonlySet<string> = new Set([
+  clusterService.methods.memberList.path,
+  maintenanceService.methods.status.path,
+  diagnosticsService.methods.diagnose.path,
+  diagnosticsService.methods.release.path,
+  versionsService.methods.get.path,
+]);
+
+/** Moves a write whose client session has expired into a new one, or throws. */
+export type SessionRenewer = { renew(call: PreparedCall): Promise<void> };
+
+/**
+ * Makes attempts until one succeeds. `first` is the first one if it was made already.
+ *
+ * It is always safe to retry a read, and a write in a client session, in which the cluster recognizes duplicates. Any
+ * other write is retried only if it certainly had no effect: there was no connection to send it on, or the server
+ * answered that it did not propose it.
+ */
+export async function tryUntilDone<Response extends object>(
+  sender: Sender,
+  call: PreparedCall<Response>,
+  first: EndedAttempt | null = null,
+  sessions: SessionRenewer | null = null,
+): Promise<Response> {
+  const { pauses, settings } = sender;
+  const policy = new RetryPolicy(call, settings);
+  let logins = 0;
+  for (let made = first; ; made = null) {
+    const { route, token, answer, failure } =
+      made ?? (await attemptWithLogin(sender, call, sender.pick(call.to, policy.tried), logins > 0));
+    if (failure === null) return sender.decode(call, answer, route);
+    const { error } = failure;
+    if (error.outcome === 'unknown') call.uncertain = error;
+    pauses.throwIfEnded(call.signal, call.uncertain ?? error);
+    if (logins < loginsMax && mayLogInAgain(sender, failure, token)) {
+      logins += 1;
+      continue;
+    }
+    if (error.code === 'session-expired') await sessions?.renew(call);
+    const pauseMs = policy.pauseAfter(route, failure);
+    if (pauseMs === null) continue;
+    await pauses.wait(pauseMs, call.signal);
+    pauses.throwIfEnded(call.signal, call.uncertain ?? error);
+  }
+}
+
+/** `wasRefused`: a member has refused the call because of its user, or because it had none. */
+export async function attemptWithLogin(
+  sender: Sender,
+  call: PreparedCall,
+  route: Route,
+  wasRefused: boolean,
+): Promise<EndedAttempt> {
+  const needsLogin = !sender.settings.login.isReady && (wasRefused || !sameForAllUsers.has(call.path));
+  const refusal = needsLogin ? await logIn(sender, call.deadlineMs, call.signal) : null;
+  if (refusal === null) return sender.attempt(call, route);
+  // Nobody knows yet what an earlier attempt did.
+  const failure = { ...refusal, error: call.uncertain ?? refusal.error };
+  return { route, token: null, answer: null, failure };
+}

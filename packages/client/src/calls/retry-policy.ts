@@ -1,0 +1,72 @@
+import { grpcStatus } from '@quorate/grpc/client';
+import { backoffDelayMs } from '../backoff.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { type CallFailure, saysNothingOfEarlierAttempts } from './call-failure.ts';
+import type { Settings } from './client-options.ts';
+import { noRoutes, type Route } from './endpoint-set.ts';
+import type { PreparedCall } from './prepared-call.ts';
+
+/**
+ * Decides for one call whether and when it is retried, and which error it reports otherwise. A call tries the endpoints
+ * in rounds, with a pause after each round.
+ */
+export class RetryPolicy {
+  /** The endpoints of this round. */
+  tried = noRoutes;
+  /** The errors of those that were not available. */
+  #unavailable: QuorateError[] = [];
+  #pauses = 0;
+  #mostUseful: QuorateError | null = null;
+  readonly #call: PreparedCall;
+  readonly #settings: Settings;
+
+  constructor(call: PreparedCall, settings: Settings) {
+    this.#call = call;
+    this.#settings = settings;
+  }
+
+  /** Returns the pause before the next attempt, or null for none. Throws the call's error if there is no next attempt. */
+  pauseAfter(route: Route, { error, advice }: CallFailure): number | null {
+    const { backoff, clock, endpoints, random, retriesMax } = this.#settings;
+    const { deadlineMs, differsByRelease, retryMinMs, to, uncertain } = this.#call;
+    if (error.code === 'unimplemented' && differsByRelease) advice = 'next-endpoint';
+    // A call to one given endpoint is not retried.
+    if (advice === 'give-up' || advice === 'log-in' || typeof to !== 'string') {
+      throw uncertain !== null && saysNothingOfEarlierAttempts.has(error.code) ? uncertain : error;
+    }
+    this.tried = new Set([...this.tried, route]);
+    const mostUseful = uncertain ?? moreUseful(this.#mostUseful, this.#summarize(error));
+    this.#mostUseful = mostUseful;
+    const spareMs = deadlineMs - retryMinMs - clock.nowMs();
+    if (spareMs <= 0) throw mostUseful;
+    if (advice === 'next-endpoint' && this.tried.size < endpoints.length) return null;
+    // Every endpoint lacks the method or is down.
+    if (advice === 'next-endpoint' && mostUseful.code === 'unimplemented') throw mostUseful;
+    this.#pauses += 1;
+    const pauseMs = backoffDelayMs(this.#pauses, backoff, random);
+    if (this.#pauses > retriesMax || pauseMs >= spareMs) throw mostUseful;
+    this.tried = noRoutes;
+    this.#unavailable = [];
+    return pauseMs;
+  }
+
+  /** The error of the round. If several endpoints were not available, it names all of them. */
+  #summarize(last: QuorateError): QuorateError {
+    if (last.code !== 'unavailable' || this.#unavailable.push(last) < 2) return last;
+    const message = this.#unavailable.map((each) => each.message).join('; ');
+    return new QuorateError('unavailable', message, { grpcCode: grpcStatus.unavailable, cause: last });
+  }
+}
+
+/**
+ * Chooses the error to report after several attempts. A missing leader is more useful to know than an unreachable
+ * member, and that more than a timeout. Of two equally useful errors, the newer one is reported.
+ */
+function moreUseful(earlier: QuorateError | null, error: QuorateError): QuorateError {
+  return earlier === null || rank(error) >= rank(earlier) ? error : earlier;
+}
+
+function rank({ code }: QuorateError): number {
+  if (code === 'deadline-exceeded') return 0;
+  return code === 'unavailable' ? 1 : 2;
+}

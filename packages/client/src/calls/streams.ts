@@ -1,0 +1,42 @@
+import { grpcStatus } from '@quorate/grpc/client';
+import type { MessageStream } from '../transport/connection.ts';
+import type { TransportFailure } from '../transport/transport-failure.ts';
+import { logIn, mayLogInAgain } from './authenticator.ts';
+import { type CallFailure, judgeFailure } from './call-failure.ts';
+import type { Route } from './endpoint-set.ts';
+import type { Sender } from './sender.ts';
+
+/** A stream to an endpoint, with the token of its user, or the reason why it could not be opened. */
+export type OpenedStream = { readonly route: Route; readonly token: string | null } & (
+  | { readonly stream: MessageStream; readonly failure: null }
+  | { readonly stream: null; readonly failure: CallFailure }
+);
+
+/**
+ * Logs in, connects, and opens a stream. It makes one attempt, because only the user of the stream knows how to continue
+ * it. That user must pass a failure of the stream to `streamFailed`.
+ */
+export async function openStream(
+  sender: Sender,
+  route: Route,
+  path: string,
+  signal: AbortSignal,
+  requireLeader = true,
+): Promise<OpenedStream> {
+  const { clock, connectTimeoutMs, login, timeoutMs } = sender.settings;
+  let failure = login.isReady ? null : await logIn(sender, clock.nowMs() + timeoutMs, signal);
+  if (!route.connection.isReady) failure ??= await sender.connect(route, connectTimeoutMs, signal);
+  const { token } = login;
+  if (failure !== null) return { route, token, stream: null, failure };
+  return { route, token, stream: route.connection.openStream(path, requireLeader), failure };
+}
+
+/** Notes that a stream has failed, and translates the failure. With the advice `log-in`, open another one. */
+export function streamFailed(sender: Sender, opened: OpenedStream, failure: TransportFailure): CallFailure {
+  const { route, token } = opened;
+  const judged = judgeFailure(failure, 'read', route.endpoint.address, sender.settings.responseMaxBytes);
+  if (mayLogInAgain(sender, judged, token)) return { ...judged, advice: 'log-in' };
+  if (judged.advice === 'log-in') return { ...judged, advice: 'give-up' };
+  if (failure.grpcCode === grpcStatus.unavailable) sender.noteUnavailable(route);
+  return judged;
+}
