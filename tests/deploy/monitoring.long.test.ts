@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { buildDashboard } from '../../deploy/monitoring/dashboard.ts';
@@ -70,6 +70,23 @@ describe('Prometheus', { skip: missingCommand('promtool', 'prometheus') }, () =>
     await stopped.stop();
     await eventually('a missing member is noticed', async () => {
       assert((await prometheus.alerts()).includes('QuorateMemberDown'));
+    });
+  });
+
+  test('fires its alerts for slow and for failing calls on the writes of our client', async () => {
+    await using cluster = await TestCluster.start({ secure: true });
+    const impatient = join(cluster.directory, 'impatient.yaml');
+    writeFileSync(impatient, readFileSync(rulesFile, 'utf8').replaceAll(/^( +for:) .*/gm, '$1 1s'));
+    await using prometheus = await Prometheus.start(cluster, impatient);
+    await cluster.client.put('a', 'b');
+    for (const follower of await cluster.followers()) await follower.kill();
+    await eventually('both alerts fire', async () => {
+      const puts = ['a', 'b', 'c', 'd'].map((key) => cluster.client.put(key, 'b', { timeoutMs: 1_500 }));
+      await Promise.all(puts.map((put) => assert.rejects(put)));
+      const names = 'QuorateCallsFail|QuorateSlowWrites';
+      assert.equal((await prometheus.query(`ALERTS{alertstate="firing", alertname=~"${names}"}`)).length, 2);
+      const failed = 'grpc_server_handled_total{grpc_method="Put", grpc_code="Unavailable"}';
+      assert.notDeepEqual(await prometheus.query(`rate(${failed}[5m]) > 0`), []);
     });
   });
 });

@@ -21,9 +21,9 @@ export const authenticationMutations: readonly Mutation[] = [
     fault: 'a member decodes the request of a caller without a login, who can so exhaust its memory',
     edits: [
       {
-        file: 'packages/api/src/pipeline/bind-method.ts',
-        find: 'const isOpen = access.isOpen(path);',
-        replace: 'const isOpen = access.isOpen(path); form.decode();',
+        file: 'packages/api/src/pipeline/pipeline.ts',
+        find: 'const isOpen = access.isOpen(method.access);',
+        replace: 'const isOpen = access.isOpen(method.access); decode();',
       },
     ],
     detectors: [accessTests],

@@ -38,9 +38,9 @@ export const clientMutations: readonly Mutation[] = [
     fault: 'calls that wait for a lock keep others from being let in',
     edits: [
       {
-        file: 'packages/api/src/pipeline/call-limit.ts',
-        find: 'waitingPaths.has(call.path) ? this.#waitingCalls : this.#calls',
-        replace: 'waitingPaths.has(call.kind) ? this.#waitingCalls : this.#calls',
+        file: 'packages/api/src/concurrency/lock-methods.ts',
+        find: "pool: 'waiting',",
+        replace: '',
       },
     ],
     detectors: [tests('packages/api/src/api.test.ts')],

@@ -47,7 +47,7 @@ class TestApi {
     requestMaxBytes: 1024 * 1024,
     logger: this.logger,
     normalizePeerUrl: (url) => (url.startsWith('http://') ? url : null),
-    callMaxima: { callsMax: 6, waitingCallsMax: 6 },
+    poolSizes: { calls: 6, waiting: 6 },
   });
   readonly #methods = this.api.methods;
 

@@ -1,6 +1,6 @@
 // What the server and the simulator need. It promises nothing to other programs.
-export { Api, type ApiOptions, methodDescriptions } from './api.ts';
-export { type AuditedCalls, type AuditEvent, auditLine, isAudited } from './audit/audit-event.ts';
+export { Api, type ApiOptions } from './api.ts';
+export { type AuditEvent, auditLine } from './audit/audit-event.ts';
 export { subjectOf } from './audit/audited-subject.ts';
 export type { Authentication } from './auth/authentication.ts';
 export { LoginAttempts } from './auth/login-attempts.ts';
@@ -13,6 +13,13 @@ export { type Connection, FairPool } from './calls/fair-pool.ts';
 export { StreamContext } from './calls/stream-context.ts';
 export { Publication } from './cluster/publication.ts';
 export { listQueues } from './concurrency/queue-list.ts';
+export {
+  type AuditedCalls,
+  declarations,
+  gatewayRoutes,
+  isAudited,
+  methodDescriptions,
+} from './declarations.ts';
 export { ApiError, type StatusName } from './errors/api-error.ts';
 export { AuthenticationError } from './errors/authentication-error.ts';
 export {
@@ -29,7 +36,7 @@ export { type SimulatedApiOptions, startSimulatedApi } from './simulated-api.ts'
 export { alarmName } from './maintenance/alarm-name.ts';
 export { type BackedUpMember, openBackup } from './maintenance/backup-stream.ts';
 export type { Member } from './member.ts';
-export { type ApiMethod, type BidiHandler, bidiStream } from './method.ts';
+export type { ApiMethod } from './method.ts';
 export {
   CallStatistics,
   handlingBuckets,
@@ -41,9 +48,5 @@ export {
 export { HealthCounts } from './metrics/health-counts.ts';
 export { doublings, fineDurationBounds, Histogram } from './metrics/histogram.ts';
 export { AccessControl } from './pipeline/access-control.ts';
-export { accessRules } from './pipeline/access-rules.ts';
-export { bindMethod } from './pipeline/bind-method.ts';
-export type { Guard } from './pipeline/guard.ts';
 export { ReadyGate } from './pipeline/ready-gate.ts';
-export { StreamLimit } from './pipeline/stream-limit.ts';
 export { ClusterReports } from './reports/cluster-reports.ts';

@@ -58,6 +58,10 @@ export function completeHeader<Response extends { header: ResponseHeader | undef
   return { ...response, header: headerAt(member, response.header?.revision ?? 0) };
 }
 
+export function currentHeader(member: Member): ResponseHeader {
+  return headerAt(member, member.store.revision);
+}
+
 /** The header of a response. `revision` is 0 if the response is about no revision. */
 export function headerAt(member: Member, revision: number): ResponseHeader {
   const { clusterId, memberId, term } = member.status();

@@ -1,68 +1,65 @@
 import type { JoinedMessages, MethodDescription } from '@quorate/protocol';
 import type { CallContext, IncomingCall } from './calls/call-context.ts';
 import type { StreamContext } from './calls/stream-context.ts';
+import type { Member } from './member.ts';
+import type { Rules } from './rules.ts';
+
+/** What most handlers need. A method that needs more names it in its type, and `Api` must have it. */
+export type MemberParts = { readonly member: Member };
 
 /** Answers a request. The error table translates what it throws. */
-export type UnaryHandler<Request, Response> = (request: Request, context: CallContext) => Promise<Response>;
-
-/**
- * Answers a request with a stream of responses. A client that does not read pauses the handler: each response is
- * requested only when there is room for it.
- */
-export type StreamHandler<Request, Response> = (
+type UnaryHandler<Parts, Request, Response> = (
+  parts: Parts,
   request: Request,
-  context: StreamContext,
-) => AsyncIterable<Response>;
+  context: CallContext,
+) => Promise<Response>;
 
 /**
- * Answers a stream of requests with a stream of responses, in any order. The stream ends when the handler returns.
+ * Answers with a stream of responses, which ends when the handler returns. Each response is requested only when the client has
+ * room for it.
  *
- * `requests` never throws. It ends after the client's last request, and when the stream is over (`context.signal`). A
+ * A stream of requests never throws. It ends after the client's last request, and when the stream is over (`context.signal`). A
  * request is read from the network only when the handler asks for it.
  */
-export type BidiHandler<Request, Response> = (
-  requests: AsyncIterable<Request>,
+type StreamHandler<Parts, Input, Output> = (
+  parts: Parts,
+  input: Input,
   context: StreamContext,
-) => AsyncIterable<Response | JoinedMessages>;
+) => AsyncIterable<Output>;
 
-/** The same for many small requests: those come together that the client has sent at the same time. */
-export type BatchHandler<Request, Response> = (
-  requests: AsyncIterable<readonly Request[]>,
-  context: StreamContext,
-) => AsyncIterable<readonly Response[]>;
+type Declaration<Rpc, Pool, Handler> = Rules & {
+  readonly rpc: Rpc;
+  readonly pool: Pool;
+  /** The paths of the JSON gateway. What etcd does not serve there is under `/v3/quorate/`. */
+  readonly routes: readonly string[];
+  readonly handle: Handler;
+};
 
-/** A method of the API with its handler. */
-export type HandledMethod =
-  | {
-      readonly kind: 'unary';
-      readonly description: MethodDescription<unknown, unknown>;
-      readonly handle: UnaryHandler<unknown, unknown>;
-    }
-  | {
-      readonly kind: 'server-stream';
-      readonly description: MethodDescription<unknown, unknown>;
-      readonly handle: StreamHandler<unknown, unknown>;
-    }
-  | {
-      readonly kind: 'bidi-stream';
-      readonly description: MethodDescription<unknown, unknown>;
-      readonly handle: BidiHandler<unknown, unknown>;
-    }
-  | {
-      readonly kind: 'batch-stream';
-      readonly description: MethodDescription<unknown, unknown>;
-      readonly handle: BatchHandler<unknown, unknown>;
-    };
+type AnyRpc = MethodDescription<unknown, unknown>;
+
+export type UnaryMethod<Parts = MemberParts> = { readonly kind: 'unary' } & Declaration<
+  AnyRpc,
+  'calls' | 'waiting',
+  UnaryHandler<Parts, unknown, unknown>
+>;
+
+/** The input of the handler is a request, a stream of requests, or a stream of batches of requests. */
+export type StreamMethod<Parts = MemberParts> = {
+  readonly kind: 'server-stream' | 'bidi-stream' | 'batch-stream';
+} & Declaration<AnyRpc, 'streams', StreamHandler<Parts, unknown, unknown>>;
+
+/** Everything about one method of the API. All tables of methods are derived from these. */
+export type Method<Parts = MemberParts> = UnaryMethod<Parts> | StreamMethod<Parts>;
 
 /**
- * A method as adapters such as gRPC and HTTP see it: encoded messages in, encoded messages out, and every error is an
- * `ApiError`. So adapters need no message types, and handlers know no transport.
+ * A method as fronts such as gRPC and HTTP see it: encoded messages in, encoded messages out, and every error is an
+ * `ApiError`. So fronts need no message types, and handlers know no transport.
  */
 export type ApiMethod = { readonly path: string } & (
   | {
       readonly kind: 'unary';
       readonly invoke: (request: Uint8Array, call: IncomingCall) => Promise<Uint8Array>;
-      /** Does the same with decoded messages, for adapters that have a protocol of their own. */
+      /** Does the same with decoded messages, for fronts that have a protocol of their own. */
       readonly call: (request: unknown, call: IncomingCall) => Promise<unknown>;
     }
   | {
@@ -83,34 +80,46 @@ export type ApiMethod = { readonly path: string } & (
     }
 );
 
-/** Binds a handler to a unary method. */
-export function unary<Request, Response>(
-  description: MethodDescription<Request, Response, false, false>,
-  handle: UnaryHandler<Request, Response>,
-): HandledMethod {
-  return { kind: 'unary', description, handle } as unknown as HandledMethod;
+/** Declares a method with one request and one response. */
+export function unary<Request, Response, Parts = MemberParts>(
+  declaration: Declaration<
+    MethodDescription<Request, Response, false, false>,
+    'calls' | 'waiting',
+    UnaryHandler<Parts, Request, NoInfer<Response>>
+  >,
+): UnaryMethod<Parts> {
+  return { kind: 'unary', ...declaration } as UnaryMethod<Parts>;
 }
 
-/** Binds a handler to a method with a stream of responses. */
-export function serverStream<Request, Response>(
-  description: MethodDescription<Request, Response, false, true>,
-  handle: StreamHandler<Request, Response>,
-): HandledMethod {
-  return { kind: 'server-stream', description, handle } as unknown as HandledMethod;
+/** Declares a method with a stream of responses. */
+export function serverStream<Request, Response, Parts = MemberParts>(
+  declaration: Declaration<
+    MethodDescription<Request, Response, false, true>,
+    'streams',
+    StreamHandler<Parts, Request, NoInfer<Response>>
+  >,
+): StreamMethod<Parts> {
+  return { kind: 'server-stream', ...declaration } as StreamMethod<Parts>;
 }
 
-/** Binds a handler to a method with a stream of requests and a stream of responses. */
-export function bidiStream<Request, Response>(
-  description: MethodDescription<Request, Response, true, true>,
-  handle: BidiHandler<Request, Response>,
-): HandledMethod {
-  return { kind: 'bidi-stream', description, handle } as unknown as HandledMethod;
+/** Declares a method with a stream of requests, and a stream of responses in any order. */
+export function bidiStream<Request, Response, Parts = MemberParts>(
+  declaration: Declaration<
+    MethodDescription<Request, Response, true, true>,
+    'streams',
+    StreamHandler<Parts, AsyncIterable<Request>, NoInfer<Response> | JoinedMessages>
+  >,
+): StreamMethod<Parts> {
+  return { kind: 'bidi-stream', ...declaration } as StreamMethod<Parts>;
 }
 
-/** Binds a handler of batches to a method with a stream of requests and a stream of responses. */
-export function batchStream<Request, Response>(
-  description: MethodDescription<Request, Response, true, true>,
-  handle: BatchHandler<Request, Response>,
-): HandledMethod {
-  return { kind: 'batch-stream', description, handle } as unknown as HandledMethod;
+/** The same for many small requests: those come together that the client has sent at the same time. */
+export function batchStream<Request, Response, Parts = MemberParts>(
+  declaration: Declaration<
+    MethodDescription<Request, Response, true, true>,
+    'streams',
+    StreamHandler<Parts, AsyncIterable<readonly Request[]>, readonly NoInfer<Response>[]>
+  >,
+): StreamMethod<Parts> {
+  return { kind: 'batch-stream', ...declaration } as StreamMethod<Parts>;
 }

@@ -1,4 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
+import { gatewayRoutes } from '@quorate/api/internal';
 import { withWireApiTables } from './api/wire-api-page.ts';
 import { etcdFlagsPage } from './configuration/etcd-flags-page.ts';
 import { referencePage } from './configuration/reference-page.ts';
@@ -11,3 +12,12 @@ writeFileSync(new URL('etcd-flags.md', docs), etcdFlagsPage());
 writeFileSync(new URL('metrics.md', docs), metricsPage());
 const wireApi = new URL('wire-api.md', docs);
 writeFileSync(wireApi, withWireApiTables(readFileSync(wireApi, 'utf8')));
+writeFileSync(
+  new URL('../packages/protocol/src/json/gateway-routes.ts', docs),
+  `// Generated from the declarations in @quorate/api by "npm run generate". Do not edit.
+
+/** The paths of the JSON gateway and their methods. */
+export const gatewayRoutes: Readonly<Record<string, string>> = {
+${[...gatewayRoutes].map(([route, path]) => `  '${route}': '${path}',\n`).join('')}};
+`,
+);

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as protocol from '@quorate/protocol';
-import { type AuditEvent, auditLine, isAudited, readMethods } from './audit-event.ts';
+import { isAudited } from '../declarations.ts';
+import { type AuditEvent, auditLine } from './audit-event.ts';
 
 const put: AuditEvent = {
   user: 'alice',
@@ -61,10 +62,4 @@ test('an open console does not fill the log of changes', () => {
   for (const { path } of [...asked, sessionsService.methods.list]) {
     assert.equal(isAudited({ ...put, method: path }, 'changes'), false, path);
   }
-});
-
-test('every method that counts as a read exists', () => {
-  const services = Object.values(protocol).filter((value) => typeof value === 'object' && 'methods' in value);
-  const paths = new Set(services.flatMap(({ methods }) => Object.values(methods).map(({ path }) => path)));
-  for (const method of readMethods) assert(paths.has(method), method);
 });

@@ -10,11 +10,12 @@ import {
 } from '@quorate/protocol';
 import type { Authentication } from './authentication.ts';
 import { AuthenticationError } from '../errors/authentication-error.ts';
-import { type HandledMethod, unary } from '../method.ts';
+import { unary, type MemberParts, type Method } from '../method.ts';
+import { administers, anybody, user } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
 import { authFailure } from '../errors/error-table.ts';
 import { execute } from '../execute.ts';
-import { headerAt, type Member } from '../member.ts';
+import { currentHeader, type Member } from '../member.ts';
 
 const tokenKeyBytes = 32;
 
@@ -26,98 +27,168 @@ const rootPermissions: Permissions = [
 ];
 
 /** etcd's Auth service: users, their roles, what roles may do, and how users log in. */
-export function authMethods(member: Member, authentication: Authentication): readonly HandledMethod[] {
-  const { auth } = member.store;
-  const header = (): ResponseHeader => headerAt(member, member.store.revision);
-  const change: MakeChange = async (change, context) => {
-    await execute(member, { $case: 'authChange', authChange: { change } }, context);
-    return { header: header() };
-  };
-  return [
-    ...userMethods(member, authentication, change),
-    ...roleMethods(member, change),
-    unary(methods.authStatus, async () => ({
-      header: header(),
-      enabled: auth.isEnabled,
-      authRevision: auth.revision,
-    })),
-    unary(methods.authenticate, async (request, context) => ({
-      header: header(),
+export const authMethods: readonly Method<MemberParts & { readonly authentication: Authentication }>[] = [
+  unary({
+    rpc: methods.authStatus,
+    ...administers,
+    access: anybody,
+    effect: 'reads',
+    routes: ['/v3/auth/status'],
+    handle: async ({ member }) => ({
+      header: currentHeader(member),
+      enabled: member.store.auth.isEnabled,
+      authRevision: member.store.auth.revision,
+    }),
+  }),
+  unary({
+    rpc: methods.authenticate,
+    ...administers,
+    access: anybody,
+    metric: 'Authenticate',
+    routes: ['/v3/auth/authenticate'],
+    handle: async ({ member, authentication }, request, context) => ({
+      header: currentHeader(member),
       token: await logIn(member, authentication, request, context),
-    })),
-    unary(methods.authEnable, async (enable, context) => change({ $case: 'enable', enable }, context)),
-    unary(methods.authDisable, async (disable, context) => change({ $case: 'disable', disable }, context)),
-  ];
-}
-
-/** Changes users, roles or permissions through the log. */
-type MakeChange = (
-  change: NonNullable<AuthChange['change']>,
-  context: CallContext,
-) => Promise<{ readonly header: ResponseHeader }>;
-
-function userMethods(
-  member: Member,
-  authentication: Authentication,
-  change: MakeChange,
-): readonly HandledMethod[] {
-  const { auth } = member.store;
-  return [
-    unary(methods.userAdd, async (request, context) => {
+    }),
+  }),
+  unary({
+    rpc: methods.authEnable,
+    ...administers,
+    routes: ['/v3/auth/enable'],
+    handle: ({ member }, enable, context) => change(member, { $case: 'enable', enable }, context),
+  }),
+  unary({
+    rpc: methods.authDisable,
+    ...administers,
+    routes: ['/v3/auth/disable'],
+    handle: ({ member }, disable, context) => change(member, { $case: 'disable', disable }, context),
+  }),
+  unary({
+    rpc: methods.userAdd,
+    ...administers,
+    routes: ['/v3/auth/user/add'],
+    handle: async ({ member, authentication }, request, context) => {
       const hashedPassword =
         request.options?.noPassword === true ? '' : await hashOf(authentication, request);
-      return change({ $case: 'userAdd', userAdd: { ...request, password: '', hashedPassword } }, context);
-    }),
-    unary(methods.userChangePassword, async (request, context) => {
+      return change(
+        member,
+        { $case: 'userAdd', userAdd: { ...request, password: '', hashedPassword } },
+        context,
+      );
+    },
+  }),
+  unary({
+    rpc: methods.userChangePassword,
+    ...administers,
+    routes: ['/v3/auth/user/changepw'],
+    handle: async ({ member, authentication }, request, context) => {
       const hashedPassword = await hashOf(authentication, request);
       const userChangePassword = { name: request.name, password: '', hashedPassword };
-      return change({ $case: 'userChangePassword', userChangePassword }, context);
-    }),
-    unary(methods.userDelete, async (userDelete, context) =>
-      change({ $case: 'userDelete', userDelete }, context),
-    ),
-    unary(methods.userGrantRole, async (userGrantRole, context) =>
-      change({ $case: 'userGrantRole', userGrantRole }, context),
-    ),
-    unary(methods.userRevokeRole, async (userRevokeRole, context) =>
-      change({ $case: 'userRevokeRole', userRevokeRole }, context),
-    ),
-    unary(methods.userGet, async ({ name }, context) => {
+      return change(member, { $case: 'userChangePassword', userChangePassword }, context);
+    },
+  }),
+  unary({
+    rpc: methods.userDelete,
+    ...administers,
+    routes: ['/v3/auth/user/delete'],
+    handle: ({ member }, userDelete, context) => change(member, { $case: 'userDelete', userDelete }, context),
+  }),
+  unary({
+    rpc: methods.userGrantRole,
+    ...administers,
+    routes: ['/v3/auth/user/grant'],
+    handle: ({ member }, userGrantRole, context) =>
+      change(member, { $case: 'userGrantRole', userGrantRole }, context),
+  }),
+  unary({
+    rpc: methods.userRevokeRole,
+    ...administers,
+    routes: ['/v3/auth/user/revoke'],
+    handle: ({ member }, userRevokeRole, context) =>
+      change(member, { $case: 'userRevokeRole', userRevokeRole }, context),
+  }),
+  // Users may look up themselves and their roles.
+  unary({
+    rpc: methods.userGet,
+    ...administers,
+    effect: 'discloses',
+    access: user,
+    routes: ['/v3/auth/user/get'],
+    handle: async ({ member }, { name }, context) => {
       await member.linearize(context);
-      if (context.author?.user !== name) auth.requireRoot(context.author);
-      return { header: headerAt(member, member.store.revision), roles: [...rolesOf(member, name)] };
-    }),
-    unary(methods.userList, async (_request, context) => {
+      if (context.author?.user !== name) member.store.auth.requireRoot(context.author);
+      return { header: currentHeader(member), roles: [...rolesOf(member, name)] };
+    },
+  }),
+  unary({
+    rpc: methods.userList,
+    ...administers,
+    effect: 'discloses',
+    routes: ['/v3/auth/user/list'],
+    handle: async ({ member }, _request, context) => {
       await member.linearize(context);
-      return { header: headerAt(member, member.store.revision), users: [...auth.users.keys()].sort() };
-    }),
-  ];
-}
-
-function roleMethods(member: Member, change: MakeChange): readonly HandledMethod[] {
-  const { auth } = member.store;
-  return [
-    unary(methods.roleAdd, async (roleAdd, context) => change({ $case: 'roleAdd', roleAdd }, context)),
-    unary(methods.roleDelete, async (roleDelete, context) =>
-      change({ $case: 'roleDelete', roleDelete }, context),
-    ),
-    unary(methods.roleGrantPermission, async (roleGrantPermission, context) =>
-      change({ $case: 'roleGrantPermission', roleGrantPermission }, context),
-    ),
-    unary(methods.roleRevokePermission, async (roleRevokePermission, context) =>
-      change({ $case: 'roleRevokePermission', roleRevokePermission }, context),
-    ),
-    unary(methods.roleGet, async ({ role }, context) => {
+      return { header: currentHeader(member), users: [...member.store.auth.users.keys()].sort() };
+    },
+  }),
+  unary({
+    rpc: methods.roleAdd,
+    ...administers,
+    routes: ['/v3/auth/role/add'],
+    handle: ({ member }, roleAdd, context) => change(member, { $case: 'roleAdd', roleAdd }, context),
+  }),
+  unary({
+    rpc: methods.roleDelete,
+    ...administers,
+    routes: ['/v3/auth/role/delete'],
+    handle: ({ member }, roleDelete, context) => change(member, { $case: 'roleDelete', roleDelete }, context),
+  }),
+  unary({
+    rpc: methods.roleGrantPermission,
+    ...administers,
+    routes: ['/v3/auth/role/grant'],
+    handle: ({ member }, roleGrantPermission, context) =>
+      change(member, { $case: 'roleGrantPermission', roleGrantPermission }, context),
+  }),
+  unary({
+    rpc: methods.roleRevokePermission,
+    ...administers,
+    routes: ['/v3/auth/role/revoke'],
+    handle: ({ member }, roleRevokePermission, context) =>
+      change(member, { $case: 'roleRevokePermission', roleRevokePermission }, context),
+  }),
+  unary({
+    rpc: methods.roleGet,
+    ...administers,
+    effect: 'discloses',
+    access: user,
+    routes: ['/v3/auth/role/get'],
+    handle: async ({ member }, { role }, context) => {
       await member.linearize(context);
       const isOwn = context.author !== undefined && rolesOf(member, context.author.user).includes(role);
-      if (!isOwn) auth.requireRoot(context.author);
-      return { header: headerAt(member, member.store.revision), perm: [...permissionsOf(member, role)] };
-    }),
-    unary(methods.roleList, async (_request, context) => {
+      if (!isOwn) member.store.auth.requireRoot(context.author);
+      return { header: currentHeader(member), perm: [...permissionsOf(member, role)] };
+    },
+  }),
+  unary({
+    rpc: methods.roleList,
+    ...administers,
+    effect: 'discloses',
+    routes: ['/v3/auth/role/list'],
+    handle: async ({ member }, _request, context) => {
       await member.linearize(context);
-      return { header: headerAt(member, member.store.revision), roles: [...auth.roles.keys()].sort() };
-    }),
-  ];
+      return { header: currentHeader(member), roles: [...member.store.auth.roles.keys()].sort() };
+    },
+  }),
+];
+
+/** Changes users, roles or permissions through the log. */
+async function change(
+  member: Member,
+  wanted: NonNullable<AuthChange['change']>,
+  context: CallContext,
+): Promise<{ readonly header: ResponseHeader }> {
+  await execute(member, { $case: 'authChange', authChange: { change: wanted } }, context);
+  return { header: currentHeader(member) };
 }
 
 /** Returns a token for a user with the right password. Nothing of the password stays in memory. */
@@ -141,9 +212,9 @@ async function logIn(
   }
   attempts.addSuccess(attempt);
   if (auth.tokenKey === null) {
-    const change = { $case: 'tokenKey', tokenKey: randomBytes(tokenKeyBytes) } as const;
+    const tokenKey = { $case: 'tokenKey', tokenKey: randomBytes(tokenKeyBytes) } as const;
     const call = { deadlineMs: context.deadlineMs, signal: context.signal, author: thisMember };
-    await execute(member, { $case: 'authChange', authChange: { change } }, call);
+    await execute(member, { $case: 'authChange', authChange: { change: tokenKey } }, call);
   }
   // The revision is that of the password. If the user has got another one meanwhile, the token is of no use.
   return tokens.issue({ user: name, revision });

@@ -2,63 +2,46 @@ import {
   type Author,
   type DescribeFastWritesResponse,
   type DurableWrite,
-  fastWritesService,
   type FastWrite,
-  kvService,
+  fastWritesService,
   type RecordRequest,
   type RecordResponse,
 } from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
 import { fastQuorum } from '@quorate/replica';
-import type { Auditor } from '../audit/audit-event.ts';
-import { ApiError } from '../errors/api-error.ts';
-import { bidiStream, type HandledMethod, unary } from '../method.ts';
-import { toApiError } from '../errors/error-table.ts';
-import type { Member } from '../member.ts';
-import { pipeline } from '../calls/map-in-order.ts';
-import { checkStamp } from '../calls/session-metadata.ts';
+import { mapInOrder } from '../calls/map-in-order.ts';
+import { stampOf } from '../calls/session-metadata.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
+import { ApiError } from '../errors/api-error.ts';
+import { deleteRange, put } from '../kv/kv-methods.ts';
+import type { Member } from '../member.ts';
+import { bidiStream, unary, type Method } from '../method.ts';
+import { readsData, user } from '../rules.ts';
+import { type BatchParts, checkCount } from './batch-parts.ts';
 
 /** The most messages of one stream whose writes are being made durable. */
 const messagesMax = 64;
-const writesMax = 4096;
 
-/**
- * Quorate's own FastWrites service, for writes that are durable after one round trip. Each member writes down in its audit
- * log what it has recorded.
- */
-export function fastWriteMethods(member: Member, audit: Auditor | undefined): readonly HandledMethod[] {
-  const { methods } = fastWritesService;
-  return [
-    unary(methods.describe, async () => describe(member)),
-    bidiStream(methods.record, (requests, context) =>
-      pipeline(requests, messagesMax, async (request) => {
-        const response = await record(member, request, context.author);
-        if (audit !== undefined) writeDown(audit, request, response, context);
-        return response;
-      }),
-    ),
-  ];
-}
+const { methods } = fastWritesService;
 
-/** Adds the writes that this member has recorded to the audit log. */
-function writeDown(
-  audit: Auditor,
-  { writes }: RecordRequest,
-  { acknowledged }: RecordResponse,
-  { author, connection }: StreamContext,
-): void {
-  const recorded = new Set(acknowledged);
-  for (const { sequence, operation } of writes) {
-    if (operation === undefined || !recorded.has(sequence)) continue;
-    const [method, request] =
-      operation.$case === 'put'
-        ? [kvService.methods.put, operation.put]
-        : [kvService.methods.deleteRange, operation.deleteRange];
-    const { remoteAddress: address } = connection;
-    audit.record({ user: author?.user ?? null, address, method: method.path, request, status: 'ok' });
-  }
-}
+/** Quorate's own FastWrites service, for writes that are durable after one round trip. */
+export const fastWriteMethods: readonly Method<BatchParts>[] = [
+  unary({
+    rpc: methods.describe,
+    ...readsData,
+    routes: [],
+    handle: async ({ member }) => describe(member),
+  }),
+  bidiStream({
+    rpc: methods.record,
+    ...readsData,
+    access: { ...user, endsWithToken: true },
+    pool: 'streams',
+    routes: [],
+    handle: (parts, requests, context) =>
+      mapInOrder(requests, messagesMax, (request) => record(parts, request, context)),
+  }),
+];
 
 function describe(member: Member): DescribeFastWritesResponse {
   const { voters, outgoingVoters } = member.status().configuration;
@@ -71,41 +54,57 @@ function describe(member: Member): DescribeFastWritesResponse {
     : { isOffered, voters: [], acknowledgements: 0 };
 }
 
+/**
+ * Each member audits the writes that it has recorded. Only the leader counts them, so that the sum over all members has each
+ * once. The client sends the others to the leader as operations, which count then.
+ */
 async function record(
-  member: Member,
+  { member, pipeline }: BatchParts,
   request: RecordRequest,
-  author: Author | undefined,
+  context: StreamContext,
 ): Promise<RecordResponse> {
   if (!member.fastWrites.isOffered) {
     const message =
       'quorate: this cluster takes no one-round-trip writes; its members need --replication nilext';
     throw new ApiError('failed-precondition', message, 'none');
   }
-  if (request.writes.length > writesMax) {
-    const message = `a message has ${request.writes.length} writes, and at most ${writesMax} are allowed`;
-    throw new ApiError('invalid-argument', message, 'none');
-  }
-  const writes = request.writes.flatMap((write) => toDurableWrite(request, write, author) ?? []);
+  checkCount(request.writes, 'writes');
+  const startedMs = member.clock.monotonicMs();
+  const writes = request.writes.flatMap((write) => toDurableWrite(request, write, context.author) ?? []);
   const { term, leads, acknowledged, mayHaveOthers } = await member.fastWrites.record(
     request.voters.map(toMemberId),
     writes,
   );
+  if (leads || pipeline.isAudited) {
+    const recorded = new Set(acknowledged);
+    for (const { sequence, operation } of request.writes) {
+      if (operation === undefined || !recorded.has(sequence)) continue;
+      const method = operation.$case === 'put' ? put : deleteRange;
+      if (leads) pipeline.count(method, 'ok', startedMs, 1);
+      pipeline.audit(
+        method,
+        context,
+        operation.$case === 'put' ? operation.put : operation.deleteRange,
+        'ok',
+      );
+    }
+  }
   return { term, leads, acknowledged: [...acknowledged], member: member.status().memberId, mayHaveOthers };
 }
 
 /** Returns null for a write that makes no sense. The leader tells the client why. */
 function toDurableWrite(
-  { session, firstIncomplete }: RecordRequest,
-  { sequence, nonce, timestamp, operation }: FastWrite,
+  request: RecordRequest,
+  write: FastWrite,
   author: Author | undefined,
 ): DurableWrite | null {
-  if (operation === undefined) return null;
-  const stamp = { session, sequence, firstIncomplete: Math.min(firstIncomplete, sequence), nonce };
+  const { operation, timestamp } = write;
   try {
-    checkStamp(stamp);
+    return operation === undefined
+      ? null
+      : { write: { session: stampOf(request, write), operation, author }, timestamp };
   } catch (error) {
-    if (toApiError(error) === null) throw error;
-    return null;
+    if (error instanceof ApiError) return null;
+    throw error;
   }
-  return { write: { session: stamp, operation, author }, timestamp };
 }

@@ -1,47 +1,50 @@
 import { type OperationBatch, operationsService, type ResultBatch } from '@quorate/protocol';
-import { ApiError } from '../errors/api-error.ts';
-import { bidiStream, type HandledMethod } from '../method.ts';
-import type { Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
-import { OperationExecutor, type OperationOptions } from './operation-executor.ts';
-import { operationsMax } from './operation-request.ts';
+import { bidiStream, type Method } from '../method.ts';
+import { readsData, user } from '../rules.ts';
+import { type BatchParts, checkCount } from './batch-parts.ts';
+import { OperationExecutor } from './operation-executor.ts';
 import { ResultQueue } from './result-queue.ts';
 import { RunningWork } from './running-work.ts';
 
 /** The most messages of one stream that are executed at a time. */
 const batchesMax = 64;
 
-/** Quorate's own Operations service. */
-export function operationMethods(member: Member, options: OperationOptions): readonly HandledMethod[] {
-  return [
-    bidiStream(operationsService.methods.execute, (requests, context) =>
-      executeAll(member, options, requests, context),
-    ),
-  ];
-}
+const { methods } = operationsService;
+
+/** Quorate's own Operations service. Its operations are single calls in etcd, where each needs a valid token. */
+export const operationMethods: readonly Method<BatchParts>[] = [
+  bidiStream({
+    rpc: methods.execute,
+    ...readsData,
+    access: { ...user, endsWithToken: true },
+    // Its operations are admitted one by one.
+    learner: 'serves',
+    pool: 'streams',
+    routes: [],
+    handle: executeAll,
+  }),
+];
 
 async function* executeAll(
-  member: Member,
-  options: OperationOptions,
+  parts: BatchParts,
   requests: AsyncIterable<OperationBatch>,
   context: StreamContext,
 ): AsyncGenerator<ResultBatch> {
   const results = new ResultQueue();
-  const executor = new OperationExecutor(member, options, context, results);
   const running = new RunningWork(batchesMax);
   const executeRequests = async (): Promise<void> => {
-    for await (const batch of requests) {
-      if (batch.operations.length > operationsMax) {
-        const message = `a message has ${batch.operations.length} operations, and at most ${operationsMax} are allowed`;
-        results.fail(new ApiError('invalid-argument', message, 'none'));
-        return;
-      }
-      await running.start(async () => executor.execute(batch).catch((error: unknown) => results.fail(error)));
+    let responseMaxBytes = 0;
+    for await (const { operations, ...message } of requests) {
+      checkCount(operations, 'operations');
+      // A limit holds for the later messages too.
+      responseMaxBytes = message.responseMaxBytes ||= responseMaxBytes;
+      await running.start(() => new OperationExecutor(parts, context, results, message).execute(operations));
     }
     await running.finish();
     results.end();
   };
-  const executing = executeRequests();
+  const executing = executeRequests().catch((error: unknown) => results.fail(error));
   try {
     for (let batch = await results.next(); batch !== null; batch = await results.next()) yield batch;
   } finally {

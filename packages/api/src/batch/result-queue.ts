@@ -21,9 +21,13 @@ export class ResultQueue {
     this.#added.wake();
   }
 
+  get hasRoom(): boolean {
+    return this.#bytes < waitingMaxBytes;
+  }
+
   /** Resolves when there is room for the result of another read. */
   async room(): Promise<void> {
-    while (this.#bytes >= waitingMaxBytes) {
+    while (!this.hasRoom) {
       await new Promise<void>((resolve) => {
         this.#awaitingRoom.push(resolve);
       });

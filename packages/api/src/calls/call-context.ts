@@ -1,9 +1,9 @@
 import type { Author, SessionStamp } from '@quorate/protocol';
-import type { Call, CancelSignal } from '@quorate/replica';
+import type { Replica, Call, CancelSignal } from '@quorate/replica';
 import type { Connection } from './fair-pool.ts';
 import { sessionOf } from './session-metadata.ts';
 
-/** What an adapter knows about a call, apart from its request. */
+/** What a front knows about a call, apart from its request. */
 export type IncomingCall = {
   /** The client's timeout in milliseconds, or null if it sent none. A stream is ended by the client itself. */
   readonly timeoutMs: number | null;
@@ -41,6 +41,9 @@ export function callTimes(tickMs: number, electionTimeoutMs: number): CallTimes 
   return { timeoutMaxMs: 5_000 + 2 * electionTimeoutMs, answerReserveMs: tickMs + answerTravelMs };
 }
 
+/** The work that the operations of one message share. A handler asks it instead of the member. */
+export type Batch = Pick<Replica, 'propose' | 'linearize'>;
+
 /** What a handler knows about its call. It can be passed to the replica as a `Call`. */
 export class CallContext implements Call {
   /** When the replica gives up, on the member's monotonic clock. */
@@ -52,7 +55,10 @@ export class CallContext implements Call {
   readonly clientDeadlineMs: number;
   /** The longest timeout of one request to the replica, in milliseconds. */
   readonly timeoutMaxMs: number;
-  readonly session: SessionStamp | undefined;
+  readonly startedMs: number;
+  session: SessionStamp | undefined;
+  /** Undefined unless the call is an operation of a stream. */
+  batch: Batch | undefined = undefined;
   /** The user who calls. Known before the handler runs, and undefined if nobody has to log in. */
   author: Author | undefined = undefined;
   readonly #incoming: IncomingCall;
@@ -62,6 +68,7 @@ export class CallContext implements Call {
     const { timeoutMs } = incoming;
     this.deadlineMs = nowMs + Math.min(reducedMs(timeoutMs ?? Infinity, times), times.timeoutMaxMs);
     this.clientDeadlineMs = nowMs + reducedMs(timeoutMs ?? Infinity, times);
+    this.startedMs = nowMs;
     this.timeoutMaxMs = times.timeoutMaxMs;
     this.session = sessionOf(incoming);
     this.#incoming = incoming;
@@ -118,6 +125,11 @@ class PatientCall implements Call {
   get caller(): object {
     return this.#context.caller;
   }
+}
+
+/** Whether the client would rather try another member than wait for a leader. */
+export function requiresLeader(caller: Pick<IncomingCall, 'metadata'>): boolean {
+  return caller.metadata('hasleader') === 'true';
 }
 
 /** The client's timeout without the time that the answer needs to reach it. */

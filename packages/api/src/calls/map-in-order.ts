@@ -4,7 +4,7 @@ import { Wakeup } from './wakeup.ts';
  * Calls `work` for up to `max` items at a time, and yields the results in the order of the items. `source` must not
  * throw, and must end when the caller stops reading results.
  */
-export async function* pipeline<Item, Result>(
+export async function* mapInOrder<Item, Result>(
   source: AsyncIterable<Item> | Iterable<Item>,
   max: number,
   work: (item: Item) => Promise<Result>,

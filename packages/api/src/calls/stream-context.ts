@@ -1,7 +1,7 @@
 import type { Author } from '@quorate/protocol';
 import type { Call, Clock } from '@quorate/replica';
 import type { ApiError } from '../errors/api-error.ts';
-import type { CallTimes, IncomingCall } from './call-context.ts';
+import { CallContext, type CallTimes, type IncomingCall } from './call-context.ts';
 import type { Connection } from './fair-pool.ts';
 
 /**
@@ -52,6 +52,17 @@ export class StreamContext {
     return { deadlineMs, signal: this.signal, caller: this.connection, author: this.author };
   }
 
+  /** For an operation that is a call of its own. Its client has subtracted the time of the answer from `timeoutMs`. */
+  operation(timeoutMs: number | null, startedMs: number): CallContext {
+    const incoming = { timeoutMs, signal: this.signal, connection: this.connection, metadata: noMetadata };
+    const context = new CallContext(incoming, startedMs, {
+      timeoutMaxMs: this.#times.timeoutMaxMs,
+      answerReserveMs: 0,
+    });
+    context.author = this.author;
+    return context;
+  }
+
   /** Ends the stream with an error for the client. Does nothing if the stream is over. */
   fail(failure: ApiError): void {
     if (this.signal.aborted) return;
@@ -69,3 +80,5 @@ export class StreamContext {
     this.#controller.abort();
   };
 }
+
+const noMetadata = (): null => null;

@@ -1,33 +1,48 @@
 import { clusterService, type Member as MemberEntry } from '@quorate/protocol';
 import { type Configuration, type MemberId, toMemberId } from '@quorate/raft';
-import type { MembershipChange, MembershipOutcome } from '@quorate/replica';
+import type { MembershipChange } from '@quorate/replica';
 import { ApiError } from '../errors/api-error.ts';
-import { type HandledMethod, unary } from '../method.ts';
+import { unary, type MemberParts, type Method } from '../method.ts';
+import { administers, describesMember, userAnytime } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
 import { replicaFailure } from '../errors/error-table.ts';
 import { headerAt, type Member } from '../member.ts';
 
-/** Returns the URL of a peer in the form in which URLs are compared, or null if it is malformed. */
-export type NormalizeUrl = (url: string) => string | null;
+type NormalizeUrl = (url: string) => string | null;
+
+export type ClusterParts = MemberParts & {
+  /** Returns a URL in the form in which URLs are compared, or null if it is malformed. Default: it stays as it is. */
+  readonly normalizePeerUrl?: NormalizeUrl;
+};
+
+const { methods } = clusterService;
 
 /** etcd's Cluster service. It lists and changes the members. */
-export function clusterMethods(member: Member, normalize: NormalizeUrl): readonly HandledMethod[] {
-  const { methods } = clusterService;
-  const change = async (change: MembershipChange, context: CallContext): Promise<MembershipOutcome> =>
-    member.changeMembership([change], context);
-  return [
-    unary(methods.memberList, async (request, context) => {
+export const clusterMethods: readonly Method<ClusterParts>[] = [
+  unary({
+    rpc: methods.memberList,
+    ...describesMember,
+    access: { ...userAnytime, takesAnyCertificate: true },
+    learner: 'refuses',
+    starting: 'serves-without-leader',
+    routes: ['/v3/cluster/member/list'],
+    handle: async ({ member }, request, context) => {
       if (request.linearizable) await member.linearize(context);
       return {
         header: headerAt(member, 0),
         members: listMembers(member, member.status().configuration),
       };
-    }),
-    unary(methods.memberAdd, async (request, context) => {
-      const peerUrls = parsePeerUrls(request.peerURLs, normalize);
+    },
+  }),
+  unary({
+    rpc: methods.memberAdd,
+    ...administers,
+    routes: ['/v3/cluster/member/add'],
+    handle: async ({ member, normalizePeerUrl }, request, context) => {
+      const peerUrls = parsePeerUrls(request.peerURLs, normalizePeerUrl);
       // A member publishes its name when it has started.
       const add = { kind: 'add', name: '', peerUrls, becomesVoter: !request.isLearner } as const;
-      const { added, configuration } = await change(add, context);
+      const { added, configuration } = await member.changeMembership([add], context);
       const members = listMembers(member, configuration);
       const entry = members.find(({ ID }) => ID === added[0]);
       return {
@@ -37,21 +52,35 @@ export function clusterMethods(member: Member, normalize: NormalizeUrl): readonl
         member: entry === undefined ? undefined : { ...entry, isLearner: request.isLearner },
         members,
       };
-    }),
-    unary(methods.memberRemove, async ({ ID }, context) =>
-      answer(member, await change({ kind: 'remove', id: existing(ID) }, context)),
-    ),
-    unary(methods.memberUpdate, async ({ ID, peerURLs }, context) => {
-      const peerUrls = parsePeerUrls(peerURLs, normalize);
-      return answer(member, await change({ kind: 'update-peer-urls', id: existing(ID), peerUrls }, context));
-    }),
-    unary(methods.memberPromote, async ({ ID }, context) =>
-      answer(member, await change({ kind: 'promote', id: existing(ID) }, context)),
-    ),
-  ];
-}
+    },
+  }),
+  unary({
+    rpc: methods.memberRemove,
+    ...administers,
+    routes: ['/v3/cluster/member/remove'],
+    handle: async ({ member }, { ID }, context) =>
+      change(member, { kind: 'remove', id: existing(ID) }, context),
+  }),
+  unary({
+    rpc: methods.memberUpdate,
+    ...administers,
+    routes: ['/v3/cluster/member/update'],
+    handle: async ({ member, normalizePeerUrl }, { ID, peerURLs }, context) => {
+      const peerUrls = parsePeerUrls(peerURLs, normalizePeerUrl);
+      return change(member, { kind: 'update-peer-urls', id: existing(ID), peerUrls }, context);
+    },
+  }),
+  unary({
+    rpc: methods.memberPromote,
+    ...administers,
+    routes: ['/v3/cluster/member/promote'],
+    handle: async ({ member }, { ID }, context) =>
+      change(member, { kind: 'promote', id: existing(ID) }, context),
+  }),
+];
 
-function answer(member: Member, { configuration }: MembershipOutcome) {
+async function change(member: Member, wanted: MembershipChange, context: CallContext) {
+  const { configuration } = await member.changeMembership([wanted], context);
   return { header: headerAt(member, 0), members: listMembers(member, configuration) };
 }
 
@@ -60,7 +89,7 @@ function existing(id: bigint): MemberId {
   return toMemberId(id);
 }
 
-function parsePeerUrls(urls: readonly string[], normalize: NormalizeUrl): readonly string[] {
+function parsePeerUrls(urls: readonly string[], normalize: NormalizeUrl = String): readonly string[] {
   const parsed = new Set(urls.flatMap((url) => normalize(url) ?? []));
   if (parsed.size > 0 && parsed.size === urls.length) return [...parsed];
   throw new ApiError('invalid-argument', 'etcdserver: given member URLs are invalid', 'none');

@@ -1,24 +1,34 @@
 import { firstRaisedVersion } from '@quorate/kv/internal';
 import { type MemberVersions, versionsService } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
-import { type HandledMethod, unary } from '../method.ts';
+import { unary, type Method } from '../method.ts';
+import { administers, describesMember } from '../rules.ts';
 import type { Member } from '../member.ts';
 
+const { methods } = versionsService;
+
 /** Quorate's own Versions service, which shows and raises the cluster version. */
-export function versionMethods(member: Member): readonly HandledMethod[] {
-  const { get, raise } = versionsService.methods;
-  return [
-    unary(get, async ({ linearizable }, context) => {
+export const versionMethods: readonly Method[] = [
+  unary({
+    rpc: methods.get,
+    ...describesMember,
+    routes: ['/v3/quorate/versions/get'],
+    handle: async ({ member }, { linearizable }, context) => {
       if (linearizable) await member.linearize(context, () => []);
       const members = await askMembers(member, context);
       const { current, policy } = member.clusterVersion;
       return { clusterVersion: current, members, delayMs: policy.delayMs };
-    }),
-    unary(raise, async (_request, context) => ({
+    },
+  }),
+  unary({
+    rpc: methods.raise,
+    ...administers,
+    routes: ['/v3/quorate/versions/raise'],
+    handle: async ({ member }, _request, context) => ({
       clusterVersion: await member.clusterVersion.raise(context),
-    })),
-  ];
-}
+    }),
+  }),
+];
 
 async function askMembers(member: Member, call: Call): Promise<MemberVersions[]> {
   const asked = await member.clusterVersion.members(call);

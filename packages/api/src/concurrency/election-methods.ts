@@ -6,43 +6,69 @@ import {
   type LeaderKey,
   type LeaderResponse,
 } from '@quorate/protocol';
-import { type HandledMethod, serverStream, unary } from '../method.ts';
+import { serverStream, unary, type Method } from '../method.ts';
+import { changesData, readsData } from '../rules.ts';
 import { concurrencyFailure } from '../errors/error-table.ts';
 import { headerAt, type Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { waitForTurn, leaseOrNew } from './wait-for-turn.ts';
 import { keyChanges } from './key-changes.ts';
 import { type EarlierPlace, OwnershipQueue, type Place } from './ownership-queue.ts';
-import { type WaitingCall, WaitingCalls } from './waiting-call.ts';
+import { type WaitingCall, type WaitingParts } from './waiting-call.ts';
 
-/** etcd's Election service. When `stopping` is aborted, waiting calls fail with `stopped` and keep their places. */
-export function electionMethods(member: Member, stopping: AbortSignal): readonly HandledMethod[] {
-  const waitingCalls = new WaitingCalls(member, stopping);
-  const { methods } = electionService;
-  const queueOf = (name: Uint8Array): OwnershipQueue => {
-    return new OwnershipQueue(member, name, 'not-elected');
-  };
-  return [
-    unary(methods.campaign, async (request, context) =>
+const { methods } = electionService;
+
+/** etcd's Election service. A call that waits when the member stops fails with `stopped`, and its key stays in the queue. */
+export const electionMethods: readonly Method<WaitingParts>[] = [
+  unary({
+    rpc: methods.campaign,
+    ...changesData,
+    pool: 'waiting',
+    routes: ['/v3/election/campaign'],
+    handle: async ({ member, waitingCalls }, request, context) =>
       campaign(member, request, waitingCalls.begin(context)),
-    ),
-    unary(methods.proclaim, async ({ leader, value }, context) => {
+  }),
+  unary({
+    rpc: methods.proclaim,
+    ...changesData,
+    routes: ['/v3/election/proclaim'],
+    handle: async ({ member }, { leader, value }, context) => {
       const { name, place, lease } = placeOf(leader);
-      const answer = await queueOf(name).setValue(place, lease, value, context);
+      const answer = await queueOf(member, name).setValue(place, lease, value, context);
       if (!answer.succeeded) throw concurrencyFailure('not-elected');
       return { header: answer.header };
-    }),
-    unary(methods.leader, async ({ name }, context) => {
-      const { header, kv } = await queueOf(name).owner(context);
+    },
+  }),
+  unary({
+    rpc: methods.leader,
+    ...readsData,
+    routes: ['/v3/election/leader'],
+    handle: async ({ member }, { name }, context) => {
+      const { header, kv } = await queueOf(member, name).owner(context);
       if (kv === undefined) throw concurrencyFailure('nobody-elected');
       return { header, kv };
-    }),
-    serverStream(methods.observe, ({ name }, context) => observe(member, queueOf(name), context)),
-    unary(methods.resign, async ({ leader }, context) => {
+    },
+  }),
+  serverStream({
+    rpc: methods.observe,
+    ...readsData,
+    pool: 'streams',
+    routes: ['/v3/election/observe'],
+    handle: ({ member }, { name }, context) => observe(member, queueOf(member, name), context),
+  }),
+  unary({
+    rpc: methods.resign,
+    ...changesData,
+    routes: ['/v3/election/resign'],
+    handle: async ({ member }, { leader }, context) => {
       const { name, place } = placeOf(leader);
-      return { header: (await queueOf(name).leave(place, context)).header };
-    }),
-  ];
+      return { header: (await queueOf(member, name).leave(place, context)).header };
+    },
+  }),
+];
+
+function queueOf(member: Member, name: Uint8Array): OwnershipQueue {
+  return new OwnershipQueue(member, name, 'not-elected');
 }
 
 async function campaign(
@@ -51,7 +77,7 @@ async function campaign(
   waiting: WaitingCall,
 ): Promise<CampaignResponse> {
   try {
-    const queue = new OwnershipQueue(member, name, 'not-elected');
+    const queue = queueOf(member, name);
     const owner = await leaseOrNew(member, lease, waiting);
     const place = await queue.enter(owner, value, waiting.uninterruptibleCall());
     await bringValue(queue, place, owner, value, waiting);

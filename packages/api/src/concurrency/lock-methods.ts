@@ -1,25 +1,35 @@
 import { DeleteRangeRequest, type LockRequest, type LockResponse, lockService } from '@quorate/protocol';
-import { type HandledMethod, unary } from '../method.ts';
+import { unary, type Method } from '../method.ts';
+import { changesData } from '../rules.ts';
 import { execute } from '../execute.ts';
 import { completeHeader, type Member } from '../member.ts';
 import { OwnershipQueue } from './ownership-queue.ts';
 import { waitForTurn, leaseOrNew } from './wait-for-turn.ts';
-import { type WaitingCall, WaitingCalls } from './waiting-call.ts';
+import { type WaitingCall, type WaitingParts } from './waiting-call.ts';
 
-/** etcd's Lock service. When `stopping` is aborted, waiting calls fail with `stopped` and keep their places. */
-export function lockMethods(member: Member, stopping: AbortSignal): readonly HandledMethod[] {
-  const waitingCalls = new WaitingCalls(member, stopping);
-  return [
-    unary(lockService.methods.lock, async (request, context) =>
+const { methods } = lockService;
+
+/** etcd's Lock service. A call that waits when the member stops fails with `stopped`, and its key stays in the queue. */
+export const lockMethods: readonly Method<WaitingParts>[] = [
+  unary({
+    rpc: methods.lock,
+    ...changesData,
+    pool: 'waiting',
+    routes: ['/v3/lock/lock'],
+    handle: async ({ member, waitingCalls }, request, context) =>
       lock(member, request, waitingCalls.begin(context)),
-    ),
-    unary(lockService.methods.unlock, async ({ key }, context) => {
+  }),
+  unary({
+    rpc: methods.unlock,
+    ...changesData,
+    routes: ['/v3/lock/unlock'],
+    handle: async ({ member }, { key }, context) => {
       const deleteRange = DeleteRangeRequest.create({ key });
       const answer = await execute(member, { $case: 'deleteRange', deleteRange }, context);
       return { header: completeHeader(member, answer.deleteRange).header };
-    }),
-  ];
-}
+    },
+  }),
+];
 
 async function lock(
   member: Member,

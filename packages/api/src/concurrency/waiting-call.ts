@@ -6,6 +6,8 @@ import type { CallContext } from '../calls/call-context.ts';
 import { replicaFailure, toApiError } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 
+export type WaitingParts = { readonly member: Member; readonly waitingCalls: WaitingCalls };
+
 /**
  * All waiting calls. Ends them when the server stops, or when their users lose the permission. The calls do not listen
  * to the signal `stopping` themselves, because adding a listener takes time in proportion to the number of listeners: a

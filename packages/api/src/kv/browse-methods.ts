@@ -1,27 +1,38 @@
 import type { SlicedRead } from '@quorate/kv';
 import { browseService, type ResponseHeader } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
-import { type HandledMethod, unary } from '../method.ts';
+import { unary, type Method } from '../method.ts';
+import { readsData } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
-import { readPermitted } from './kv-reads.ts';
+import { catchUpBeforeRefusal } from '../catch-up.ts';
 import { completeHeader, type Member } from '../member.ts';
 
+const { methods } = browseService;
+
 /** Quorate's own Browse service, which the console calls. Its answers are linearizable. */
-export function browseMethods(member: Member): readonly HandledMethod[] {
-  const { methods } = browseService;
-  const { reads } = member.store;
-  return [
-    unary(methods.list, async (request, context) =>
-      answer(member, context, ({ author }) => reads.folders(request, author)),
-    ),
-    unary(methods.versions, async (request, context) =>
-      answer(member, context, ({ author }) => reads.versions(request, author)),
-    ),
-    unary(methods.deleted, async (request, context) =>
-      answer(member, context, ({ author }) => reads.deleted(request, author)),
-    ),
-  ];
-}
+export const browseMethods: readonly Method[] = [
+  unary({
+    rpc: methods.list,
+    ...readsData,
+    routes: ['/v3/quorate/browse/list'],
+    handle: ({ member }, request, context) =>
+      answer(member, context, ({ author }) => member.store.reads.folders(request, author)),
+  }),
+  unary({
+    rpc: methods.versions,
+    ...readsData,
+    routes: ['/v3/quorate/browse/versions'],
+    handle: ({ member }, request, context) =>
+      answer(member, context, ({ author }) => member.store.reads.versions(request, author)),
+  }),
+  unary({
+    rpc: methods.deleted,
+    ...readsData,
+    routes: ['/v3/quorate/browse/deleted'],
+    handle: ({ member }, request, context) =>
+      answer(member, context, ({ author }) => member.store.reads.deleted(request, author)),
+  }),
+];
 
 async function answer<Response extends { readonly header: ResponseHeader | undefined }>(
   member: Member,
@@ -32,6 +43,6 @@ async function answer<Response extends { readonly header: ResponseHeader | undef
   const call = context.untilClientDeadline();
   return completeHeader(
     member,
-    await readPermitted(member, call, () => member.readTurns.run(read(call), call)),
+    await catchUpBeforeRefusal(member, call, () => member.readTurns.run(read(call), call)),
   );
 }

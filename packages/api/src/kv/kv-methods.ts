@@ -7,7 +7,8 @@ import {
   type TxnResponse,
 } from '@quorate/protocol';
 import { Pace } from '../calls/pace.ts';
-import { type HandledMethod, serverStream, unary } from '../method.ts';
+import { serverStream, unary, type Method, type UnaryMethod } from '../method.ts';
+import { changesData, readsData, root } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
 import { replicaFailure } from '../errors/error-table.ts';
 import { execute } from '../execute.ts';
@@ -24,37 +25,79 @@ const removalMaxRecords = 256;
  */
 const removalRestMs = 10;
 
+const { methods } = kvService;
+
+export const range: UnaryMethod = unary({
+  rpc: methods.range,
+  ...readsData,
+  learner: 'serves-serializable',
+  metric: 'Range',
+  routes: ['/v3/kv/range'],
+  handle: async ({ member }, request, context) => {
+    if (request.key.length === 0) throw new StoreError('key-not-provided');
+    if (!request.serializable) await (context.batch ?? member).linearize(context, () => keysOf(request));
+    return readRange(member, request, context.untilClientDeadline());
+  },
+});
+
+export const put: UnaryMethod = unary({
+  rpc: methods.put,
+  ...changesData,
+  metric: 'Put',
+  routes: ['/v3/kv/put'],
+  handle: async ({ member }, request, context) =>
+    completeHeader(member, (await execute(member, { $case: 'put', put: request }, context)).put),
+});
+
+export const deleteRange: UnaryMethod = unary({
+  rpc: methods.deleteRange,
+  ...changesData,
+  metric: 'DeleteRange',
+  routes: ['/v3/kv/deleterange'],
+  handle: async ({ member }, request, context) => {
+    const answer = await execute(member, { $case: 'deleteRange', deleteRange: request }, context);
+    return completeHeader(member, answer.deleteRange);
+  },
+});
+
+export const txn: UnaryMethod = unary({
+  rpc: methods.txn,
+  ...changesData,
+  metric: 'Txn',
+  routes: ['/v3/kv/txn'],
+  handle: ({ member }, request, context) => transact(member, request, context),
+});
+
 /** etcd's KV service: reads, writes, transactions and compaction. */
-export function kvMethods(member: Member): readonly HandledMethod[] {
-  const { methods } = kvService;
-  return [
-    unary(methods.range, async (request, context) => {
-      if (request.key.length === 0) throw new StoreError('key-not-provided');
-      if (!request.serializable) await member.linearize(context, () => keysOf(request));
-      return readRange(member, request, context.untilClientDeadline());
-    }),
-    serverStream(methods.rangeStream, (request, context) => answerRangeStream(member, request, context)),
-    unary(methods.put, async (request, context) => {
-      const answer = await execute(member, { $case: 'put', put: request }, context);
-      return completeHeader(member, answer.put);
-    }),
-    unary(methods.deleteRange, async (request, context) => {
-      const answer = await execute(member, { $case: 'deleteRange', deleteRange: request }, context);
-      return completeHeader(member, answer.deleteRange);
-    }),
-    unary(methods.txn, async (request, context) => transact(member, request, context)),
-    unary(methods.compact, async (request, context) =>
+export const kvMethods: readonly Method[] = [
+  range,
+  put,
+  deleteRange,
+  txn,
+  serverStream({
+    rpc: methods.rangeStream,
+    ...readsData,
+    pool: 'streams',
+    routes: ['/v3/quorate/kv/rangestream'],
+    handle: ({ member }, request, context) => answerRangeStream(member, request, context),
+  }),
+  unary({
+    rpc: methods.compact,
+    ...changesData,
+    access: root,
+    metric: 'Compaction',
+    routes: ['/v3/kv/compaction'],
+    handle: async ({ member }, request, context) =>
       completeHeader(member, await compact(member, request, context)),
-    ),
-  ];
-}
+  }),
+];
 
 /** Executes a transaction that only reads as a read, without an entry in the log. */
 async function transact(member: Member, request: TxnRequest, context: CallContext): Promise<TxnResponse> {
   if (!isReadOnlyTransaction(request)) {
     return completeHeader(member, (await execute(member, { $case: 'txn', txn: request }, context)).txn);
   }
-  if (!isSerializableTransaction(request)) await member.linearize(context);
+  if (!isSerializableTransaction(request)) await (context.batch ?? member).linearize(context);
   return readTransaction(member, request, context.untilClientDeadline());
 }
 

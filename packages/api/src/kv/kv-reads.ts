@@ -1,6 +1,7 @@
-import { isAccessRefusal, type KeyRange, StoreError, toKeyRange } from '@quorate/kv';
+import { type KeyRange, StoreError, toKeyRange } from '@quorate/kv';
 import type { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
+import { catchUpBeforeRefusal } from '../catch-up.ts';
 import { completeHeader, type Member } from '../member.ts';
 
 /** The keys for which a linearizable read must be confirmed. */
@@ -11,7 +12,7 @@ export function keysOf({ key, rangeEnd }: RangeRequest): readonly KeyRange[] {
 /** Reads from this member's data, which may be stale: call `linearize` first for a linearizable read. */
 export async function readRange(member: Member, request: RangeRequest, call: Call): Promise<RangeResponse> {
   if (request.key.length === 0) throw new StoreError('key-not-provided');
-  const response = await readPermitted(member, call, () =>
+  const response = await catchUpBeforeRefusal(member, call, () =>
     // A single key is read at once. A range takes turns with other reads.
     request.rangeEnd.length === 0
       ? member.store.range(request, call.author)
@@ -22,23 +23,8 @@ export async function readRange(member: Member, request: RangeRequest, call: Cal
 
 /** The same for a transaction that only reads. */
 export async function readTransaction(member: Member, request: TxnRequest, call: Call): Promise<TxnResponse> {
-  const response = await readPermitted(member, call, () =>
+  const response = await catchUpBeforeRefusal(member, call, () =>
     member.readTurns.run(member.store.reads.transaction(request, call.author), call),
   );
   return completeHeader(member, response);
-}
-
-/** This member may not have applied the latest permissions yet, so it catches up before it refuses a user. */
-export async function readPermitted<Response>(
-  member: Member,
-  call: Call,
-  read: () => Response | Promise<Response>,
-): Promise<Response> {
-  try {
-    return await read();
-  } catch (error) {
-    if (!(error instanceof StoreError && isAccessRefusal(error.code))) throw error;
-    await member.linearize(call, () => []);
-    return read();
-  }
 }

@@ -2,11 +2,12 @@ import { type Key, type SlicedRead, toBytes } from '@quorate/kv';
 import { leasesService, type LeaseSummary } from '@quorate/protocol';
 import type { LeaseTime } from '@quorate/replica';
 import { mayReadAllKeys, mayReadKey, visibleLeases } from '../auth/lease-rights.ts';
-import { type HandledMethod, unary } from '../method.ts';
+import { unary, type Method } from '../method.ts';
+import { readsData } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
 import { listQueues } from '../concurrency/queue-list.ts';
 import { listLimit } from '../calls/list-limit.ts';
-import { headerAt, type Member } from '../member.ts';
+import { currentHeader, type Member } from '../member.ts';
 
 /** The most keys that a lease is listed with. */
 const keysMax = 10;
@@ -15,21 +16,30 @@ const stepKeys = 1_000;
 /** The most leases whose times the leader is asked for at once. */
 const askedMax = 10_000;
 
-/** Quorate's own Leases service, which the console calls. */
-export function leaseListMethods(member: Member): readonly HandledMethod[] {
-  const { methods } = leasesService;
-  return [
-    unary(methods.list, async ({ limit }, context) => {
+const { methods } = leasesService;
+
+/** Quorate's own Leases service, which the console calls. It leaves out what the user may not read. */
+export const leaseListMethods: readonly Method[] = [
+  unary({
+    rpc: methods.list,
+    ...readsData,
+    routes: ['/v3/quorate/leases/list'],
+    handle: async ({ member }, { limit }, context) => {
       const { total, times } = await soonestVisible(member, listLimit(limit), context);
       const leases = await member.readTurns.run(summaries(member, times, context), context);
-      return { header: headerAt(member, member.store.revision), total, leases };
-    }),
-    unary(methods.queues, async ({ limit }, context) => {
+      return { header: currentHeader(member), total, leases };
+    },
+  }),
+  unary({
+    rpc: methods.queues,
+    ...readsData,
+    routes: ['/v3/quorate/leases/queues'],
+    handle: async ({ member }, { limit }, context) => {
       const { total, queues } = await listQueues(member, listLimit(limit), context);
-      return { header: headerAt(member, member.store.revision), total, queues };
-    }),
-  ];
-}
+      return { header: currentHeader(member), total, queues };
+    },
+  }),
+];
 
 /** The leases that end first among those that the user may see. `total` also counts those beyond `limit`. */
 async function soonestVisible(

@@ -9,42 +9,74 @@ import {
   PutRequest,
 } from '@quorate/protocol';
 import { mayReadKey, renewableLeases, visibleLeases } from '../auth/lease-rights.ts';
-import { batchStream, type HandledMethod, unary } from '../method.ts';
+import { batchStream, unary, type Method } from '../method.ts';
+import { changesData, readsData } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
-import { completeHeader, headerAt, type Member } from '../member.ts';
-import { pipeline } from '../calls/map-in-order.ts';
+import { completeHeader, currentHeader, type Member } from '../member.ts';
+import { mapInOrder } from '../calls/map-in-order.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 
 /** The most renewals of one stream that another member is asked for at a time. */
 const renewalsMax = 256;
 
-/** etcd's Lease service, and Quorate's own Expiring service for keys with a time to live. */
-export function leaseMethods(member: Member): readonly HandledMethod[] {
-  const { methods } = leaseService;
-  return [
-    unary(methods.leaseGrant, async ({ ID, TTL }, context) =>
+const { methods } = leaseService;
+
+/** etcd's Lease service, and Quorate's own Expiring service for keys with a time to live. Handlers check the keys of leases. */
+export const leaseMethods: readonly Method[] = [
+  unary({
+    rpc: methods.leaseGrant,
+    ...changesData,
+    metric: 'LeaseGrant',
+    routes: ['/v3/lease/grant'],
+    handle: async ({ member }, { ID, TTL }, context) =>
       completeHeader(member, await member.leases.grant(ID, TTL, context)),
-    ),
-    unary(methods.leaseRevoke, async ({ ID }, context) =>
+  }),
+  unary({
+    rpc: methods.leaseRevoke,
+    ...changesData,
+    metric: 'LeaseRevoke',
+    routes: ['/v3/lease/revoke', '/v3/kv/lease/revoke'],
+    handle: async ({ member }, { ID }, context) =>
       completeHeader(member, await member.leases.revoke(ID, context)),
-    ),
-    batchStream(methods.leaseKeepAlive, (requests, context) => keepAlive(member, requests, context)),
-    unary(methods.leaseTimeToLive, async (request, context) => timeToLive(member, request, context)),
-    unary(methods.leaseLeases, async (_request, context) => {
+  }),
+  batchStream({
+    rpc: methods.leaseKeepAlive,
+    ...readsData,
+    pool: 'streams',
+    routes: ['/v3/lease/keepalive'],
+    handle: ({ member }, requests, context) => keepAlive(member, requests, context),
+  }),
+  unary({
+    rpc: methods.leaseTimeToLive,
+    ...readsData,
+    routes: ['/v3/lease/timetolive', '/v3/kv/lease/timetolive'],
+    handle: ({ member }, request, context) => timeToLive(member, request, context),
+  }),
+  unary({
+    rpc: methods.leaseLeases,
+    ...readsData,
+    routes: ['/v3/lease/leases', '/v3/kv/lease/leases'],
+    handle: async ({ member }, _request, context) => {
       await member.linearize(context);
       const rights = member.store.auth.rightsOf(context.author);
       const { isAll, ids } = await member.readTurns.run(visibleLeases(member, rights), context);
       if (!isAll) throw new StoreError('permission-denied');
-      return { header: headerAt(member, member.store.revision), leases: ids.map((ID) => ({ ID })) };
-    }),
-    unary(expiringService.methods.put, async ({ key, value, ttl, lease, prevKv }, context) => {
+      return { header: currentHeader(member), leases: ids.map((ID) => ({ ID })) };
+    },
+  }),
+  unary({
+    rpc: expiringService.methods.put,
+    ...changesData,
+    metric: 'Put',
+    routes: [],
+    handle: async ({ member }, { key, value, ttl, lease, prevKv }, context) => {
       const put = PutRequest.create({ key, value, lease, prevKv });
       const granted = await member.leases.putWithTtl(put, ttl, context);
       const { header, prevKv: previous } = completeHeader(member, granted.putWithTtl);
       return { header, lease: granted.lease, ttl: granted.ttl, prevKv: previous };
-    }),
-  ];
-}
+    },
+  }),
+];
 
 /**
  * Answers in the order of the requests, as etcd does. Leases that need not wait are renewed together. A lease that must
@@ -60,7 +92,7 @@ async function* keepAlive(
     const permitted = await renewableLeases(member, asked, context.call());
     for (let ids = permitted; ids.length > 0; ) {
       // Read the revision before the renewal. A lease may have ended by a later revision (etcd's rule).
-      const header = headerAt(member, member.store.revision);
+      const header = currentHeader(member);
       const ttls = await member.leases.renewAtOnce(ids, context.call());
       if (ttls.length > 0) yield ttls.map((TTL, index) => ({ header, ID: ids[index] ?? 0n, TTL }));
       ids = ids.slice(ttls.length);
@@ -68,7 +100,9 @@ async function* keepAlive(
       const { leader, memberId } = member.status();
       // Another leader is asked for many at a time.
       const waiting = leader === memberId ? ids.slice(0, 1) : ids;
-      for await (const response of pipeline(waiting, renewalsMax, async (id) => renew(member, id, context))) {
+      for await (const response of mapInOrder(waiting, renewalsMax, async (id) =>
+        renew(member, id, context),
+      )) {
         yield [response];
       }
       ids = ids.slice(waiting.length);
@@ -78,7 +112,7 @@ async function* keepAlive(
 }
 
 async function renew(member: Member, ID: bigint, context: StreamContext): Promise<LeaseKeepAliveResponse> {
-  const header = headerAt(member, member.store.revision);
+  const header = currentHeader(member);
   return { header, ID, TTL: await member.leases.renew(ID, context.call()) };
 }
 
@@ -97,7 +131,7 @@ async function timeToLive(
   context: CallContext,
 ): Promise<LeaseTimeToLiveResponse> {
   const life = await member.leases.lifeOf(ID, context);
-  const header = headerAt(member, member.store.revision);
+  const header = currentHeader(member);
   if (life === null) {
     return { header, ID, TTL: -1, grantedTTL: 0, keys: [] };
   }

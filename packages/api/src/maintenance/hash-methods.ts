@@ -1,33 +1,47 @@
 import type { RecordDigest } from '@quorate/kv';
 import { maintenanceService } from '@quorate/protocol';
 import { digestRecords } from '@quorate/replica';
-import { type HandledMethod, unary } from '../method.ts';
+import { unary, type Method } from '../method.ts';
+import { administers, rootWithoutLeader } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
-import { headerAt, type Member } from '../member.ts';
+import { currentHeader, type Member } from '../member.ts';
+
+const { methods } = maintenanceService;
 
 /**
- * Hash and HashKV: checksums of everything that can be read at a revision. They are equal on all members, however far
- * each has compacted. They differ from etcd's checksums.
+ * Hash and HashKV: checksums of everything that can be read at a revision. They are equal on all members, however far each
+ * has compacted. They differ from etcd's checksums.
  */
-export function hashMethods(member: Member): readonly HandledMethod[] {
-  const { methods } = maintenanceService;
-  return [
-    unary(methods.hash, async (_request, context) => {
+export const hashMethods: readonly Method[] = [
+  unary({
+    rpc: methods.hash,
+    ...administers,
+    access: rootWithoutLeader,
+    effect: 'reads',
+    routes: ['/v3/maintenance/hash'],
+    handle: async ({ member }, _request, context) => {
       const { digest } = await hashThrough(member, 0, context);
-      return { header: headerAt(member, member.store.revision), hash: hashOf(digest) };
-    }),
-    unary(methods.hashKV, async (request, context) => {
+      return { header: currentHeader(member), hash: hashOf(digest) };
+    },
+  }),
+  unary({
+    rpc: methods.hashKV,
+    ...administers,
+    access: rootWithoutLeader,
+    effect: 'reads',
+    routes: ['/v3/maintenance/hashkv'],
+    handle: async ({ member }, request, context) => {
       const { digest, revision } = await hashThrough(member, request.revision, context);
       return {
-        header: headerAt(member, member.store.revision),
+        header: currentHeader(member),
         hash: hashOf(digest),
         // etcd has -1 until the first compaction.
         compactRevision: digest.compactedRevision === 0 ? -1 : digest.compactedRevision,
         hashRevision: revision,
       };
-    }),
-  ];
-}
+    },
+  }),
+];
 
 /** etcd's HashKV of an empty store. JSON would leave out the checksum of nothing, which is 0. */
 const emptyHash = 1_084_519_789;

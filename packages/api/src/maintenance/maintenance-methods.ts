@@ -7,37 +7,66 @@ import {
 import { isVoter, toMemberId } from '@quorate/raft';
 import { alarmName } from './alarm-name.ts';
 import { ApiError } from '../errors/api-error.ts';
-import { type HandledMethod, unary } from '../method.ts';
+import { unary, type Method } from '../method.ts';
+import { administers, describesMember, user, userAnytime } from '../rules.ts';
 import { replicaErrors, replicaFailure } from '../errors/error-table.ts';
 import { etcdVersion } from '../etcd-version.ts';
 import { execute } from '../execute.ts';
 import { completeHeader, headerAt, type Member } from '../member.ts';
 
-/** Methods of etcd's Maintenance service that concern one member. */
-export function maintenanceMethods(member: Member): readonly HandledMethod[] {
-  const { methods } = maintenanceService;
-  return [
-    unary(methods.status, async () => status(member)),
-    unary(methods.alarm, async (request, context) => {
+const { methods } = maintenanceService;
+
+/** Methods of etcd's Maintenance service that concern one member. Like etcd's, Defragment and MoveLeader send no header. */
+export const maintenanceMethods: readonly Method[] = [
+  unary({
+    rpc: methods.status,
+    ...describesMember,
+    access: { ...userAnytime, takesAnyCertificate: true },
+    starting: 'serves-without-leader',
+    routes: ['/v3/maintenance/status'],
+    handle: async ({ member }) => status(member),
+  }),
+  unary({
+    rpc: methods.alarm,
+    ...administers,
+    // Users may list alarms. The state machine lets only root raise or clear them.
+    access: { ...user, takesAnyCertificate: true },
+    metric: 'Alarm',
+    routes: ['/v3/maintenance/alarm'],
+    handle: async ({ member }, request, context) => {
       // The state machine knows only users, and the owner of any client certificate may list alarms.
       const { deadlineMs, signal, caller } = context;
       const call =
         request.action === AlarmAction.GET ? { deadlineMs, signal, caller, author: thisMember } : context;
       const { alarm } = await execute(member, { $case: 'alarm', alarm: request }, call);
       return completeHeader(member, alarm);
-    }),
-    // Like etcd's, the responses of Defragment and MoveLeader have no header.
-    unary(methods.defragment, async () => ({ header: undefined })),
-    unary(methods.downgrade, async () => {
+    },
+  }),
+  unary({
+    rpc: methods.defragment,
+    ...administers,
+    routes: ['/v3/maintenance/defragment'],
+    handle: async () => ({ header: undefined }),
+  }),
+  unary({
+    rpc: methods.downgrade,
+    ...administers,
+    routes: ['/v3/maintenance/downgrade'],
+    handle: async () => {
       throw new ApiError('unimplemented', downgradeExplanation, 'none');
-    }),
-    unary(methods.moveLeader, async (request, context) => {
+    },
+  }),
+  unary({
+    rpc: methods.moveLeader,
+    ...administers,
+    routes: ['/v3/maintenance/transfer-leadership'],
+    handle: async ({ member }, request, context) => {
       if (request.targetID === 0n) throw replicaFailure('bad-transferee');
       await member.transferLeadership(toMemberId(request.targetID), context);
       return { header: undefined };
-    }),
-  ];
-}
+    },
+  }),
+];
 
 const downgradeExplanation =
   'there is no downgrade to prepare: stop one member after the other and start it with the other version; a version that cannot read the data says so and changes nothing';

@@ -2,10 +2,11 @@ import { createHash } from 'node:crypto';
 import { maintenanceService, type SnapshotResponse } from '@quorate/protocol';
 import type { Clock, Timer } from '@quorate/replica';
 import { openBackup } from './backup-stream.ts';
-import { type HandledMethod, serverStream } from '../method.ts';
+import { serverStream, type MemberParts, type Method } from '../method.ts';
+import { administers, rootWithoutLeader } from '../rules.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { replicaFailure } from '../errors/error-table.ts';
-import { FairPool } from '../calls/fair-pool.ts';
+import type { FairPool } from '../calls/fair-pool.ts';
 import { etcdVersion } from '../etcd-version.ts';
 import { headerAt, type Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
@@ -13,7 +14,7 @@ import type { StreamContext } from '../calls/stream-context.ts';
 /**
  * The most snapshots at a time, shared by all clients. Each one costs time, and keeps the engine from freeing space.
  */
-const snapshotsMax = 8;
+export const snapshotsMax = 8;
 /**
  * The longest time in milliseconds that a client may leave the stream waiting, because an open snapshot keeps the
  * engine from freeing space. Each byte that the client takes adds some time again, so it must take 64 KiB a second on
@@ -25,25 +26,33 @@ const addedMsPerByte = 1_000 / (64 * 1024);
 const alignmentBytes = 512;
 const paddingLengthBytes = 2;
 
+/** `snapshots` is taken from only after the authorization, so that nobody else keeps backups from running. */
+export type SnapshotParts = MemberParts & { readonly snapshots: FairPool };
+
 /**
  * Snapshot: a backup of the member's state as a snapshot file in Quorate's own format (`storage`, FORMAT.md), not as a
  * bbolt file. A trailer for etcd's clients follows: padding to a multiple of 512 bytes, whose last two bytes are its
  * length (little-endian), and the SHA-256 of everything before.
  */
-export function snapshotMethods(member: Member): readonly HandledMethod[] {
-  const shares = new FairPool({ size: snapshotsMax, connectionParts: 16 });
-  return [
-    serverStream(maintenanceService.methods.snapshot, async function* (_request, context) {
-      const { connection } = context;
-      if (!shares.take(connection)) throw replicaFailure('overloaded');
+export const snapshotMethods: readonly Method<SnapshotParts>[] = [
+  serverStream({
+    rpc: maintenanceService.methods.snapshot,
+    ...administers,
+    access: rootWithoutLeader,
+    effect: 'discloses',
+    learner: 'serves',
+    pool: 'streams',
+    routes: ['/v3/maintenance/snapshot'],
+    handle: async function* ({ member, snapshots }, _request, context) {
+      if (!snapshots.take(context.connection)) throw replicaFailure('overloaded');
       try {
         yield* streamSnapshot(member, context);
       } finally {
-        shares.giveBack(connection);
+        snapshots.giveBack(context.connection);
       }
-    }),
-  ];
-}
+    },
+  }),
+];
 
 async function* streamSnapshot(member: Member, context: StreamContext): AsyncGenerator<SnapshotResponse> {
   const estimateBytes = member.store.sizeInUseBytes;

@@ -1,6 +1,6 @@
-import { kvService, type MethodDescription } from '@quorate/protocol';
 import { doublings, fineDurationBounds, Histogram } from './histogram.ts';
 import type { StatusName } from '../errors/api-error.ts';
+import type { Method } from '../method.ts';
 import { HealthCounts } from './health-counts.ts';
 
 /** Named as in the metrics of gRPC libraries. */
@@ -10,6 +10,8 @@ export type MethodKind = 'unary' | 'server_stream' | 'bidi_stream';
 export type MethodCount = {
   readonly path: string;
   readonly kind: MethodKind;
+  /** See `Rules.metric`. */
+  readonly metric: string | null;
   started: number;
   /** The number of calls that ended, by status. */
   readonly handled: Map<StatusName | 'ok', number>;
@@ -29,39 +31,39 @@ const durationBounds = [...new Set([...handlingBuckets, ...requestBuckets])].sor
   (one, other) => one - other,
 );
 
-const writingPaths: ReadonlySet<string> = new Set(
-  [kvService.methods.put, kvService.methods.deleteRange, kvService.methods.txn].map(({ path }) => path),
-);
+const writingTypes: ReadonlySet<string | null> = new Set(['Put', 'DeleteRange', 'Txn']);
 
 /**
  * Counts calls and streams by method, for all transports. Uses plain numbers because it is called for every message.
  */
 export class CallStatistics {
-  readonly #counts = new Map<string, MethodCount>();
+  readonly #counts = new Map<Method<never>, MethodCount>();
   /**
-   * How long it took to answer requests that write or read keys, in seconds: each call, and each operation of a batch.
-   * Calls and batches that fail do not count.
+   * How long it took to answer requests that write or read keys, in seconds. Those that fail do not count.
    */
   readonly writes = new Histogram(fineDurationBounds);
   readonly reads = new Histogram(fineDurationBounds);
   readonly health = new HealthCounts();
 
   /** Returns the counters of a method. The object stays the same. */
-  of({ path, requestStream, responseStream }: MethodDescription<unknown, unknown>): MethodCount {
-    const known = this.#counts.get(path);
+  of(method: Method<never>): MethodCount {
+    const known = this.#counts.get(method);
     if (known !== undefined) return known;
+    const { path, requestStream, responseStream } = method.rpc;
+    const { metric } = method;
     const kind = requestStream ? 'bidi_stream' : responseStream ? 'server_stream' : 'unary';
     const count: MethodCount = {
       path,
       kind,
+      metric,
       started: 0,
       handled: new Map(),
       durations: { succeeded: new Histogram(durationBounds), failed: new Histogram(durationBounds) },
-      total: writingPaths.has(path) ? this.writes : path === kvService.methods.range.path ? this.reads : null,
+      total: writingTypes.has(metric) ? this.writes : metric === 'Range' ? this.reads : null,
       receivedBytes: 0,
       sentBytes: 0,
     };
-    this.#counts.set(path, count);
+    this.#counts.set(method, count);
     return count;
   }
 
@@ -71,12 +73,17 @@ export class CallStatistics {
   }
 }
 
-/** Counts a call that has ended. */
-export function countEnd(count: MethodCount, status: StatusName | 'ok', durationMs: number): void {
-  count.handled.set(status, (count.handled.get(status) ?? 0) + 1);
+/** Counts calls that have ended alike. */
+export function countEnd(
+  count: MethodCount,
+  status: StatusName | 'ok',
+  durationMs: number,
+  calls: number,
+): void {
+  count.handled.set(status, (count.handled.get(status) ?? 0) + calls);
   const { succeeded, failed } = count.durations;
-  (status === 'ok' ? succeeded : failed).observe(durationMs / 1000);
-  if (status === 'ok') count.total?.observe(durationMs / 1000);
+  (status === 'ok' ? succeeded : failed).observe(durationMs / 1000, calls);
+  if (status === 'ok') count.total?.observe(durationMs / 1000, calls);
 }
 
 /** The labels of a method, as in the metrics of gRPC libraries. */

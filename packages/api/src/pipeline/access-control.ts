@@ -1,4 +1,3 @@
-import assert from 'node:assert/strict';
 import { StoreError } from '@quorate/kv';
 import type { Author } from '@quorate/protocol';
 import type { Call, Clock, Timer } from '@quorate/replica';
@@ -7,7 +6,8 @@ import type { IncomingCall } from '../calls/call-context.ts';
 import { authFailure } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
-import { type AccessRule, accessRules } from './access-rules.ts';
+import { catchUpBeforeRefusal } from '../catch-up.ts';
+import type { AccessRule } from '../rules.ts';
 
 export type AccessControlOptions = {
   readonly member: Pick<Member, 'store' | 'linearize'>;
@@ -58,9 +58,8 @@ export class AccessControl {
     this.#hasCaughtUp = true;
   }
 
-  /** Whether nobody has to log in for this method, as far as this member knows. Then `identify` and `admit` do nothing. */
-  isOpen(path: string): boolean {
-    const { needs, knowing } = ruleOf(path);
+  /** Whether nobody has to log in for this method, as far as this member knows. Then `identify` and `authorize` do nothing. */
+  isOpen({ needs, knowing }: AccessRule): boolean {
     return needs === 'nothing' || (!this.#isEnabled && this.#hasCaughtUp && knowing !== 'latest');
   }
 
@@ -68,8 +67,11 @@ export class AccessControl {
    * Finds out who makes a call, and sets its `author` unless nobody has to log in for it. Rejects with an ApiError if the
    * caller has no valid token or certificate. `call` limits the time.
    */
-  async identify(path: string, caller: Caller & { author: Author | undefined }, call: Call): Promise<void> {
-    const rule = ruleOf(path);
+  async identify(
+    rule: AccessRule,
+    caller: Caller & { author: Author | undefined },
+    call: Call,
+  ): Promise<void> {
     if (rule.needs === 'nothing') return;
     // A caller without a name must not be refused if authentication has just been turned off.
     const isInDoubt = !this.#hasCaughtUp || (this.#isEnabled && this.#isAnonymous(caller));
@@ -86,29 +88,21 @@ export class AccessControl {
   }
 
   /** Rejects with a StoreError if the author that `identify` has found may not call the method. */
-  async admit(path: string, author: Author | undefined, call: Call): Promise<void> {
-    if (!this.#isEnabled) return;
-    const rule = ruleOf(path);
-    try {
-      this.#check(rule, author);
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
-      await this.#catchUp(call);
-      this.#check(rule, author);
-    }
+  async authorize(rule: AccessRule, author: Author | undefined, call: Call): Promise<void> {
+    await catchUpBeforeRefusal(this.#options.member, call, () => this.#check(rule, author));
   }
 
   /**
-   * Does the same for a stream, and ends it when its user may no longer have it. The returned function must be called
-   * when the stream is over.
+   * Does the same for a stream, and ends it when its user may no longer have it, until `forget` is called.
    */
-  async admitStream(path: string, context: StreamContext): Promise<() => void> {
-    await this.admit(path, context.author, context.call());
-    this.#streams.set(context, { rule: ruleOf(path), token: tokenOf(context) });
+  async authorizeStream(rule: AccessRule, context: StreamContext): Promise<void> {
+    await this.authorize(rule, context.author, context.call());
+    this.#streams.set(context, { rule, token: tokenOf(context) });
     this.#sweepTimer ??= this.#sweepLater();
-    return () => {
-      this.#streams.delete(context);
-    };
+  }
+
+  forget(context: StreamContext): void {
+    this.#streams.delete(context);
   }
 
   close(): void {
@@ -182,12 +176,6 @@ export class AccessControl {
     stream.token = null;
     if (stream.rule.endsWithToken === true) context.fail(authFailure('login-ended'));
   }
-}
-
-function ruleOf(path: string): AccessRule {
-  const rule = accessRules.get(path);
-  assert(rule !== undefined, `it is declared who may call ${path}`);
-  return rule;
 }
 
 /** Like etcd, accepts a token as `token`, or as `authorization` with or without `Bearer`. */

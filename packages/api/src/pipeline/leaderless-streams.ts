@@ -1,6 +1,6 @@
 import type { Clock, Replica, Timer } from '@quorate/replica';
 import { replicaFailure } from '../errors/error-table.ts';
-import type { Guard } from './guard.ts';
+import { requiresLeader } from '../calls/call-context.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 
 export type LeaderlessStreamsOptions = {
@@ -27,16 +27,15 @@ export class LeaderlessStreams {
     this.#options = options;
   }
 
-  readonly guard: Guard = (call) => {
-    if (call.kind !== 'stream' || call.context.metadata('hasleader') !== 'true') return null;
-    const { context } = call;
+  add(context: StreamContext): void {
+    if (!requiresLeader(context)) return;
     this.#open.add(context);
     this.#arm();
-    return () => {
-      this.#open.delete(context);
-      if (this.#open.size === 0) this.#disarm();
-    };
-  };
+  }
+
+  delete(context: StreamContext): void {
+    if (this.#open.delete(context) && this.#open.size === 0) this.#disarm();
+  }
 
   #arm(): void {
     if (this.#timer !== null) return;

@@ -1,16 +1,8 @@
-import {
-  clusterService,
-  diagnosticsService,
-  healthService,
-  maintenanceService,
-  reportsService,
-  versionsService,
-  watchService,
-} from '@quorate/protocol';
 import { isVoter } from '@quorate/raft';
 import type { Clock, Replica, Timer } from '@quorate/replica';
 import { ApiError } from '../errors/api-error.ts';
-import type { CallContext, IncomingCall } from '../calls/call-context.ts';
+import type { Rules } from '../rules.ts';
+import { type CallContext, type IncomingCall, requiresLeader } from '../calls/call-context.ts';
 import { replicaFailure } from '../errors/error-table.ts';
 import { FairPool } from '../calls/fair-pool.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
@@ -43,19 +35,6 @@ const isolationCheckMs = 250;
 /** A new watch waits so many times `leaderStreamWaitMs` for an election to end. A leadership transfer takes far less. */
 const electionWaitsMax = 10;
 
-/** These tell why a member is not ready. */
-const diagnoses: ReadonlySet<string> = new Set([
-  versionsService.methods.get.path,
-  ...[healthService, diagnosticsService, reportsService].flatMap(({ methods }) =>
-    Object.values(methods).map(({ path }: { readonly path: string }) => path),
-  ),
-]);
-/** etcd's tools for diagnosis. A voter that looks for a leader answers them, and says in its status that it has none. */
-const inquiries: ReadonlySet<string> = new Set([
-  maintenanceService.methods.status.path,
-  clusterService.methods.memberList.path,
-]);
-
 /**
  * Lets calls and streams wait until the member is ready for the first time.
  *
@@ -86,13 +65,14 @@ export class ReadyGate {
   }
 
   /** Whether a call or a stream must wait now. */
-  holds(path: string, caller: Caller): boolean {
+  holds({ starting }: Rules, caller: Caller): boolean {
     if (!this.isClosed) {
-      const needsLeader = path === watchService.methods.watch.path && requiresLeader(caller);
+      const needsLeader = starting === 'waits-also-in-elections' && requiresLeader(caller);
       return needsLeader && !isOwnClient(caller) && this.#member.status().leader === null;
     }
-    if (diagnoses.has(path) || isOwnClient(caller)) return false;
-    if (!inquiries.has(path) || requiresLeader(caller)) return true;
+    if (starting === 'serves' || isOwnClient(caller)) return false;
+    if (starting !== 'serves-without-leader' || requiresLeader(caller)) return true;
+    // A voter that looks for a leader answers etcd's tools for diagnosis, and says in its status that it has none.
     const { leader, configuration, memberId } = this.#member.status();
     return leader !== null || !isVoter(configuration, memberId);
   }
@@ -135,7 +115,7 @@ export class ReadyGate {
     this.#endAll(null);
   }
 
-  /** Refuses everything that waits. Later calls pass, and the guards of a stopping server refuse them. */
+  /** Refuses everything that waits. Later calls pass, and the pools of a stopping member refuse them. */
   stop(): void {
     this.#isOpen = true;
     this.#endAll(replicaFailure('stopped'));
@@ -178,10 +158,6 @@ const timerMaxMs = 2 ** 31 - 1;
 
 function isOwnClient(caller: Caller): boolean {
   return caller.metadata('user-agent') === 'quorate-client';
-}
-
-function requiresLeader(caller: Caller): boolean {
-  return caller.metadata('hasleader') === 'true';
 }
 
 function notReady(): ApiError {

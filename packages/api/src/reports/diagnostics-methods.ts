@@ -1,5 +1,6 @@
 import { type diagnostics, diagnosticsService } from '@quorate/protocol';
-import { type HandledMethod, unary } from '../method.ts';
+import { unary, type Method } from '../method.ts';
+import { describesMember } from '../rules.ts';
 
 /** Knows the member's release, and examines its disk and its peers. */
 export type Diagnostician = {
@@ -7,11 +8,22 @@ export type Diagnostician = {
   make(): Promise<diagnostics.DiagnoseResponse>;
 };
 
+const { methods } = diagnosticsService;
+
 /** Quorate's own Diagnostics service, which `quorate status` and `quorate doctor` call. */
-export function diagnosticsMethods(diagnosis: Diagnostician): readonly HandledMethod[] {
-  const { diagnose, release } = diagnosticsService.methods;
-  return [
-    unary(diagnose, async () => diagnosis.make()),
-    unary(release, async () => ({ version: diagnosis.version })),
-  ];
-}
+export const diagnosticsMethods: readonly Method<{ readonly diagnosis: Diagnostician }>[] = [
+  unary({
+    rpc: methods.diagnose,
+    ...describesMember,
+    access: { needs: 'root', knowing: 'anything' },
+    effect: 'discloses',
+    routes: [],
+    handle: ({ diagnosis }) => diagnosis.make(),
+  }),
+  unary({
+    rpc: methods.release,
+    ...describesMember,
+    routes: [],
+    handle: async ({ diagnosis }) => ({ version: diagnosis.version }),
+  }),
+];

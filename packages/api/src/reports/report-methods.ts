@@ -1,10 +1,16 @@
 import { reportsService } from '@quorate/protocol';
 import type { ClusterReports } from './cluster-reports.ts';
-import { type HandledMethod, unary } from '../method.ts';
+import { unary, type Method } from '../method.ts';
+import { describesMember } from '../rules.ts';
+
+const { methods } = reportsService;
 
 /** Quorate's own Reports service, which the console calls. */
-export function reportMethods(reports: Pick<ClusterReports, 'make'>): readonly HandledMethod[] {
-  return [
-    unary(reportsService.methods.cluster, async ({ samples }, context) => reports.make(samples, context)),
-  ];
-}
+export const reportMethods: readonly Method<{ readonly reports: Pick<ClusterReports, 'make'> }>[] = [
+  unary({
+    rpc: methods.cluster,
+    ...describesMember,
+    routes: ['/v3/quorate/reports/cluster'],
+    handle: ({ reports }, { samples }, context) => reports.make(samples, context),
+  }),
+];

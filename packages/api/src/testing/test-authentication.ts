@@ -1,5 +1,4 @@
 import type { Clock } from '@quorate/replica';
-import { AccessControl } from '../pipeline/access-control.ts';
 import type { Member } from '../member.ts';
 import type { Authentication } from '../auth/authentication.ts';
 import { LoginAttempts } from '../auth/login-attempts.ts';
@@ -16,11 +15,4 @@ export function testAuthentication({ store }: Pick<Member, 'store'>, clock: Cloc
     passwords: new PasswordHashes(hashCost),
     attempts: new LoginAttempts(clock),
   };
-}
-
-export function testAccess(member: Pick<Member, 'store' | 'linearize'>, clock: Clock): AccessControl {
-  const { tokens } = testAuthentication(member, clock);
-  const access = new AccessControl({ member, tokens, clock, certifiedNameOf: () => null });
-  access.caughtUp();
-  return access;
 }

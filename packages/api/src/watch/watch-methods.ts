@@ -1,13 +1,18 @@
 import { watchService } from '@quorate/protocol';
-import { bidiStream, type HandledMethod } from '../method.ts';
-import type { Member } from '../member.ts';
-import { WatchSession, type WatchSettings } from './watch-session.ts';
+import { bidiStream, type Method } from '../method.ts';
+import { readsData } from '../rules.ts';
+import { type WatchParts, WatchResponder } from './watch-responder.ts';
+
+const { methods } = watchService;
 
 /** etcd's Watch service. It reports new and past changes. */
-export function watchMethods(member: Member, settings: WatchSettings): readonly HandledMethod[] {
-  return [
-    bidiStream(watchService.methods.watch, (requests, context) =>
-      new WatchSession(member, settings, context).serve(requests),
-    ),
-  ];
-}
+export const watchMethods: readonly Method<WatchParts>[] = [
+  bidiStream({
+    rpc: methods.watch,
+    ...readsData,
+    starting: 'waits-also-in-elections',
+    pool: 'streams',
+    routes: ['/v3/watch'],
+    handle: (parts, requests, context) => new WatchResponder(parts, context).serve(requests),
+  }),
+];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { test } from 'node:test';
-import { AccessControl, accessRules, methodDescriptions, StreamContext } from '@quorate/api/internal';
+import { AccessControl, declarations, methodDescriptions, StreamContext } from '@quorate/api/internal';
 import { SoloMember } from '@quorate/api/testing';
 import {
   type Author,
@@ -35,15 +35,12 @@ import { until } from '../testing/until.ts';
 /** The reason that etcd gives when it ends a watcher. */
 const forbidden = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
 
+const accessRules = new Map(declarations.map(({ rpc, access }) => [rpc.path, access]));
+
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const put = (key: string, fields: Partial<PutRequest> = {}): PutRequest =>
   PutRequest.create({ key: bytes(key), ...fields });
 const get = (key: string): RangeRequest => RangeRequest.create({ key: bytes(key) });
-
-test('it is declared for every method who may call it', () => {
-  const paths = methodDescriptions.map(({ path }) => path);
-  assert.deepEqual([...accessRules.keys()].sort(), [...paths].sort());
-});
 
 test('every method refuses those who may not call it', async () => {
   await using member = await GuardedMember.open();
@@ -310,7 +307,11 @@ test('a member that has started serves no call before it knows whether users mus
   });
   const call = { deadlineMs: Infinity };
   const admit = async (method: { readonly path: string }): Promise<void> =>
-    access.identify(method.path, { metadata: () => null, connection: {}, author: undefined }, call);
+    access.identify(
+      accessRules.get(method.path),
+      { metadata: () => null, connection: {}, author: undefined },
+      call,
+    );
   // Without a leader it tells about itself, but nothing of its data.
   member.failure = new ReplicaError('no-leader', 'there is none');
   await admit(maintenanceService.methods.status);
@@ -501,8 +502,8 @@ test('streams outlive their token, but not their password; only those that carry
       metadata: () => 'token',
     };
     const context = new StreamContext(call, solo.clock, { timeoutMaxMs: 300_000, answerReserveMs: 0 });
-    await access.identify(path, context, context.call());
-    await access.admitStream(path, context);
+    await access.identify(accessRules.get(path), context, context.call());
+    await access.authorizeStream(accessRules.get(path), context);
     return context;
   };
   const streams = await Promise.all(
@@ -537,8 +538,8 @@ test('a certificate whose name is no user shows status, members and alarms, and 
       if (needs === 'nothing') continue;
       const caller = { metadata: () => token, connection: {}, author: undefined };
       const call = { deadlineMs: clock.monotonicMs() + 300_000 };
-      await access.identify(path, caller, call);
-      await access.admit(path, caller.author, call).then(
+      await access.identify(accessRules.get(path), caller, call);
+      await access.authorize(accessRules.get(path), caller.author, call).then(
         () => paths.push(path),
         (error: unknown) => assert.match(String(error), /has no permission/),
       );
@@ -546,7 +547,7 @@ test('a certificate whose name is no user shows status, members and alarms, and 
     return paths;
   };
   const { alarm, status } = maintenanceService.methods;
-  assert.deepEqual(await admitted(null), [clusterService.methods.memberList.path, alarm.path, status.path]);
+  assert.deepEqual(await admitted(null), [clusterService.methods.memberList.path, status.path, alarm.path]);
   assert.deepEqual(await admitted('of a deleted user'), []);
   await client.maintenance.alarm({ action: 0, memberID: 0n, alarm: 0 }, member.ada);
   await assert.rejects(

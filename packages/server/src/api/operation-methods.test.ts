@@ -71,12 +71,25 @@ describe('operations', () => {
 
   test('cannot hide each other from the audit log by one id', async () => {
     await using frontend = await TestFrontend.open();
-    const answers = await frontend.client.exchange(execute, [batch([put(1, 'a'), get(1, 'a')])]);
-    const messages = answers.flatMap(({ results }) => results).map(({ failure }) => failure?.message);
-    assert.deepEqual(messages, ['an operation with this id has no result yet', undefined]);
-    assert(
-      frontend.audited.some(({ method, status }) => method === '/etcdserverpb.KV/Put' && status === 'ok'),
-    );
+    await frontend.client.exchange(execute, [batch([put(1, 'a'), get(1, 'a')])]);
+    const lines = frontend.audited.map(({ method, status }) => `${method} ${status}`);
+    assert.deepEqual(lines.filter((line) => line.includes('.KV/')).sort(), [
+      '/etcdserverpb.KV/Put ok',
+      '/etcdserverpb.KV/Range ok',
+    ]);
+  });
+
+  test('count as calls of their methods, also when they fail', async () => {
+    await using frontend = await TestFrontend.open();
+    await frontend.client.exchange(execute, [batch([put(1, 'a'), put(2, 'b'), put(3, ''), get(4, 'a')])]);
+    const counts = [...frontend.statistics.all()]
+      .filter(({ metric }) => metric !== null)
+      .map(({ metric, started, handled }) => [metric, started, Object.fromEntries(handled)]);
+    assert.deepEqual(Object.fromEntries(counts.map(([metric, ...count]) => [metric, count])), {
+      Put: [3, { ok: 2, 'invalid-argument': 1 }],
+      Range: [1, { ok: 1 }],
+    });
+    assert.equal(frontend.statistics.writes.count, 2);
   });
 
   test('of a message are executed together, and each gets its own result', async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { declarations } from '@quorate/api/internal';
 import { status } from '@grpc/grpc-js';
 import {
   CompactionRequest,
@@ -168,7 +169,7 @@ test('a client that requires a leader is refused without one, and its stream end
   const end = await wanting.status;
   assert.deepEqual([end.code, end.details], [status.UNAVAILABLE, 'etcdserver: no leader']);
   const late = new WatchTester(frontend.client, { metadata });
-  const count = frontend.statistics.of(watchService.methods.watch);
+  const count = frontend.statistics.of(declarations.find(({ rpc }) => rpc === watchService.methods.watch));
   await until('the third stream has arrived', () => count.started === 3);
   await clock.advance(1_200);
   const turnedAway = await late.status;

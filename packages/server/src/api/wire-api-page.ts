@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
-import { accessRules, methodDescriptions, storeErrors } from '@quorate/api/internal';
-import { gatewayRoutes } from '@quorate/protocol/json';
+import { declarations, storeErrors } from '@quorate/api/internal';
 
 const protoFolder = 'packages/protocol/proto/quorate/';
 const root = new URL('../../../../', import.meta.url);
@@ -29,16 +28,15 @@ export function withWireApiTables(page: string): string {
 
 function methodTable(): string {
   const declared = declaredMethods();
-  const rows = methodDescriptions
-    .filter(({ path }) => path.startsWith('/quorate.'))
-    .map(({ path, requestStream }) => {
-      const [method, rule] = [declared.get(path), accessRules.get(path)];
-      assert(method !== undefined && rule !== undefined, `${path} has no declaration or no access rule`);
-      const route = Object.keys(gatewayRoutes).find((each) => gatewayRoutes[each] === path);
+  const rows = declarations
+    .filter(({ rpc }) => rpc.path.startsWith('/quorate.'))
+    .map(({ rpc: { path, requestStream }, access, routes: [route] }) => {
+      const method = declared.get(path);
+      assert(method !== undefined, `no .proto file has ${path}`);
       const notes = [
         method.comment,
         requestStream ? 'A stream in both directions.' : '',
-        rule.needs === 'root' ? 'Needs the role `root`.' : '',
+        access.needs === 'root' ? 'Needs the role `root`.' : '',
         route === undefined ? '' : `JSON: \`${route}\``,
       ];
       const link = `[\`${path.slice(1)}\`](../${protoFolder}${method.file})`;

@@ -1,5 +1,4 @@
-import { methodDescriptions } from '@quorate/api/internal';
-import { gatewayRoutes } from '@quorate/protocol/json';
+import { gatewayRoutes, methodDescriptions } from '@quorate/api/internal';
 import { etcdFileSections } from '../configuration/etcd-file-sections.ts';
 import { etcdFlags } from '../configuration/etcd-flags.ts';
 import { environmentVariableOf, etcdVariableOf, flagOf } from '../configuration/option.ts';
@@ -40,7 +39,7 @@ function routeLines(): string[] {
   ]);
   return [
     ...[...plainPaths, consolePath, ...checks].map((path) => `route GET ${path}`),
-    ...Object.entries(gatewayRoutes).map(([path, method]) => `route POST ${path}: ${method}`),
+    ...[...gatewayRoutes].map(([path, method]) => `route POST ${path}: ${method}`),
     `route prefixes: ${prefixes.source}`,
   ];
 }

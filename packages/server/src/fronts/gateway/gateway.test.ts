@@ -2,15 +2,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { describe, test } from 'node:test';
-import { RecordingLogger, SoloMember, testAccess } from '@quorate/api/testing';
-import {
-  FairPool,
-  type BidiHandler,
-  bidiStream,
-  bindMethod,
-  CallStatistics,
-  StreamLimit,
-} from '@quorate/api/internal';
+import { FairPool } from '@quorate/api/internal';
+import { RecordingLogger, type StandInHandler, standInWatch } from '@quorate/api/testing';
 import { kvService, WatchResponse, watchService } from '@quorate/protocol';
 import { ReplicaError } from '@quorate/replica';
 import { HttpServer } from '../http/http-server.ts';
@@ -169,7 +162,7 @@ describe('a call by JSON that fails', () => {
     assert.match(text, /larger than \d+ bytes/);
   });
 
-  test('passes the guards, with the metadata from its headers', async () => {
+  test('passes the pipeline, with the metadata from its headers', async () => {
     await using frontend = await TestFrontend.open();
     frontend.member.leader = null;
     const body = '{"key":"YQ==","serializable":true}';
@@ -199,38 +192,24 @@ describe('a call by JSON that fails', () => {
 
 /** A gateway with a stream of the test's own, on a real port. */
 class StreamGateway implements AsyncDisposable {
-  readonly limit = new StreamLimit({ streamsMax: 40, connectionStreamsMax: 2 });
+  readonly pools;
   /** How many puts have begun. They wait for `gate`. */
   puts = 0;
   gate = Promise.resolve();
   readonly #listener: Listener;
 
-  static async open(
-    handle: BidiHandler<unknown, WatchResponse>,
-    bodyTimeoutMs = 10_000,
-  ): Promise<StreamGateway> {
+  static async open(handle: StandInHandler, bodyTimeoutMs = 10_000): Promise<StreamGateway> {
     const clock = new SystemClock();
     const urls = ['http://127.0.0.1:0'];
     const listener = await Listener.open({ urls, option: 'test', connectionsMax: 20, clock });
     return new StreamGateway(listener, handle, bodyTimeoutMs);
   }
 
-  private constructor(
-    listener: Listener,
-    handle: BidiHandler<unknown, WatchResponse>,
-    bodyTimeoutMs: number,
-  ) {
+  private constructor(listener: Listener, handle: StandInHandler, bodyTimeoutMs: number) {
     const clock = new SystemClock();
     const logger = new RecordingLogger();
-    const times = { timeoutMaxMs: 7_000, answerReserveMs: 150 };
-    const method = bindMethod(bidiStream(watch, handle), {
-      guards: [this.limit.guard],
-      access: testAccess(new SoloMember(clock), clock),
-      clock,
-      logger,
-      times,
-      statistics: new CallStatistics(),
-    });
+    const { method, pools } = standInWatch(handle, clock);
+    this.pools = pools;
     const unary = {
       kind: 'unary',
       path: '/etcdserverpb.KV/Put',
@@ -282,7 +261,7 @@ class StreamGateway implements AsyncDisposable {
   }
 }
 
-const answerEach: BidiHandler<unknown, WatchResponse> = async function* (requests) {
+const answerEach: StandInHandler = async function* (requests) {
   let watchId = 0n;
   for await (const _ of requests) yield WatchResponse.create({ watchId: (watchId += 1n) });
 };
@@ -355,9 +334,9 @@ describe('a stream by JSON', () => {
     const call = gateway.begin();
     call.write('{}');
     await call.response;
-    assert.equal(gateway.limit.size, 1);
+    assert.equal(gateway.pools.openStreams, 1);
     call.destroy();
-    await until('the stream is forgotten', () => gateway.limit.size === 0);
+    await until('the stream is forgotten', () => gateway.pools.openStreams === 0);
   });
 
   test('ends with the server', async () => {
@@ -369,7 +348,7 @@ describe('a stream by JSON', () => {
     response.setEncoding('utf8').on('data', (chunk: string) => {
       text += chunk;
     });
-    gateway.limit.stop();
+    gateway.pools.stopStreams();
     await once(response, 'end');
     assert.match(text, /\{"error":.*"message":"etcdserver: server stopped"/);
   });

@@ -1,15 +1,8 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ApiError, type ApiMethod, type FairPool, toApiError } from '@quorate/api/internal';
+import { ApiError, type ApiMethod, type FairPool, gatewayRoutes, toApiError } from '@quorate/api/internal';
 import type { JoinedMessages, MethodDescription } from '@quorate/protocol';
-import {
-  fromJson,
-  gatewayRoutes,
-  JsonFormatError,
-  jsonText,
-  methodShapes,
-  parseJson,
-} from '@quorate/protocol/json';
+import { fromJson, JsonFormatError, jsonText, methodShapes, parseJson } from '@quorate/protocol/json';
 import { type Clock, ReadTurns } from '@quorate/replica';
 import { Reservation } from '../reservation.ts';
 import { HttpCall } from './http-call.ts';
@@ -67,7 +60,7 @@ export class Gateway {
   }
 
   async handle(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
-    const route = gatewayRoutes[path.replace(prefixes, '/v3/')];
+    const route = gatewayRoutes.get(path.replace(prefixes, '/v3/'));
     if (route === undefined) {
       answerPlainly(response, 404, { error: 'Not Found', message: `nothing is served at ${path}`, code: 5 });
     } else if (request.method !== 'POST') {

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
+<<<<<<< HEAD
 import { RecordingLogger, SoloMember, testAccess } from '@quorate/api/testing';
 import {
   FairPool,
@@ -14,6 +15,10 @@ import {
   replicaFailure,
   StreamLimit,
 } from '@quorate/api/internal';
+=======
+import { replicaFailure } from '@quorate/api/internal';
+import { type StandInHandler as WatchHandler, standInWatch } from '@quorate/api/testing';
+>>>>>>> 7b4dbfb2 (api: declare each method once, and give every request one pipeline)
 import { type ClientDuplexStream, type StatusObject, status } from '@grpc/grpc-js';
 import { WatchRequest, WatchResponse, watchService } from '@quorate/protocol';
 import { Listener } from '../../network/listen/listener.ts';
@@ -23,37 +28,28 @@ import { until } from '../../testing/until.ts';
 import { GrpcServer } from './grpc-server.ts';
 
 const { watch } = watchService.methods;
-type WatchHandler = BidiHandler<WatchRequest, WatchResponse>;
 
 const messageMaxBytes = 256 * 1024;
 
 /** A server with one method, on a real port. */
 class StreamServer implements AsyncDisposable {
-  readonly limit = new StreamLimit({ streamsMax: 40, connectionStreamsMax: 2 });
+  readonly pools;
+  readonly member;
   readonly url: string;
   readonly #listener: Listener;
   readonly #clients: TestClient[] = [];
 
-  static async open(handle: WatchHandler, guards: readonly Guard[] = []): Promise<StreamServer> {
+  static async open(handle: WatchHandler): Promise<StreamServer> {
     const clock = new SystemClock();
     const urls = ['http://127.0.0.1:0'];
-    return new StreamServer(
-      await Listener.open({ urls, option: 'test', connectionsMax: 10, clock }),
-      handle,
-      guards,
-    );
+    return new StreamServer(await Listener.open({ urls, option: 'test', connectionsMax: 10, clock }), handle);
   }
 
-  private constructor(listener: Listener, handle: WatchHandler, guards: readonly Guard[]) {
+  private constructor(listener: Listener, handle: WatchHandler) {
     const clock = new SystemClock();
-    const method = bindMethod(bidiStream(watch, handle), {
-      guards: [this.limit.guard, ...guards],
-      access: testAccess(new SoloMember(clock), clock),
-      clock,
-      logger: new RecordingLogger(),
-      times: { timeoutMaxMs: 7_000, answerReserveMs: 150 },
-      statistics: new CallStatistics(),
-    });
+    const { method, pools, member } = standInWatch(handle, clock);
+    this.pools = pools;
+    this.member = member;
     const server = new GrpcServer([method], {
       clock,
       messageMaxBytes,
@@ -292,7 +288,7 @@ test('a handler learns that its client has given up', async () => {
   await once(call, 'data');
   call.cancel();
   await over.promise;
-  await until('the stream is forgotten', () => server.limit.size === 0);
+  await until('the stream is forgotten', () => server.pools.openStreams === 0);
 });
 
 test('a connection that breaks ends its streams', async () => {
@@ -303,7 +299,7 @@ test('a connection that breaks ends its streams', async () => {
   stream.write(frame(request(1)));
   await once(stream, 'data');
   session.destroy();
-  await until('the stream is forgotten', () => server.limit.size === 0);
+  await until('the stream is forgotten', () => server.pools.openStreams === 0);
 });
 
 test('a handler that hangs does not keep a stream whose client has gone', async () => {
@@ -314,7 +310,7 @@ test('a handler that hangs does not keep a stream whose client has gone', async 
   const call = server.client().openStream(watch.path);
   await once(call, 'data');
   call.cancel();
-  await until('the stream is forgotten', () => server.limit.size === 0);
+  await until('the stream is forgotten', () => server.pools.openStreams === 0);
 });
 
 test('a stopping server ends its streams with a status, and lets in no others', async () => {
@@ -322,8 +318,8 @@ test('a stopping server ends its streams with a status, and lets in no others', 
   const client = server.client();
   const call = client.openStream(watch.path);
   const end = statusOf(call);
-  await until('the stream is open', () => server.limit.size === 1);
-  server.limit.stop();
+  await until('the stream is open', () => server.pools.openStreams === 1);
+  server.pools.stopStreams();
   const { code, details, metadata } = await end;
   assert.deepEqual([code, details], [status.UNAVAILABLE, 'etcdserver: server stopped']);
   assert.deepEqual(metadata.get('quorate-outcome'), ['none']);
@@ -335,9 +331,9 @@ test('a connection has a limited number of streams, and one that has ended makes
   await using server = await StreamServer.open(idle);
   const client = server.client();
   const open = async (opener: TestClient): Promise<() => void> => {
-    const before = server.limit.size;
+    const before = server.pools.openStreams;
     const call = opener.openStream(watch.path);
-    await until('the stream is open', () => server.limit.size === before + 1);
+    await until('the stream is open', () => server.pools.openStreams === before + 1);
     return () => call.cancel();
   };
   const closeFirst = await open(client);
@@ -347,7 +343,7 @@ test('a connection has a limited number of streams, and one that has ended makes
   assert.match(details, /over this connection/);
   await open(server.client());
   closeFirst();
-  await until('one stream is over', () => server.limit.size === 2);
+  await until('one stream is over', () => server.pools.openStreams === 2);
   await open(client);
 });
 
@@ -386,23 +382,14 @@ test('requests in one packet with a wrong one are answered if they come before i
   assert.equal(ending['grpc-status'], String(status.INVALID_ARGUMENT));
 });
 
-test('guards are asked for the stream and for each of its requests', async () => {
-  const seen: string[] = [];
-  let released = 0;
-  const guard: Guard = (asked) => {
-    seen.push(asked.kind);
-    const isThird = asked.kind === 'stream-request' && idOf(asked.request as WatchRequest) === 3n;
-    if (isThird) throw replicaFailure('no-leader');
-    return () => {
-      released += 1;
-    };
-  };
-  await using server = await StreamServer.open(echo, [guard]);
+test('each request of a stream is admitted anew', async () => {
+  await using server = await StreamServer.open(echo);
   const call = server.client().openStream(watch.path);
   const end = statusOf(call);
-  call.resume();
-  for (const number of [1, 2, 3]) call.write(request(number));
-  assert.equal((await end).details, 'etcdserver: no leader');
-  assert.deepEqual(seen, ['stream', 'stream-request', 'stream-request', 'stream-request']);
-  assert.equal(released, 3);
+  call.write(request(1));
+  await once(call, 'data');
+  server.member.votes = false;
+  call.write(request(2));
+  assert.equal((await end).details, 'etcdserver: rpc not supported for learner');
+  await until('the stream is forgotten', () => server.pools.openStreams === 0);
 });

@@ -1,5 +1,4 @@
 import { doublings, handlingBuckets, methodLabels, requestBuckets } from '@quorate/api/internal';
-import { authService, kvService, leaseService, maintenanceService } from '@quorate/protocol';
 import { formatMemberId } from '@quorate/raft';
 import type { MetricSources } from './member-metrics.ts';
 import type { HistogramMetric, HistogramSample } from './metric.ts';
@@ -38,20 +37,27 @@ export const durationMetrics: readonly HistogramMetric<MetricSources>[] = [
     help: 'How long requests took, by type, in seconds.',
     buckets: requestBuckets,
     read: ({ calls }) =>
-      [...calls.all()].flatMap(({ path, durations }): readonly HistogramSample[] => {
-        const type = requestTypes.get(path);
-        if (type === undefined) return [];
-        return [
-          { labels: { type, success: 'true' }, histograms: [durations.succeeded] },
-          { labels: { type, success: 'false' }, histograms: [durations.failed] },
-        ];
-      }),
+      [...Map.groupBy(calls.all(), ({ metric }) => metric)].flatMap(
+        ([type, counts]): readonly HistogramSample[] => {
+          if (type === null) return [];
+          return [
+            {
+              labels: { type, success: 'true' },
+              histograms: counts.map(({ durations }) => durations.succeeded),
+            },
+            {
+              labels: { type, success: 'false' },
+              histograms: counts.map(({ durations }) => durations.failed),
+            },
+          ];
+        },
+      ),
   },
   {
     name: 'grpc_server_handling_seconds',
     kind: 'histogram',
     labels: ['grpc_service', 'grpc_method', 'grpc_type'],
-    help: 'How long calls and streams took until they ended, by gRPC or the gateway, in seconds.',
+    help: 'How long calls and streams took until they ended, in seconds.',
     buckets: handlingBuckets,
     read: ({ calls }) =>
       [...calls.all()].map((count) => ({
@@ -60,16 +66,3 @@ export const durationMetrics: readonly HistogramMetric<MetricSources>[] = [
       })),
   },
 ];
-
-/** etcd's request types, by the path of the method. */
-const requestTypes: ReadonlyMap<string, string> = new Map([
-  [kvService.methods.range.path, 'Range'],
-  [kvService.methods.put.path, 'Put'],
-  [kvService.methods.deleteRange.path, 'DeleteRange'],
-  [kvService.methods.txn.path, 'Txn'],
-  [kvService.methods.compact.path, 'Compaction'],
-  [leaseService.methods.leaseGrant.path, 'LeaseGrant'],
-  [leaseService.methods.leaseRevoke.path, 'LeaseRevoke'],
-  [maintenanceService.methods.alarm.path, 'Alarm'],
-  [authService.methods.authenticate.path, 'Authenticate'],
-]);

@@ -268,7 +268,7 @@ export const memberMetrics: readonly Metric[] = [
   methods(
     'grpc_server_started_total',
     [],
-    'Calls and streams that have begun, by gRPC or the gateway.',
+    'Calls and streams that have begun. Each request in a batch counts as a call of the service KV.',
     (count) => [{ value: count.started }],
   ),
   methods(

@@ -13,11 +13,12 @@ import type { StreamContext } from '../calls/stream-context.ts';
 import { Wakeup } from '../calls/wakeup.ts';
 import { type MakeHeader, WatchResponses } from './watch-responses.ts';
 
-export type WatchSettings = {
+export type WatchParts = {
+  readonly member: Member;
   /** The interval of progress responses to watchers that request them, in milliseconds. */
-  readonly progressIntervalMs: number;
+  readonly watchProgressIntervalMs: number;
   /** Events of this size or more are split, for watchers that allow fragments. */
-  readonly fragmentBytes: number;
+  readonly messageMaxBytes: number;
   readonly random: Random;
   /** Hears of watchers that are refused. */
   readonly audit?: Auditor | undefined;
@@ -33,9 +34,9 @@ const batchMaxBytes = 64 * 1024;
  * One client's watch stream. It passes requests to the state machine, and sends notices as fast as the client reads
  * them.
  */
-export class WatchSession {
+export class WatchResponder {
   readonly #member: Member;
-  readonly #settings: WatchSettings;
+  readonly #parts: WatchParts;
   readonly #context: StreamContext;
   readonly #stream: WatchStream;
   /** Wakes the sending loop when there are notices, or when the stream is over. */
@@ -46,11 +47,11 @@ export class WatchSession {
   #fault: { readonly error: unknown } | null = null;
 
   /** Throws a StoreError if the member cannot serve watches now. */
-  constructor(member: Member, settings: WatchSettings, context: StreamContext) {
-    this.#member = member;
-    this.#settings = settings;
+  constructor(parts: WatchParts, context: StreamContext) {
+    this.#member = parts.member;
+    this.#parts = parts;
     this.#context = context;
-    this.#stream = member.store.watch(() => this.#sender.wake(), context.author);
+    this.#stream = parts.member.store.watch(() => this.#sender.wake(), context.author);
   }
 
   /** Serves until the stream is over. It goes on sending after the client's last request. */
@@ -80,7 +81,7 @@ export class WatchSession {
     if (this.#stream.isEmpty) return null;
     const { clusterId, memberId, term } = this.#member.status();
     const header: MakeHeader = (revision) => ({ clusterId, memberId, revision, raftTerm: term });
-    const responses = new WatchResponses(header, this.#settings.fragmentBytes);
+    const responses = new WatchResponses(header, this.#parts.messageMaxBytes);
     while (responses.bytes < batchMaxBytes) {
       const notice = this.#stream.take();
       if (notice === null) break;
@@ -124,7 +125,7 @@ export class WatchSession {
     await this.#member.linearize(this.#context.call());
     if (this.#context.signal.aborted || this.#stream.mayWatch(request)) return;
     const { author, connection } = this.#context;
-    this.#settings.audit?.record({
+    this.#parts.audit?.record({
       user: author?.user ?? null,
       address: connection.remoteAddress,
       method: watchService.methods.watch.path,
@@ -136,7 +137,7 @@ export class WatchSession {
   /** Starts to report progress at intervals, unless it has started already. */
   #tellProgress(): void {
     if (this.#progressTimer !== null) return;
-    const { progressIntervalMs, random } = this.#settings;
+    const { watchProgressIntervalMs: progressIntervalMs, random } = this.#parts;
     const delayMs = progressIntervalMs + random.integer(Math.ceil(progressIntervalMs * progressJitter) + 1);
     this.#progressTimer = this.#member.clock.setTimer(delayMs, () => {
       this.#progressTimer = null;

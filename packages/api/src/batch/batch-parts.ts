@@ -1,0 +1,29 @@
+import type { OperationFailure } from '@quorate/protocol';
+import { ApiError } from '../errors/api-error.ts';
+import { statusNumbers } from '../errors/status-numbers.ts';
+import type { MemberParts } from '../method.ts';
+import type { Pipeline } from '../pipeline/pipeline.ts';
+
+/** What the methods need whose messages carry many requests. */
+export type BatchParts = MemberParts & {
+  readonly pipeline: Pipeline;
+  /** The largest command that the member proposes, in bytes. */
+  readonly requestMaxBytes: number;
+};
+
+/** The most requests in a message, and the most puts in all of its PUT_MANY. */
+export const operationsMax = 4096;
+
+/** Throws `invalid-argument` if a message has too many requests. */
+export function checkCount({ length }: readonly unknown[], what: string): void {
+  if (length <= operationsMax) return;
+  throw new ApiError(
+    'invalid-argument',
+    `a message has ${length} ${what}, and at most ${operationsMax} are allowed`,
+    'none',
+  );
+}
+
+export function toOperationFailure({ status, message, outcome }: ApiError): OperationFailure {
+  return { code: statusNumbers[status], message, mayHaveEffect: outcome === 'unknown' };
+}

@@ -1,0 +1,57 @@
+// The operation PUT_MANY: puts that share a request and an entry of the log, and are each executed by itself.
+import type { PutOutcome } from '@quorate/kv';
+import { type PutFailure, type PutManyRequest, PutManyResponse } from '@quorate/protocol';
+import type { CallContext } from '../calls/call-context.ts';
+import { stampOf } from '../calls/session-metadata.ts';
+import { ApiError } from '../errors/api-error.ts';
+import { execute } from '../execute.ts';
+import { put } from '../kv/kv-methods.ts';
+import { headerAt } from '../member.ts';
+import { type BatchParts, operationsMax, toOperationFailure } from './batch-parts.ts';
+
+/** Throws `invalid-argument` if there are more than `putsMax` puts, the lists do not match, or a sequence number makes no sense. */
+export function checkPuts(request: PutManyRequest, putsMax: number): void {
+  const { keys, values, sequences, nonces } = request;
+  if (keys.length > putsMax) {
+    const message = `the PUT_MANY of a message may have at most ${operationsMax} puts together`;
+    throw new ApiError('invalid-argument', message, 'none');
+  }
+  if (keys.length === 0 || [values, sequences, nonces].some(({ length }) => length !== keys.length)) {
+    const message = 'the lists of a PUT_MANY must have the same length, and must not be empty';
+    throw new ApiError('invalid-argument', message, 'none');
+  }
+  stampOf(request, { sequence: sequences.reduce((first, each) => Math.min(first, each)), nonce: 0 });
+}
+
+/** Passes the steps of the pipeline once for all puts, which count as so many calls. Returns the encoded response. */
+export async function executePuts(
+  { member, pipeline }: BatchParts,
+  request: PutManyRequest,
+  context: CallContext,
+): Promise<Uint8Array> {
+  const { keys } = request;
+  let outcomes: readonly PutOutcome[];
+  try {
+    pipeline.admit(put);
+    ({ outcomes } = await execute(member, { $case: 'putMany', putMany: request }, context));
+  } catch (error) {
+    const failure = pipeline.translate(put, error);
+    pipeline.count(put, failure.status, context.startedMs, keys.length);
+    // Without an effect they have one line, like a transaction, because not each of the keys is the reason.
+    const puts = pipeline.isAudited ? keys.map((key) => ({ key })) : [];
+    for (const each of failure.outcome === 'unknown' ? puts : [puts])
+      pipeline.audit(put, context, each, failure.status);
+    throw failure;
+  }
+  const failures: PutFailure[] = [];
+  const revisions = outcomes.map((outcome, index) => {
+    const failure = typeof outcome === 'number' ? null : pipeline.translate(put, outcome);
+    if (pipeline.isAudited) pipeline.audit(put, context, { key: keys[index] }, failure?.status ?? 'ok');
+    if (failure === null) return outcome as number;
+    pipeline.count(put, failure.status, context.startedMs, 1);
+    failures.push({ place: index, failure: toOperationFailure(failure) });
+    return 0;
+  });
+  pipeline.count(put, 'ok', context.startedMs, keys.length - failures.length);
+  return PutManyResponse.encode({ header: headerAt(member, 0), revisions, failures }).finish();
+}

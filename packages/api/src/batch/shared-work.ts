@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { type CommandBody, type CommandResponse, type KeyRange, StoreError } from '@quorate/kv';
+import type { BatchedWrite } from '@quorate/protocol';
+import type { Call } from '@quorate/replica';
+import type { Batch } from '../calls/call-context.ts';
+import { isRefusal } from '../catch-up.ts';
+import type { Member } from '../member.ts';
+
+/** The most bytes of requests in one entry of the log. One request may be larger. */
+const entryMaxBytes = 1024 * 1024;
+/** The most bytes that a command adds to its writes, and that each write adds to its key, its value and the name of its user. */
+const overheadBytes = 100;
+
+type LightWrite = Extract<CommandBody, { readonly $case: 'put' | 'deleteRange' }>;
+type Waiting = PromiseWithResolvers<CommandResponse> & { readonly call: Call; readonly body: LightWrite };
+
+/** What the operations of one message share: their light writes an entry of the log, and their reads one read index. */
+export class SharedWork implements Batch {
+  /** What the linearizable reads are for. Must be complete before the first of them begins. */
+  readKeys: KeyRange[] | 'everything' = [];
+  readonly #member: Member;
+  readonly #entryMaxBytes: number;
+  #writes: Waiting[] = [];
+  #bytes = 0;
+  #linearized: Promise<void> | null = null;
+
+  /** An entry of several writes stays below `requestMaxBytes`, so that it is not refused for its size. */
+  constructor(member: Member, requestMaxBytes: number) {
+    this.#member = member;
+    this.#entryMaxBytes = Math.min(entryMaxBytes, requestMaxBytes - overheadBytes);
+  }
+
+  /** A light write waits for `flush`. */
+  propose(body: CommandBody, call: Call): Promise<CommandResponse> {
+    if (!isLight(body) || !this.#mayShare(body, call)) return this.#member.propose(body, call);
+    const contentBytes =
+      body.$case === 'put' ? body.put.key.length + body.put.value.length : body.deleteRange.key.length;
+    const bytes = contentBytes + overheadBytes + Buffer.byteLength(call.author?.user ?? '');
+    if (this.#bytes + bytes > this.#entryMaxBytes) this.flush();
+    const { promise, resolve, reject } = Promise.withResolvers<CommandResponse>();
+    this.#writes.push({ promise, resolve, reject, call, body });
+    this.#bytes += bytes;
+    return promise;
+  }
+
+  linearize(call: Call): Promise<void> {
+    const keys = this.readKeys;
+    return (this.#linearized ??= this.#member.linearize(call, keys === 'everything' ? keys : () => keys));
+  }
+
+  /** Proposes the writes that wait. */
+  flush(): void {
+    const waiting = this.#writes;
+    this.#writes = [];
+    this.#bytes = 0;
+    const [first] = waiting;
+    if (first === undefined) return;
+    if (waiting.length === 1) this.#member.propose(first.body, first.call).then(first.resolve, first.reject);
+    else
+      this.#proposeTogether(waiting, first.call).catch((error: unknown) =>
+        waiting.forEach(({ reject }) => reject(error)),
+      );
+  }
+
+  async #proposeTogether(waiting: readonly Waiting[], first: Call): Promise<void> {
+    const { deadlineMs, signal, caller, author } = first;
+    const writes = waiting.map(
+      ({ body, call }): BatchedWrite => ({ operation: body, session: call.session, author }),
+    );
+    const body = { $case: 'writeBatch', writeBatch: { writes, isAcknowledged: false } } as const;
+    const response = await this.#member.propose(body, {
+      deadlineMs,
+      author,
+      ...(signal && { signal }),
+      ...(caller && { caller }),
+    });
+    assert(response.$case === 'writeBatch', 'a command is answered in kind');
+    waiting.forEach(({ resolve, reject }, index) => {
+      const outcome = response.outcomes[index];
+      assert(outcome !== undefined, 'each write of a batch has an outcome');
+      if (outcome.ok) resolve(outcome.response);
+      else reject(outcome.error);
+    });
+  }
+
+  /**
+   * Throws if a write is not valid. One that its user may not make goes alone, so that the member catches up before it
+   * refuses. So does a write during the alarm NOSPACE, which waits if a compaction may end the alarm.
+   */
+  #mayShare(body: LightWrite, { author }: Call): boolean {
+    if (!this.#member.clusterVersion.allows('writeBatch')) return false;
+    try {
+      this.#member.store.validate(body, author);
+      return true;
+    } catch (error) {
+      if (isRefusal(error) || (error instanceof StoreError && error.code === 'no-space')) return false;
+      throw error;
+    }
+  }
+}
+
+/** Whether the command touches one key and returns no data. */
+function isLight(body: CommandBody): body is LightWrite {
+  if (body.$case === 'put') return !body.put.prevKv;
+  return body.$case === 'deleteRange' && body.deleteRange.rangeEnd.length === 0 && !body.deleteRange.prevKv;
+}

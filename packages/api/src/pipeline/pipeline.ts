@@ -1,0 +1,320 @@
+import { JoinedMessages, type MethodDescription, WireError } from '@quorate/protocol';
+import { isVoter } from '@quorate/raft';
+import type { Clock, Logger } from '@quorate/replica';
+import { passedOn } from '@quorate/storage';
+import type { Auditor } from '../audit/audit-event.ts';
+import type { Authentication } from '../auth/authentication.ts';
+import { CallContext, type CallTimes, type IncomingCall, requiresLeader } from '../calls/call-context.ts';
+import { StreamContext } from '../calls/stream-context.ts';
+import { untilAborted } from '../calls/until-aborted.ts';
+import { ApiError, type StatusName } from '../errors/api-error.ts';
+import { replicaFailure, toApiError } from '../errors/error-table.ts';
+import type { Member } from '../member.ts';
+import type { ApiMethod, Method, StreamMethod, UnaryMethod } from '../method.ts';
+import { type CallStatistics, countEnd } from '../metrics/call-statistics.ts';
+import { AccessControl, type AccessControlOptions } from './access-control.ts';
+import { LeaderlessStreams } from './leaderless-streams.ts';
+import { Pools, type PoolSizes } from './pools.ts';
+import { ReadyGate } from './ready-gate.ts';
+
+export type PipelineOptions = {
+  readonly member: Member;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly times: CallTimes;
+  readonly electionTimeoutMs: number;
+  readonly statistics: CallStatistics;
+  readonly authentication: Authentication;
+  /** The name in the certificate of a client, if it was verified. Default: there are no certificates. */
+  readonly certifiedNameOf?: AccessControlOptions['certifiedNameOf'];
+  readonly poolSizes?: Partial<PoolSizes>;
+  /** Undefined: there is no audit log. */
+  readonly audit?: Auditor | undefined;
+};
+
+type Status = StatusName | 'ok';
+type Caller = Pick<CallContext, 'author' | 'connection'>;
+type AnyMethod = Method<never>;
+
+/** The most calls and streams that wait for the member to get ready. */
+const earlyCallsMax = 32_768;
+
+/**
+ * The steps of every request: admit, identify, authorize, handle, count, audit. A call passes all of them. An operation on a
+ * stream was identified and authorized with its stream. Whatever a handler throws leaves as an `ApiError`.
+ */
+export class Pipeline {
+  readonly gate: ReadyGate;
+  readonly pools: Pools;
+  readonly access: AccessControl;
+  readonly #leaderless: LeaderlessStreams;
+  readonly #options: PipelineOptions;
+
+  constructor(options: PipelineOptions) {
+    const { member, clock, authentication, certifiedNameOf = () => null } = options;
+    this.#options = options;
+    this.gate = new ReadyGate({ member, clock, waitingMax: earlyCallsMax });
+    this.pools = new Pools(options.poolSizes);
+    this.access = new AccessControl({ member, tokens: authentication.tokens, clock, certifiedNameOf });
+    this.#leaderless = new LeaderlessStreams(options);
+  }
+
+  /** Whether `audit` does anything. */
+  get isAudited(): boolean {
+    return this.#options.audit !== undefined;
+  }
+
+  /** Makes the method that fronts call. */
+  bind<Parts>(method: Method<Parts>, parts: Parts): ApiMethod {
+    const { path } = method.rpc;
+    if (method.kind === 'unary') {
+      return {
+        kind: 'unary',
+        path,
+        invoke: (bytes, call) =>
+          this.#call(method, parts, call, () => this.#decode(method, bytes), this.#encode),
+        call: (request, call) =>
+          this.#call(
+            method,
+            parts,
+            call,
+            () => request,
+            (_method, response) => response,
+          ),
+      };
+    }
+    const invoke = (input: StreamInput, call: IncomingCall): AsyncIterable<JoinedMessages> =>
+      this.#stream(method, parts, input, call);
+    return { kind: method.kind === 'server-stream' ? method.kind : 'bidi-stream', path, invoke };
+  }
+
+  /** Answers an operation of a stream like a call of `method`, and returns the encoded response. */
+  async operate<Parts>(
+    method: UnaryMethod<Parts>,
+    parts: Parts,
+    request: unknown,
+    context: CallContext,
+    maxBytes: number,
+  ): Promise<Uint8Array> {
+    let status: Status = 'ok';
+    try {
+      this.admit(method, () => request);
+      const response = method.rpc.response.encode(await method.handle(parts, request, context)).finish();
+      if (response.length <= maxBytes) return response;
+      // The words of a client that receives too much.
+      const message = `Received message larger than max (${response.length} vs ${maxBytes})`;
+      throw new ApiError('resource-exhausted', message, 'unknown');
+    } catch (error) {
+      const failure = this.translate(method, error);
+      status = failure.status;
+      throw failure;
+    } finally {
+      this.count(method, status, context.startedMs, 1);
+      this.audit(method, context, request, status);
+    }
+  }
+
+  /** Throws an ApiError if this member, as it is now, does not serve the method. `request` is not called for one with lists. */
+  admit({ learner, corrupt }: AnyMethod, request: () => unknown = () => null): void {
+    const { member } = this.#options;
+    if (learner !== 'serves') {
+      const { configuration, memberId } = member.status();
+      const isServed =
+        isVoter(configuration, memberId) ||
+        (learner === 'serves-serializable' &&
+          (request() as { serializable?: boolean } | null)?.serializable === true);
+      if (!isServed) throw replicaFailure('learner');
+    }
+    if (corrupt === 'refuses' && member.isIsolated) throw replicaFailure('corrupt');
+  }
+
+  /** Counts operations of a stream that have ended alike, as so many calls of `method`. */
+  count(method: AnyMethod, status: Status, startedMs: number, operations: number): void {
+    const { statistics, clock } = this.#options;
+    const count = statistics.of(method);
+    count.started += operations;
+    countEnd(count, status, clock.monotonicMs() - startedMs, operations);
+  }
+
+  audit({ rpc }: AnyMethod, caller: Caller, request: unknown, status: Status): void {
+    this.#options.audit?.record({
+      user: caller.author?.user ?? null,
+      address: caller.connection.remoteAddress,
+      method: rpc.path,
+      request,
+      status,
+    });
+  }
+
+  /** An error that the table does not have is a fault of the server. The client gets `internal`, and the log has the details. */
+  translate({ rpc: { path } }: AnyMethod, error: unknown): ApiError {
+    const known = toApiError(error);
+    if (known !== null) return known;
+    const message = `a call of ${path.slice(1)} failed in a way that is a fault of the server`;
+    this.#options.logger.error({ err: error, path }, message);
+    return new ApiError(
+      'internal',
+      'etcdserver: internal error, see the log of the member',
+      'unknown',
+      error,
+    );
+  }
+
+  async #call<Parts, Response>(
+    method: UnaryMethod<Parts>,
+    parts: Parts,
+    call: IncomingCall,
+    decode: () => unknown,
+    encode: (method: AnyMethod, response: unknown) => Response,
+  ): Promise<Response> {
+    const { clock, times, statistics } = this.#options;
+    const { gate, pools, access } = this;
+    const count = statistics.of(method);
+    const startedMs = clock.monotonicMs();
+    let context: CallContext | null = null;
+    let isPooled = false;
+    let request: unknown = null;
+    let status: Status = 'ok';
+    count.started += 1;
+    try {
+      context = new CallContext(call, startedMs, times);
+      if (gate.holds(method, context)) await gate.passCall(context);
+      pools.beginCall(method.pool, call.connection);
+      isPooled = true;
+      this.admit(method, () => (request = decode()));
+      this.#requireLeader(context);
+      const isOpen = access.isOpen(method.access);
+      // The request of an unauthenticated caller is not decoded, because that may take much time and many times its size.
+      if (!isOpen) await access.identify(method.access, context, context);
+      request ??= decode();
+      if (!isOpen) await access.authorize(method.access, context.author, context);
+      try {
+        return encode(method, await method.handle(parts, request, context));
+      } catch (error) {
+        if (!access.hasMissedLogin(context.author, error)) throw error;
+        await access.identify(method.access, context, context);
+        await access.authorize(method.access, context.author, context);
+        return encode(method, await method.handle(parts, request, context));
+      }
+    } catch (error) {
+      const failure = this.translate(method, error);
+      status = failure.status;
+      throw failure;
+    } finally {
+      countEnd(count, status, clock.monotonicMs() - startedMs, 1);
+      this.audit(method, context ?? { author: undefined, connection: call.connection }, request, status);
+      if (isPooled) pools.endCall(method.pool, call.connection);
+    }
+  }
+
+  /** Runs a stream's handler until it returns or the stream is over. */
+  async *#stream<Parts>(
+    method: StreamMethod<Parts>,
+    parts: Parts,
+    input: StreamInput,
+    call: IncomingCall,
+  ): AsyncGenerator<JoinedMessages> {
+    const { clock, times, statistics } = this.#options;
+    const { gate, pools, access } = this;
+    const context = new StreamContext(call, clock, times);
+    const count = statistics.of(method);
+    const startedMs = clock.monotonicMs();
+    let request: unknown = null;
+    let status: Status = 'cancelled';
+    count.started += 1;
+    try {
+      if (gate.holds(method, context)) await gate.passStream(context);
+      pools.beginStream(context);
+      this.admit(method);
+      this.#requireLeader(context);
+      this.#leaderless.add(context);
+      await access.identify(method.access, context, context.call());
+      const batches = input instanceof Uint8Array ? null : this.#decodeAll(method, input, context);
+      if (input instanceof Uint8Array) request = this.#decode(method, input);
+      await access.authorizeStream(method.access, context);
+      const decoded = batches === null ? request : method.kind === 'batch-stream' ? batches : eachOf(batches);
+      for await (const response of untilAborted(method.handle(parts, decoded, context), context.signal)) {
+        const messages =
+          response instanceof JoinedMessages
+            ? response
+            : JoinedMessages.encode(method.rpc.response, Array.isArray(response) ? response : [response]);
+        count.sentBytes += messages.contentBytes;
+        passedOn(messages.contentBytes);
+        yield messages;
+      }
+      if (context.failure !== null) throw context.failure;
+      if (!context.signal.aborted) status = 'ok';
+    } catch (error) {
+      const failure = this.translate(method, error);
+      status = failure.status;
+      throw failure;
+    } finally {
+      countEnd(count, status, clock.monotonicMs() - startedMs, 1);
+      this.audit(method, context, request, status);
+      context.close();
+      access.forget(context);
+      this.#leaderless.delete(context);
+      pools.endStream(context);
+    }
+  }
+
+  /** Admits and decodes the requests of a stream. An invalid or refused request ends the stream, after those before it. */
+  async *#decodeAll(
+    method: AnyMethod,
+    requests: AsyncIterable<readonly Uint8Array[]>,
+    context: StreamContext,
+  ): AsyncGenerator<readonly unknown[]> {
+    let decoded: unknown[] = [];
+    try {
+      for await (const batch of untilAborted(requests, context.signal)) {
+        this.admit(method);
+        for (const bytes of batch) decoded.push(this.#decode(method, bytes));
+        const complete = decoded;
+        decoded = [];
+        if (complete.length > 0) yield complete;
+      }
+    } catch (error) {
+      if (decoded.length > 0) yield decoded;
+      context.fail(this.translate(method, error));
+    }
+  }
+
+  /** So the client tries another member. */
+  #requireLeader(caller: Pick<IncomingCall, 'metadata'>): void {
+    if (requiresLeader(caller) && this.#options.member.status().leader === null)
+      throw replicaFailure('no-leader');
+  }
+
+  #decode(method: AnyMethod, bytes: Uint8Array): unknown {
+    this.#options.statistics.of(method).receivedBytes += bytes.length;
+    return decodeRequest(method.rpc, bytes);
+  }
+
+  readonly #encode = (method: AnyMethod, response: unknown): Uint8Array => {
+    const encoded = method.rpc.response.encode(response).finish();
+    this.#options.statistics.of(method).sentBytes += encoded.length;
+    passedOn(encoded.length);
+    return encoded;
+  };
+}
+
+/** One request, or a stream of batches of requests. */
+type StreamInput = Uint8Array | AsyncIterable<readonly Uint8Array[]>;
+
+/** Throws `invalid-argument` if the bytes are malformed. */
+export function decodeRequest<Request>(
+  { path, request: codec }: Pick<MethodDescription<Request, unknown>, 'path' | 'request'>,
+  bytes: Uint8Array,
+): Request {
+  try {
+    return codec.decode(bytes);
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    const message = `the request to ${path.slice(1)} is no valid protobuf message: ${error.message}`;
+    throw new ApiError('invalid-argument', message, 'none', error);
+  }
+}
+
+async function* eachOf<Item>(batches: AsyncIterable<readonly Item[]>): AsyncGenerator<Item> {
+  for await (const batch of batches) yield* batch;
+}

@@ -1,0 +1,91 @@
+import type { Clock } from '@quorate/replica';
+import { type Connection, FairPool } from '../calls/fair-pool.ts';
+import type { StreamContext } from '../calls/stream-context.ts';
+import { replicaFailure, streamFailure } from '../errors/error-table.ts';
+import type { Rules } from '../rules.ts';
+
+type Pool = Rules['pool'];
+
+/** The most calls of each pool at a time, shared by all clients, and the most streams of one connection. */
+export type PoolSizes = Readonly<Record<Pool | 'connectionStreams', number>>;
+
+const defaultSizes: PoolSizes = {
+  calls: 65_536,
+  // Each begins with a write. One address can have half of them, which is less than the 5,000 unapplied entries at which all
+  // writes are refused.
+  waiting: 8_192,
+  streams: 32_768,
+  connectionStreams: 1_024,
+};
+
+/**
+ * Limits the calls and streams that run at a time, and shares them fairly among the clients. What may last for ever has a pool
+ * of its own, so that it cannot keep short calls out. Refuses everything new once the member stops.
+ */
+export class Pools {
+  readonly #pools: Readonly<Record<Pool, FairPool>>;
+  readonly #connectionStreamsMax: number;
+  readonly #streams = new Set<StreamContext>();
+  #takesCalls = true;
+  #takesStreams = true;
+  #idle: (() => void) | null = null;
+
+  constructor(sizes: Partial<PoolSizes> = {}) {
+    const { calls, waiting, streams, connectionStreams } = { ...defaultSizes, ...sizes };
+    const pool = (size: number): FairPool => new FairPool({ size, connectionParts: 16 });
+    this.#pools = { calls: pool(calls), waiting: pool(waiting), streams: pool(streams) };
+    this.#connectionStreamsMax = connectionStreams;
+  }
+
+  get openStreams(): number {
+    return this.#streams.size;
+  }
+
+  /** Throws an ApiError if there is no room. Otherwise `endCall` must follow. */
+  beginCall(pool: Pool, connection: Connection): void {
+    if (!this.#takesCalls) throw replicaFailure('stopped');
+    if (!this.#pools[pool].take(connection)) throw replicaFailure('overloaded');
+  }
+
+  endCall(pool: Pool, connection: Connection): void {
+    this.#pools[pool].giveBack(connection);
+    if (this.#runningCalls === 0) this.#idle?.();
+  }
+
+  /** Throws an ApiError if there is no room. */
+  beginStream(context: StreamContext): void {
+    const { streams } = this.#pools;
+    if (!this.#takesStreams) throw replicaFailure('stopped');
+    if (streams.heldBy(context.connection) >= this.#connectionStreamsMax) {
+      throw streamFailure('too-many-streams-over-connection');
+    }
+    if (!streams.take(context.connection)) throw streamFailure('too-many-streams');
+    this.#streams.add(context);
+  }
+
+  /** Does nothing if the stream has not begun. */
+  endStream(context: StreamContext): void {
+    if (this.#streams.delete(context)) this.#pools.streams.giveBack(context.connection);
+  }
+
+  /** Refuses new calls. Resolves when the last call has ended, or after `graceMs`. Called once. */
+  async drainCalls(clock: Clock, graceMs: number): Promise<void> {
+    this.#takesCalls = false;
+    if (this.#runningCalls === 0) return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#idle = resolve;
+    const timer = clock.setTimer(graceMs, resolve);
+    await promise;
+    timer.cancel();
+  }
+
+  /** Refuses new streams and ends the open ones. */
+  stopStreams(): void {
+    this.#takesStreams = false;
+    for (const context of this.#streams) context.fail(replicaFailure('stopped'));
+  }
+
+  get #runningCalls(): number {
+    return this.#pools.calls.taken + this.#pools.waiting.taken;
+  }
+}
