@@ -19,6 +19,8 @@ export type SimulatedApiOptions = {
   readonly version: string;
   readonly tickMs: number;
   readonly electionTimeoutMs: number;
+  /** Default: that of the server. */
+  readonly watchProgressIntervalMs?: number | undefined;
 };
 
 const requestMaxBytes = 1_572_864;
@@ -45,7 +47,7 @@ export function startSimulatedApi(
     ...options,
     times,
     requestMaxBytes,
-    watchProgressIntervalMs,
+    watchProgressIntervalMs: options.watchProgressIntervalMs ?? watchProgressIntervalMs,
     statistics: new CallStatistics(),
     authentication: { ...logins, tokens, attempts: new LoginAttempts(clock) },
     diagnosis: {

@@ -44,9 +44,11 @@ export type ClientProcessOptions = {
 /** Sees what a client sends, as a proxy would. */
 export interface Interceptor {
   /** Returns an answer in the member's place, or null to let the attempt pass. */
-  unary(attempt: UnaryAttempt): UnaryResult | null;
+  unary?(attempt: UnaryAttempt): UnaryResult | null;
   /** Called with each message of a stream that the client has opened. */
-  streamed(path: string, body: Uint8Array): void;
+  streamed?(path: string, body: Uint8Array): void;
+  /** Returns the stream that the client uses instead of the one that it has opened to a host. */
+  opened?(stream: MessageStream, path: string, host: number): MessageStream;
 }
 
 /** A simulated process with the real client. Its time, its randomness and its connections are simulated. */
@@ -142,17 +144,17 @@ class BatchingConnection extends SimulatedConnection implements OperationConnect
 
   override async unary(attempt: UnaryAttempt): Promise<UnaryResult> {
     if (!this.isReady) return super.unary(attempt);
-    return this.#interceptor?.unary(attempt) ?? this.#operations.ask(attempt, this.#credentials.token);
+    return this.#interceptor?.unary?.(attempt) ?? this.#operations.ask(attempt, this.#credentials.token);
   }
 
   override openStream(path: string, requireLeader: boolean): MessageStream {
     const stream = super.openStream(path, requireLeader);
     const send = stream.send.bind(stream);
     stream.send = (body) => {
-      this.#interceptor?.streamed(path, body);
+      this.#interceptor?.streamed?.(path, body);
       send(body);
     };
-    return stream;
+    return this.#interceptor?.opened?.(stream, path, this.host) ?? stream;
   }
 
   openOperations(token: string | null): MessageStream {

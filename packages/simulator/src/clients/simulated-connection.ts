@@ -27,8 +27,8 @@ const userAgent = { 'user-agent': 'quorate-client' };
 /** The connection of a client to the member on one host. It stands for HTTP/2, and sends each request as a call. */
 export class SimulatedConnection implements Connection {
   readonly clock: Clock;
+  readonly host: number;
   readonly #site: ClientSite;
-  readonly #host: number;
   readonly #credentials: Credentials;
   #socket: SimulatedSocket | null = null;
   /** Tells those who wait for the handshake of the socket. */
@@ -38,7 +38,7 @@ export class SimulatedConnection implements Connection {
   constructor(site: ClientSite, clock: Clock, host: number, credentials: Credentials) {
     this.#site = site;
     this.clock = clock;
-    this.#host = host;
+    this.host = host;
     this.#credentials = credentials;
   }
 
@@ -105,9 +105,9 @@ export class SimulatedConnection implements Connection {
 
   /** Begins the handshake. Returns false if no member listens. */
   #open(): boolean {
-    const api = this.#site.cluster.at(this.#host)?.api ?? null;
+    const api = this.#site.cluster.at(this.host)?.api ?? null;
     if (api === null) return false;
-    const socket = new SimulatedSocket(this.#site, this.#host, api);
+    const socket = new SimulatedSocket(this.#site, this.host, api);
     this.#socket = socket;
     const settle = (result: ConnectResult): void => {
       socket.users.delete(handshake);

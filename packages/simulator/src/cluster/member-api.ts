@@ -34,6 +34,7 @@ export class MemberApi {
       version: 'simulated',
       tickMs: plan.tickMs,
       electionTimeoutMs: plan.tickMs * plan.electionTimeoutTicks,
+      watchProgressIntervalMs: plan.watch.progressMeanMs,
     };
     // Each token still has some truly random bytes. They make it unique, and nothing else depends on them.
     this.methods = startSimulatedApi(options, {

@@ -51,10 +51,13 @@ export type WatchLimits = {
   /** The most bytes that wait for all clients of a member together. */
   readonly totalMaxBytes: number;
   readonly sliceMaxChanges: number;
+  /** The interval of progress reports to watchers that want them. Default: that of the server. */
+  readonly progressMeanMs?: number;
 };
 
 /** The clients that watch. */
 export type WatchPlan = WatchLimits & {
+  /** The number of watches. Two of them share a client. */
   readonly clients: number;
   /** The probability that a client reads slowly. */
   readonly slowChance: number;

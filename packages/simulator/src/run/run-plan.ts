@@ -16,7 +16,6 @@ import { noWeights } from '../plan/workloads.ts';
 import { HistoryRecorder } from '../workload/history-recorder.ts';
 import { KeyValueClient } from '../workload/key-value-client.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
-import { WatchingClient } from '../workload/watching-client.ts';
 import { checkFastWrites } from '../checkers/fast-writes.ts';
 import { checkLeasePromises } from '../checkers/lease-promises.ts';
 import { checkLeasesOverdue } from '../checkers/lease-overdue.ts';
@@ -29,10 +28,11 @@ import { EngineHosts } from './engine-hosts.ts';
 import { judgeHistory } from './judge-history.ts';
 import { type LockFigures, LockWorkload } from './lock-workload.ts';
 import { LogReplay } from './log-replay.ts';
-import { judgeWatches } from './judge-watches.ts';
 import { judgeProcessEnd } from './process-ends.ts';
 import { Recovery } from './recovery.ts';
 import { SnapshotCounts, type SnapshotFigures } from './snapshot-counts.ts';
+import { WatchWorkload } from './watch-workload.ts';
+import type { Workload } from './workload.ts';
 
 /** The result of a run, with its plan and its figures. */
 export type RunResult = {
@@ -61,9 +61,6 @@ export type RunFigures = {
   readonly versions: UpgradeDriver['figures'];
 };
 
-/** The time in which clients that watch must receive all events, in simulated milliseconds. */
-const watchersBoundMs = 20_000;
-
 /** Runs a plan to its end or to the first violation. The result depends only on the plan. */
 export async function runPlan(plan: RunPlan, level: TraceLevel): Promise<RunResult> {
   const engineHosts = EngineHosts.create(plan);
@@ -89,7 +86,7 @@ class Run {
   readonly #injector: FaultInjector;
   readonly #upgrades: UpgradeDriver;
   readonly #clients: readonly KeyValueClient[];
-  readonly #watchers: readonly WatchingClient[];
+  readonly #workloads: readonly Workload[];
   readonly #lessors: readonly LeaseClient[];
   readonly #locks: LockWorkload;
   readonly #access: AccessWorkload;
@@ -100,7 +97,6 @@ class Run {
   #undecided = false;
   #deaths = 0;
   #latestLeaderTerm = 0;
-  #watchersDeadlineUs: number | null = null;
   #servingSinceUs: number | null = null;
 
   constructor(plan: RunPlan, level: TraceLevel, engineHosts: EngineHosts) {
@@ -147,17 +143,13 @@ class Run {
       const random = seededRandom(plan.seed, `client.${number}`);
       return new KeyValueClient({ ...parts, number, workload, random, recorder });
     });
-    this.#watchers = Array.from({ length: plan.watch.clients }, (_, number) => {
-      const random = seededRandom(plan.seed, `watcher.${number}`);
-      const { keys } = plan.workload;
-      return new WatchingClient({ number, kernel, trace, cluster, plan: plan.watch, keys, random });
-    });
     this.#lessors = Array.from({ length: plan.leases.clients }, (_, number) => {
       const random = seededRandom(plan.seed, `lessor.${number}`);
       return new LeaseClient({ number, kernel, trace, cluster, plan: plan.leases, random });
     });
     this.#locks = new LockWorkload(plan, parts);
     this.#access = new AccessWorkload(plan, parts);
+    this.#workloads = [new WatchWorkload(plan, parts), this.#locks, this.#access];
   }
 
   async execute(): Promise<void> {
@@ -167,11 +159,10 @@ class Run {
     for (const client of this.#clients) {
       client.start();
     }
-    for (const client of [...this.#watchers, ...this.#lessors]) {
+    for (const client of this.#lessors) {
       client.start();
     }
-    this.#locks.start();
-    this.#access.start();
+    for (const workload of this.#workloads) workload.start();
     this.#kernel.schedule(this.#plan.durationMs * 1000, () => this.#recover());
     try {
       await this.#kernel.run(Number.MAX_SAFE_INTEGER, () => this.#isOver);
@@ -211,7 +202,9 @@ class Run {
 
   #observer(): RunObserver {
     return {
-      processDied: (member) => this.#processDied(member),
+      processDied: () => {
+        this.#deaths += 1;
+      },
       messageSent: (message) => this.#injector.messageSent(message),
       coreStepped: (member, core, input) => {
         this.#noteLeader(member, core);
@@ -234,7 +227,7 @@ class Run {
     const isInstalling = this.#cluster.usable.some(({ store }) => store?.isInstalling === true);
     if (!(this.#recovery?.isDone ?? false) || isInstalling) return false;
     const isUpgraded = this.#upgrades.finish((violation) => this.#report(violation));
-    return isUpgraded && this.#haveWatchersSeenAll() && this.#haveLeasesEnded();
+    return isUpgraded && this.#haveWorkloadsSettled() && this.#haveLeasesEnded();
   }
 
   /** Ends the faults and the clients. */
@@ -242,8 +235,7 @@ class Run {
     for (const client of [...this.#clients, ...this.#lessors]) {
       client.stop();
     }
-    this.#locks.stop();
-    this.#access.stop();
+    for (const workload of this.#workloads) workload.stop();
     this.#injector.stop();
     this.#cluster.retireStrangers();
     this.#upgrades.stop();
@@ -256,24 +248,16 @@ class Run {
       report: (violation) => this.#report(violation),
     });
     this.#recovery.start();
-    for (const watcher of this.#watchers) {
-      watcher.finish();
-    }
   }
 
-  /**
-   * Checks the liveness of watches: when the members serve again, all watchers must receive all events within a bound.
-   */
-  #haveWatchersSeenAll(): boolean {
-    const revision = Math.max(0, ...this.#cluster.usable.map(({ store }) => store?.revision ?? 0));
-    const waiting = this.#watchers.filter((watcher) => !watcher.hasSeen(revision));
-    if (waiting.length === 0) return true;
-    this.#watchersDeadlineUs ??= this.#kernel.nowUs + watchersBoundMs * 1000;
-    if (this.#kernel.nowUs < this.#watchersDeadlineUs) return false;
-    const names = waiting.map(({ name, position }) => `${name} (${position})`).join(', ');
-    const explanation = `${names} did not receive all events up to revision ${revision} within ${watchersBoundMs} ms after all members served requests`;
-    this.#report({ property: 'watch-liveness', explanation });
-    return true;
+  #haveWorkloadsSettled(): boolean {
+    this.#servingSinceUs ??= this.#kernel.nowUs;
+    const servingMs = (this.#kernel.nowUs - this.#servingSinceUs) / 1000;
+    return this.#workloads.every((workload) => {
+      const state = workload.settle?.(servingMs) ?? true;
+      if (typeof state !== 'boolean') this.#report(state);
+      return state === true;
+    });
   }
 
   /** Stops all renewals, and checks that all leases end within their bounds. */
@@ -323,11 +307,9 @@ class Run {
     );
     if (fastWrites !== null) this.#report(fastWrites);
     this.#undecided = verdict.kind === 'undecided';
-    const watches = this.#watchers.flatMap(({ records }) => records);
-    const wrong =
-      judgeWatches(watches, replay.truth) ?? this.#locks.judge(replay) ?? this.#access.judge(replay);
-    if (wrong !== null) {
-      this.#report(wrong);
+    for (const workload of this.#workloads) {
+      const wrong = workload.judge(replay);
+      if (wrong !== null) this.#report(wrong);
     }
   }
 
@@ -375,13 +357,6 @@ class Run {
     const backlog = this.#cluster.at(identity.host)?.replica?.measures();
     if (backlog !== undefined) {
       this.#checkers.boundedMemory.observeBacklog(identity, backlog);
-    }
-  }
-
-  #processDied(member: MemberIdentity): void {
-    this.#deaths += 1;
-    for (const client of this.#watchers) {
-      client.processDied(member.host);
     }
   }
 

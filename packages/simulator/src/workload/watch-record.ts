@@ -85,3 +85,27 @@ export function describeState(kv: KeyValue): string {
   const text = toText(value).replace(/\.+$/, '');
   return `${text}, version ${version}, made at ${modRevision}, created at ${createRevision}, lease ${lease}`;
 }
+
+/** Translates an event, as a member sends it or as the client delivers it. */
+export function toToldEvent(type: ToldEvent['type'], kv?: KeyValue, previous?: KeyValue): ToldEvent {
+  if (kv === undefined) throw new Error('the event has no key');
+  const isGone = type === 'delete' && kv.value.length === 0 && kv.version === 0;
+  return {
+    revision: kv.modRevision,
+    key: toText(kv.key),
+    type,
+    state: isGone ? 'nothing' : describeState(kv),
+    previous: previous === undefined ? null : describeState(previous),
+  };
+}
+
+export function describeNotice(notice: ToldNotice): string {
+  switch (notice.type) {
+    case 'events':
+      return `${notice.events.map((event) => `${event.type} ${nameOf(event)}`).join(', ')} up to ${notice.revision}`;
+    case 'progress':
+      return `progress up to ${notice.revision}`;
+    case 'compacted':
+      return `compacted at ${notice.compactedRevision}`;
+  }
+}
