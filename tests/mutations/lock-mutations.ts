@@ -1,5 +1,6 @@
 import { type Mutation, simulate, tests } from './mutation.ts';
 
+const ownership = 'packages/client/src/coordination/ownership.ts';
 const kvTests = [
   'packages/kv/src/apply/transaction.test.ts',
   'packages/kv/src/store-model.property.test.ts',
@@ -62,9 +63,9 @@ export const lockMutations: readonly Mutation[] = [
     fault: 'a holder that stalled writes without comparing its token',
     edits: [
       {
-        file: 'packages/simulator/src/workload/lock-requests.ts',
-        find: 'txn: { compare: [compare],',
-        replace: 'txn: { compare: createRevision === 0 ? [compare] : [],',
+        file: 'packages/simulator/src/workload/lock-holder.ts',
+        find: '.if(holder.held)',
+        replace: '',
       },
     ],
     detectors: [simulate(40)],
@@ -75,11 +76,23 @@ export const lockMutations: readonly Mutation[] = [
       'who leads is answered by any member from what it has, so that a leader is seen after its successor',
     edits: [
       {
-        file: 'packages/simulator/src/workload/lock-client.ts',
-        find: "      what: 'who leads',\n      perform: async (replica, call) => {\n        await replica.linearize(call);",
-        replace: "      what: 'who leads',\n      perform: async (replica, call) => {",
+        file: ownership,
+        find: '{ ...options, sort, limit: 1 }',
+        replace: '{ ...options, sort, limit: 1, serializable: true }',
       },
     ],
     detectors: [simulate(200)],
+  },
+  {
+    name: 'lock-taken-after-one-wait',
+    fault: 'a client takes the lock when the key before its own is gone, although an earlier one exists',
+    edits: [
+      {
+        file: ownership,
+        find: 'await this.#deletionOf(before, revision + 1, signal);',
+        replace: 'return this.#deletionOf(before, revision + 1, signal);',
+      },
+    ],
+    detectors: [simulate(100)],
   },
 ];

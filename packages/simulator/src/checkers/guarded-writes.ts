@@ -1,6 +1,8 @@
 import { type Store, thisMember } from '@quorate/kv';
-import { guardedKey, readGuarded, wholeQueue } from '../workload/lock-requests.ts';
+import { guardedKey, lockName, readGuarded } from '../workload/lock-record.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
+
+const wholeQueue = rangeRequest({ key: toBytes(`${lockName}/`), rangeEnd: toBytes(`${lockName}0`) });
 
 /** A write of the guarded key, with the queue for the lock at that revision. */
 export type GuardedWrite = {
@@ -22,7 +24,7 @@ export class GuardedWrites {
     const [guarded] = store.range(rangeRequest({ key: toBytes(guardedKey) }), thisMember).kvs;
     if (guarded?.modRevision !== revision || this.all.at(-1)?.revision === revision) return;
     const value = toText(guarded.value);
-    const { kvs } = store.range(wholeQueue(), thisMember);
+    const { kvs } = store.range(wholeQueue, thisMember);
     const queue = kvs.map((kv) => ({ key: toText(kv.key), token: kv.createRevision }));
     this.all.push({ revision, value, ...readGuarded(value), queue });
   }

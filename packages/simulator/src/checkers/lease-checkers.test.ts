@@ -10,8 +10,8 @@ import { checkLeasePromises } from './lease-promises.ts';
 
 const second = 1_000_000;
 
-function record(promisedUs: number[], lastAskedUs = 0): LeaseRecord {
-  return { id: 7n, client: 'l0', ttlSeconds: 10, promisedUs, lastAskedUs };
+function record(promisedUs: number[]): LeaseRecord {
+  return { id: 7n, client: 'l0', ttlSeconds: 10, promisedUs };
 }
 
 test('finds a lease that ends early, and a renewal after the end', () => {
@@ -27,15 +27,11 @@ test('finds a lease that ends early, and a renewal after the end', () => {
 });
 
 test('finds a lease that does not end', () => {
-  const at = (nowUs: number, exists: boolean): string | null =>
-    checkLeasesOverdue([record([], 2 * second)], () => exists, {
-      servingSinceUs: second,
-      nowUs,
-      slowestRate: 1,
-    })?.property ?? null;
-  assert.equal(at(12 * second, true), null);
-  assert.equal(at(60 * second, false), null);
-  assert.equal(at(60 * second, true), 'lease-overdue');
+  const after = (servingMs: number, slowestRate = 1): string | null =>
+    checkLeasesOverdue([record([])], servingMs, slowestRate)?.property ?? null;
+  assert.equal(after(11_000), null);
+  assert.equal(after(17_000), 'lease-overdue');
+  assert.equal(after(17_000, 0.9), null, 'the slowest clock counts');
 });
 
 test('finds keys and leases that disagree', () => {

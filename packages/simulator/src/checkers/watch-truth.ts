@@ -71,6 +71,11 @@ export class WatchTruth {
     return states;
   }
 
+  /** The revision of the first put with this value. Null if there was none. */
+  revisionOf(value: string): number | null {
+    return this.#events.find(({ state }) => state.startsWith(`${value}, version`))?.revision ?? null;
+  }
+
   find(key: string, revision: number): ToldEvent | undefined {
     return this.#events.find((event) => event.key === key && event.revision === revision);
   }

@@ -141,7 +141,6 @@ function drawLeases(random: RandomStream, { lessorsMax }: PlanChoices): LeasePla
   const clients = random.pick([0, 0, 2, 4]);
   return {
     clients: Math.min(clients, lessorsMax ?? clients),
-    leasesMax: 20,
     ttlMaxSeconds: random.pick([2, 5]),
     renewalsMax: random.pick([1, 5, 20]),
   };
@@ -153,7 +152,6 @@ function drawLocks(random: RandomStream, leases: LeasePlan, { lockersMax }: Plan
   const clients = leases.clients > 0 ? drawn : 0;
   return {
     clients: Math.min(clients, lockersMax ?? clients),
-    sessionsMax: 40,
     ttlSeconds: random.pick([1, 2]),
     holdMaxMs: random.pick([50, 500]),
     actsMax: random.pick([1, 4]),

@@ -71,7 +71,6 @@ export type WatchPlan = WatchLimits & {
 /** The clients with leases. */
 export type LeasePlan = {
   readonly clients: number;
-  readonly leasesMax: number;
   readonly ttlMaxSeconds: number;
   /** The most renewals before a client stops renewing a lease. */
   readonly renewalsMax: number;
@@ -80,8 +79,6 @@ export type LeasePlan = {
 /** The clients of the lock. */
 export type LockPlan = {
   readonly clients: number;
-  /** The most sessions of each client. Each session has its own lease. */
-  readonly sessionsMax: number;
   readonly ttlSeconds: number;
   /** The longest time between two writes of a holder that does not stall. */
   readonly holdMaxMs: number;

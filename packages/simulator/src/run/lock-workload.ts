@@ -1,15 +1,13 @@
-import { seededRandom } from '@quorate/raft/testing';
 import { checkElectionOrder } from '../checkers/election-order.ts';
 import { checkLockFencing } from '../checkers/lock-fencing.ts';
-import type { Cluster } from '../cluster/cluster.ts';
 import type { Violation } from '../cluster/run-observer.ts';
-import type { Kernel } from '../kernel/kernel.ts';
-import type { Trace } from '../kernel/trace.ts';
-import type { RunPlan } from '../plan/plan.ts';
+import type { LockPlan } from '../plan/plan.ts';
 import { FencedResource } from '../workload/fenced-resource.ts';
-import type { LeaseRecord } from '../workload/lease-record.ts';
-import { LockClient } from '../workload/lock-client.ts';
+import { LockHolder } from '../workload/lock-holder.ts';
+import type { LockRecords } from '../workload/lock-record.ts';
+import { Programs, type RunParts } from '../workload/programs.ts';
 import type { LogReplay } from './log-replay.ts';
+import type { Workload } from './workload.ts';
 
 export type LockFigures = {
   /** How often a client was told that it holds the lock. */
@@ -27,59 +25,52 @@ export type LockFigures = {
   readonly sightings: number;
 };
 
-/** The clients that want the lock, and the resource that it guards. */
-export class LockWorkload {
+/** The programs that want the lock, and the resource that it guards. */
+export class LockWorkload implements Workload {
+  readonly #plan: LockPlan;
+  readonly #programs: Programs;
   readonly #outside = new FencedResource();
-  readonly #clients: readonly LockClient[];
+  readonly #records: LockRecords = { turns: [], acts: [], proclamations: [], sightings: [] };
 
-  constructor(
-    { seed, locks }: RunPlan,
-    parts: { readonly kernel: Kernel; readonly trace: Trace; readonly cluster: Cluster },
-  ) {
-    const outside = this.#outside;
-    this.#clients = Array.from({ length: locks.clients }, (_, number) => {
-      const random = seededRandom(seed, `locker.${number}`);
-      return new LockClient({ ...parts, number, plan: locks, random, outside });
-    });
-  }
-
-  get leases(): readonly LeaseRecord[] {
-    return this.#clients.flatMap(({ leases }) => leases);
+  constructor(plan: LockPlan, parts: RunParts) {
+    this.#plan = plan;
+    this.#programs = new Programs(parts);
   }
 
   get figures(): LockFigures {
-    const inside = this.#clients.flatMap(({ acts }) => acts);
+    const { turns, acts: inside, sightings } = this.#records;
     const { acts: outside } = this.#outside;
     return {
-      turns: this.#clients.reduce((sum, { turns }) => sum + turns.length, 0),
+      turns: turns.length,
       accepted: [...inside, ...outside].filter(({ isAccepted }) => isAccepted).length,
       refused: inside.filter(({ isAccepted }) => !isAccepted).length,
       overtaken: outside.filter(({ isAccepted }) => !isAccepted).length,
-      sightings: this.#clients.reduce((sum, { sightings }) => sum + sightings.length, 0),
+      sightings: sightings.length,
     };
   }
 
   start(): void {
-    for (const client of this.#clients) client.start();
+    for (let number = 0; number < this.#plan.clients; number += 1) {
+      this.#programs.start(`m${number}`, {}, async (program) =>
+        new LockHolder(program, this.#plan, this.#records, this.#outside).run(),
+      );
+    }
   }
 
   stop(): void {
-    for (const client of this.#clients) client.stop();
+    this.#programs.stop();
   }
 
-  judge({ guardedWrites }: LogReplay): Violation | null {
-    const turns = this.#clients.flatMap((client) => client.turns);
-    const fencing = checkLockFencing({
-      turns,
-      acts: this.#clients.flatMap(({ acts }) => acts),
-      outside: this.#outside.acts,
-      writes: guardedWrites.all,
-    });
-    if (fencing !== null) return fencing;
-    return checkElectionOrder({
-      turns,
-      proclamations: this.#clients.flatMap(({ proclamations }) => proclamations),
-      sightings: this.#clients.flatMap(({ sightings }) => sightings),
-    });
+  judge({ guardedWrites, truth }: LogReplay): Violation | null {
+    const records = this.#records;
+    // One that the log lacks is later than all that anybody can see.
+    const proclamations = records.proclamations.map((proclamation) => ({
+      ...proclamation,
+      revision: truth.revisionOf(proclamation.value) ?? Infinity,
+    }));
+    return (
+      checkLockFencing({ ...records, outside: this.#outside.acts, writes: guardedWrites.all }) ??
+      checkElectionOrder({ ...records, proclamations })
+    );
   }
 }

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Store, StoreError, thisMember } from '@quorate/kv';
+import { thisMember } from '@quorate/kv';
 import type { RaftCore } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import { ClusterVersions } from '../checkers/cluster-versions.ts';
@@ -17,15 +17,12 @@ import { HistoryRecorder } from '../workload/history-recorder.ts';
 import { KeyValueClient } from '../workload/key-value-client.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import { checkFastWrites } from '../checkers/fast-writes.ts';
-import { checkLeasePromises } from '../checkers/lease-promises.ts';
-import { checkLeasesOverdue } from '../checkers/lease-overdue.ts';
 import { LeaseEnds } from '../checkers/lease-ends.ts';
-import type { LeaseRecord } from '../workload/lease-record.ts';
-import { LeaseClient } from '../workload/lease-client.ts';
 import { type AccessFigures, AccessWorkload } from './access-workload.ts';
 import { Checkers } from './checkers.ts';
 import { EngineHosts } from './engine-hosts.ts';
 import { judgeHistory } from './judge-history.ts';
+import { LeaseWorkload } from './lease-workload.ts';
 import { type LockFigures, LockWorkload } from './lock-workload.ts';
 import { LogReplay } from './log-replay.ts';
 import { judgeProcessEnd } from './process-ends.ts';
@@ -87,10 +84,8 @@ class Run {
   readonly #upgrades: UpgradeDriver;
   readonly #clients: readonly KeyValueClient[];
   readonly #workloads: readonly Workload[];
-  readonly #lessors: readonly LeaseClient[];
   readonly #locks: LockWorkload;
   readonly #access: AccessWorkload;
-  readonly #leaseEnds: LeaseEnds;
   #recovery: Recovery | null = null;
   #violation: Violation | null = null;
   readonly #snapshotCounts = new SnapshotCounts();
@@ -105,7 +100,7 @@ class Run {
     this.#trace = new Trace(this.#kernel, level);
     const report = (violation: Violation): void => this.#report(violation);
     this.#checkers = new Checkers(report, plan, (host) => this.#cluster.at(host)?.clock?.monotonicMs() ?? 0);
-    this.#leaseEnds = new LeaseEnds(() => this.#kernel.nowUs);
+    const leaseEnds = new LeaseEnds(() => this.#kernel.nowUs);
     this.#recorder = new HistoryRecorder((write) => this.#checkers.acknowledged(write));
     const versions =
       plan.versions === undefined ? null : new ClusterVersions(report, plan.versions, () => this.#cluster);
@@ -117,7 +112,7 @@ class Run {
         ...this.#checkers.observers,
         this.#observer(),
         ...(versions === null ? [] : [versions]),
-        ...(plan.leases.clients > 0 ? [this.#leaseEnds] : []),
+        ...(plan.leases.clients > 0 ? [leaseEnds] : []),
       ]),
       engineHostOf: (host) => engineHosts.of(host),
       releaseOf: (host) => this.#upgrades.releaseOf(host),
@@ -143,13 +138,14 @@ class Run {
       const random = seededRandom(plan.seed, `client.${number}`);
       return new KeyValueClient({ ...parts, number, workload, random, recorder });
     });
-    this.#lessors = Array.from({ length: plan.leases.clients }, (_, number) => {
-      const random = seededRandom(plan.seed, `lessor.${number}`);
-      return new LeaseClient({ number, kernel, trace, cluster, plan: plan.leases, random });
-    });
-    this.#locks = new LockWorkload(plan, parts);
+    this.#locks = new LockWorkload(plan.locks, parts);
     this.#access = new AccessWorkload(plan, parts);
-    this.#workloads = [new WatchWorkload(plan, parts), this.#locks, this.#access];
+    this.#workloads = [
+      new WatchWorkload(plan, parts),
+      new LeaseWorkload(plan.leases, parts, leaseEnds),
+      this.#locks,
+      this.#access,
+    ];
   }
 
   async execute(): Promise<void> {
@@ -157,9 +153,6 @@ class Run {
     this.#upgrades.start();
     this.#injector.schedule(this.#plan.faults);
     for (const client of this.#clients) {
-      client.start();
-    }
-    for (const client of this.#lessors) {
       client.start();
     }
     for (const workload of this.#workloads) workload.start();
@@ -227,12 +220,12 @@ class Run {
     const isInstalling = this.#cluster.usable.some(({ store }) => store?.isInstalling === true);
     if (!(this.#recovery?.isDone ?? false) || isInstalling) return false;
     const isUpgraded = this.#upgrades.finish((violation) => this.#report(violation));
-    return isUpgraded && this.#haveWorkloadsSettled() && this.#haveLeasesEnded();
+    return isUpgraded && this.#haveWorkloadsSettled();
   }
 
   /** Ends the faults and the clients. */
   #recover(): void {
-    for (const client of [...this.#clients, ...this.#lessors]) {
+    for (const client of this.#clients) {
       client.stop();
     }
     for (const workload of this.#workloads) workload.stop();
@@ -260,21 +253,6 @@ class Run {
     });
   }
 
-  /** Stops all renewals, and checks that all leases end within their bounds. */
-  #haveLeasesEnded(): boolean {
-    const records = this.#leaseRecords;
-    const exists = (id: bigint): boolean => this.#cluster.usable.some(({ store }) => mayHaveLease(store, id));
-    if (!records.some(({ id }) => exists(id))) return true;
-    this.#servingSinceUs ??= this.#kernel.nowUs;
-    const overdue = checkLeasesOverdue(records, exists, {
-      servingSinceUs: this.#servingSinceUs,
-      nowUs: this.#kernel.nowUs,
-      slowestRate: Math.min(...this.#cluster.clockRates),
-    });
-    if (overdue !== null) this.#report(overdue);
-    return false;
-  }
-
   #judgeEnd(): void {
     for (const member of this.#cluster.usable) {
       this.#observeStore(member.identity, true);
@@ -287,9 +265,6 @@ class Run {
     }
     const { store } = replay;
     this.#checkers.stateDigest.observe('the replayed log', store.appliedIndex, () => store.digest(), true);
-    if (this.#plan.leases.clients > 0) {
-      this.#judgeLeases(replay);
-    }
     if (
       this.#recorder.records.some(({ answer }) => answer?.kind === 'refused' && answer.code === 'no-space')
     ) {
@@ -311,19 +286,6 @@ class Run {
       const wrong = workload.judge(replay);
       if (wrong !== null) this.#report(wrong);
     }
-  }
-
-  #judgeLeases({ leaseViolation }: LogReplay): void {
-    const records = this.#leaseRecords;
-    const fastestRate = Math.max(...this.#cluster.clockRates);
-    const broken = checkLeasePromises(records, (id) => this.#leaseEnds.of(id), fastestRate) ?? leaseViolation;
-    if (broken !== null) {
-      this.#report(broken);
-    }
-  }
-
-  get #leaseRecords(): readonly LeaseRecord[] {
-    return [...this.#lessors.flatMap(({ records }) => records), ...this.#locks.leases];
   }
 
   #judgeDurability(member: SimulatedMember): void {
@@ -365,16 +327,6 @@ class Run {
       this.#violation = violation;
       this.#trace.story('VIOLATION', `${violation.property}: ${violation.explanation}`);
     }
-  }
-}
-
-/** Whether the store has a lease. Also true while the store installs a snapshot and cannot be read. */
-function mayHaveLease(store: Store | null, id: bigint): boolean {
-  try {
-    return store?.lease(id) !== undefined;
-  } catch (error) {
-    if (error instanceof StoreError) return true;
-    throw error;
   }
 }
 

@@ -2,9 +2,7 @@
 export type LeaseRecord = {
   readonly id: bigint;
   readonly client: string;
-  ttlSeconds: number;
+  readonly ttlSeconds: number;
   /** The times at which the successful requests for the grant and for renewals were sent. */
   readonly promisedUs: number[];
-  /** The time at which the last possible renewal ended for the client. */
-  lastAskedUs: number;
 };

@@ -1,3 +1,18 @@
+/** The keys of the queue begin with this name and a slash. */
+export const lockName = 'locks/one';
+/** The guarded key. Its value has the writer's key in the queue, its token and a number that makes it unique. */
+export const guardedKey = 'locks/guarded';
+
+export function guardedValue(key: string, token: number, act: number): string {
+  return `${key} ${token} ${act}`;
+}
+
+/** Parses a value of the guarded key. */
+export function readGuarded(value: string): { readonly key: string; readonly token: number } {
+  const [key = '', token = ''] = value.split(' ');
+  return { key, token: Number(token) };
+}
+
 /** An answer that tells a client that it is the first in the queue. Times are true times in microseconds. */
 export type LockTurn = {
   readonly client: string;
@@ -34,3 +49,11 @@ export type Proclamation = {
 
 /** The answer to the question who leads: the first key in the queue, and the revision of its value. */
 export type LeaderSighting = Proclamation & { readonly askedUs: number };
+
+/** What the clients of the lock were told. A client does not learn the revision of its proclamation. */
+export type LockRecords = {
+  readonly turns: LockTurn[];
+  readonly acts: LockAct[];
+  readonly proclamations: Omit<Proclamation, 'revision'>[];
+  readonly sightings: LeaderSighting[];
+};

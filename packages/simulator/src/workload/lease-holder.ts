@@ -1,0 +1,57 @@
+import { QuorateError } from '@quorate/client';
+import type { LeasePlan } from '../plan/plan.ts';
+import type { LeaseRecord } from './lease-record.ts';
+import { outcomeOf, type Program } from './programs.ts';
+
+/**
+ * Uses one lease after the other. It attaches keys, and keeps the lease alive for a while: by the client's own renewals,
+ * or by single ones at odd times. Then it revokes the lease, detaches a key, or stops the renewals. Never resolves.
+ */
+export async function holdLeases(program: Program, plan: LeasePlan, records: LeaseRecord[]): Promise<void> {
+  for (;;) {
+    await program.process.sleep(program.random.integer(1000));
+    await outcomeOf(holdLease(program, plan, records));
+  }
+}
+
+async function holdLease(program: Program, plan: LeasePlan, records: LeaseRecord[]): Promise<void> {
+  const { name, client, process, random, kernel, trace } = program;
+  const askedUs = kernel.nowUs;
+  const keyOf = (number: number): string => `leased/${name}/${askedUs}/${number}`;
+  const asked = { ttlSeconds: random.between(1, plan.ttlMaxSeconds) };
+  const kind = random.pick(['renewed', 'plain', 'with-key'] as const);
+  const renewed = kind === 'renewed' ? await client.grantLease(asked) : null;
+  const { id, ttlSeconds } =
+    kind === 'with-key'
+      ? { ...asked, id: (await client.put(keyOf(0), 'v', asked)).lease ?? 0n }
+      : (renewed ?? (await client.createLease(asked)));
+  const promisedUs = [askedUs];
+  records.push({ id, client: name, ttlSeconds, promisedUs });
+  trace.detail(name, () => `has the lease ${id} of ${ttlSeconds} s`);
+
+  for (let key = random.integer(4); key > 0; key -= 1) {
+    await outcomeOf(client.put(keyOf(key), 'v', { lease: id }));
+  }
+  for (let rounds = random.integer(plan.renewalsMax); rounds > 0; rounds -= 1) {
+    await process.sleep(ttlSeconds * 1000 * random.pick([0.2, 0.3, 0.4, 0.7]));
+    const { nowUs } = kernel;
+    if (renewed === null) {
+      const lastsSeconds = await outcomeOf(client.renewLease(id));
+      if (lastsSeconds === 0) break;
+      if (!(lastsSeconds instanceof QuorateError)) promisedUs.push(nowUs);
+    } else {
+      if (renewed.safeForMs === 0) break;
+      // What the client tells its user is a promise, too.
+      promisedUs.push(nowUs + Math.floor((renewed.safeForMs - ttlSeconds * 1000) * 1000));
+    }
+  }
+  renewed?.abandon();
+
+  const end = random.pick(['silence', 'silence', 'late-put', 'revoke', 'detach'] as const);
+  if (end === 'revoke') await client.revokeLease(id);
+  if (end === 'detach') await client.put(keyOf(1), 'v');
+  if (end === 'late-put') {
+    await process.sleep(ttlSeconds * 1000 * random.pick([0.9, 1.2]));
+    await client.put(keyOf(1), 'late', { lease: id });
+  }
+}

@@ -1,0 +1,100 @@
+import { type Leadership, type Lock, operation, QuorateError } from '@quorate/client';
+import type { LockPlan } from '../plan/plan.ts';
+import type { FencedResource } from './fenced-resource.ts';
+import { guardedKey, guardedValue, lockName, type LockRecords } from './lock-record.ts';
+import { outcomeOf, type Program } from './programs.ts';
+import { toText } from './requests.ts';
+
+/** The mean pause between two questions who leads. */
+const lookMeanMs = 100;
+
+/**
+ * A program that acquires a lock, and then writes to the guarded resources: to a key of the store, on the condition that
+ * it holds the lock, and to a resource outside of the store. It is a bad one: its process stalls until its lease has
+ * expired, and it ignores `lost`.
+ *
+ * Locks and elections use the same queue, as in etcd. So a holder may also lead and proclaim values, and all ask who leads.
+ */
+export class LockHolder {
+  readonly #program: Program;
+  readonly #plan: LockPlan;
+  readonly #records: LockRecords;
+  readonly #outside: FencedResource;
+
+  constructor(program: Program, plan: LockPlan, records: LockRecords, outside: FencedResource) {
+    this.#program = program;
+    this.#plan = plan;
+    this.#records = records;
+    this.#outside = outside;
+  }
+
+  /** Takes one turn after the other. Returns to let the process die, usually with the lock. */
+  async run(): Promise<void> {
+    const { process, random } = this.#program;
+    void this.#lookWhoLeads();
+    do {
+      await process.sleep(random.integer(300));
+    } while ((await outcomeOf(this.#takeTurn())) === 'released');
+  }
+
+  async #takeTurn(): Promise<'released' | 'kept'> {
+    const { name, client, process, random, kernel, trace } = this.#program;
+    const { ttlSeconds, actsMax, holdMaxMs } = this.#plan;
+    const options = random.chance(0.5) ? { ttlSeconds } : { lease: await client.grantLease({ ttlSeconds }) };
+    const askedUs = kernel.nowUs;
+    const acquiring = random.chance(0.5)
+      ? client.lock(lockName, options)
+      : client.campaign(lockName, '', options);
+    this.#mayStall();
+    const holder = await acquiring;
+    const token = holder.fencingToken;
+    this.#records.turns.push({ client: name, token, askedUs, toldUs: kernel.nowUs });
+    trace.detail(name, () => `has the lock, token ${token}`);
+    for (let acts = random.between(1, actsMax); acts > 0; acts -= 1) {
+      this.#mayStall();
+      await process.sleep(random.integer(holdMaxMs));
+      // The message may be late, and arrive when another client holds the lock.
+      kernel.schedule(random.integer(200_000), () => this.#outside.act(name, token));
+      if ('proclaim' in holder && random.chance(0.5))
+        await this.#proclaim(holder, `${name}.${token}.${acts}`);
+      else await this.#write(holder, guardedValue(toText(holder.key), token, acts));
+    }
+    if (random.chance(0.3)) return 'kept';
+    await ('proclaim' in holder ? holder.resign() : holder.release());
+    options.lease?.abandon();
+    return 'released';
+  }
+
+  #mayStall(): void {
+    const { process, random } = this.#program;
+    const { stallChance, ttlSeconds } = this.#plan;
+    if (random.chance(stallChance)) process.pause(ttlSeconds * 1000 * random.pick([0.9, 1.5, 3]));
+  }
+
+  async #write(holder: Lock | Leadership, value: string): Promise<void> {
+    const { name, client } = this.#program;
+    const write = client.transaction().if(holder.held).then(operation.put(guardedKey, value));
+    const { succeeded: isAccepted, revision } = await write.commit();
+    this.#records.acts.push({ client: name, token: holder.fencingToken, value, isAccepted, revision });
+  }
+
+  async #proclaim(leadership: Leadership, value: string): Promise<void> {
+    const { name, kernel } = this.#program;
+    await leadership.proclaim(value);
+    const token = leadership.fencingToken;
+    this.#records.proclamations.push({ client: name, token, value, toldUs: kernel.nowUs });
+  }
+
+  async #lookWhoLeads(): Promise<void> {
+    const { name, client, process, random, kernel } = this.#program;
+    for (;;) {
+      await process.sleep(random.exponential(lookMeanMs));
+      const askedUs = kernel.nowUs;
+      const leader = await outcomeOf(client.leader(lockName));
+      if (leader === null || leader instanceof QuorateError) continue;
+      const { fencingToken: token, entry } = leader;
+      const seen = { token, revision: entry.modRevision, value: entry.text() };
+      this.#records.sightings.push({ client: name, ...seen, askedUs, toldUs: kernel.nowUs });
+    }
+  }
+}
