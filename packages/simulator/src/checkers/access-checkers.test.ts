@@ -1,17 +1,33 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CommandBody, type CommandOutcome, StoreError } from '@quorate/kv';
-import { type Author, PutRequest } from '@quorate/protocol';
-import { type AccessDecision, readingOf } from '../workload/access-recorder.ts';
-import { type Change, firstChanges } from '../workload/access-requests.ts';
-import { put, rangeRequest, toBytes } from '../workload/requests.ts';
-import { rootAuthor } from '../workload/root-author.ts';
+import { auth, type AuthChange, type Author, AuthUserAddRequest, type SessionStamp } from '@quorate/protocol';
+import type { AccessDecision } from '../workload/access-record.ts';
+import { getOperation, put, toBytes } from '../workload/requests.ts';
 import { checkAccessDecisions } from './access-decisions.ts';
 import { PermissionHistory } from './permission-history.ts';
 
+type Change = NonNullable<AuthChange['change']>;
+
+const root: Author = { user: 'root', revision: 100 };
 const user: Author = { user: 'user-0', revision: 100 };
 const done: CommandOutcome = { ok: true, response: { $case: 'authChange' } };
 const denied: CommandOutcome = { ok: false, error: new StoreError('permission-denied') };
+
+const perm = {
+  permType: auth.Permission_Type.READWRITE,
+  key: toBytes('access/'),
+  rangeEnd: toBytes('access0'),
+};
+const firstChanges: readonly Change[] = [
+  { $case: 'roleAdd', roleAdd: { name: 'role-0' } },
+  { $case: 'roleGrantPermission', roleGrantPermission: { name: 'role-0', perm } },
+  { $case: 'userAdd', userAdd: AuthUserAddRequest.create({ name: 'root' }) },
+  { $case: 'userGrantRole', userGrantRole: { user: 'root', role: 'root' } },
+  { $case: 'userAdd', userAdd: AuthUserAddRequest.create({ name: 'user-0' }) },
+  { $case: 'userGrantRole', userGrantRole: { user: 'user-0', role: 'role-0' } },
+  { $case: 'enable', enable: {} },
+];
 
 /** A log in which one user exists, loses the role, and gets it back. */
 class Log {
@@ -20,16 +36,21 @@ class Log {
   #revision = 1;
 
   constructor() {
-    for (const change of firstChanges(1)) this.change(change);
+    for (const change of firstChanges) this.change(change);
   }
 
   /** Returns the index of the entry. */
   change(change: Change): number {
-    return this.add({ $case: 'authChange', authChange: { change } }, rootAuthor, done);
+    return this.add({ $case: 'authChange', authChange: { change } }, root, done);
   }
 
   /** Adds a command with this outcome, which makes a revision if it was executed. */
-  add(body: CommandBody, author: Author | null, outcome: CommandOutcome): number {
+  add(
+    body: CommandBody,
+    author: Author | null,
+    outcome: CommandOutcome,
+    session: SessionStamp | null = null,
+  ): number {
     this.#index += 1;
     const revision = (): number => this.#revision;
     const store = {
@@ -38,7 +59,7 @@ class Log {
         return revision();
       },
     };
-    this.history.observe(this.#index, { body, author, session: null }, store, () => {
+    this.history.observe(this.#index, { body, author, session }, store, () => {
       if (outcome.ok && body.$case !== 'authChange') this.#revision += 1;
       return outcome;
     });
@@ -82,36 +103,38 @@ test('a change of permissions must be refused as the model says', () => {
   assert.match(log.history.violation?.explanation ?? '', /it should be refused with role-not-found/);
 });
 
+test('a duplicate of a change in a client session changes nothing', () => {
+  const log = new Log();
+  const session = { session: 1n, sequence: 1, firstIncomplete: 1, nonce: 0 };
+  const revocation: CommandBody = { $case: 'authChange', authChange: { change: revoke } };
+  log.add(revocation, root, done, session);
+  log.change(grant);
+  log.add(revocation, root, done, session);
+  log.add(write, user, done);
+  assert.equal(log.history.violation, null);
+});
+
 test('the permissions between the beginning and the end of a request must explain its outcome', () => {
   const log = new Log();
   const written = log.add(write, user, done);
   const revoked = log.change(revoke);
   const granted = log.change(grant);
   const { revision } = log;
-  const isFine = (refusal: AccessDecision['refusal'], from: AccessDecision['from'], to: number): boolean => {
-    const body = readingOf(rangeRequest({ key: toBytes('access/a') }));
-    return (
-      checkAccessDecisions([{ client: 'c', author: user, body, refusal, from, to }], log.history) === null
-    );
+  const isFine = (isAllowed: boolean, from: AccessDecision['from'], to: number, author = user): boolean => {
+    const decision = { client: 'c', author, operation: getOperation('access/a'), isAllowed, from, to };
+    return checkAccessDecisions([decision], log.history) === null;
   };
-  assert(isFine(null, written, written));
-  assert(!isFine('permission-denied', written, written));
-  assert(isFine('permission-denied', written, revoked));
-  assert(isFine(null, written, revoked));
-  assert(!isFine(null, revoked, revoked));
-  assert(isFine('forbidden', revoked, granted));
-  assert(!isFine('forbidden', granted, granted));
-  assert(!isFine('auth-revision-old', written, granted));
+  assert(isFine(true, written, written));
+  assert(!isFine(false, written, written));
+  assert(isFine(false, written, revoked));
+  assert(isFine(true, written, revoked));
+  assert(!isFine(true, revoked, revoked));
+  assert(isFine(false, revoked, granted));
+  assert(!isFine(false, granted, granted));
+  // A login from before the user was added is good for nothing.
+  assert(!isFine(true, written, granted, { ...user, revision: 1 }));
   // An event counts from its revision on.
-  assert(isFine(null, { revision }, revoked));
+  assert(isFine(true, { revision }, revoked));
   // A member that has not even applied what the client knew proves nothing by its permissions.
-  assert(!isFine(null, granted, revoked));
-});
-
-test('a write under a lease may be refused because of the keys of the lease', () => {
-  const { history } = new Log();
-  const leased = PutRequest.create({ key: toBytes('access/a'), lease: 7n });
-  const decision = { client: 'c', author: user, refusal: 'permission-denied', from: 100, to: 100 } as const;
-  assert.equal(checkAccessDecisions([{ ...decision, body: { $case: 'put', put: leased } }], history), null);
-  assert.notEqual(checkAccessDecisions([{ ...decision, body: write }], history), null);
+  assert(!isFine(true, granted, revoked));
 });

@@ -10,6 +10,14 @@ import { ModelAuth } from '@quorate/kv/testing';
 import type { AuthChange, Author } from '@quorate/protocol';
 import type { Violation } from '../cluster/run-observer.ts';
 
+/** The refusals by a client session, which come before the check of permissions. */
+const sessionRefusals: ReadonlySet<StoreErrorCode | null> = new Set([
+  'session-expired',
+  'session-shared',
+  'request-finished',
+  'too-many-answers',
+] as const);
+
 /** The permissions from a log index on, until the next change. */
 export type PermissionState = { readonly index: number; readonly auth: ModelAuth };
 
@@ -21,8 +29,8 @@ export class PermissionHistory {
   /** The first violation, or null. */
   violation: Violation | null = null;
   readonly #states: PermissionState[] = [{ index: 0, auth: new ModelAuth() }];
-  /** The writes of sessions that were refused for want of permission. */
-  readonly #denied = new Set<string>();
+  /** The writes of client sessions that have their final answer, by session and sequence number. */
+  readonly #answered = new Set<string>();
   /** The log index of each revision. */
   readonly #indexes = new Map<number, number>();
 
@@ -40,13 +48,14 @@ export class PermissionHistory {
     const { revision } = store;
     const outcome = execute();
     if (store.revision > revision) this.#indexes.set(store.revision, index);
-    const refusal = outcome?.ok === false && isAccessRefusal(outcome.error.code) ? outcome.error.code : null;
-    const place = session === null ? null : `${session.session} ${session.sequence}`;
-    // A write that its client repeats in a session gets its first answer, and another refusal if the session has ended.
-    const isRepeated =
-      place !== null && store.revision === revision && (refusal === null || this.#denied.has(place));
-    if (place !== null && refusal === 'permission-denied') this.#denied.add(place);
-    if (refusal !== expected && !isRepeated) {
+    const code = outcome?.ok === false ? outcome.error.code : null;
+    const refusal = code !== null && isAccessRefusal(code) ? code : null;
+    const stamp = session === null ? null : `${session.session} ${session.sequence}`;
+    // A duplicate gets the first answer, unless that told the client to log in again.
+    const isSkipped = stamp !== null && (this.#answered.has(stamp) || sessionRefusals.has(code));
+    if (isSkipped && store.revision === revision) return outcome;
+    if (stamp !== null && refusal !== 'auth-revision-old') this.#answered.add(stamp);
+    if (refusal !== expected) {
       this.#report(
         `${body.$case} of ${nameOf(author)} at index ${index} was ${textOf(refusal)}; by the permissions it is ${textOf(expected)}`,
       );
@@ -104,6 +113,6 @@ export function nameOf(author: Author | null | undefined): string {
   return author === null || author === undefined ? 'nobody' : `${author.user}@${author.revision}`;
 }
 
-export function textOf(refusal: string | null): string {
+function textOf(refusal: string | null): string {
   return refusal === null ? 'allowed' : `refused with ${refusal}`;
 }

@@ -20,6 +20,11 @@ export class StateMachineSafety implements RunObserver {
     return this.#applied.slice(1);
   }
 
+  /** The highest index that any member has applied. */
+  get committedIndex(): number {
+    return Math.max(0, this.#applied.length - 1);
+  }
+
   coreRestored(member: MemberIdentity, core: RaftCore): void {
     this.#nextIndex.set(member.host, core.state.applying.applied + 1);
   }

@@ -59,6 +59,7 @@ export class ClientProcess {
   readonly skew: ClockSkew;
   readonly #site: ClientSite;
   readonly #connections: SimulatedConnection[] = [];
+  #credentials: Credentials = { token: null };
 
   constructor({ name, kernel, cluster, random }: ClientProcessParts, options: ClientProcessOptions = {}) {
     const everywhere = cluster.members.map(({ identity }) => identity.host);
@@ -86,9 +87,18 @@ export class ClientProcess {
       endpoints: hosts.map(addressOf),
       clock: this.clock,
       random: () => random.fraction(),
-      connect: ({ address }, credentials) =>
-        this.#add(new BatchingConnection(this.#site, this.clock, hostOf(address), credentials, intercept)),
+      connect: ({ address }, credentials) => {
+        this.#credentials = credentials;
+        return this.#add(
+          new BatchingConnection(this.#site, this.clock, hostOf(address), credentials, intercept),
+        );
+      },
     });
+  }
+
+  /** The token of the client's latest login. Null if it has none. */
+  get token(): string | null {
+    return this.#credentials.token;
   }
 
   /** A connection without a client, and so without retries, sessions and logins. */

@@ -95,7 +95,7 @@ export type AccessPlan = {
   readonly callsMax: number;
   /** The mean interval of the changes of permissions. */
   readonly changeMeanMs: number;
-  /** The mean time that a user watches at one member. */
+  /** The mean time that a user watches one range. */
   readonly watchMeanMs: number;
 };
 

@@ -1,15 +1,13 @@
-import { seededRandom } from '@quorate/raft/testing';
 import { checkAccessDecisions } from '../checkers/access-decisions.ts';
-import type { Cluster } from '../cluster/cluster.ts';
+import type { StateMachineSafety } from '../checkers/state-machine-safety.ts';
 import type { Violation } from '../cluster/run-observer.ts';
-import type { Kernel } from '../kernel/kernel.ts';
-import type { Trace } from '../kernel/trace.ts';
-import type { RunPlan } from '../plan/plan.ts';
-import { AccessRecorder } from '../workload/access-recorder.ts';
-import { Administrator } from '../workload/administrator.ts';
-import { UserClient } from '../workload/user-client.ts';
-import { UserWatch } from '../workload/user-watch.ts';
+import type { AccessPlan } from '../plan/plan.ts';
+import { type AccessRecords, loginOf } from '../workload/access-record.ts';
+import { changePermissions } from '../workload/permission-changes.ts';
+import { Programs, type RunParts } from '../workload/programs.ts';
+import { UserProgram } from '../workload/user-program.ts';
 import type { LogReplay } from './log-replay.ts';
+import type { Workload } from './workload.ts';
 
 export type AccessFigures = {
   /** The number of changes of users, roles and permissions. */
@@ -22,63 +20,48 @@ export type AccessFigures = {
 };
 
 /** An administrator, and the users whose permissions change while they read, write and watch. */
-export class AccessWorkload {
-  readonly #recorder = new AccessRecorder();
-  readonly #administrators: readonly Administrator[];
-  readonly #users: readonly UserClient[];
-  readonly #watches: readonly UserWatch[];
+export class AccessWorkload implements Workload {
+  readonly #plan: AccessPlan;
+  readonly #programs: Programs;
+  readonly #log: StateMachineSafety;
+  readonly #records: AccessRecords = { decisions: [], sets: [], changes: 0, watchersEnded: 0 };
 
-  constructor(
-    { seed, access, mode }: RunPlan,
-    parts: { readonly kernel: Kernel; readonly trace: Trace; readonly cluster: Cluster },
-  ) {
-    const common = { ...parts, plan: access, recorder: this.#recorder };
-    const takesFastWrites = mode === 'nilext';
-    this.#administrators =
-      access.users === 0
-        ? []
-        : [new Administrator({ ...common, random: seededRandom(seed, 'administrator') })];
-    this.#users = Array.from({ length: access.users }, (_, number) => {
-      const random = seededRandom(seed, `user.${number}`);
-      return new UserClient({ ...common, number, random, takesFastWrites });
-    });
-    this.#watches = this.#users.map((user, number) => {
-      return new UserWatch({ ...common, user, random: seededRandom(seed, `user-watch.${number}`) });
-    });
+  constructor(plan: AccessPlan, parts: RunParts, log: StateMachineSafety) {
+    this.#plan = plan;
+    this.#programs = new Programs(parts);
+    this.#log = log;
   }
 
   get figures(): AccessFigures {
-    const { decisions } = this.#recorder;
-    const refused = decisions.filter(({ refusal }) => refusal !== null).length;
-    return {
-      changes: this.#administrators.reduce((sum, { changes }) => sum + changes, 0),
-      allowed: decisions.length - refused,
-      refused,
-      watchersEnded: this.#watches.reduce((sum, { ended }) => sum + ended, 0),
-    };
+    const { decisions, changes, watchersEnded } = this.#records;
+    const allowed = decisions.filter(({ isAllowed }) => isAllowed).length;
+    return { changes, allowed, refused: decisions.length - allowed, watchersEnded };
   }
 
   start(): void {
-    for (const client of this.#clients) client.start();
+    const [plan, records, log] = [this.#plan, this.#records, this.#log];
+    if (plan.users === 0) return;
+    this.#programs.start('root', {}, async (program) => changePermissions(program, plan, records));
+    for (let number = 0; number < plan.users; number += 1) {
+      const user = loginOf(number);
+      // Each has its own client, so that a decision is by the latest login of its client.
+      for (const task of ['call', 'watch'] as const) {
+        this.#programs.start(`u${number}.${task}`, { client: { user } }, async (program) =>
+          new UserProgram({ program, user: user.name, plan, records, log })[task](),
+        );
+      }
+    }
   }
 
   stop(): void {
-    for (const client of this.#clients) client.stop();
+    this.#programs.stop();
   }
 
-  judge(replay: Pick<LogReplay, 'permissions' | 'revisionOf'>): Violation | null {
-    const { permissions } = replay;
+  judge({ permissions, truth }: LogReplay): Violation | null {
     if (permissions.violation !== null) return permissions.violation;
-    for (const { name, completeWrites } of this.#users) {
-      const lost = completeWrites.find((place) => replay.revisionOf(place) === null);
-      if (lost === undefined) continue;
-      const explanation = `the write ${lost} of ${name} was complete, and was not executed`;
-      return { property: 'fast-write-permitted', explanation };
-    }
-    return checkAccessDecisions(this.#recorder.decisions, permissions);
-  }
-
-  get #clients(): readonly { start(): void; stop(): void }[] {
-    return [...this.#administrators, ...this.#users, ...this.#watches];
+    const lost = this.#records.sets.find((value) => truth.revisionOf(value) === null);
+    if (lost === undefined) return checkAccessDecisions(this.#records.decisions, permissions);
+    const explanation = `the write of ${lost} was complete, and was not executed`;
+    return { property: 'fast-write-permitted', explanation };
   }
 }

@@ -139,7 +139,7 @@ class Run {
       return new KeyValueClient({ ...parts, number, workload, random, recorder });
     });
     this.#locks = new LockWorkload(plan.locks, parts);
-    this.#access = new AccessWorkload(plan, parts);
+    this.#access = new AccessWorkload(plan.access, parts, this.#checkers.stateMachineSafety);
     this.#workloads = [
       new WatchWorkload(plan, parts),
       new LeaseWorkload(plan.leases, parts, leaseEnds),

@@ -1,0 +1,96 @@
+import { type QuorateClient, QuorateError, type QuorateErrorCode } from '@quorate/client';
+import type { RandomStream } from '@quorate/raft/testing';
+import { rootLogin } from '../cluster/logins.ts';
+import type { AccessPlan } from '../plan/plan.ts';
+import { accessKeys, type AccessRecords, allAccessKeys, loginOf } from './access-record.ts';
+import { outcomeOf, type Program } from './programs.ts';
+
+type Change = (client: QuorateClient) => Promise<void>;
+
+/** The refusals of a change that an earlier attempt has made, or that such an attempt has made pointless. */
+const needless: ReadonlySet<QuorateErrorCode> = new Set([
+  'user-exists',
+  'user-not-found',
+  'role-exists',
+  'role-not-granted',
+  'permission-not-granted',
+] as const);
+
+/**
+ * Creates users, requires logins, and then takes permissions, roles and users away and gives them back. It retries each
+ * change until it is made. Never resolves.
+ */
+export async function changePermissions(
+  { client, process, random }: Program,
+  plan: AccessPlan,
+  records: AccessRecords,
+): Promise<void> {
+  const make = async (changes: readonly Change[], pauseMeanMs: number): Promise<void> => {
+    for (const change of changes) {
+      await process.sleep(random.exponential(pauseMeanMs));
+      for (;;) {
+        const outcome = await outcomeOf(change(client));
+        if (!(outcome instanceof QuorateError) || needless.has(outcome.code)) break;
+        await process.sleep(50);
+      }
+      records.changes += 1;
+    }
+  };
+  await make(firstChanges(plan.users), 0);
+  for (;;) await make(drawChanges(random, plan.users), plan.changeMeanMs);
+}
+
+function firstChanges(users: number): readonly Change[] {
+  const ofUsers = Array.from({ length: users }, (_, number): readonly Change[] => [
+    async ({ roles }) => roles.add(roleOf(number)),
+    grantAll(roleOf(number)),
+    ...newUser(loginOf(number), roleOf(number)),
+  ]);
+  return [...newUser(rootLogin, 'root'), ...ofUsers.flat(), async (client) => client.authentication.enable()];
+}
+
+/** Draws a change that takes something away from a user, and the changes that give it back. */
+function drawChanges(random: RandomStream, users: number): readonly Change[] {
+  const number = random.integer(users);
+  const { name, password } = loginOf(number);
+  const [role, otherRole] = [roleOf(number), roleOf(random.integer(users))];
+  const access = random.pick(['read', 'write'] as const);
+  const one = { key: random.pick(accessKeys) };
+  const revokeAll: Change = async ({ roles }) => roles.revokePermission(role, allAccessKeys);
+  const restrict: Change = async ({ roles }) => roles.grantPermission(role, access, allAccessKeys);
+  return random.pick<readonly Change[]>([
+    [revokeAll, grantAll(role)],
+    [restrict, grantAll(role)],
+    [restrict, grantAll(role)],
+    [
+      async ({ roles }) => roles.grantPermission(role, random.pick([access, 'readwrite']), one),
+      revokeAll,
+      async ({ roles }) => roles.revokePermission(role, one),
+      grantAll(role),
+    ],
+    [
+      async ({ users }) => users.revokeRole(name, role),
+      async ({ users }) => users.grantRole(name, otherRole),
+      async ({ users }) => users.grantRole(name, role),
+    ],
+    [async ({ users }) => users.remove(name), ...newUser({ name, password }, role)],
+    // The same password ends the logins, too.
+    [async ({ users }) => users.changePassword(name, password)],
+    [async (client) => client.authentication.disable(), async (client) => client.authentication.enable()],
+  ]);
+}
+
+function newUser({ name, password }: { name: string; password: string }, role: string): readonly Change[] {
+  return [
+    async ({ users }) => users.add(name, { password }),
+    async ({ users }) => users.grantRole(name, role),
+  ];
+}
+
+function grantAll(role: string): Change {
+  return async ({ roles }) => roles.grantPermission(role, 'readwrite', allAccessKeys);
+}
+
+function roleOf(number: number): string {
+  return `role-${number}`;
+}
