@@ -1,4 +1,4 @@
-import { type Mutation, tests } from './mutation.ts';
+import { type Mutation, simulate, tests } from './mutation.ts';
 
 const jobs = 'packages/client/src/jobs';
 const jobTests = tests(`${jobs}/scheduled-job.test.ts`);
@@ -16,7 +16,7 @@ export const jobMutations: readonly Mutation[] = [
         replace: '.then(...writes)',
       },
     ],
-    detectors: [simulatedJobs, jobTests],
+    detectors: [simulate(40), simulatedJobs, jobTests],
   },
   {
     name: 'job-run-without-a-lease',
@@ -40,7 +40,7 @@ export const jobMutations: readonly Mutation[] = [
         replace: 'attempt <= definition.attemptsMax',
       },
     ],
-    detectors: [jobTests],
+    detectors: [jobTests, simulate(100)],
   },
   {
     name: 'job-ended-by-a-stranger',

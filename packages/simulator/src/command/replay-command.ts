@@ -24,6 +24,7 @@ export function replayCommand(seed: number, choices: PlanChoices): string {
     flag('lessors', lessorsMax),
     flag('lockers', lockersMax),
     flag('users', usersMax),
+    flag('workers', choices.workersMax),
   ];
   return `npm run simulate -- --start ${seed} --seeds 1${flags.join('')} --trace`;
 }

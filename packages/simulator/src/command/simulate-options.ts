@@ -46,6 +46,7 @@ export function parseSimulateOptions(argv: readonly string[]): SimulateOptions {
     .option('--lessors <count>', 'at most this many clients with leases', integerOf)
     .option('--lockers <count>', 'at most this many clients of a lock', integerOf)
     .option('--users <count>', 'at most this many users whose permissions change', integerOf)
+    .option('--workers <count>', 'at most this many processes with a scheduled job', integerOf)
     .addOption(
       new Option('--scenario <name>', 'run a named scenario instead of drawn plans').choices(
         scenarios.map((scenario) => scenario.name),
@@ -81,6 +82,7 @@ type Parsed = {
   lessors?: number;
   lockers?: number;
   users?: number;
+  workers?: number;
   scenario?: string;
   trace?: string | true;
   json?: true;
@@ -90,7 +92,7 @@ type Parsed = {
 function toOptions(parsed: Parsed): SimulateOptions {
   const { members, mode, reads, engine, workload, faults, duration, drop, calm, clients, operations } =
     parsed;
-  const { watchers, lessors, lockers, users, versions } = parsed;
+  const { watchers, lessors, lockers, users, workers, versions } = parsed;
   const choices: PlanChoices = {
     ...(members === undefined ? {} : { members: Number(members) }),
     ...(mode === undefined ? {} : { mode }),
@@ -108,6 +110,7 @@ function toOptions(parsed: Parsed): SimulateOptions {
     ...(lessors === undefined ? {} : { lessorsMax: lessors }),
     ...(lockers === undefined ? {} : { lockersMax: lockers }),
     ...(users === undefined ? {} : { usersMax: users }),
+    ...(workers === undefined ? {} : { workersMax: workers }),
   };
   return {
     start: parsed.start,

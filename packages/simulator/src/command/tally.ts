@@ -29,6 +29,7 @@ export class Tally {
     accessAllowed: 0,
     accessRefused: 0,
     accessWatchersEnded: 0,
+    jobRuns: 0,
     fastWrites: 0,
     mixedRuns: 0,
     upgrades: 0,
@@ -65,6 +66,7 @@ export class Tally {
     sum.accessAllowed += access.allowed;
     sum.accessRefused += access.refused;
     sum.accessWatchersEnded += access.watchersEnded;
+    sum.jobRuns += figures.jobRuns;
     sum.fastWrites += figures.fastWrites;
     sum.mixedRuns += plan.versions === undefined ? 0 : 1;
     sum.upgrades += figures.versions.upgrades;
@@ -103,6 +105,7 @@ export class Tally {
       `${sum.compactions} compactions of ${sum.compactedEntries} entries in ${sum.runsWithCompaction} runs, ${sum.installs} snapshots installed in ${sum.runsWithInstall} runs`,
       `${sum.lockTurns} turns of holders of locks, ${sum.lockActs} acts accepted, ${sum.lockRefusals} refused by the store, ${sum.lockOvertaken} outside after a later holder; leaders seen ${sum.leaderSightings} times`,
       `${sum.accessChanges} changes of permissions; ${sum.accessAllowed} requests and events allowed, ${sum.accessRefused} refused, ${sum.accessWatchersEnded} watchers ended`,
+      `${sum.jobRuns} runs of scheduled jobs`,
       `${sum.fastWrites} writes complete after one round trip`,
       `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
       `slowest recovery ${(sum.slowestRecoveryMs / 1000).toFixed(1)} s`,

@@ -13,6 +13,7 @@ import {
 import type {
   AccessPlan,
   EngineKind,
+  JobPlan,
   LeasePlan,
   LockPlan,
   PlanLimits,
@@ -53,6 +54,8 @@ export type PlanChoices = {
   readonly lockersMax?: number;
   /** The most users whose permissions change. */
   readonly usersMax?: number;
+  /** The most processes with a scheduled job. */
+  readonly workersMax?: number;
 };
 
 /**
@@ -73,6 +76,7 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
   const drawnWorkload = drawWorkload(seededRandom(seed, 'plan.workload'), choices.workload ?? null);
   const workload = limitWorkload(drawnWorkload, choices);
   const leases = drawLeases(seededRandom(seed, 'plan.leases'), choices);
+  const jobs = drawJobs(seededRandom(seed, 'plan.jobs'), choices);
   const network = drawNetwork(seededRandom(seed, 'plan.network'), kinds);
   const setting = {
     members,
@@ -95,7 +99,7 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
     limits: drawLimits(seededRandom(seed, 'plan.limits')),
     compaction: drawCompaction(seededRandom(seed, 'plan.compaction')),
     transfer: drawTransfer(seededRandom(seed, 'plan.transfer'), workload.valueBytes),
-    quotaBytes: drawQuota(seededRandom(seed, 'plan.quota'), workload, shape.engine),
+    quotaBytes: drawQuota(seededRandom(seed, 'plan.quota'), workload, shape.engine, jobs),
     tickMs: drawn.tickMs,
     electionTimeoutTicks: electionTimeoutTicks,
     heartbeatTicks: drawn.heartbeatTicks,
@@ -111,6 +115,7 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
     leases,
     locks: drawLocks(seededRandom(seed, 'plan.locks'), leases, choices),
     access: versions?.hasUsers === false ? { ...access, users: 0 } : access,
+    jobs,
     versions,
     faults: scheduledFaultKinds
       .filter((kind) => kinds.has(kind) && isPromised(kind, reads, leases, kinds))
@@ -167,6 +172,15 @@ function drawAccess(random: RandomStream, { usersMax }: PlanChoices): AccessPlan
     callsMax: 120,
     changeMeanMs: random.pick([30, 150, 500]),
     watchMeanMs: random.pick([300, 2000]),
+  };
+}
+
+function drawJobs(random: RandomStream, { workersMax }: PlanChoices): JobPlan {
+  const workers = random.pick([0, 0, 0, 3]);
+  return {
+    workers: Math.min(workers, workersMax ?? workers),
+    missed: random.pick(['latest', 'all']),
+    attemptsMax: random.pick([1, 1, 2]),
   };
 }
 
@@ -285,10 +299,11 @@ function drawQuota(
   random: RandomStream,
   { keys, valueBytes }: WorkloadPlan,
   engine: EngineKind,
+  { workers }: JobPlan,
 ): number | undefined {
   if (engine === 'sqlite' || engine === 'lmdb' || random.chance(0.5)) return undefined;
-  // A transaction puts up to three values. The rest is for the keys of leases, locks and users.
-  return (keys + 3) * (valueBytes + 50) * random.pick([2, 4]) + 3000;
+  // A transaction puts up to three values. The rest is for the keys of leases, locks, users and jobs.
+  return (keys + 3) * (valueBytes + 50) * random.pick([2, 4]) + (workers > 0 ? 5000 : 3000);
 }
 
 /** The size of a snapshot's parts: a few values, so that a transfer has many parts but still ends. */

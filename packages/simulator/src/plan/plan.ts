@@ -99,6 +99,13 @@ export type AccessPlan = {
   readonly watchMeanMs: number;
 };
 
+/** The processes that have scheduled a job of every second, and its rules. */
+export type JobPlan = {
+  readonly workers: number;
+  readonly missed: 'latest' | 'all';
+  readonly attemptsMax: number;
+};
+
 /**
  * Small limits, so that windows and queues are often full. Null means the limit of the replication mode, or the
  * default.
@@ -172,6 +179,7 @@ export type RunPlan = ClusterPlan & {
   readonly leases: LeasePlan;
   readonly locks: LockPlan;
   readonly access: AccessPlan;
+  readonly jobs: JobPlan;
   /** In the order of time. */
   readonly faults: readonly Fault[];
 };

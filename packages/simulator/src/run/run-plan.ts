@@ -21,6 +21,7 @@ import { LeaseEnds } from '../checkers/lease-ends.ts';
 import { type AccessFigures, AccessWorkload } from './access-workload.ts';
 import { Checkers } from './checkers.ts';
 import { EngineHosts } from './engine-hosts.ts';
+import { isolateJobs, JobWorkload } from './job-workload.ts';
 import { judgeHistory } from './judge-history.ts';
 import { LeaseWorkload } from './lease-workload.ts';
 import { type LockFigures, LockWorkload } from './lock-workload.ts';
@@ -53,6 +54,8 @@ export type RunFigures = {
   readonly snapshots: SnapshotFigures;
   readonly locks: LockFigures;
   readonly access: AccessFigures;
+  /** The number of runs of the scheduled job. */
+  readonly jobRuns: number;
   /** The one-round-trip writes that were complete without the leader's answer. */
   readonly fastWrites: number;
   readonly versions: UpgradeDriver['figures'];
@@ -61,6 +64,7 @@ export type RunFigures = {
 /** Runs a plan to its end or to the first violation. The result depends only on the plan. */
 export async function runPlan(plan: RunPlan, level: TraceLevel): Promise<RunResult> {
   const engineHosts = EngineHosts.create(plan);
+  const restoreJobs = await isolateJobs(plan.jobs);
   const rejections = new UnhandledRejections();
   try {
     const run = new Run(plan, level, engineHosts);
@@ -68,6 +72,7 @@ export async function runPlan(plan: RunPlan, level: TraceLevel): Promise<RunResu
     await nextTurn(); // Node reports rejections that nobody handled when it comes to its event loop.
     return run.result(rejections.first);
   } finally {
+    restoreJobs();
     rejections.close();
     await engineHosts.close();
   }
@@ -86,6 +91,7 @@ class Run {
   readonly #workloads: readonly Workload[];
   readonly #locks: LockWorkload;
   readonly #access: AccessWorkload;
+  readonly #jobs: JobWorkload;
   #recovery: Recovery | null = null;
   #violation: Violation | null = null;
   readonly #snapshotCounts = new SnapshotCounts();
@@ -140,11 +146,13 @@ class Run {
     });
     this.#locks = new LockWorkload(plan.locks, parts);
     this.#access = new AccessWorkload(plan.access, parts, this.#checkers.stateMachineSafety);
+    this.#jobs = new JobWorkload(plan.jobs, parts);
     this.#workloads = [
       new WatchWorkload(plan, parts),
       new LeaseWorkload(plan.leases, parts, leaseEnds),
       this.#locks,
       this.#access,
+      this.#jobs,
     ];
   }
 
@@ -187,6 +195,7 @@ class Run {
         snapshots: this.#snapshotCounts.figures,
         locks: this.#locks.figures,
         access: this.#access.figures,
+        jobRuns: this.#jobs.starts.length,
         fastWrites: this.#recorder.completeWrites.length,
         versions: this.#upgrades.figures,
       },

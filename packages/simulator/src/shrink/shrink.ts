@@ -39,6 +39,7 @@ export async function shrink(
     await shrinker.thinOut('lockersMax', 0);
     await shrinker.thinOut('lessorsMax', 0);
     await shrinker.thinOut('usersMax', 0);
+    await shrinker.thinOut('workersMax', 0);
   }
   return { choices: shrinker.choices, result: shrinker.result, attempts: shrinker.attempts };
 }
@@ -103,11 +104,8 @@ class Shrinker {
   }
 
   /** Halves the numbers of clients and calls. */
-  async thinOut(
-    what: 'clientsMax' | 'operationsMax' | 'watchersMax' | 'lessorsMax' | 'lockersMax' | 'usersMax',
-    least: number,
-  ): Promise<void> {
-    const { workload, watch, leases, locks, access } = this.result.plan;
+  async thinOut(what: Extract<keyof PlanChoices, `${string}Max`>, least: number): Promise<void> {
+    const { workload, watch, leases, locks, access, jobs } = this.result.plan;
     const counts = {
       clientsMax: workload.clients,
       operationsMax: Math.min(workload.operationsMax, this.#operationCount()),
@@ -115,6 +113,7 @@ class Shrinker {
       lessorsMax: leases.clients,
       lockersMax: locks.clients,
       usersMax: access.users,
+      workersMax: jobs.workers,
     };
     let count = counts[what];
     while (count > least && this.#mayGoOn()) {
