@@ -229,7 +229,9 @@ class Run {
     const isInstalling = this.#cluster.usable.some(({ store }) => store?.isInstalling === true);
     if (!(this.#recovery?.isDone ?? false) || isInstalling) return false;
     const isUpgraded = this.#upgrades.finish((violation) => this.#report(violation));
-    return isUpgraded && this.#haveWorkloadsSettled();
+    // A call that was in flight when the faults ended may be acknowledged after the recovery.
+    const revisions = new Set(this.#cluster.usable.flatMap(({ store }) => store?.revision ?? []));
+    return isUpgraded && this.#haveWorkloadsSettled() && revisions.size <= 1;
   }
 
   /** Ends the faults and the clients. */
