@@ -11,7 +11,6 @@ import { stampOf } from '../calls/session-metadata.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { deleteRange, put, range, txn } from '../kv/kv-methods.ts';
-import { keysOf } from '../kv/kv-reads.ts';
 import type { UnaryMethod } from '../method.ts';
 import { decodeRequest } from '../pipeline/pipeline.ts';
 import { type BatchParts, operationsMax, toOperationFailure } from './batch-parts.ts';
@@ -81,8 +80,8 @@ export class OperationExecutor {
       }
       case OperationMethod.RANGE: {
         const request = decodeRequest(kvService.methods.range, bytes);
-        const { readKeys } = this.#shared;
-        if (!request.serializable && readKeys !== 'everything') readKeys.push(...keysOf(request));
+        const { reads } = this.#shared;
+        if (!request.serializable && reads !== 'everything') reads.push(request);
         (request.serializable ? this.#serializable : this.#linearizable).push({ id, method: range, request });
         return null;
       }
@@ -90,7 +89,7 @@ export class OperationExecutor {
         const request = decodeRequest(kvService.methods.txn, bytes);
         if (!isReadOnlyTransaction(request)) return this.#enter(txn, request, this.#context(operation));
         const isSerializable = isSerializableTransaction(request);
-        if (!isSerializable) this.#shared.readKeys = 'everything';
+        if (!isSerializable) this.#shared.reads = 'everything';
         (isSerializable ? this.#serializable : this.#linearizable).push({ id, method: txn, request });
         return null;
       }

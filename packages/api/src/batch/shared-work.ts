@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { type CommandBody, type CommandResponse, type KeyRange, StoreError } from '@quorate/kv';
-import type { BatchedWrite } from '@quorate/protocol';
+import { type CommandBody, type CommandResponse, StoreError } from '@quorate/kv';
+import type { BatchedWrite, RangeRequest } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
 import type { Batch } from '../calls/call-context.ts';
 import { isRefusal } from '../catch-up.ts';
+import { keysOf } from '../kv/kv-reads.ts';
 import type { Member } from '../member.ts';
 
 /** The most bytes of requests in one entry of the log. One request may be larger. */
@@ -17,7 +18,7 @@ type Waiting = PromiseWithResolvers<CommandResponse> & { readonly call: Call; re
 /** What the operations of one message share: their light writes an entry of the log, and their reads one read index. */
 export class SharedWork implements Batch {
   /** What the linearizable reads are for. Must be complete before the first of them begins. */
-  readKeys: KeyRange[] | 'everything' = [];
+  reads: RangeRequest[] | 'everything' = [];
   readonly #member: Member;
   readonly #entryMaxBytes: number;
   #writes: Waiting[] = [];
@@ -44,8 +45,11 @@ export class SharedWork implements Batch {
   }
 
   linearize(call: Call): Promise<void> {
-    const keys = this.readKeys;
-    return (this.#linearized ??= this.#member.linearize(call, keys === 'everything' ? keys : () => keys));
+    const { reads } = this;
+    return (this.#linearized ??= this.#member.linearize(
+      call,
+      reads === 'everything' ? reads : () => reads.flatMap(keysOf),
+    ));
   }
 
   /** Proposes the writes that wait. */
