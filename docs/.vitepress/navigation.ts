@@ -76,6 +76,7 @@ const sections: readonly Section[] = [
       'packages/kv/DESIGN.md',
       'packages/storage/FORMAT.md',
       'packages/server/DESIGN.md',
+      'packages/api/README.md',
       'packages/grpc/DESIGN.md',
       'packages/simulator/DESIGN.md',
       'packages/cli/README.md',

@@ -144,8 +144,8 @@ export const authenticationMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${api}/auth/login-attempts.ts`,
-        find: 'if (this.#familiar.get(place) === undefined) {',
-        replace: 'if (place !== user) {',
+        find: 'if (this.#familiar.get(origin) === undefined) {',
+        replace: 'if (origin !== user) {',
       },
     ],
     detectors: [tests(`${api}/auth/login-attempts.test.ts`)],

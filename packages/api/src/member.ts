@@ -49,7 +49,7 @@ export type Member = Pick<
 
 /**
  * Completes the header of a response from the state machine, which knows only the revision. It returns a copy, because
- * the state machine may keep the response for a client that repeats its request.
+ * the state machine may keep the response for a client that retries its request.
  */
 export function completeHeader<Response extends { header: ResponseHeader | undefined }>(
   member: Member,

@@ -14,17 +14,19 @@ const clocks: readonly string[] = [
   'fetch',
 ];
 
+type Ban = { readonly modules: RegExp | null; readonly globals: readonly string[] };
+
 /** What the production code of a package must not touch, so that the simulator can run it as it is. */
-const bans: Readonly<Record<string, { readonly nodeModules: boolean; readonly globals: readonly string[] }>> =
-  {
-    'packages/raft': { nodeModules: true, globals: [...hostGlobals, ...clocks, 'Promise', 'console'] },
-    'packages/replica': { nodeModules: true, globals: [...hostGlobals, ...clocks, 'console'] },
-    'packages/kv': { nodeModules: false, globals: clocks },
-  };
+const bans: Readonly<Record<string, Ban>> = {
+  'packages/raft': { modules: /^node:/, globals: [...hostGlobals, ...clocks, 'Promise', 'console'] },
+  'packages/replica': { modules: /^node:/, globals: [...hostGlobals, ...clocks, 'console'] },
+  'packages/api': { modules: /^node:(?!assert|crypto|events)/, globals: ['process', ...clocks, 'console'] },
+  'packages/kv': { modules: null, globals: clocks },
+};
 
 /**
  * The core and the replica import nothing of Node.js, and they and the state machine read neither a clock
- * nor a source of randomness: time and chance are handed in.
+ * nor a source of randomness: time and chance are handed in. The API has no clock, socket or file.
  */
 export function deterministicPackages(workspace: Workspace): Violation[] {
   return workspace.modules.flatMap((module) => {
@@ -33,11 +35,11 @@ export function deterministicPackages(workspace: Workspace): Violation[] {
   });
 }
 
-function check(module: Module, ban: { nodeModules: boolean; globals: readonly string[] }): Violation[] {
+function check(module: Module, ban: Ban): Violation[] {
   const { path, tree } = module;
   const violations: Violation[] = [];
-  for (const { specifier, line } of ban.nodeModules ? module.imports : []) {
-    if (specifier.startsWith('node:')) {
+  for (const { specifier, line } of module.imports) {
+    if (ban.modules?.test(specifier) === true) {
       const remedy = 'declare an interface and let the server implement it';
       violations.push({ path, line, what: `imports ${specifier}`, remedy });
     }

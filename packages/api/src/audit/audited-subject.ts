@@ -27,7 +27,7 @@ export function subjectOf(request: unknown): Message {
   return subject;
 }
 
-/** Cuts a text that a stranger may have chosen. */
+/** Cuts untrusted input. */
 export function shortText(text: string): string {
   if (text.length <= textMaxLength) return text;
   return `${text.slice(0, textMaxLength)}... (${text.length} characters)`;

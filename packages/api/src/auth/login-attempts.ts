@@ -7,26 +7,26 @@ import { RecentEntries } from './recent-entries.ts';
 /** Who wants to log in, and from where. There is no address on a Unix socket. */
 export type LoginAttempt = { readonly user: string; readonly address: string | undefined };
 
-/** The number of places that are remembered, each with one user who has logged in there. */
+/** The number of origins that are remembered. An origin is a user in a network. */
 const familiarMax = 20_000;
 
-/** A longer name counts as its beginning: a stranger chooses it, and it is kept. */
+/** A longer name counts as its beginning: it is untrusted input, and it is kept. */
 const nameMaxLength = 128;
 
 /**
- * Keeps strangers from guessing passwords, without locking out those who know them. After some failures, the next
+ * Keeps attackers from guessing passwords, without locking out those who know them. After some failures, the next
  * attempts have to wait: those for one user from one network, all from one network, and all for one user.
  *
- * Only the first limit holds where the user has logged in before. So a stranger who guesses the password of `root` does
+ * Only the first limit holds where the user has logged in before. So an attacker who guesses the password of `root` does
  * not keep the real one out, and one application with a wrong password does not stop the others on its host. In the
- * worst case, strangers guess from many networks, and a user who comes from a new place competes with them.
+ * worst case, attackers guess from many networks, and a user who comes from a new network competes with them.
  */
 export class LoginAttempts {
   readonly #clock: Clock;
-  readonly #byPlace = new FailureLimit({ free: 10, intervalMs: 10_000 });
+  readonly #byOrigin = new FailureLimit({ free: 10, intervalMs: 10_000 });
   readonly #byNetwork = new FailureLimit({ free: 50, intervalMs: 2_000 });
   readonly #byUser = new FailureLimit({ free: 100, intervalMs: 1_000 });
-  /** Places where the user has logged in. */
+  /** The origins of earlier logins. */
   readonly #familiar = new RecentEntries<true>(familiarMax);
 
   constructor(clock: Clock) {
@@ -38,10 +38,10 @@ export class LoginAttempts {
    * wait. The wait is never longer than a minute.
    */
   check(attempt: LoginAttempt): void {
-    const { user, network, place } = keysOf(attempt);
+    const { user, network, origin } = keysOf(attempt);
     const nowMs = this.#clock.monotonicMs();
-    let waitMs = this.#byPlace.waitMs(place, nowMs);
-    if (this.#familiar.get(place) === undefined) {
+    let waitMs = this.#byOrigin.waitMs(origin, nowMs);
+    if (this.#familiar.get(origin) === undefined) {
       waitMs = Math.max(waitMs, this.#byNetwork.waitMs(network, nowMs), this.#byUser.waitMs(user, nowMs));
     }
     if (waitMs === 0) return;
@@ -55,23 +55,23 @@ export class LoginAttempts {
 
   /** Called when the password was wrong, or when there is no such user. */
   addFailure(attempt: LoginAttempt): void {
-    const { user, network, place } = keysOf(attempt);
+    const { user, network, origin } = keysOf(attempt);
     const nowMs = this.#clock.monotonicMs();
-    this.#byPlace.addFailure(place, nowMs);
-    if (this.#familiar.get(place) !== undefined) return;
+    this.#byOrigin.addFailure(origin, nowMs);
+    if (this.#familiar.get(origin) !== undefined) return;
     this.#byNetwork.addFailure(network, nowMs);
     this.#byUser.addFailure(user, nowMs);
   }
 
   addSuccess(attempt: LoginAttempt): void {
-    const { place } = keysOf(attempt);
-    this.#byPlace.forget(place);
-    this.#familiar.set(place, true);
+    const { origin } = keysOf(attempt);
+    this.#byOrigin.forget(origin);
+    this.#familiar.set(origin, true);
   }
 }
 
 function keysOf({ user: name, address }: LoginAttempt) {
   const user = name.slice(0, nameMaxLength);
   const network = clientNetwork(address);
-  return { user, network, place: `${network} ${user}` };
+  return { user, network, origin: `${network} ${user}` };
 }

@@ -45,7 +45,7 @@ export class PasswordHashes {
 
   /**
    * Hashes any password: scripts that create users for etcd may use short ones, and `LoginAttempts` keeps
-   * strangers from trying many.
+   * attackers from trying many.
    */
   async hash(password: string): Promise<string> {
     const salt = randomBytes(saltBytes);

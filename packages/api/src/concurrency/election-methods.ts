@@ -13,7 +13,7 @@ import { headerAt, type Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { waitForTurn, leaseOrNew } from './wait-for-turn.ts';
 import { keyChanges } from './key-changes.ts';
-import { type EarlierPlace, OwnershipQueue, type Place } from './ownership-queue.ts';
+import { type TakenTicket, OwnershipQueue, type Ticket } from './ownership-queue.ts';
 import { type WaitingCall, type WaitingParts } from './waiting-call.ts';
 
 const { methods } = electionService;
@@ -33,8 +33,8 @@ export const electionMethods: readonly Method<WaitingParts>[] = [
     ...changesData,
     routes: ['/v3/election/proclaim'],
     handle: async ({ member }, { leader, value }, context) => {
-      const { name, place, lease } = placeOf(leader);
-      const answer = await queueOf(member, name).setValue(place, lease, value, context);
+      const { name, ticket, lease } = ticketOf(leader);
+      const answer = await queueOf(member, name).setValue(ticket, lease, value, context);
       if (!answer.succeeded) throw concurrencyFailure('not-elected');
       return { header: answer.header };
     },
@@ -61,8 +61,8 @@ export const electionMethods: readonly Method<WaitingParts>[] = [
     ...changesData,
     routes: ['/v3/election/resign'],
     handle: async ({ member }, { leader }, context) => {
-      const { name, place } = placeOf(leader);
-      return { header: (await queueOf(member, name).leave(place, context)).header };
+      const { name, ticket } = ticketOf(leader);
+      return { header: (await queueOf(member, name).leave(ticket, context)).header };
     },
   }),
 ];
@@ -79,25 +79,25 @@ async function campaign(
   try {
     const queue = queueOf(member, name);
     const owner = await leaseOrNew(member, lease, waiting);
-    const place = await queue.enter(owner, value, waiting.uninterruptibleCall());
-    await bringValue(queue, place, owner, value, waiting);
-    const header = await waitForTurn(queue, place, waiting);
-    return { header, leader: { name, key: place.key, rev: place.revision, lease: owner } };
+    const ticket = await queue.enter(owner, value, waiting.uninterruptibleCall());
+    await bringValue(queue, ticket, owner, value, waiting);
+    const header = await waitForTurn(queue, ticket, waiting);
+    return { header, leader: { name, key: ticket.key, rev: ticket.revision, lease: owner } };
   } finally {
     waiting.close();
   }
 }
 
-/** Updates the value if a candidate repeats its campaign with another one. */
+/** Updates the value if a candidate retries its campaign with another one. */
 async function bringValue(
   queue: OwnershipQueue,
-  place: EarlierPlace,
+  ticket: TakenTicket,
   lease: bigint,
   value: Uint8Array,
   waiting: WaitingCall,
 ): Promise<void> {
-  if (place.earlier !== null && Buffer.compare(place.earlier.value, value) !== 0) {
-    const { succeeded } = await queue.setValue(place, lease, value, waiting.uninterruptibleCall());
+  if (ticket.earlier !== null && Buffer.compare(ticket.earlier.value, value) !== 0) {
+    const { succeeded } = await queue.setValue(ticket, lease, value, waiting.uninterruptibleCall());
     if (!succeeded) throw concurrencyFailure('not-elected');
   }
 }
@@ -133,11 +133,11 @@ async function* observe(
   }
 }
 
-function placeOf(leader: LeaderKey | undefined): {
+function ticketOf(leader: LeaderKey | undefined): {
   readonly name: Uint8Array;
-  readonly place: Place;
+  readonly ticket: Ticket;
   readonly lease: bigint;
 } {
   if (leader === undefined) throw concurrencyFailure('leader-not-provided');
-  return { name: leader.name, place: { key: leader.key, revision: leader.rev }, lease: leader.lease };
+  return { name: leader.name, ticket: { key: leader.key, revision: leader.rev }, lease: leader.lease };
 }

@@ -39,9 +39,9 @@ async function lock(
   try {
     const queue = new OwnershipQueue(member, name, 'session-expired');
     const owner = await leaseOrNew(member, lease, waiting);
-    const place = await queue.enter(owner, new Uint8Array(0), waiting.uninterruptibleCall());
-    const header = await waitForTurn(queue, place, waiting);
-    return { header, key: place.key };
+    const ticket = await queue.enter(owner, new Uint8Array(0), waiting.uninterruptibleCall());
+    const header = await waitForTurn(queue, ticket, waiting);
+    return { header, key: ticket.key };
   } finally {
     waiting.close();
   }

@@ -21,15 +21,15 @@ import { completeHeader, type Member } from '../member.ts';
 import { keyChanges, type Watching } from './key-changes.ts';
 import type { WaitingCall } from './waiting-call.ts';
 
-/** A place in a queue: a key that exists until its owner deletes it or its lease ends. */
-export type Place = {
+/** A ticket in a queue: a key that exists until its owner deletes it or its lease ends. */
+export type Ticket = {
   readonly key: Uint8Array;
   /** The revision that created the key. A later owner has a larger one, so it can serve as a fencing token. */
   readonly revision: number;
 };
 
-/** A place, with the key that was found if the lease already had the place. */
-export type EarlierPlace = Place & { readonly earlier: KeyValue | null };
+/** A ticket, with the key that was found if the lease already had the ticket. */
+export type TakenTicket = Ticket & { readonly earlier: KeyValue | null };
 
 const noBytes = new Uint8Array(0);
 
@@ -41,16 +41,16 @@ const noBytes = new Uint8Array(0);
 export class OwnershipQueue {
   readonly #member: Member;
   readonly #prefix: Uint8Array;
-  readonly #lostPlace: ConcurrencyErrorCode;
+  readonly #lostTicket: ConcurrencyErrorCode;
 
   /**
-   * `lostPlace` is the error for a candidate whose key is gone, because its lease has ended or a client has deleted the
+   * `lostTicket` is the error for a candidate whose key is gone, because its lease has ended or a client has deleted the
    * key.
    */
-  constructor(member: Member, name: Uint8Array, lostPlace: ConcurrencyErrorCode) {
+  constructor(member: Member, name: Uint8Array, lostTicket: ConcurrencyErrorCode) {
     this.#member = member;
     this.#prefix = Buffer.concat([name, Buffer.from('/')]);
-    this.#lostPlace = lostPlace;
+    this.#lostTicket = lostTicket;
   }
 
   /** The range of the queue's keys. */
@@ -60,8 +60,8 @@ export class OwnershipQueue {
     return { key: this.#prefix, rangeEnd };
   }
 
-  /** Takes the last place, or returns the one that the lease already has. Rejects with `lease-not-found`. */
-  async enter(lease: bigint, value: Uint8Array, call: Call): Promise<EarlierPlace> {
+  /** Takes the last ticket, or returns the one that the lease already has. Rejects with `lease-not-found`. */
+  async enter(lease: bigint, value: Uint8Array, call: Call): Promise<TakenTicket> {
     const key = Buffer.concat([this.#prefix, Buffer.from(lease.toString(16))]);
     const put = PutRequest.create({ key, value, lease });
     const answer = await this.#transact(
@@ -79,14 +79,14 @@ export class OwnershipQueue {
   }
 
   /**
-   * Resolves when the place is the first, with the header of that read. Rejects with `waiting.failure`, if the place
-   * is lost, or if the user may no longer read the queue and write the key of the place.
+   * Resolves when the ticket is the first, with the header of that read. Rejects with `waiting.failure`, if the ticket
+   * is lost, or if the user may no longer read the queue and write the key of the ticket.
    */
-  async awaitTurn(place: Place, waiting: WaitingCall): Promise<ResponseHeader | undefined> {
+  async awaitTurn(ticket: Ticket, waiting: WaitingCall): Promise<ResponseHeader | undefined> {
     const { key, rangeEnd } = this.range;
     waiting.requirePermission(
       (rights) =>
-        rights.mayRead(toKeyRange(key, rangeEnd)) && rights.mayWrite(toKeyRange(place.key, noBytes)),
+        rights.mayRead(toKeyRange(key, rangeEnd)) && rights.mayWrite(toKeyRange(ticket.key, noBytes)),
     );
     for (;;) {
       if (waiting.failure !== null) throw waiting.failure;
@@ -95,7 +95,7 @@ export class OwnershipQueue {
       const { header, kvs } = this.#member.store.range(
         RangeRequest.create({
           ...this.range,
-          maxCreateRevision: place.revision,
+          maxCreateRevision: ticket.revision,
           sortTarget: SortTarget.CREATE,
           sortOrder: SortOrder.DESCEND,
           limit: 2,
@@ -103,22 +103,22 @@ export class OwnershipQueue {
         waiting.author,
       );
       const [own, before] = kvs;
-      if (own?.createRevision !== place.revision) throw concurrencyFailure(this.#lostPlace);
+      if (own?.createRevision !== ticket.revision) throw concurrencyFailure(this.#lostTicket);
       if (before === undefined) return completeHeader(this.#member, { header }).header;
-      await this.#deletionOf([before.key, place.key], header?.revision ?? 0, waiting);
+      await this.#deletionOf([before.key, ticket.key], header?.revision ?? 0, waiting);
     }
   }
 
-  /** Gives up the place. Does nothing if the key is gone or has been created again. */
-  async leave(place: Place, call: Call): Promise<TxnResponse> {
-    const requestDeleteRange = { key: place.key, rangeEnd: noBytes, prevKv: false };
-    return this.#ifHeld(place, { request: { $case: 'requestDeleteRange', requestDeleteRange } }, call);
+  /** Gives up the ticket. Does nothing if the key is gone or has been created again. */
+  async leave(ticket: Ticket, call: Call): Promise<TxnResponse> {
+    const requestDeleteRange = { key: ticket.key, rangeEnd: noBytes, prevKv: false };
+    return this.#ifHeld(ticket, { request: { $case: 'requestDeleteRange', requestDeleteRange } }, call);
   }
 
-  /** Replaces the value of a place. `succeeded` is false if the place was lost. */
-  async setValue(place: Place, lease: bigint, value: Uint8Array, call: Call): Promise<TxnResponse> {
-    const put = PutRequest.create({ key: place.key, value, lease });
-    return this.#ifHeld(place, { request: { $case: 'requestPut', requestPut: put } }, call);
+  /** Replaces the value of a ticket. `succeeded` is false if the ticket was lost. */
+  async setValue(ticket: Ticket, lease: bigint, value: Uint8Array, call: Call): Promise<TxnResponse> {
+    const put = PutRequest.create({ key: ticket.key, value, lease });
+    return this.#ifHeld(ticket, { request: { $case: 'requestPut', requestPut: put } }, call);
   }
 
   /** Returns the first key, and the header of the read that found it. */
@@ -137,9 +137,9 @@ export class OwnershipQueue {
     return { header, kv: kvs[0] };
   }
 
-  async #ifHeld(place: Place, operation: RequestOp, call: Call): Promise<TxnResponse> {
+  async #ifHeld(ticket: Ticket, operation: RequestOp, call: Call): Promise<TxnResponse> {
     return this.#transact(
-      { compare: [createdAt(place.key, place.revision)], success: [operation], failure: [] },
+      { compare: [createdAt(ticket.key, ticket.revision)], success: [operation], failure: [] },
       call,
     );
   }

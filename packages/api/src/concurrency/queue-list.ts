@@ -4,8 +4,8 @@ import type { Call } from '@quorate/replica';
 import { mayReadKey } from '../auth/lease-rights.ts';
 import type { Member } from '../member.ts';
 
-/** The most places that a queue is listed with. */
-const placesMax = 20;
+/** The most tickets that a queue is listed with. */
+const ticketsMax = 20;
 const valueMaxBytes = 200;
 /** How many leases and keys are looked at in one turn. */
 const stepKeys = 1_000;
@@ -14,7 +14,7 @@ const stepKeys = 1_000;
 type Candidates = { readonly name: Key; readonly keys: Key[] };
 
 /**
- * Lists the names for which clients have places in a queue, as `OwnershipQueue` makes them. Finds them by the leases, so
+ * Lists the names for which clients have tickets in a queue, as `OwnershipQueue` makes them. Finds them by the leases, so
  * that the cost does not depend on the number of other keys. `total` also counts those beyond `limit`.
  */
 export async function listQueues(
@@ -35,7 +35,7 @@ export async function listQueues(
     total,
     queues: queues.map((queue) => ({
       ...queue,
-      places: queue.places.map((place) => ({ ...place, remainingMs: remainingMs.get(place.lease) ?? 0 })),
+      places: queue.places.map((ticket) => ({ ...ticket, remainingMs: remainingMs.get(ticket.lease) ?? 0 })),
     })),
   };
 }
@@ -65,7 +65,7 @@ function* findCandidates(
   return { total: found.size, listed };
 }
 
-/** Reads the places in their order. A queue that has ended meanwhile is left out. */
+/** Reads the tickets in their order. A queue that has ended meanwhile is left out. */
 function* readQueues(
   { store }: Member,
   listed: readonly Candidates[],
@@ -84,7 +84,7 @@ function* readQueues(
     }
     const first = yield* firstOf(
       entries,
-      placesMax,
+      ticketsMax,
       (one, other) => one.createRevision - other.createRevision,
     );
     const places = first

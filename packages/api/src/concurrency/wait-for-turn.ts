@@ -1,7 +1,7 @@
 import { thisMember } from '@quorate/kv';
 import type { ResponseHeader } from '@quorate/protocol';
 import type { Member } from '../member.ts';
-import type { OwnershipQueue, Place } from './ownership-queue.ts';
+import type { OwnershipQueue, Ticket } from './ownership-queue.ts';
 import type { WaitingCall } from './waiting-call.ts';
 
 /**
@@ -15,22 +15,22 @@ export async function leaseOrNew(member: Member, lease: bigint, waiting: Waiting
 }
 
 /**
- * Waits until a place is the first in the queue. If waiting fails, it gives up the place, because the client does not
- * know the key. When the server stops it keeps the place, so that the client can continue to wait at another member.
+ * Waits until a ticket is the first in the queue. If waiting fails, it gives up the ticket, because the client does not
+ * know the key. When the server stops it keeps the ticket, so that the client can continue to wait at another member.
  */
 export async function waitForTurn(
   queue: OwnershipQueue,
-  place: Place,
+  ticket: Ticket,
   waiting: WaitingCall,
 ): Promise<ResponseHeader | undefined> {
   try {
-    return await queue.awaitTurn(place, waiting);
+    return await queue.awaitTurn(ticket, waiting);
   } catch (error) {
     const isKept = waiting.failure?.status === 'unavailable';
     // The user may have lost the permission to delete the key, which would then block everybody behind it.
     const call = { ...waiting.uninterruptibleCall(), author: thisMember };
-    // If giving up fails, the place ends with its lease. The caller gets the first error.
-    if (!isKept) await queue.leave(place, call).catch(() => undefined);
+    // If giving up fails, the ticket ends with its lease. The caller gets the first error.
+    if (!isKept) await queue.leave(ticket, call).catch(() => undefined);
     throw waiting.failure ?? error;
   }
 }

@@ -18,7 +18,7 @@ export type StatusName =
 /**
  * What is known about the effect of a failed request.
  *
- * - `none`: the request had no effect and never will. It is safe to repeat it.
+ * - `none`: the request had no effect and never will. It is safe to retry it.
  * - `unknown`: the request may have taken effect, or may still do so.
  */
 export type Outcome = 'none' | 'unknown';

@@ -44,9 +44,9 @@ export class Histogram {
 
   /** The number of values up to `bound`, which must be one of the bounds. */
   countUpTo(bound: number): number {
-    const place = this.bounds.indexOf(bound);
-    assert(place >= 0, `${bound} is not a bound of this histogram`);
-    return this.#counts.slice(0, place + 1).reduce((total, count) => total + count, 0);
+    const index = this.bounds.indexOf(bound);
+    assert(index >= 0, `${bound} is not a bound of this histogram`);
+    return this.#counts.slice(0, index + 1).reduce((total, count) => total + count, 0);
   }
 }
 

@@ -157,8 +157,8 @@ export class SoloMember implements Member {
     this.changes.push(...changes);
     await this.#pass(call);
     const { configuration } = this.status();
-    const added = changes.flatMap((change, place) =>
-      change.kind === 'add' ? [{ id: toMemberId(BigInt(0x111 + place)), change }] : [],
+    const added = changes.flatMap((change, index) =>
+      change.kind === 'add' ? [{ id: toMemberId(BigInt(0x111 + index)), change }] : [],
     );
     return {
       added: added.map(({ id }) => id),
@@ -190,10 +190,10 @@ export class SoloMember implements Member {
         outgoingVoters: [],
         learners: [this.votes ? this.peer : this.id],
         learnersNext: [],
-        addresses: members.map((id, place) => ({
+        addresses: members.map((id, index) => ({
           id,
-          name: `n${place}`,
-          peerUrls: [`http://10.0.0.${place}:2380`],
+          name: `n${index}`,
+          peerUrls: [`http://10.0.0.${index}:2380`],
           ...(this.becomesVoter && id === this.id ? { becomesVoter: true } : {}),
         })),
       },
