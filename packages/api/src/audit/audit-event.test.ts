@@ -23,11 +23,11 @@ const put: AuditEvent = {
 
 test('a line says who did what from where, and how it ended', () => {
   assert.equal(
-    auditLine(put, 0),
+    auditLine(put, '1970-01-01T00:00:00.000Z'),
     '{"time":"1970-01-01T00:00:00.000Z","user":"alice","address":"10.0.0.1","method":"/etcdserverpb.KV/Put","request":{"ranges":[{"key":"/jobs/ü"}]},"status":"ok"}\n',
   );
   const nobody = { ...put, user: null, address: undefined, request: null };
-  assert.deepEqual(JSON.parse(auditLine(nobody, 0)), {
+  assert.deepEqual(JSON.parse(auditLine(nobody, '1970-01-01T00:00:00.000Z')), {
     time: '1970-01-01T00:00:00.000Z',
     user: null,
     address: 'local',

@@ -18,9 +18,9 @@ export type AuditEvent = {
 export type Auditor = { record(event: AuditEvent): void };
 
 /** One line of JSON. Long names, long keys and many ranges are cut, and the line says so. */
-export function auditLine({ user, address, method, request, status }: AuditEvent, wallMs: number): string {
+export function auditLine({ user, address, method, request, status }: AuditEvent, time: string): string {
   const line = {
-    time: new Date(wallMs).toISOString(),
+    time,
     user: user === null ? null : shortText(user),
     address: address ?? 'local',
     method,

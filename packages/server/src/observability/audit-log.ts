@@ -58,7 +58,7 @@ export class AuditLog {
   record(event: AuditEvent): void {
     const { calls, clock } = this.#options;
     if (this.#isClosed || !isAudited(event, calls)) return;
-    const line = auditLine(event, clock.wallMs());
+    const line = auditLine(event, new Date(clock.wallMs()).toISOString());
     if (this.#waitingLength + line.length > waitingMaxLength) {
       this.#lost += 1;
       return;
