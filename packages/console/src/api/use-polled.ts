@@ -4,12 +4,12 @@ import { useEffect, useState } from 'preact/hooks';
 export type Polled<Value> = { readonly value: Value | null; readonly error: Error | null };
 
 /**
- * Loads a value now and again `intervalMs` after each answer, while the page is visible. Loads anew at once if one of
- * `inputs` changes, which are the values that `load` uses.
+ * Loads a value now and again `intervalMs` after each answer, while the page is visible; with null, only once. Loads
+ * anew at once if one of `inputs` changes, which are the values that `load` uses.
  */
 export function usePolled<Value>(
   load: (signal: AbortSignal) => Promise<Value>,
-  intervalMs: number,
+  intervalMs: number | null,
   inputs: readonly unknown[] = [],
 ): Polled<Value> {
   const [polled, setPolled] = useState<Polled<Value>>({ value: null, error: null });
@@ -24,6 +24,7 @@ export function usePolled<Value>(
         } catch (error) {
           if (!signal.aborted) setPolled(({ value }) => ({ value, error: error as Error }));
         }
+        if (intervalMs === null) return;
         await passed(intervalMs, signal);
         await visible(signal);
       }

@@ -1,9 +1,9 @@
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
 import { Button } from './button.tsx';
 import { CommandBlock } from './command-block.tsx';
 import { Dialog } from './dialog.tsx';
 import { Notice } from './notice.tsx';
+import { useAttempts } from './use-attempts.ts';
 
 type ConfirmDialogProps = {
   /** Asks, such as "Remove the member m2?" */
@@ -19,7 +19,7 @@ type ConfirmDialogProps = {
   /** The command that does the same. */
   readonly command?: string;
   /** Does it. If this rejects, the dialog shows the error and stays. */
-  readonly onConfirm: () => Promise<void>;
+  readonly onConfirm: () => Promise<unknown>;
   /** Called after it was done, and when the user cancels. */
   readonly onClose: () => void;
 };
@@ -36,18 +36,10 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
     onConfirm,
     onClose,
   } = props;
-  const [isRunning, setRunning] = useState(false);
-  const [error, setError] = useState<Error | null>(null);
+  const { isBusy, error, attempt } = useAttempts();
   const confirm = async (): Promise<void> => {
-    setRunning(true);
-    setError(null);
-    try {
-      await onConfirm();
-      onClose();
-    } catch (failure) {
-      setError(failure as Error);
-      setRunning(false);
-    }
+    await onConfirm();
+    onClose();
   };
   return (
     <Dialog title={title} onClose={onClose}>
@@ -58,8 +50,8 @@ export function ConfirmDialog(props: ConfirmDialogProps) {
         <Button onClick={onClose}>Cancel</Button>
         <Button
           kind={isDangerous ? 'danger' : 'primary'}
-          disabled={isRunning || !isReady}
-          onClick={() => void confirm()}
+          disabled={isBusy || !isReady}
+          onClick={() => void attempt(confirm)}
         >
           {action}
         </Button>

@@ -7,6 +7,8 @@ import { CommandBlock } from '../../components/command-block.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { shellCommand, shellWord } from '../../components/shell-command.ts';
+import { submitted } from '../../components/submitted.ts';
+import { useAttempts } from '../../components/use-attempts.ts';
 import { memberAdd, startedMember } from './cluster-methods.ts';
 
 type AddMemberProps = { readonly api: Api; readonly report: ClusterReport };
@@ -40,25 +42,11 @@ function AddDialog({ api, report, onAdded, onClose }: AddDialogProps) {
   const [name, setName] = useState('');
   const [url, setUrl] = useState('');
   const [isLearner, setLearner] = useState(false);
-  const [error, setError] = useState<Error | null>(null);
-  const [isRunning, setRunning] = useState(false);
-  const add = async (): Promise<void> => {
-    setRunning(true);
-    setError(null);
-    try {
-      onAdded(await addMember(api, report, { name, url, isLearner }));
-    } catch (failure) {
-      setError(failure as Error);
-      setRunning(false);
-    }
-  };
-  const submit = (event: Event): void => {
-    event.preventDefault();
-    void add();
-  };
+  const { isBusy, error, attempt, forgetError } = useAttempts();
+  const add = async (): Promise<void> => onAdded(await addMember(api, report, { name, url, isLearner }));
   return (
     <Dialog title="Add a member" onClose={onClose}>
-      <form onSubmit={submit} onInput={() => setError(null)}>
+      <form onSubmit={submitted(() => attempt(add))} onInput={forgetError}>
         <p>
           The new member copies the data first. Until it has caught up it has no vote, so the cluster works as
           before.
@@ -95,7 +83,7 @@ function AddDialog({ api, report, onAdded, onClose }: AddDialogProps) {
         <Notice title="The member was not added" error={error} />
         <div class="actions">
           <Button onClick={onClose}>Cancel</Button>
-          <Button kind="primary" type="submit" disabled={isRunning}>
+          <Button kind="primary" type="submit" disabled={isBusy}>
             Add
           </Button>
         </div>
@@ -138,7 +126,7 @@ function StartDialog({ added: { name, peerUrl, command }, onClose }: StartDialog
     <Dialog title={`${name} is added. Now start it`} onClose={onClose}>
       {peerUrl.protocol === 'https:' && (
         <CommandBlock
-          title="First make its certificate, where the key of your authority is"
+          title="First make its certificate, where the key of your CA is"
           command={shellCommand(['quorate', 'certs', 'create', '--member', `${name}=${peerUrl.origin}`])}
         />
       )}

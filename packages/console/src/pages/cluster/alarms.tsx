@@ -46,9 +46,7 @@ function Alarm({ api, report, member, type }: AlarmProps) {
           action="Compact"
           isDangerous
           command={`quorate compact ${revision}`}
-          onConfirm={async () => {
-            await api.call(compact, { revision: String(revision), physical: true });
-          }}
+          onConfirm={() => api.call(compact, { revision: String(revision), physical: true })}
           onClose={onClose}
         />
       )}
@@ -58,9 +56,9 @@ function Alarm({ api, report, member, type }: AlarmProps) {
           consequence="If its cause persists, the member raises it again at once."
           action="Clear the alarm"
           command="quorate alarm disarm"
-          onConfirm={async () => {
-            await api.call(changeAlarm, { action: 'DEACTIVATE', memberID: jsonId(member.id), alarm: type });
-          }}
+          onConfirm={() =>
+            api.call(changeAlarm, { action: 'DEACTIVATE', memberID: jsonId(member.id), alarm: type })
+          }
           onClose={onClose}
         />
       )}

@@ -42,9 +42,7 @@ function TransferQuestion({ api, member, onClose }: QuestionProps) {
       consequence="The present leader hands over. Writes wait for a moment, but do not fail."
       action={`Make ${name} leader`}
       command={shellCommand(['quorate', 'member', 'transfer', name])}
-      onConfirm={async () => {
-        await api.call(leadershipTransfer, { to: jsonId(member.id) });
-      }}
+      onConfirm={() => api.call(leadershipTransfer, { to: jsonId(member.id) })}
       onClose={onClose}
     />
   );
@@ -60,9 +58,7 @@ function PromoteQuestion({ api, member, report, onClose }: QuestionProps) {
       consequence={`The cluster then has ${voters + 1} voters, and writes need ${needed} of them. The leader refuses until ${name} has caught up.`}
       action={`Promote ${name}`}
       command={shellCommand(['quorate', 'member', 'promote', name])}
-      onConfirm={async () => {
-        await api.call(memberPromote, { ID: jsonId(member.id) });
-      }}
+      onConfirm={() => api.call(memberPromote, { ID: jsonId(member.id) })}
       onClose={onClose}
     />
   );
@@ -89,9 +85,7 @@ function RemoveQuestion({ api, member, report, onClose }: QuestionProps) {
       action={`Remove ${name}`}
       isDangerous
       command={shellCommand(['quorate', 'member', 'remove', name])}
-      onConfirm={async () => {
-        await api.call(memberRemove, { ID: jsonId(member.id) });
-      }}
+      onConfirm={() => api.call(memberRemove, { ID: jsonId(member.id) })}
       onClose={onClose}
     />
   );

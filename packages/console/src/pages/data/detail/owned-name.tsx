@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { usePolled } from '../../../api/use-polled.ts';
 import { type Key, shownKey } from '../store/key.ts';
 import { prefixRange } from '../store/key-range.ts';
 import type { Entry } from '../store/key-store.ts';
@@ -11,15 +11,10 @@ import type { Workspace } from '../workspace/workspace.ts';
  */
 export function OwnedName({ workspace, entry }: { readonly workspace: Workspace; readonly entry: Entry }) {
   const name = ownedNameOf(entry);
-  const [owner, setOwner] = useState<Key | null>(null);
-  useEffect(() => {
-    const controller = new AbortController();
-    if (name !== null) {
-      workspace.store.oldest(prefixRange(`${name}/`), controller.signal).then(setOwner, () => setOwner(null));
-    }
-    return () => controller.abort();
-  }, [workspace, entry]);
-  if (name === null || owner === null) return null;
+  const load = async (signal: AbortSignal) =>
+    name === null ? null : workspace.store.oldest(prefixRange(`${name}/`), signal);
+  const { value: owner, error } = usePolled(load, null, [workspace, entry]);
+  if (name === null || owner === null || error !== null) return null;
   return (
     <p>
       {owner === entry.key ? 'The client with this key owns' : 'The client with this key waits for'} the lock

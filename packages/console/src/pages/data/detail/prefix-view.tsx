@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { ApiError, permissionDenied } from '../../../api/api-error.ts';
 import { usePolled } from '../../../api/use-polled.ts';
 import { Button } from '../../../components/button.tsx';
@@ -28,13 +28,15 @@ const shownMax = 20;
 export function PrefixView({ workspace, prefix }: PrefixViewProps) {
   const range = prefixRange(prefix);
   const [action, setAction] = useState<Action | null>(null);
+  const inputs = [workspace, prefix, action];
   const { value: listing, error } = usePolled(
     (signal) => workspace.store.list(range, { prefix, separator: '', limit: shownMax }, signal),
     intervalMs,
-    [workspace, prefix, action],
+    inputs,
   );
   const isRefused = error instanceof ApiError && error.code === permissionDenied && prefix === '';
-  const count = useCount(workspace, range, [action]);
+  // Counting takes as long as there are keys, so it is not repeated. What went wrong is shown with the keys.
+  const { value: total } = usePolled((signal) => workspace.store.count(range, signal), null, inputs);
   const props = { workspace, prefix, onClose: () => setAction(null) };
   if (isRefused) return <ReadablePrefixes roots={workspace.tree.roots} />;
   return (
@@ -42,7 +44,7 @@ export function PrefixView({ workspace, prefix }: PrefixViewProps) {
       <KeyHeading name={prefix} />
       <Notice title="Cannot read these keys" error={error} />
       <p class="summary" role="status" hidden={error !== null}>
-        {count === null ? 'Counting…' : counted(count, 'key')}
+        {total === null ? 'Counting…' : counted(total.count, 'key')}
         {listing !== null && listing.next !== null && `, of which these are the first ${shownMax}`}
       </p>
       <div class="toolbar">
@@ -113,20 +115,4 @@ function viewOfRange(range: KeyRange): View {
   return end === `${start}\0`
     ? { kind: 'key', key: start }
     : { kind: 'prefix', prefix: start, isOpened: true };
-}
-
-/** Counting takes as long as there are keys, so this happens once, and again if one of `inputs` changes. */
-function useCount({ store }: Workspace, range: KeyRange, inputs: readonly unknown[]): number | null {
-  const [count, setCount] = useState<number | null>(null);
-  useEffect(() => {
-    const controller = new AbortController();
-    const { signal } = controller;
-    // What went wrong is shown with the keys.
-    store.count(range, signal).then(
-      (counted) => setCount(counted.count),
-      () => undefined,
-    );
-    return () => controller.abort();
-  }, [store, range.start, ...inputs]);
-  return count;
 }

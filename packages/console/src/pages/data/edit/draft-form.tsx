@@ -1,8 +1,8 @@
-import { useState } from 'preact/hooks';
 import { Button } from '../../../components/button.tsx';
 import { Choice } from '../../../components/choice.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { formatBytes } from '../../../components/units.ts';
+import { useAttempts } from '../../../components/use-attempts.ts';
 import { formatJson, jsonFault } from '../value/value-format.ts';
 import { type Draft, type Ending, formsOf, inForm } from '../workspace/draft.ts';
 
@@ -12,15 +12,8 @@ const formNames = { text: 'Text', hex: 'Hex', file: 'From a file' };
 
 /** Fields for the value of a key, and for how long it is to exist. */
 export function DraftForm({ draft, onChange }: DraftFormProps) {
-  const [error, setError] = useState<Error | null>(null);
-  const changeForm = (form: Draft['form']): void => {
-    try {
-      onChange(inForm(draft, form));
-      setError(null);
-    } catch (fault) {
-      setError(fault as Error);
-    }
-  };
+  const { error, attempt } = useAttempts();
+  const changeForm = (form: Draft['form']): void => void attempt(() => onChange(inForm(draft, form)));
   return (
     <>
       <Choice

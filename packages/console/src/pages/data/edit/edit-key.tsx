@@ -3,6 +3,8 @@ import { useState } from 'preact/hooks';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
 import { Notice } from '../../../components/notice.tsx';
+import { submitted } from '../../../components/submitted.ts';
+import { useAttempts } from '../../../components/use-attempts.ts';
 import { putCommand } from '../commands/commands.ts';
 import { DetailHeading } from '../workspace/key-heading.tsx';
 import { type Key, shownKey } from '../store/key.ts';
@@ -76,12 +78,7 @@ export function EditKey(props: EditKeyProps) {
     );
   }
   return (
-    <form
-      onSubmit={(event) => {
-        event.preventDefault();
-        review();
-      }}
-    >
+    <form onSubmit={submitted(review)}>
       {children}
       <DraftForm draft={draft} onChange={onChange} />
       <Notice title="This cannot be saved" error={error} />
@@ -93,23 +90,6 @@ export function EditKey(props: EditKeyProps) {
       </div>
     </form>
   );
-}
-
-/** Runs work that may fail, one at a time, and keeps the latest error. */
-function useAttempts() {
-  const [isBusy, setBusy] = useState(false);
-  const [error, setError] = useState<Error | null>(null);
-  const attempt = async (work: () => Promise<void>): Promise<void> => {
-    setBusy(true);
-    setError(null);
-    try {
-      await work();
-    } catch (fault) {
-      setError(fault as Error);
-    }
-    setBusy(false);
-  };
-  return { isBusy, error, attempt };
 }
 
 /** A lease that the key has no more cannot be kept. */

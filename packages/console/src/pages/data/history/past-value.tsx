@@ -1,4 +1,5 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import { usePolled } from '../../../api/use-polled.ts';
 import { Button } from '../../../components/button.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { formatBytes } from '../../../components/units.ts';
@@ -24,19 +25,13 @@ export function PastValue({ workspace, name, shown, versions, current, onChange 
   const { store } = workspace;
   const previous = shown.version === 1 ? undefined : versions[versions.indexOf(shown) + 1];
   const [comparedRevision, setComparedRevision] = useState(previous?.modRevision ?? 0);
-  const [value, setValue] = useState<Uint8Array | null>(null);
-  const [compared, setCompared] = useState<Uint8Array | null>(null);
-  const [error, setError] = useState<Error | null>(null);
   const [isRestoring, setRestoring] = useState(false);
-  useEffect(() => {
-    const read = async (version: PastVersion | undefined): Promise<Uint8Array | null> =>
-      version === undefined ? null : ((await store.read(name, version.readableRevision))?.value ?? null);
-    const other = versions.find(({ modRevision }) => modRevision === comparedRevision);
-    Promise.all([read(shown), read(other)]).then(([own, others]) => {
-      setValue(own);
-      setCompared(others);
-    }, setError);
-  }, [comparedRevision]);
+  const read = async (version: PastVersion | undefined): Promise<Uint8Array | null> =>
+    version === undefined ? null : ((await store.read(name, version.readableRevision))?.value ?? null);
+  const other = versions.find(({ modRevision }) => modRevision === comparedRevision);
+  const load = () => Promise.all([read(shown), read(other)]);
+  const { value: values, error } = usePolled(load, null, [comparedRevision]);
+  const [value, compared] = values ?? [null, null];
   return (
     <section class="past-value" aria-label={`Revision ${shown.modRevision}`}>
       <Notice title="Cannot read this version" error={error} />

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { Button } from '../../../components/button.tsx';
+import { submitted } from '../../../components/submitted.ts';
 import { type Key, shownKey } from '../store/key.ts';
 import { goTo, type View } from '../workspace/data-address.ts';
 
@@ -15,10 +16,7 @@ export function SearchForm({ view, folder }: { readonly view: View; readonly fol
     <form
       class="search"
       role="search"
-      onSubmit={(event) => {
-        event.preventDefault();
-        if (text !== '') goTo({ kind: 'search', prefix: folder, text, inValues });
-      }}
+      onSubmit={submitted(() => text !== '' && goTo({ kind: 'search', prefix: folder, text, inValues }))}
     >
       <input
         type="search"

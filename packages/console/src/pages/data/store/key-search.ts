@@ -1,5 +1,5 @@
 import { signal } from '@preact/signals';
-import { bytesOfKey, type Key, keyOfText, parseKey } from './key.ts';
+import { bytesOfKey, type Key, keyOfText, typedKey } from './key.ts';
 import { prefixRange } from './key-range.ts';
 import type { KeyStore, RawEntry } from './key-store.ts';
 
@@ -170,12 +170,3 @@ class Needle {
 
 /** It also takes bytes that are not text, and pieces of characters. */
 const decoder = new TextDecoder();
-
-function typedKey(text: string): Key {
-  try {
-    return parseKey(text);
-  } catch {
-    // A backslash may also be meant as such.
-    return keyOfText(text);
-  }
-}

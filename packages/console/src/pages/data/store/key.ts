@@ -52,3 +52,12 @@ export function parseKey(text: string): Key {
   }
   return key + keyOfText(text.slice(end));
 }
+
+/** Like `parseKey`, but a text with a backslash that is no escape stands for itself. */
+export function typedKey(text: string): Key {
+  try {
+    return parseKey(text);
+  } catch {
+    return keyOfText(text);
+  }
+}

@@ -2,44 +2,35 @@ import { useRef, useState } from 'preact/hooks';
 import { Button } from '../../../components/button.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
+import { submitted } from '../../../components/submitted.ts';
 import { formatBytes } from '../../../components/units.ts';
+import { useAttempts } from '../../../components/use-attempts.ts';
 import { copyCommand } from '../commands/commands.ts';
 import { type Key, parseKey, shownKey } from '../store/key.ts';
 import { prefixRange } from '../store/key-range.ts';
 import { entryOf } from '../store/key-store.ts';
 import type { Workspace } from '../workspace/workspace.ts';
 import type { Wanted } from './export-format.ts';
-import { Preview, useExtent } from './preview.tsx';
+import { type PrefixDialogProps, Preview, useExtent } from './preview.tsx';
 import { WriteKeys } from './write-keys.tsx';
 import { stepMaxKeys } from './write-plan.ts';
-
-type CopyDialogProps = {
-  readonly workspace: Workspace;
-  readonly prefix: Key;
-  readonly onClose: () => void;
-};
 
 /** The browser has all of it in memory. */
 const copyMaxBytes = 100 * 1024 ** 2;
 
 /** Copies all keys with a prefix, as they were at one revision, to another prefix. */
-export function CopyDialog({ workspace, prefix, onClose }: CopyDialogProps) {
+export function CopyDialog({ workspace, prefix, onClose }: PrefixDialogProps) {
   const range = prefixRange(prefix);
   const preview = useExtent(workspace.store, range);
   const [target, setTarget] = useState(shownKey(prefix));
   const [copied, setCopied] = useState<{ readonly to: Key; readonly wanted: readonly Wanted[] } | null>(null);
-  const [error, setError] = useState<Error | null>(null);
+  const { error, attempt } = useAttempts();
   const reading = useRef(new AbortController());
   const read = async (revision: number): Promise<void> => {
-    setError(null);
-    try {
-      const start = parseKey(target);
-      if (start === prefix) throw new Error('the copies need another prefix');
-      const wanted = await copiesOf(workspace, { prefix, to: start, revision }, reading.current.signal);
-      setCopied({ to: start, wanted });
-    } catch (failure) {
-      if (!reading.current.signal.aborted) setError(failure as Error);
-    }
+    const start = parseKey(target);
+    if (start === prefix) throw new Error('the copies need another prefix');
+    const wanted = await copiesOf(workspace, { prefix, to: start, revision }, reading.current.signal);
+    setCopied({ to: start, wanted });
   };
   const close = (): void => {
     reading.current.abort();
@@ -50,10 +41,7 @@ export function CopyDialog({ workspace, prefix, onClose }: CopyDialogProps) {
     <Dialog title={`Copy ${prefix === '' ? 'all keys' : shownKey(prefix)}`} onClose={close}>
       {copied === null ? (
         <form
-          onSubmit={(event) => {
-            event.preventDefault();
-            if (extent !== null) void read(extent.revision);
-          }}
+          onSubmit={submitted(() => extent && attempt(() => read(extent.revision), reading.current.signal))}
         >
           <Preview {...preview} />
           <label>

@@ -1,23 +1,16 @@
 import { ConfirmDialog } from '../../../components/confirm-dialog.tsx';
 import { counted } from '../../../components/units.ts';
 import { rangeCommand } from '../commands/commands.ts';
-import { type Key, shownKey } from '../store/key.ts';
+import { shownKey } from '../store/key.ts';
 import { prefixRange } from '../store/key-range.ts';
 import { commit } from '../store/transaction.ts';
-import type { Workspace } from '../workspace/workspace.ts';
-import { Preview, useExtent } from './preview.tsx';
-
-type DeleteDialogProps = {
-  readonly workspace: Workspace;
-  readonly prefix: Key;
-  readonly onClose: () => void;
-};
+import { type PrefixDialogProps, Preview, useExtent } from './preview.tsx';
 
 /** A member compares at most about a million keys in a transaction. */
 const comparedMaxKeys = 500_000;
 
 /** Deletes all keys with a prefix in one step, after it has shown what they are. */
-export function DeleteDialog({ workspace, prefix, onClose }: DeleteDialogProps) {
+export function DeleteDialog({ workspace, prefix, onClose }: PrefixDialogProps) {
   const range = prefixRange(prefix);
   const { extent, error } = useExtent(workspace.store, range);
   const count = extent?.count ?? 0;

@@ -5,24 +5,17 @@ import { Dialog } from '../../../components/dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { formatBytes } from '../../../components/units.ts';
 import { exportCommand } from '../commands/commands.ts';
-import { type Key, shownKey } from '../store/key.ts';
+import { shownKey } from '../store/key.ts';
 import { prefixRange } from '../store/key-range.ts';
 import { download, fileNameOf } from '../value/download.ts';
-import type { Workspace } from '../workspace/workspace.ts';
 import { exportedLine } from './export-format.ts';
-import { Preview, useExtent } from './preview.tsx';
-
-type ExportDialogProps = {
-  readonly workspace: Workspace;
-  readonly prefix: Key;
-  readonly onClose: () => void;
-};
+import { type PrefixDialogProps, Preview, useExtent } from './preview.tsx';
 
 /** The browser keeps the file in memory until it is complete. */
 const fileMaxBytes = 256 * 1024 ** 2;
 
 /** Saves all keys with a prefix to a file, as they were at one revision. */
-export function ExportDialog({ workspace, prefix, onClose }: ExportDialogProps) {
+export function ExportDialog({ workspace, prefix, onClose }: PrefixDialogProps) {
   const range = prefixRange(prefix);
   const { extent, error: previewError } = useExtent(workspace.store, range);
   const [exported, setExported] = useState<number | null>(null);

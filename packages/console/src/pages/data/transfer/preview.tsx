@@ -4,6 +4,14 @@ import { counted, formatBytes, formatCount } from '../../../components/units.ts'
 import { type Key, shownKey } from '../store/key.ts';
 import type { KeyRange } from '../store/key-range.ts';
 import type { KeyStore } from '../store/key-store.ts';
+import type { Workspace } from '../workspace/workspace.ts';
+
+/** For a dialog about all keys with a prefix. */
+export type PrefixDialogProps = {
+  readonly workspace: Workspace;
+  readonly prefix: Key;
+  readonly onClose: () => void;
+};
 
 /** What a range has at one revision. */
 export type Extent = {

@@ -1,5 +1,5 @@
 import { addressOf } from '../../../navigation/location.ts';
-import { type Key, keyOfText, parseKey, shownKey } from '../store/key.ts';
+import { type Key, shownKey, typedKey } from '../store/key.ts';
 
 /** What the data page shows beside the tree. */
 export type View =
@@ -45,11 +45,5 @@ export function goTo(view: View): void {
 
 function keyIn(query: URLSearchParams, name: string): Key | null {
   const text = query.get(name);
-  if (text === null) return null;
-  try {
-    return parseKey(text);
-  } catch {
-    // Somebody has written a backslash that is no escape.
-    return keyOfText(text);
-  }
+  return text === null ? null : typedKey(text);
 }

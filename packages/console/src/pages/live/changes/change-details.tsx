@@ -1,8 +1,8 @@
 import { printable } from '@quorate/protocol/printable';
-import { useEffect, useState } from 'preact/hooks';
 import type { Api } from '../../../api/api.ts';
 import { bytesOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
+import { usePolled } from '../../../api/use-polled.ts';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
@@ -51,28 +51,15 @@ type ValueProps = {
 
 /** The value of a key at a revision. */
 function Value({ api, title, keyBase64: key, revision }: ValueProps) {
-  /** Null if there was no such key. */
-  const [value, setValue] = useState<Uint8Array | null | undefined>(undefined);
-  const [error, setError] = useState<Error | null>(null);
-  useEffect(() => {
-    const controller = new AbortController();
-    const read = async (): Promise<void> => {
-      try {
-        const { kvs: [entry] = [] } = await api.call(range, { key, revision }, controller.signal);
-        setValue(entry === undefined ? null : bytesOf(entry.value));
-      } catch (failure) {
-        if (!controller.signal.aborted) setError(failure as Error);
-      }
-    };
-    void read();
-    return () => controller.abort();
-  }, [key, revision]);
+  const read = async (signal: AbortSignal) => (await api.call(range, { key, revision }, signal)).kvs ?? [];
+  const { value: entries, error } = usePolled(read, null, [key, revision]);
+  const value = entries?.[0] === undefined ? null : bytesOf(entries[0].value);
   return (
     <section>
       <h3>{title}</h3>
       <Notice title="Cannot read this value" error={error} />
-      {value === null && <p class="muted">The key did not exist.</p>}
-      {value !== null && value !== undefined && (
+      {entries?.length === 0 && <p class="muted">The key did not exist.</p>}
+      {value !== null && (
         <>
           <pre tabIndex={0}>{shownText(value)}</pre>
           {value.length > shownMaxBytes && (

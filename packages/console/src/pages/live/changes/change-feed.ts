@@ -1,8 +1,10 @@
 import { signal as state } from '@preact/signals';
 import type { Api } from '../../../api/api.ts';
 import { ApiError } from '../../../api/api-error.ts';
-import { base64Of, numberOf } from '../../../api/json-values.ts';
+import { numberOf } from '../../../api/json-values.ts';
 import { passed } from '../../../api/use-polled.ts';
+import { prefixRange, wireRange } from '../../data/store/key-range.ts';
+import { keyOfText } from '../../data/store/key.ts';
 import { changeOf, watch, type WatchResponse } from './change.ts';
 import { RecentChanges } from './recent-changes.ts';
 
@@ -142,7 +144,7 @@ export class ChangeFeed {
   /** Watches from the next revision on. Leaves the browser time for other work. */
   async *#responses(signal: AbortSignal): AsyncGenerator<WatchResponse> {
     const create_request = {
-      ...rangeOf(this.target.prefix),
+      ...wireRange(prefixRange(keyOfText(this.target.prefix))),
       start_revision: this.#next ?? 0,
       // Tells which lease a deleted key had.
       prev_kv: true,
@@ -188,16 +190,6 @@ export class ChangeFeed {
     this.close();
     this.#state.value = end;
   }
-}
-
-/** All keys that begin with the prefix. */
-function rangeOf(prefix: string): { readonly key: string; readonly range_end: string } {
-  if (prefix === '') return { key: 'AA==', range_end: 'AA==' };
-  const key = new TextEncoder().encode(prefix);
-  // No byte of UTF-8 is the greatest one, 0xff.
-  const end = key.slice();
-  end[end.length - 1] = (key.at(-1) ?? 0) + 1;
-  return { key: base64Of(key), range_end: base64Of(end) };
 }
 
 function reasonOf({ cancel_reason }: Pick<WatchResponse, 'cancel_reason'>): string {

@@ -3,6 +3,7 @@ import type { Api } from '../../../api/api.ts';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
 import { shellCommand } from '../../../components/shell-command.ts';
+import { submitted } from '../../../components/submitted.ts';
 import { type Column, Table } from '../../../components/table.tsx';
 import { counted, formatTime } from '../../../components/units.ts';
 import { addressOf } from '../../../navigation/location.ts';
@@ -103,13 +104,7 @@ function TargetForm({ target }: { readonly target: WatchTarget }) {
     location.hash = addressOf('live', { ...(prefix !== '' && { prefix }), ...(from !== '' && { from }) });
   };
   return (
-    <form
-      class="toolbar target"
-      onSubmit={(event) => {
-        event.preventDefault();
-        watch(event.currentTarget);
-      }}
-    >
+    <form class="toolbar target" onSubmit={submitted(watch)}>
       <label class="wide">
         Keys that begin with
         <input name="prefix" defaultValue={target.prefix} placeholder="all keys" spellcheck={false} />

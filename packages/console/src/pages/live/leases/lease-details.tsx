@@ -1,5 +1,5 @@
-import { useEffect, useState } from 'preact/hooks';
 import type { Api } from '../../../api/api.ts';
+import { usePolled } from '../../../api/use-polled.ts';
 import { Button } from '../../../components/button.tsx';
 import { CommandBlock } from '../../../components/command-block.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
@@ -16,12 +16,8 @@ const listedKeysMax = 200;
 
 /** A lease with all of its keys. */
 export function LeaseDetails({ api, lease: { id, ttlSeconds, endsMs }, onClose }: LeaseDetailsProps) {
-  const [keys, setKeys] = useState<readonly string[] | null>(null);
-  const [error, setError] = useState<Error | null>(null);
+  const { value: keys, error } = usePolled(async () => (await readKeysOf(api, id)) ?? [], null, [id]);
   const nowMs = useNow();
-  useEffect(() => {
-    readKeysOf(api, id).then((found) => setKeys(found ?? []), setError);
-  }, [id]);
   return (
     <Dialog title={`Lease ${id}`} onClose={onClose}>
       <p>
