@@ -35,7 +35,7 @@
  * - `invalid-auth-change`: the range of a permission is empty, or the change would leave nobody who may administer.
  * - `auth-limit`: the name is too long, or there are too many users, roles or permissions.
  */
-export type StoreErrorCode = keyof typeof messages;
+export type StoreErrorCode = keyof typeof messages & string; // oxlint-disable-line no-redundant-type-constituents -- keeps the name in signatures
 
 const messages = {
   'key-not-provided': 'the key is empty',
