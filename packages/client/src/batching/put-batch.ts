@@ -89,6 +89,11 @@ export class PutBatch {
   }
 }
 
-export function putCall(request: PutRequest) {
+export function putCall(request: PutRequest): {
+  readonly method: typeof kvService.methods.put;
+  readonly request: PutRequest;
+  readonly kind: 'session-write';
+  readonly to: 'leader';
+} {
   return { method: kvService.methods.put, request, kind: 'session-write', to: 'leader' } as const;
 }
