@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
+import { Readable } from 'node:stream';
 import { describe, test } from 'node:test';
 import {
   AlarmRequest,
@@ -17,6 +18,7 @@ import {
   maintenanceService,
   type MethodDescription,
   MoveLeaderRequest,
+  operationsService,
   PutRequest,
   RangeRequest,
   RequestOp,
@@ -25,7 +27,8 @@ import {
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
 import { RecordingLogger } from './testing/recording-logger.ts';
-import { soloApi } from './testing/solo-api.ts';
+import { Api } from './api.ts';
+import { soloApi, soloApiOptions } from './testing/solo-api.ts';
 import { SoloMember } from './testing/solo-member.ts';
 import { ApiError } from './errors/api-error.ts';
 import type { IncomingCall } from './calls/call-context.ts';
@@ -508,4 +511,21 @@ describe('the cluster and the member', () => {
     void api.api.drain();
     assert.deepEqual((await watched).at(-1), { status: 2 });
   });
+});
+
+test('a stream that still waits for the member to catch up says that the member has stopped', async () => {
+  const member = new SoloMember(new ManualClock());
+  member.linearize = async ({ signal }) =>
+    new Promise((_resolve, reject) => {
+      signal?.addEventListener('abort', () => reject(new ReplicaError('cancelled', 'the caller gave up')));
+    });
+  const api = new Api(soloApiOptions(member));
+  const method = api.methods.get(operationsService.methods.execute.path);
+  assert(method?.kind === 'bidi-stream');
+  const call = incoming({ metadata: { 'user-agent': 'quorate-client' } });
+  const answer = method.invoke(Readable.from([]), call)[Symbol.asyncIterator]().next();
+  // Clients retry this at another member. They give up after "request canceled".
+  const refused = assertFails(answer, 'unavailable', 'etcdserver: server stopped');
+  await api.drain(Object.assign(new ManualClock(), { defer: setImmediate }));
+  await refused;
 });

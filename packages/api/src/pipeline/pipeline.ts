@@ -245,7 +245,9 @@ export class Pipeline {
       if (context.failure !== null) throw context.failure;
       if (!context.signal.aborted) status = 'ok';
     } catch (error) {
-      const failure = this.translate(method, error);
+      // When the member ends a stream, whatever waits for it is cancelled. The client must learn the true reason.
+      const translated = this.translate(method, error);
+      const failure = context.failure ?? translated;
       status = failure.status;
       throw failure;
     } finally {
