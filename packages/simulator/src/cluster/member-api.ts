@@ -1,4 +1,4 @@
-import { type ApiMethod, startSimulatedApi } from '@quorate/api/internal';
+import { type Api, type ApiMethod, startSimulatedApi } from '@quorate/api/internal';
 import type { RandomStream } from '@quorate/raft/testing';
 import type { Logger, Replica } from '@quorate/replica';
 import type { Life } from '../host/life.ts';
@@ -18,8 +18,9 @@ export type MemberApiParts = {
 /** The real API of a member's process, and the connections of its clients. It ends with the process. */
 export class MemberApi {
   readonly life: Life;
-  readonly methods: ReadonlyMap<string, ApiMethod>;
   readonly connections = new Set<{ break(): void }>();
+  readonly #api: Api;
+  #draining: Promise<void> | null = null;
 
   /** Publishes the member, as a server does. */
   constructor({ identity, plan, life, replica, random, logger }: MemberApiParts) {
@@ -37,13 +38,23 @@ export class MemberApi {
       watchProgressIntervalMs: plan.watch.progressMeanMs,
     };
     // Each token still has some truly random bytes. They make it unique, and nothing else depends on them.
-    this.methods = startSimulatedApi(options, {
+    this.#api = startSimulatedApi(options, {
       passwords: {
         hash: async (password) => hashOf(password),
         verify: async ({ password, hash }) => hash === hashOf(password),
       },
       randomBytes: (count) => Uint8Array.from({ length: count }, () => random.integer(256)),
-    }).methods;
+    });
+  }
+
+  get methods(): ReadonlyMap<string, ApiMethod> {
+    return this.#api.methods;
+  }
+
+  /** Refuses new calls, and lets the running ones end. */
+  async drain(): Promise<void> {
+    this.#draining ??= this.#api.drain();
+    await this.#draining;
   }
 
   breakConnections(): void {

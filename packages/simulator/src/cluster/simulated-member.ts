@@ -239,6 +239,7 @@ export class SimulatedMember {
       return;
     }
     this.#parts.trace.story(this.identity.name, 'stops');
+    await process.api?.drain();
     await replica.close();
     if (this.#process === process) {
       this.#finish(process);

@@ -27,6 +27,9 @@ export async function simulate(options: SimulateOptions, streams: Streams): Prom
   const bar = new ProgressBar(streams.progress, () =>
     Math.max(tally.figures.runs / options.seeds, elapsedMs() / limitMs),
   );
+  // Faults cause many errors, and their stacks are costly. A violation is run again with them.
+  const { stackTraceLimit } = Error;
+  if (options.trace === 'off') Error.stackTraceLimit = 0;
   for (let count = 0; count < options.seeds && elapsedMs() < limitMs; count += 1) {
     const seed = options.start + count;
     const result = await runPlan(planOf(seed, options, options.choices), options.trace);
@@ -38,6 +41,7 @@ export async function simulate(options: SimulateOptions, streams: Streams): Prom
     }
     if (result.violation !== null) {
       bar.clear();
+      Error.stackTraceLimit = stackTraceLimit;
       await reportViolation(result, options, tally, elapsedMs(), streams);
       return 1;
     }

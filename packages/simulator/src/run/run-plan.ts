@@ -225,9 +225,9 @@ class Run {
 
   get #isOver(): boolean {
     if (this.#violation !== null) return true;
+    if (this.#recovery?.isDone !== true) return false;
     // A follower may still install a snapshot after the faults. Its state machine cannot be read during that.
-    const isInstalling = this.#cluster.usable.some(({ store }) => store?.isInstalling === true);
-    if (!(this.#recovery?.isDone ?? false) || isInstalling) return false;
+    if (this.#cluster.usable.some(({ store }) => store?.isInstalling === true)) return false;
     const isUpgraded = this.#upgrades.finish((violation) => this.#report(violation));
     // A call that was in flight when the faults ended may be acknowledged after the recovery.
     const revisions = new Set(this.#cluster.usable.flatMap(({ store }) => store?.revision ?? []));
