@@ -1,7 +1,7 @@
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks';
 import { type OperationKind, operationKinds } from '../workload/mixes.ts';
 import { recordLatency } from './latencies.ts';
-import { RequestErrorCounts, type RequestErrors } from './request-errors.ts';
+import { errorsOf, mergeErrors, type RequestErrors } from './request-errors.ts';
 
 /** The latencies of answered requests in microseconds, by kind. */
 export type KindLatencies = Readonly<Record<OperationKind, RecordableHistogram>>;
@@ -15,7 +15,7 @@ export type LoadFigures = {
 /** Collects the figures of requests. */
 export class Measurement {
   readonly #latencies = forEachKind(() => createHistogram());
-  readonly #errors = new RequestErrorCounts();
+  #errors: RequestErrors = {};
   readonly #spent = Promise.withResolvers<void>();
   readonly #settled = Promise.withResolvers<void>();
   #requestsLeft: number;
@@ -48,7 +48,7 @@ export class Measurement {
   }
 
   fail(error: unknown): void {
-    this.#errors.record(error);
+    this.#errors = mergeErrors([this.#errors, errorsOf(error)]);
     this.#settle();
   }
 
@@ -56,7 +56,7 @@ export class Measurement {
   async end(): Promise<LoadFigures> {
     this.#isOver = true;
     if (this.#inFlight > 0) await this.#settled.promise;
-    return { latencies: this.#latencies, errors: this.#errors.counts };
+    return { latencies: this.#latencies, errors: this.#errors };
   }
 
   #settle(): void {

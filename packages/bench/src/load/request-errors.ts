@@ -3,19 +3,10 @@ import { QuorateError } from '@quorate/client';
 /** By error code, the number of failed requests and one of the messages. */
 export type RequestErrors = Readonly<Record<string, { readonly count: number; readonly example: string }>>;
 
-/** Counts failed requests, because latencies do not include them. */
-export class RequestErrorCounts {
-  readonly #counts: Record<string, { count: number; example: string }> = {};
-
-  get counts(): RequestErrors {
-    return this.#counts;
-  }
-
-  record(error: unknown): void {
-    const code = error instanceof QuorateError ? error.code : 'other';
-    const example = error instanceof Error ? error.message : String(error);
-    this.#counts[code] = { count: (this.#counts[code]?.count ?? 0) + 1, example };
-  }
+/** Counts one failed request, because latencies do not include it. */
+export function errorsOf(error: unknown): RequestErrors {
+  const code = error instanceof QuorateError ? error.code : 'other';
+  return { [code]: { count: 1, example: error instanceof Error ? error.message : String(error) } };
 }
 
 export function mergeErrors(all: readonly RequestErrors[]): RequestErrors {

@@ -1,7 +1,7 @@
-import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import * as wire from '@quorate/protocol/peer';
+import { closeServer, portOf } from './free-ports.ts';
 import type { Conditions, Link, Network, Party } from './network.ts';
 import { Pipe } from './pipe.ts';
 
@@ -61,9 +61,7 @@ export class LinkProxy implements AsyncDisposable {
   }
 
   get port(): number {
-    const address = this.#server.address();
-    assert(address !== null && typeof address === 'object');
-    return address.port;
+    return portOf(this.#server);
   }
 
   get endpoint(): string {
@@ -74,8 +72,7 @@ export class LinkProxy implements AsyncDisposable {
     for (const socket of this.#sockets) {
       socket.destroy();
     }
-    this.#server.close();
-    await once(this.#server, 'close');
+    await closeServer(this.#server);
   }
 
   #track(socket: Socket): void {
