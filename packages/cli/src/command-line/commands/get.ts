@@ -9,7 +9,7 @@ import { isPlainText, printable } from '@quorate/protocol/printable';
 import { parseCount } from '../format/units.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { styled, write, writeJson } from '../output.ts';
-import { isSingleKey, type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
+import { type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
 
 type GetOptions = RequestOptions &
   KeyRangeOptions & {
@@ -71,7 +71,7 @@ async function get(
     await printJson(client, range, sort, read, context);
     return;
   }
-  if (isSingleKey(range)) {
+  if ('key' in range) {
     const { items } = await client.rangePage(range, read);
     const [entry] = items;
     if (entry === undefined) throw notFound(range.key);
@@ -114,7 +114,7 @@ async function printJson(
     separator = ',';
   }
   await write(stdout, ']}\n');
-  if (isSingleKey(range) && count === 0) throw notFound(range.key);
+  if ('key' in range && count === 0) throw notFound(range.key);
 }
 
 /**

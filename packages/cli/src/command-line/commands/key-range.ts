@@ -60,8 +60,3 @@ export function toKeyRange(
   if (options.prefix === true) return { prefix: key };
   return options.fromKey === true ? { from: key } : { key };
 }
-
-/** True if the range names one key, whatever the store holds. */
-export function isSingleKey(range: KeyRange): range is { readonly key: Bytes } {
-  return 'key' in range;
-}

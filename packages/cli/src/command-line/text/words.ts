@@ -54,19 +54,12 @@ export function splitUnfinished(line: string): readonly Word[] | null {
 export function unescape(text: string): Uint8Array {
   const parts: Buffer[] = [];
   let position = 0;
-  while (position < text.length) {
-    if (text[position] === '\\') {
-      const { bytes, end } = readEscape(text, position);
-      parts.push(bytes);
-      position = end;
-    } else {
-      const next = text.indexOf('\\', position);
-      const end = next === -1 ? text.length : next;
-      parts.push(Buffer.from(text.slice(position, end)));
-      position = end;
-    }
+  for (let next = text.indexOf('\\'); next !== -1; next = text.indexOf('\\', position)) {
+    const { bytes, end } = readEscape(text, next);
+    parts.push(Buffer.from(text.slice(position, next)), bytes);
+    position = end;
   }
-  return Buffer.concat(parts);
+  return Buffer.concat([...parts, Buffer.from(text.slice(position))]);
 }
 
 function readWord(line: string, start: number): { word: Word; end: number } {
