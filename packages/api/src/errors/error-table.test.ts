@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { StoreError, type StoreErrorCode } from '@quorate/kv';
+import { EngineError, StoreError, type StoreErrorCode } from '@quorate/kv';
 import { ReplicaError, type ReplicaErrorCode } from '@quorate/replica';
 import type { ApiError } from './api-error.ts';
 import {
@@ -123,4 +123,9 @@ test('clients get the same errors as from etcd', () => {
 
 test('an error that is not in the table is not sent to clients', () => {
   assert.equal(toApiError(new Error('disk on fire')), null);
+});
+
+test('a member whose engine has failed is unavailable, so that clients go to another one', () => {
+  const { status, message, outcome } = toApiError(new EngineError('damaged', 'a page is wrong')) ?? {};
+  assert.deepEqual([status, message, outcome], ['unavailable', 'etcdserver: server stopped', 'unknown']);
 });

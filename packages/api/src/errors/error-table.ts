@@ -1,4 +1,4 @@
-import { StoreError, type StoreErrorCode } from '@quorate/kv';
+import { EngineError, StoreError, type StoreErrorCode } from '@quorate/kv';
 import { ReplicaError, type ReplicaErrorCode } from '@quorate/replica';
 import { AuthenticationError, type AuthenticationErrorCode } from './authentication-error.ts';
 import { ApiError, type Outcome, type StatusName } from './api-error.ts';
@@ -197,6 +197,8 @@ export const streamErrors: Readonly<Record<StreamErrorCode, WireError>> = {
 export function toApiError(error: unknown): ApiError | null {
   if (error instanceof ApiError) return error;
   if (error instanceof StoreError) return fromTable(storeErrors[error.code], error);
+  // The member stops because of it, so the client should retry at another one.
+  if (error instanceof EngineError) return fromTable({ ...replicaErrors.stopped, outcome: 'unknown' }, error);
   if (error instanceof ReplicaError) {
     const entry = replicaErrors[error.code];
     // This message names the members in the way, and no client compares it.
