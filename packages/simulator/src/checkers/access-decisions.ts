@@ -1,6 +1,7 @@
+import { toStoreOperation } from '@quorate/kv/testing';
 import type { Violation } from '../cluster/run-observer.ts';
+import { describeRequest } from '../linearizability/store-description.ts';
 import type { AccessDecision } from '../workload/access-record.ts';
-import { describeCall } from '../workload/call-text.ts';
 import { nameOf, type PermissionHistory } from './permission-history.ts';
 
 /**
@@ -20,7 +21,7 @@ export function checkAccessDecisions(
     if (isExplained) continue;
     return {
       property: 'permissions-of-the-moment',
-      explanation: `${client}, as ${nameOf(author)}, was ${isAllowed ? 'allowed' : 'refused'}: ${describeCall({ kind: 'command', body })}. The permissions from index ${first} to ${to} do not explain that`,
+      explanation: `${client}, as ${nameOf(author)}, was ${isAllowed ? 'allowed' : 'refused'}: ${describeRequest(toStoreOperation(body))}. The permissions from index ${first} to ${to} do not explain that`,
     };
   }
   return null;

@@ -1,7 +1,6 @@
 import type { Violation } from '../cluster/run-observer.ts';
 import { toKey } from '@quorate/kv';
 import type { CallRecord, CompleteWrite } from '../workload/call.ts';
-import { writtenKey } from '../workload/requests.ts';
 
 /** The revision of a complete write in the log, or null if the log does not have it. */
 export type RevisionOf = (write: CompleteWrite) => number | null;
@@ -19,20 +18,20 @@ export function checkFastWrites(
   records: readonly CallRecord[],
   revisionOf: RevisionOf,
 ): Violation | null {
-  const placed: { readonly write: CompleteWrite; readonly revision: number }[] = [];
+  const logged: { readonly write: CompleteWrite; readonly revision: number }[] = [];
   for (const write of writes) {
     const revision = revisionOf(write);
     if (revision === null) return lost(write);
-    placed.push({ write, revision });
+    logged.push({ write, revision });
   }
-  for (const { write, revision } of placed) {
+  for (const { write, revision } of logged) {
     for (const record of records) {
       const seen = revisionSeenBy(record, write.key);
       if (seen !== null && record.invoke > write.complete && seen < revision) {
         return late(write, revision, `client ${record.client} was answered with revision ${seen}`);
       }
     }
-    for (const { write: later, revision: laterRevision } of placed) {
+    for (const { write: later, revision: laterRevision } of logged) {
       if (later.key !== write.key || later.invoke < write.complete || laterRevision >= revision) continue;
       return late(write, revision, `client ${later.client} wrote it later, at revision ${laterRevision}`);
     }
@@ -41,8 +40,8 @@ export function checkFastWrites(
 }
 
 /** The revision at which a call saw the key, or at which it wrote anything. Null if it proves nothing. */
-function revisionSeenBy({ call, answer, isFast }: CallRecord, key: string): number | null {
-  if (answer === null || answer.kind === 'refused' || (isFast && writtenKey(call) !== key)) return null;
+function revisionSeenBy({ call, answer }: CallRecord, key: string): number | null {
+  if (answer === null || answer.kind === 'refused') return null;
   if (answer.kind === 'command') {
     const { response } = answer;
     if (response.$case === 'put') return response.put.header?.revision ?? null;

@@ -9,8 +9,8 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
 import type { Release, UpgradeFault } from '../plan/fault.ts';
 import type { RunPlan } from '../plan/plan.ts';
-import { MemberCaller } from '../workload/member-caller.ts';
-import { emptyWrite, newerCommands } from '../workload/newer-commands.ts';
+import { MemberCaller } from './member-caller.ts';
+import { emptyWrite, newerCommands } from './newer-commands.ts';
 
 const name = 'operator';
 /** The pause between attempts, and the mean one between commands that need version 2. */

@@ -21,7 +21,7 @@ export function describeStoreOperation(operation: StoreOperation, result: StoreR
   return `${describeRequest(operation)} -> ${result === null ? '?' : describeResult(result)}`;
 }
 
-function describeRequest(operation: StoreOperation): string {
+export function describeRequest(operation: StoreOperation): string {
   switch (operation.type) {
     case 'put':
       return `put ${operation.key} = ${operation.ignoreValue ? 'as before' : show(operation.value)}`;

@@ -65,17 +65,17 @@ function complete(
   if (record.answer !== null) {
     // The client does not tell the revision at which it compacted, and the search is much shorter with it.
     const isCompaction = body.$case === 'compaction' && record.answer.kind === 'command';
-    const logged = isCompaction ? replay.answerTo(body, record.place) : null;
+    const logged = isCompaction ? replay.answerTo(body, record.writeId) : null;
     return logged !== null && logged !== 'ambiguous' && logged.kind === 'command'
       ? [{ ...record, answer: logged }]
       : [record];
   }
-  const answer = replay.answerTo(body, record.place);
+  const answer = replay.answerTo(body, record.writeId);
   if (answer === null) {
     return [];
   }
   // If several calls are equal, it is not known which of them is in the log.
-  const isUnique = record.place !== null || callCounts.get(commandKey(body)) === 1;
+  const isUnique = record.writeId !== null || callCounts.get(commandKey(body)) === 1;
   const isAmbiguous = answer === 'ambiguous' || !isUnique;
   return isAmbiguous ? [record] : [{ ...record, return: returned, answer }];
 }

@@ -59,10 +59,10 @@ export class LogReplay {
 
   /**
    * The answer to a command, even if its client did not receive it. Null if the log does not have the command,
-   * `ambiguous` if it has several equal ones. `place` is the session and the sequence, if the command has them.
+   * `ambiguous` if it has several equal ones. `writeId` is the session and the sequence, if the command has them.
    */
-  answerTo(body: CommandBody, place: string | null): Answer | 'ambiguous' | null {
-    if (place !== null) return this.#sessionAnswers.get(place) ?? null;
+  answerTo(body: CommandBody, writeId: string | null): Answer | 'ambiguous' | null {
+    if (writeId !== null) return this.#sessionAnswers.get(writeId) ?? null;
     return this.#answers.get(commandKey(body)) ?? null;
   }
 
@@ -72,8 +72,8 @@ export class LogReplay {
   }
 
   /** The revision of the store after a write of a session. Null if the log does not have it, or it was refused. */
-  revisionOf(place: string): number | null {
-    const answer = this.#sessionAnswers.get(place);
+  revisionOf(writeId: string): number | null {
+    const answer = this.#sessionAnswers.get(writeId);
     if (answer?.kind !== 'command') return null;
     const { response } = answer;
     if (response.$case === 'put') return response.put.header?.revision ?? null;
@@ -134,10 +134,10 @@ export class LogReplay {
   }
 
   /** Only the first answer counts, unless the user had no permission then and has tried again. */
-  #noteSessionAnswer(place: string, answer: Answer): void {
-    const first = this.#sessionAnswers.get(place);
+  #noteSessionAnswer(writeId: string, answer: Answer): void {
+    const first = this.#sessionAnswers.get(writeId);
     if (first === undefined || (first.kind === 'refused' && isAccessRefusal(first.code))) {
-      this.#sessionAnswers.set(place, answer);
+      this.#sessionAnswers.set(writeId, answer);
     }
   }
 

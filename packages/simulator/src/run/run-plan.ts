@@ -288,8 +288,8 @@ class Run {
     if (verdict.kind === 'violation') {
       this.#report({ property: 'linearizability', explanation: verdict.explanation });
     }
-    const fastWrites = checkFastWrites(this.#recorder.completeWrites, this.#recorder.records, ({ place }) =>
-      replay.revisionOf(place),
+    const fastWrites = checkFastWrites(this.#recorder.completeWrites, this.#recorder.records, ({ writeId }) =>
+      replay.revisionOf(writeId),
     );
     if (fastWrites !== null) this.#report(fastWrites);
     this.#undecided = verdict.kind === 'undecided';

@@ -48,8 +48,7 @@ class Story {
       client: 0,
       invoke: this.#now,
       return: this.#now + 1,
-      place: null,
-      isFast: false,
+      writeId: null,
       ...record,
     });
     this.#now += 2;

@@ -4,7 +4,7 @@ import type { ReplicationPresetName } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import { FaultInjector } from '../faults/fault-injector.ts';
 import { drawPlan } from '../plan/draw-plan.ts';
-import { MemberCaller } from '../workload/member-caller.ts';
+import { MemberCaller } from '../faults/member-caller.ts';
 import { put } from '../workload/requests.ts';
 import { QuietCluster } from './quiet-cluster.ts';
 

@@ -18,7 +18,7 @@ export type CompleteWrite = {
   readonly client: number;
   readonly key: string;
   /** The session and the sequence of the write. */
-  readonly place: string;
+  readonly writeId: string;
   /** Times on the clock of the history. */
   readonly invoke: number;
   readonly complete: number;
@@ -34,7 +34,5 @@ export type CallRecord = {
   readonly return: number | null;
   readonly answer: Answer | null;
   /** The session and the sequence of a write, by which the log identifies it. Null without a session. */
-  readonly place: string | null;
-  /** Whether the client may have sent the write to all voters before it asked the leader. */
-  readonly isFast: boolean;
+  readonly writeId: string | null;
 };

@@ -3,8 +3,8 @@ import type { Answer, Call, CallRecord, CompleteWrite } from './call.ts';
 /** Called with each acknowledged write. */
 export type AcknowledgedWrite = { readonly client: number; readonly call: Call; readonly answer: Answer };
 
-/** A call without an outcome yet. A write gets its `place` when it is sent. */
-export type OpenCall = Pick<CallRecord, 'client' | 'call' | 'invoke' | 'isFast'> & { place: string | null };
+/** A call without an outcome yet. A write gets its `writeId` when it is sent. */
+export type OpenCall = Pick<CallRecord, 'client' | 'call' | 'invoke'> & { writeId: string | null };
 
 /** Records the calls of all clients of a run, with a clock that counts invocations and returns. */
 export class HistoryRecorder {
@@ -48,8 +48,8 @@ export class HistoryRecorder {
   }
 
   /** Starts a call. One of the three following methods must end it. */
-  invoked(client: number, call: Call, isFast = false): OpenCall {
-    const open: OpenCall = { client, call, invoke: this.tick(), place: null, isFast };
+  invoked(client: number, call: Call): OpenCall {
+    const open: OpenCall = { client, call, invoke: this.tick(), writeId: null };
     this.#open.add(open);
     return open;
   }
@@ -66,8 +66,8 @@ export class HistoryRecorder {
 
   /** The write is complete, but its client does not know its revision. */
   complete(open: OpenCall, key: string): void {
-    const { client, invoke, place } = open;
-    if (place !== null) this.completeWrites.push({ client, key, place, invoke, complete: this.tick() });
+    const { client, invoke, writeId } = open;
+    if (writeId !== null) this.completeWrites.push({ client, key, writeId, invoke, complete: this.tick() });
     this.#open.delete(open);
     this.#answeredCount += 1;
     this.#ended.push(...withoutAnswer(open));

@@ -100,7 +100,7 @@ export class KeyValueClient {
     const hosts = cluster.members.map(({ identity }) => identity.host);
     const intercept = new SessionProxy(this.#usesSessions, (body, { session, sequence }) => {
       const write = this.#writes.get(commandKey(body));
-      if (write !== undefined) write.place = `${session} ${sequence}`;
+      if (write !== undefined) write.writeId = `${session} ${sequence}`;
     });
     const process = new ClientProcess(
       { name: this.#name, kernel, cluster, random },
@@ -121,7 +121,7 @@ export class KeyValueClient {
     if (key !== null && this.#writes.has(key)) return;
     const mayBeFast = cluster.plan.mode === 'nilext' && this.#usesSessions && random.chance(0.8);
     const writeBlindly = mayBeFast ? blindWriteOf(call) : null;
-    const open = recorder.invoked(number, call, writeBlindly !== null);
+    const open = recorder.invoked(number, call);
     if (key !== null) this.#writes.set(key, open);
     this.#openCalls += 1;
     this.#tell(open, null, 'is called');
@@ -162,17 +162,22 @@ export class KeyValueClient {
     const { code, outcome } = error;
     if (isStateDependent(code)) return this.#answered(open, { kind: 'refused', code });
     if (code === 'database-full') return this.#answered(open, { kind: 'refused', code: 'no-space' });
-    if (!error.isOutage && !faultErrors.has(code)) throw error;
     this.#hasFailed = true;
     if (outcome === 'unknown') this.#parts.recorder.unknown(open);
     else this.#parts.recorder.failed(open);
     this.#tell(open, null, `fails with ${code}, outcome ${outcome}: ${error.message}`);
+    if (error.isOutage || faultErrors.has(code)) return;
+    this.#parts.trace.story(
+      this.#name,
+      `gets an error from ${error.endpoint} that no fault explains: ${code}`,
+    );
+    throw error;
   }
 
-  #tell({ call, place }: OpenCall, answer: Answer | null, what: string): void {
+  #tell({ call, writeId }: OpenCall, answer: Answer | null, what: string): void {
     this.#parts.trace.detail(this.#name, () => {
       const text = describeStoreOperation(toOperation(call), answer && toResult(answer));
-      return `${text}${place === null ? '' : ` (session and sequence ${place})`} ${what}`;
+      return `${text}${writeId === null ? '' : ` (session and sequence ${writeId})`} ${what}`;
     });
   }
 }

@@ -18,7 +18,7 @@ export function rangeRequest(fields: Partial<RangeRequest> & { readonly key: Uin
   return Range.create(fields);
 }
 
-export function putRequest(key: string, value: string, prevKv = false): PutRequest {
+function putRequest(key: string, value: string, prevKv = false): PutRequest {
   return {
     key: toBytes(key),
     value: toBytes(value),

@@ -4,7 +4,7 @@ import { type Call, ReplicaError, type Replica } from '@quorate/replica';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
-import { writerIn } from './root-author.ts';
+import { writerIn } from '../workload/root-author.ts';
 
 /** The pause after a failure. */
 const pauseAfterFailureMs = 50;
@@ -18,18 +18,15 @@ export type Question<Answer> = {
   readonly answered: (answer: Answer) => void;
   /** Called if the request failed. It may have taken effect. */
   readonly failed: () => void;
-  /** Called at the end in any case, before the other two. */
-  readonly over?: () => void;
 };
 
-/** Sends the requests of a client to random members, until the client is stopped. */
+/** Calls the replicas of random members directly, for what an operator does and for commands that no API would propose. */
 export class MemberCaller {
   readonly #name: string;
   readonly #kernel: Kernel;
   readonly #trace: Trace;
   readonly #cluster: Cluster;
   readonly #random: RandomStream;
-  #hasStopped = false;
 
   constructor(parts: {
     readonly name: string;
@@ -45,22 +42,13 @@ export class MemberCaller {
     this.#random = parts.random;
   }
 
-  get isStopped(): boolean {
-    return this.#hasStopped;
-  }
-
-  /** Stops the search for a running member. */
-  stop(): void {
-    this.#hasStopped = true;
-  }
-
   /** Sends a request to a random member. If the connection is lost, the request ends at its timeout. */
   ask<Answer>(question: Question<Answer>): void {
-    const { what, perform, answered, failed, over } = question;
+    const { what, perform, answered, failed } = question;
     const member = this.#random.pick(this.#cluster.members);
     const { life, replica, clock } = member;
     if (life === null || replica === null || clock === null) {
-      if (!this.#hasStopped) this.after(pauseAfterFailureMs, () => this.ask(question));
+      this.after(pauseAfterFailureMs, () => this.ask(question));
       return;
     }
     this.#trace.detail(this.#name, () => `asks ${member.identity.name} ${what}`);
@@ -68,7 +56,6 @@ export class MemberCaller {
     const close = (then: () => void): void => {
       if (!state.isOpen) return;
       state.isOpen = false;
-      over?.();
       then();
     };
     this.after(deadlineMs * 1.5, () => close(failed));

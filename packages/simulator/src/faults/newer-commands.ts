@@ -1,8 +1,8 @@
 import type { CommandBody } from '@quorate/kv';
 import { DeleteRangeRequest } from '@quorate/protocol';
 import type { Call } from '@quorate/replica';
-import { toBytes } from './requests.ts';
-import { rootAuthor } from './root-author.ts';
+import { toBytes } from '../workload/requests.ts';
+import { rootAuthor } from '../workload/root-author.ts';
 
 /** The deletion of a key that nobody writes. */
 export const emptyWrite = {
