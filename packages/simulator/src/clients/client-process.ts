@@ -121,6 +121,11 @@ export class ClientProcess {
   /** Ends the process. Its code stops where it waits, and the members see its connections close. */
   kill(): void {
     this.life.kill();
+    this.breakConnections();
+  }
+
+  /** Loses all requests and answers that are under way. */
+  breakConnections(): void {
     for (const connection of this.#connections) connection.break();
   }
 

@@ -94,7 +94,8 @@ export class CallGenerator {
 
   #deleteSeveral(key: string): Call {
     const [first = key, last] = [key, this.#pickKey()].toSorted();
-    const end = this.#random.chance(0.5) ? `~${this.#newName()}` : `${last}\0${this.#newName()}`;
+    // The longer range also takes keys of leases and locks. It spares the records of jobs, which would then run again.
+    const end = this.#random.chance(0.5) ? `m${this.#newName()}` : `${last}\0${this.#newName()}`;
     return deleteRange(first, end, this.#random.chance(0.5));
   }
 

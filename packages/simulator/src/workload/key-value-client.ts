@@ -35,6 +35,8 @@ export type KeyValueClientParts = {
   readonly workload: WorkloadPlan;
   readonly random: RandomStream;
   readonly recorder: HistoryRecorder;
+  /** The probability for each call that the client's connections break a moment later. Default 0. */
+  readonly breakChance?: number;
 };
 
 /**
@@ -69,7 +71,7 @@ export class KeyValueClient {
   }
 
   async #run(): Promise<void> {
-    const { workload, random, recorder } = this.#parts;
+    const { workload, random, recorder, breakChance = 0 } = this.#parts;
     let process = this.#startProcess();
     for (;;) {
       const count = random.chance(0.2) ? random.between(2, 4) : 1;
@@ -89,7 +91,13 @@ export class KeyValueClient {
       for (let made = 0; made < count && this.#openCalls < openCallsMax; made += 1) {
         void this.#call(process, this.#generator.next(arePuts ? 'put' : null));
       }
+      if (random.chance(count * breakChance)) this.#breakSoon(process);
     }
+  }
+
+  /** Often a write has then taken effect, and its answer is lost. */
+  #breakSoon(process: ClientProcess): void {
+    process.clock.setTimer(this.#parts.random.exponential(3), () => process.breakConnections());
   }
 
   #startProcess(): ClientProcess {
