@@ -3,8 +3,7 @@ import test from 'node:test';
 import { systemClock } from './clock.ts';
 import { sessionRetryMs } from './calls/client-sessions.ts';
 import type { Fault } from './testing/fake-member.ts';
-import { FakeSessions } from './testing/fake-sessions.ts';
-import { FakeStore } from './testing/fake-store.ts';
+import { SharedApi } from './testing/shared-api.ts';
 import { startClient } from './testing/start-client.ts';
 
 const noMethod: Fault = { kind: 'status', code: 12, details: 'there is no method' };
@@ -15,7 +14,7 @@ const tooLow: Fault = {
 };
 
 test('a client that lives through an upgrade asks seldom for a session, and gets one after the raise', async (context) => {
-  const { client, cluster, clock } = await startClient(context, {}, new FakeStore(new FakeSessions()));
+  const { client, cluster, clock } = await startClient(context, {}, new SharedApi({ hasSessions: true }));
   const member = cluster.member(0);
   const wait = async (): Promise<void> =>
     new Promise((resolve) => void clock.setTimer(sessionRetryMs, resolve));
@@ -35,11 +34,9 @@ test('a client that lives through an upgrade asks seldom for a session, and gets
 });
 
 test('a client leaves its session when another cluster answers', async (context) => {
-  const { client, cluster } = await startClient(context, {}, new FakeStore(new FakeSessions()));
-  const { store } = cluster;
+  const { client, cluster } = await startClient(context, {}, new SharedApi({ hasSessions: true }));
   await client.put('a', '1');
-  const header = store.header.bind(store);
-  store.header = () => ({ ...header(), clusterId: 0xbacn });
+  cluster.api.clusterId = 0xbacn;
   await client.get('a');
   await client.put('a', '2');
   await client.put('a', '3');

@@ -195,6 +195,7 @@ test('a chunked getMany divides an answer that is too large', async (context) =>
 
 test('putMany attaches the keys to a lease', async (context) => {
   const { client } = await start(context);
+  await client.createLease({ id: 7n, ttlSeconds: 3_600 });
   await client.putMany([['a', '1'], ['b', '2']], { lease: 7n }); // biome-ignore format: one line
   assert.deepEqual(
     (await client.getMany(['a', 'b'])).map((entry) => entry?.lease),
@@ -205,7 +206,7 @@ test('putMany attaches the keys to a lease', async (context) => {
 test('a failed chunked putMany reports how many entries were written', async (context) => {
   const { client, member } = await start(context);
   const entries = Array.from({ length: 300 }, (_, index): [string, string] => [`k${index}`, '']);
-  member.store.put({ key: Buffer.from('warm'), value: Buffer.from('up') } as never);
+  await member.api.advanceTo(2);
   const refused = { kind: 'status', code: 8, details: 'etcdserver: mvcc: database space exceeded' } as const;
   member.faults.push({ kind: 'wait', until: Promise.resolve() }, refused);
   await assert.rejects(client.putMany(entries, { chunked: true }), { code: 'database-full', completed: 128 });

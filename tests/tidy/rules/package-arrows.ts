@@ -27,7 +27,7 @@ const bundledPackages: ReadonlySet<string> = new Set(['console']);
 
 /** What the tests of a package may import in addition. */
 const testArrows: Readonly<Record<string, readonly string[]>> = {
-  client: ['certificates', 'api', 'replica'],
+  client: ['certificates', 'api'],
 };
 
 /**

@@ -3,16 +3,15 @@ import test from 'node:test';
 import { CertificateAuthority } from '@quorate/certificates';
 import { QuorateClient } from '../quorate-client.ts';
 import { FakeMember } from '../testing/fake-member.ts';
-import { FakeSessions } from '../testing/fake-sessions.ts';
-import { FakeStore } from '../testing/fake-store.ts';
+import { SharedApi } from '../testing/shared-api.ts';
 import { serveByTls } from '../testing/serve-by-tls.ts';
 
 test('a client that uses TLS does not follow members to URLs without it', async (context) => {
   const authority = CertificateAuthority.create();
   const identity = authority.issueMember({ name: 'n1', peerUrl: 'https://127.0.0.1:2380' });
-  const store = new FakeStore(new FakeSessions());
-  const { endpoint, member } = await serveByTls(context, identity, {}, store);
-  const plain = await FakeMember.start(2n, store);
+  const api = new SharedApi({ hasSessions: true });
+  const { endpoint, member } = await serveByTls(context, identity, {}, api);
+  const plain = await FakeMember.start(2n, api);
   context.after(() => plain.stop());
   member.offersFastWrites = true;
   member.members = [{ id: 2n, name: 'n2', clientUrls: [`http://${plain.endpoint}`] }];

@@ -4,11 +4,9 @@ import { kvService } from '@quorate/protocol';
 import { type Clock, systemClock } from '../clock.ts';
 import { toPutRequest } from '../keys/operation.ts';
 import { toRangeRequest } from '../keys/read-options.ts';
-import type { QuorateClient } from '../quorate-client.ts';
 import { FakeCluster } from '../testing/fake-cluster.ts';
 import type { Fault } from '../testing/fake-member.ts';
-import { FakeSessions } from '../testing/fake-sessions.ts';
-import { FakeStore } from '../testing/fake-store.ts';
+import { SharedApi } from '../testing/shared-api.ts';
 import { startClient } from '../testing/start-client.ts';
 import { Caller } from './caller.ts';
 import { toSettings } from './client-options.ts';
@@ -17,16 +15,9 @@ import { ClientSession } from './client-session.ts';
 const answerLost: Fault = { kind: 'disconnect', when: 'after' };
 const noLeader: Fault = { kind: 'status', code: 14, details: 'etcdserver: no leader', outcome: 'none' };
 
-type Started = {
-  readonly client: QuorateClient;
-  readonly cluster: FakeCluster;
-  readonly sessions: FakeSessions;
-};
-
-async function start(context: TestContext, clock?: Clock): Promise<Started> {
-  const sessions = new FakeSessions();
+async function start(context: TestContext, clock?: Clock): ReturnType<typeof startClient> {
   const options = clock === undefined ? {} : { clock };
-  return { ...(await startClient(context, options, new FakeStore(sessions))), sessions };
+  return startClient(context, options, new SharedApi({ hasSessions: true }));
 }
 
 test('a write whose answer was lost is retried, and takes effect once', async (context) => {
@@ -53,11 +44,11 @@ test('every kind of write is retried', async (context) => {
   assert.equal((await client.delete('a')).deleted, 1);
   loseAnswer();
   await client.compact(2);
-  assert.equal(cluster.store.revision, 3);
+  assert.equal(cluster.api.store.revision, 3);
 });
 
 test('writes that start together share one session, and the first that cannot open it does not end the others', async (context) => {
-  const { client, cluster, sessions } = await start(context, systemClock);
+  const { client, cluster } = await start(context, systemClock);
   for (const member of cluster.members) member.faultyMethods = new Set(['Open']);
   cluster.member(0).faults.push({ kind: 'hang' });
   const abort = new AbortController();
@@ -67,23 +58,22 @@ test('writes that start together share one session, and the first that cannot op
   abort.abort();
   await assert.rejects(first, { code: 'cancelled', outcome: 'none' });
   await Promise.all(others);
-  assert.equal(sessions.size, 1);
+  assert.equal(cluster.api.store.sessions.size, 1);
 });
 
 test('a session that has ended is replaced, and a write of which nothing is known is not retried in the new one', async (context) => {
-  const { client, cluster, sessions } = await start(context);
+  const { client, cluster } = await start(context);
   await client.put('a', '1');
-  sessions.expire();
+  await cluster.api.expireSessions();
   assert.equal((await client.put('a', '2')).revision, 3);
-  const { store } = cluster;
-  const put = store.put.bind(store);
-  store.put = (request) => {
-    const answer = put(request);
-    sessions.expire();
-    return answer;
-  };
-  cluster.member(0).faults.push(answerLost);
-  await assert.rejects(client.put('a', '3'), { code: 'unknown-outcome' });
+  const { promise: until, resolve: answer } = Promise.withResolvers<void>();
+  cluster.member(0).faults.push({ kind: 'wait', until });
+  const unknown = assert.rejects(client.put('a', '3'), { code: 'unknown-outcome' });
+  while (cluster.api.store.revision < 4) await new Promise(setImmediate);
+  await cluster.api.expireSessions();
+  cluster.member(0).disconnect();
+  await unknown;
+  answer();
   assert.equal((await client.get('a'))?.version, 3);
 });
 
@@ -104,15 +94,15 @@ test('a write that cannot open a session in time has no effect', async (context)
     member.always = noLeader;
   }
   await assert.rejects(client.put('a', '1'), { code: 'no-leader', outcome: 'none' });
-  assert.equal(cluster.store.revision, 1);
+  assert.equal(cluster.api.store.revision, 1);
 });
 
 test('a client that is closed ends its session', async (context) => {
-  const { client, sessions } = await start(context);
+  const { client, cluster } = await start(context);
   await client.put('a', '1');
-  assert.equal(sessions.size, 1);
+  assert.equal(cluster.api.store.sessions.size, 1);
   await client.close();
-  assert.equal(sessions.size, 0);
+  assert.equal(cluster.api.store.sessions.size, 0);
 });
 
 test('the first incomplete write is the lowest one that has no answer', () => {
@@ -139,7 +129,7 @@ test('a session that the client leaves ends after its last write', () => {
 });
 
 test('a session whose first write gets no answer is left before the cluster must keep too many answers', async (context) => {
-  const cluster = await FakeCluster.start(1, new FakeStore(new FakeSessions()));
+  const cluster = await FakeCluster.start(1, new SharedApi({ hasSessions: true }));
   const caller = new Caller(toSettings({ endpoints: cluster.endpoints, timeoutMs: 600_000 }));
   context.after(async () => {
     await caller.close();

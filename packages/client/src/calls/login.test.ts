@@ -6,9 +6,7 @@ import { Login } from './login.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { FakeCluster } from '../testing/fake-cluster.ts';
-import { FakeLogins } from '../testing/fake-logins.ts';
-import { FakeStore } from '../testing/fake-store.ts';
-import { FakeSessions } from '../testing/fake-sessions.ts';
+import { SharedApi } from '../testing/shared-api.ts';
 import type { FakeWatch } from '../testing/fake-watch.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { startClient } from '../testing/start-client.ts';
@@ -19,43 +17,43 @@ async function start(
   context: TestContext,
   user: QuorateClientOptions['user'] | null = ada,
   others: Partial<QuorateClientOptions> = {},
-): Promise<{ client: QuorateClient; cluster: FakeCluster; logins: FakeLogins }> {
-  const store = new FakeStore(new FakeSessions());
-  const logins = new FakeLogins({ ada: 'secret' });
-  store.logins = logins;
+): Promise<{ client: QuorateClient; cluster: FakeCluster; api: SharedApi }> {
+  const api = new SharedApi({ hasSessions: true });
+  await api.addUser(ada.name, ada.password);
+  await api.requireLogins(true);
   const options = { clock: systemClock, timeoutMs: 600_000, ...(user === null ? {} : { user }), ...others };
-  return { ...(await startClient(context, options, store)), logins };
+  return { ...(await startClient(context, options, api)), api };
 }
 
 test('all calls share one login', async (context) => {
-  const { client, logins } = await start(context);
+  const { client, api } = await start(context);
   await Promise.all([client.put('a', '1'), client.get('a'), client.put('b', '1'), client.members()]);
-  assert.deepEqual(logins.log, ['ada']);
+  assert.deepEqual(api.logins, ['ada']);
 });
 
 test('calls go on after their token has ended, and take effect once', async (context) => {
-  const { client, logins } = await start(context);
+  const { client, api } = await start(context);
   await client.put('a', '1');
-  logins.expire();
+  api.expireTokens();
   await Promise.all([client.put('a', '2'), client.get('a')]);
   assert.equal((await client.get('a'))?.version, 2);
-  assert.deepEqual(logins.log, ['ada', 'ada']);
+  assert.deepEqual(api.logins, ['ada', 'ada']);
 });
 
 test('a call gives up if members refuse each new token', async (context) => {
-  const { client, cluster, logins } = await start(context);
+  const { client, cluster, api } = await start(context);
   cluster.member(0).always = {
     kind: 'status',
     code: 3,
     details: 'etcdserver: revision of auth store is old',
   };
   await assert.rejects(client.get('a'), { code: 'unauthenticated', outcome: 'none' });
-  assert.equal(logins.log.length, 5);
+  assert.equal(api.logins.length, 5);
 });
 
 test('a wrong password is reported to each call, and never shown', async (context) => {
   let password = 'guess';
-  const { client, logins } = await start(context, { name: 'ada', password: async () => password });
+  const { client, api } = await start(context, { name: 'ada', password: async () => password });
   const errors = await Promise.allSettled([client.get('a'), client.put('a', '1')]);
   for (const result of errors) {
     const error: unknown = result.status === 'rejected' ? result.reason : null;
@@ -65,27 +63,27 @@ test('a wrong password is reported to each call, and never shown', async (contex
   }
   password = 'secret';
   await client.get('a');
-  assert.deepEqual(logins.log, ['ada']);
+  assert.deepEqual(api.logins, ['ada']);
 });
 
 test('a call waits through an outage for its login', async (context) => {
-  const { client, cluster, logins } = await start(context);
+  const { client, cluster, api } = await start(context);
   for (const member of cluster.members) await member.stop();
   await assert.rejects(client.get('a', { timeoutMs: 200 }), { isOutage: true });
   const value = client.get('a');
   for (const member of cluster.members) await member.restart();
   assert.equal(await value, null);
-  assert.deepEqual(logins.log, ['ada']);
+  assert.deepEqual(api.logins, ['ada']);
 });
 
 test('while authentication is off, the client goes on without a token', async (context) => {
-  const { client, logins } = await start(context);
-  logins.isEnabled = false;
+  const { client, api } = await start(context);
+  await api.requireLogins(false);
   await client.put('a', '1');
-  assert.deepEqual(logins.log, []);
-  logins.isEnabled = true;
+  assert.deepEqual(api.logins, []);
+  await api.requireLogins(true);
   await client.put('a', '2');
-  assert.deepEqual(logins.log, ['ada']);
+  assert.deepEqual(api.logins, ['ada']);
 });
 
 test('without a user, the error says that one is needed', async (context) => {
@@ -119,24 +117,24 @@ test('a write may have taken effect if the login fails before it can be retried'
 });
 
 test('a client that was taken for the user of its certificate logs in when that one may not write', async (context) => {
-  const { client, cluster, logins } = await start(context);
-  logins.isEnabled = false;
+  const { client, cluster, api } = await start(context);
+  await api.requireLogins(false);
   await client.put('a', '1');
-  logins.isEnabled = true;
+  await api.requireLogins(true);
   cluster.member(0).faults.push({ kind: 'status', code: 7, details: 'etcdserver: permission denied' });
   await client.put('a', '2');
-  assert.deepEqual(logins.log, ['ada']);
+  assert.deepEqual(api.logins, ['ada']);
 });
 
 test('without a majority nobody can log in, but members answer those whose certificates they know', async (context) => {
-  const { client, cluster, logins } = await start(context);
+  const { client, cluster, api } = await start(context);
   const [endpoint = ''] = client.endpoints;
   for (const member of cluster.members) {
     member.faultyMethods = new Set(['Authenticate']);
     member.always = { kind: 'status', code: 14, details: 'etcdserver: no leader' };
   }
   await assert.rejects(client.status(endpoint), { code: 'no-leader' });
-  logins.hasCertificates = true;
+  api.certifiedName = 'ada';
   assert.equal((await client.status(endpoint)).memberId, 1n);
   assert.equal((await client.members({ serializable: true })).length, 3);
 });
@@ -187,7 +185,7 @@ async function watchNumber(count: number, cluster: FakeCluster, before?: FakeWat
 }
 
 test('a watch logs in, and comes back after its token has ended', async (context) => {
-  const { client, cluster, logins } = await start(context);
+  const { client, cluster, api } = await start(context);
   const watch = client.watch('a');
   const events = watch[Symbol.asyncIterator]();
   const first = events.next();
@@ -196,13 +194,13 @@ test('a watch logs in, and comes back after its token has ended', async (context
   stream.tell('a@2');
   assert.equal((await first).value?.revision, 2);
   const second = events.next();
-  logins.expire();
+  api.expireTokens();
   stream.fail(14, 'quorate: the login with which the stream was opened has ended');
   const successor = await watchNumber(2, cluster, stream);
   assert.equal(successor.created.startRevision, 3);
   successor.tell('a@3');
   assert.equal((await second).value?.revision, 3);
-  assert.deepEqual(logins.log, ['ada', 'ada']);
+  assert.deepEqual(api.logins, ['ada', 'ada']);
   await watch.close();
 });
 
@@ -221,7 +219,7 @@ test('a watch waits until the program has the password', async (context) => {
 });
 
 test('a watch that is not permitted fails after another login, because etcd 3.4 does not say more', async (context) => {
-  const { client, cluster, logins } = await start(context);
+  const { client, cluster, api } = await start(context);
   const failed = assert.rejects(client.watch('a')[Symbol.asyncIterator]().next(), {
     code: 'permission-denied',
   });
@@ -230,5 +228,5 @@ test('a watch that is not permitted fails after another login, because etcd 3.4 
   first.respond(1, refusal);
   (await watchNumber(2, cluster, first)).respond(1, refusal);
   await failed;
-  assert.deepEqual(logins.log, ['ada', 'ada']);
+  assert.deepEqual(api.logins, ['ada', 'ada']);
 });

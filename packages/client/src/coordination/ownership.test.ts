@@ -92,12 +92,12 @@ test('if the lease ends during the wait, the client takes a new one, unless it w
   await refused;
   // The fake cluster renews no lease.
   const waiting = client.lock('job', { ttlSeconds: 1 });
-  await until('another lease was asked for', () => cluster.store.leases >= 3);
+  await until('another lease was asked for', () => cluster.api.leases >= 3);
   member.always = null;
   await using lock = await waiting;
   assert.ok(lock.fencingToken > 0);
   // The given lease remains, and the lost leases, which may still have a place in the queue.
-  assert.equal(member.calls.filter((call) => call === 'LeaseRevoke').length, cluster.store.leases - 1);
+  assert.equal(member.calls.filter((call) => call === 'LeaseRevoke').length, cluster.api.leases - 1);
 });
 
 test('a wait ends at its time limit if no member answers', async () => {
@@ -138,7 +138,7 @@ test('if the place in the queue is lost, the client takes a new one, unless the 
   await until('it watches', () => member.watches.length > open);
   await using lock = await losing(waiting);
   assert.ok(lock.fencingToken > 0);
-  assert.equal(cluster.store.leases, 3);
+  assert.equal(cluster.api.leases, 3);
 });
 
 test('a wait reads the queue again after a restore', async () => {
@@ -167,5 +167,5 @@ test('an invalid waitMs is refused', async () => {
     });
     await assert.rejects(client.get('a', { timeoutMs: waitMs }), { code: 'invalid-argument' });
   }
-  assert.equal(cluster.store.leases, 0);
+  assert.equal(cluster.api.leases, 0);
 });

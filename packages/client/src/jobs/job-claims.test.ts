@@ -51,7 +51,7 @@ test('a claim is not given back after another process has repeated the run', asy
   await idle.close();
   processes.clock.advance(10_000);
   const paused = await pausedAfterClaim(processes, 10_000);
-  processes.endLease();
+  await processes.endLease();
   const slow = new SlowJob();
   await schedule(processes.add(), slow.work, { attemptsMax: 2 });
   const run = await slow.nextRun();

@@ -108,7 +108,7 @@ test('a due time has its turn although its process was cut off between the claim
   member.always = noLeader;
   processes.clock.advance(10_000);
   await until('the answer was lost', () => member.faults.length === 0);
-  processes.endLease();
+  await processes.endLease();
   processes.clock.advance(20_000);
   member.always = null;
   await until('the job runs', () => {

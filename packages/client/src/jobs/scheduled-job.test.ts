@@ -92,7 +92,7 @@ test('a run whose lease was lost is told to stop, and its end does not count aft
   assert.ok(paused.signal.aborted);
   const other = processes.add();
   await schedule(other, second.work, { attemptsMax: 2 });
-  processes.endLease();
+  await processes.endLease();
   const repeated = await second.nextRun();
   assert.equal(repeated.attempt, 2);
   const write = operation.put('result', 'of the paused process');

@@ -1,22 +1,22 @@
 import { FakeMember } from './fake-member.ts';
-import { FakeStore } from './fake-store.ts';
+import { SharedApi } from './shared-api.ts';
 
-/** Members on real sockets that share one store; the first leads, unless told otherwise. */
+/** Members on real sockets that share one API; the first leads, unless told otherwise. */
 export class FakeCluster implements AsyncDisposable {
-  readonly store: FakeStore;
+  readonly api: SharedApi;
   readonly members: readonly FakeMember[];
 
-  private constructor(store: FakeStore, members: readonly FakeMember[]) {
-    this.store = store;
+  private constructor(api: SharedApi, members: readonly FakeMember[]) {
+    this.api = api;
     this.members = members;
   }
 
-  static async start(size: number, store = new FakeStore()): Promise<FakeCluster> {
+  static async start(size: number, api = new SharedApi()): Promise<FakeCluster> {
     const members: FakeMember[] = [];
     for (let index = 0; index < size; index += 1) {
-      members.push(await FakeMember.start(BigInt(index + 1), store));
+      members.push(await FakeMember.start(BigInt(index + 1), api));
     }
-    const cluster = new FakeCluster(store, members);
+    const cluster = new FakeCluster(api, members);
     const list = members.map(({ id, endpoint }) => {
       return { id, name: `member-${id}`, clientUrls: [`http://${endpoint}`] };
     });

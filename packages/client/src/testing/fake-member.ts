@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server as NetServer, type Socket } from 'node:net';
+import { PassThrough } from 'node:stream';
 import {
   type ConnectionInjector,
   Metadata,
@@ -10,6 +11,7 @@ import {
   type ServerUnaryCall,
   type ServiceDefinition,
 } from '@grpc/grpc-js';
+import { ApiError, statusNumbers } from '@quorate/api/internal';
 import {
   authService,
   clusterService,
@@ -20,16 +22,13 @@ import {
   kvService,
   leaseService,
   maintenanceService,
-  MemberListResponse,
+  Member,
   type ResponseHeader,
   sessionsService,
-  StatusResponse,
   watchService,
 } from '@quorate/protocol';
-import { FakeRefusal } from './fake-refusal.ts';
-import type { FakeSessions } from './fake-sessions.ts';
-import { FakeStore } from './fake-store.ts';
 import { FakeWatch } from './fake-watch.ts';
+import { incomingCall, SharedApi } from './shared-api.ts';
 
 /** What goes wrong with a call. */
 export type Fault =
@@ -58,20 +57,21 @@ const services = [
 type Method = { readonly path: string; readonly request: Codec<unknown>; readonly response: Codec<unknown> };
 
 /**
- * A server on a real socket of 127.0.0.1 that answers the API from a `FakeStore`, and fails on demand.
+ * A server on a real socket of 127.0.0.1 in front of the real API, which fails on demand. Like etcd, it has no stream of
+ * operations. It renews no leases.
  *
  * `faults` are used up by the calls that come, one each; then `always` holds for every call. Faults concern
  * the key-value service only, unless a method is named in `faultyMethods`.
  */
 export class FakeMember {
   readonly id: bigint;
-  readonly store: FakeStore;
+  readonly api: SharedApi;
   /** The methods called so far, in order: `Range`, `Put`, ... */
   readonly calls: string[] = [];
   readonly faults: Fault[] = [];
   /** The streams of watches that were opened, each for the test to answer. */
   readonly watches: FakeWatch[] = [];
-  /** Whether it tells watches of the changes in the store by itself. */
+  /** Whether the API answers watches. Otherwise it only checks their logins. */
   tellsWatches = false;
   always: Fault | null = null;
   faultyMethods: ReadonlySet<string> = new Set(['Range', 'Put', 'DeleteRange', 'Txn', 'Compact']);
@@ -89,15 +89,15 @@ export class FakeMember {
   #listener: NetServer | null = null;
   readonly #sockets = new Set<Socket>();
 
-  private constructor(id: bigint, store: FakeStore, port: number) {
+  private constructor(id: bigint, api: SharedApi, port: number) {
     this.id = id;
-    this.store = store;
+    this.api = api;
     this.#port = port;
   }
 
   /** Starts on a free port, or on a given one. */
-  static async start(id = 1n, store = new FakeStore(), port = 0): Promise<FakeMember> {
-    const member = new FakeMember(id, store, port);
+  static async start(id = 1n, api = new SharedApi(), port = 0): Promise<FakeMember> {
+    const member = new FakeMember(id, api, port);
     member.leader = id;
     await member.restart();
     return member;
@@ -121,8 +121,9 @@ export class FakeMember {
   async restart(): Promise<void> {
     const grpc = new Server({ 'grpc.enable_channelz': 0 });
     for (const { methods } of services) this.#serve(grpc, methods);
-    if (this.store.sessions !== null) this.#serve(grpc, sessionsService.methods);
-    this.#serveWatches(grpc);
+    if (this.api.hasSessions) this.#serve(grpc, sessionsService.methods);
+    const definition = { watch: definitionOf(watchService.methods.watch.path, true) };
+    grpc.addService(definition, { watch: (call: WatchCall) => void this.#watch(call) });
     this.#injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
     const listener = createServer((socket) => {
       this.#sockets.add(socket);
@@ -165,44 +166,29 @@ export class FakeMember {
     for (const [name, description] of Object.entries(methods)) {
       const method = description as Method & { requestStream: boolean; responseStream: boolean };
       if (method.requestStream || method.responseStream) continue;
-      definition[name] = {
-        path: method.path,
-        requestStream: false,
-        responseStream: false,
-        requestSerialize: toBuffer,
-        requestDeserialize: (bytes: Buffer) => bytes,
-        responseSerialize: toBuffer,
-        responseDeserialize: (bytes: Buffer) => bytes,
-      };
+      definition[name] = definitionOf(method.path, false);
       handlers[name] = (call, done) => void this.#answer(method, call.request, call.metadata, done);
     }
     grpc.addService(definition, handlers);
   }
 
-  #serveWatches(grpc: Server): void {
-    const { path } = watchService.methods.watch;
-    const definition: ServiceDefinition[string] = {
-      path,
-      requestStream: true,
-      responseStream: true,
-      requestSerialize: toBuffer,
-      requestDeserialize: (bytes: Buffer) => bytes,
-      responseSerialize: toBuffer,
-      responseDeserialize: (bytes: Buffer) => bytes,
-    };
-    const watch = (call: ServerDuplexStream<Buffer, Uint8Array>): void => {
-      this.calls.push('Watch');
-      try {
-        this.store.logins?.check(tokenOf(call.metadata));
-      } catch (error) {
-        call.emit('error', toFailure(error));
-        return;
-      }
-      const watch = new FakeWatch(call, this.id);
-      this.watches.push(watch);
-      if (this.tellsWatches) watch.follow(this.store);
-    };
-    grpc.addService({ watch: definition }, { watch });
+  async #watch(call: WatchCall): Promise<void> {
+    this.calls.push('Watch');
+    this.watches.push(new FakeWatch(call, this.id));
+    const requests = new PassThrough({ objectMode: true });
+    const ended = new AbortController();
+    if (this.tellsWatches) call.on('data', (bytes: Buffer) => requests.write([bytes]));
+    call.once('cancelled', () => {
+      ended.abort();
+      requests.end();
+    });
+    const method = this.api.method(watchService.methods.watch.path, 'bidi-stream');
+    try {
+      for await (const responses of method.invoke(requests, incomingCall(readerOf(call.metadata), ended)))
+        for (const response of responses) call.write(response);
+    } catch (error) {
+      if (!ended.signal.aborted) call.emit('error', this.#toFailure(error));
+    }
   }
 
   async #answer(method: Method, body: Buffer, metadata: Metadata, done: Done): Promise<void> {
@@ -219,105 +205,80 @@ export class FakeMember {
       return;
     }
     try {
-      // Like etcd, look at the token of a login only if it has one.
-      const token = tokenOf(metadata);
-      if (name !== 'Authenticate' || token !== undefined) this.store.logins?.check(token);
-      const [place] = metadata.get('quorate-session');
-      const execute = (): Uint8Array =>
-        method.response.encode(this.#execute(name, method.request.decode(body))).finish();
-      const answer = place === undefined ? execute() : this.#sessions().once(String(place), execute);
+      const bytes = await this.api
+        .method(method.path, 'unary')
+        .invoke(body, incomingCall(readerOf(metadata)));
+      if (name === 'Authenticate')
+        this.api.logins.push(authService.methods.authenticate.request.decode(body).name);
+      const response = method.response.decode(bytes) as { readonly header?: ResponseHeader };
+      const header = {
+        ...response.header,
+        clusterId: this.api.clusterId,
+        memberId: this.id,
+        raftTerm: this.term,
+      };
+      const answer = method.response.encode({ ...response, header, ...this.#ownFields(name) }).finish();
       if (fault?.kind === 'wait') await fault.until;
       if (fault?.kind === 'disconnect') this.disconnect();
       else done(null, fault?.kind === 'malformed' ? Uint8Array.of(0xff, 0xff, 0xff) : answer);
     } catch (error) {
-      done(toFailure(error));
+      done(this.#toFailure(error));
     }
   }
 
-  #execute(name: string, request: unknown): unknown {
+  /** What a member says of itself and its cluster. The API knows only one member. */
+  #ownFields(name: string): object {
     switch (name) {
-      case 'Range':
-        return this.#signed(this.store.range(request as never));
-      case 'Put':
-        return this.#signed(this.store.put(request as never));
-      case 'DeleteRange':
-        return this.#signed(this.store.deleteRange(request as never));
-      case 'Txn':
-        return this.#signed(this.store.txn(request as never));
-      case 'Compact':
-        return this.#signed(this.store.compact(request as never));
-      case 'MemberList':
-        return this.#signed(this.#memberList());
-      case 'Status':
-        return this.#signed(this.#status());
+      case 'MemberList': {
+        const known =
+          this.members.length > 0 ? this.members : [{ id: this.id, name: 'fake', clientUrls: [] }];
+        const members = known.map((each) =>
+          Member.create({ ID: each.id, name: each.name, clientURLs: each.clientUrls }),
+        );
+        return { members };
+      }
+      case 'Status': {
+        const sizes = { dbSize: 16_384, dbSizeInUse: 8_192, raftIndex: 12, raftAppliedIndex: 12 };
+        return { ...sizes, leader: this.leader, raftTerm: this.term };
+      }
       case 'Release':
-        if (this.release === null) throw new FakeRefusal(12, 'unknown method Release');
+        if (this.release === null) throw new ApiError('unimplemented', 'unknown method Release', 'none');
         return { version: this.release };
       case 'Describe':
         return { isOffered: this.offersFastWrites, voters: this.members, acknowledgements: 1 };
-      case 'LeaseGrant':
-        return this.#signed(this.store.grantLease(request as never));
-      case 'LeaseRevoke':
-        return this.#signed(this.store.revokeLease(request as never));
-      case 'Open':
-        return this.#signed({ session: this.#sessions().open(), idleMs: 600_000 });
-      case 'Close':
-        return this.#signed(this.#sessions().close((request as { session: bigint }).session));
-      case 'Authenticate':
-        if (this.store.logins === null) throw new FakeRefusal(9, 'etcdserver: authentication is not enabled');
-        return this.#signed(this.store.logins.authenticate(request as never));
-      case 'Check':
-        return { status: 1 };
       default:
-        throw new FakeRefusal(12, `unknown method ${name}`);
+        return {};
     }
   }
 
-  #sessions(): FakeSessions {
-    if (this.store.sessions === null) throw new FakeRefusal(12, 'this store has no sessions');
-    return this.store.sessions;
-  }
-
-  #memberList(): MemberListResponse {
-    const known = this.members.length > 0 ? this.members : [{ id: this.id, name: 'fake', clientUrls: [] }];
-    return MemberListResponse.create({
-      header: { clusterId: 0xc1n },
-      members: known.map(({ id, name: label, clientUrls }) => ({
-        ID: id,
-        name: label,
-        clientURLs: clientUrls,
-      })),
-    });
-  }
-
-  #status(): StatusResponse {
-    return StatusResponse.create({
-      header: this.store.header(),
-      version: '3.7.0',
-      dbSize: 16_384,
-      dbSizeInUse: 8_192,
-      leader: this.leader,
-      raftTerm: this.term,
-      raftIndex: 12,
-      raftAppliedIndex: 12,
-    });
-  }
-
-  #signed<Response extends object>(response: Response & { header?: ResponseHeader | undefined }): Response {
-    const header = { ...this.store.header(), ...response.header, memberId: this.id, raftTerm: this.term };
-    return { ...response, header };
+  /** etcd does not state the outcome. */
+  #toFailure(error: unknown): ReturnType<typeof failure> {
+    if (!(error instanceof ApiError)) throw error;
+    return failure(
+      statusNumbers[error.status],
+      error.message,
+      this.api.hasSessions ? error.outcome : undefined,
+    );
   }
 }
 
 type Done = sendUnaryData<Uint8Array>;
+type WatchCall = ServerDuplexStream<Buffer, Uint8Array>;
 
-function tokenOf(metadata: Metadata): string | undefined {
-  return metadata.get('token')[0]?.toString();
+function readerOf(metadata: Metadata): (name: string) => string | null {
+  return (name) => metadata.get(name)[0]?.toString() ?? null;
 }
 
-function toFailure(error: unknown): ReturnType<typeof failure> {
-  const code = error instanceof FakeRefusal ? error.grpcCode : 2;
-  return failure(code, String(error instanceof Error ? error.message : error));
+function definitionOf(path: string, isStream: boolean): ServiceDefinition[string] {
+  return {
+    path,
+    requestStream: isStream,
+    responseStream: isStream,
+    requestSerialize: toBuffer,
+    requestDeserialize: (bytes: Buffer) => bytes,
+    responseSerialize: toBuffer,
+    responseDeserialize: (bytes: Buffer) => bytes,
+  };
 }
 
 function failure(

@@ -1,5 +1,4 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
-import type { FakeStore } from './fake-store.ts';
 import { type Event, type WatchCreateRequest, WatchRequest, WatchResponse } from '@quorate/protocol';
 
 /** A stream of watches as a member sees it. The test decides what is answered. */
@@ -50,23 +49,6 @@ export class FakeWatch {
   tell(...puts: readonly string[]): void {
     const events = puts.map(toPut);
     this.respond(events.at(-1)?.kv?.modRevision ?? 0, { events });
-  }
-
-  /** Tells of the changes in a store, from the first revision that was asked for, as long as the stream lasts. */
-  follow(store: FakeStore): void {
-    let next = store.revision + 1;
-    const tell = (): void => {
-      const { key, rangeEnd } = this.created;
-      const events = store.changes(key, rangeEnd, next);
-      next = store.revision + 1;
-      if (events.length > 0) this.respond(store.revision, { events });
-    };
-    this.#call.once('data', () => {
-      next = this.created.startRevision || next;
-      tell();
-      store.listeners.add(tell);
-    });
-    for (const end of ['cancelled', 'end', 'error']) this.#call.on(end, () => store.listeners.delete(tell));
   }
 
   /** Ends the stream with a status. */

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { leaseService } from '@quorate/protocol';
+import { toRangeRequest } from '../keys/read-options.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import type { JobFunction, JobOptions, JobRun, ScheduledJob } from '../jobs/scheduled-job.ts';
 import { FakeCluster } from './fake-cluster.ts';
@@ -62,14 +64,14 @@ export class JobProcesses implements AsyncDisposable {
   /** The process dies, and the cluster ends the lease of its run. */
   async kill(client: QuorateClient): Promise<void> {
     await client.close();
-    this.endLease();
+    await this.endLease();
   }
 
-  endLease(): void {
-    const [key, rangeEnd] = [Buffer.from('schedule/job/running'), new Uint8Array(0)];
-    const running = this.cluster.store.changes(key, rangeEnd, 0).at(-1)?.kv;
-    assert.ok(running !== undefined && running.version > 0, 'a run lasts');
-    this.cluster.store.revokeLease({ ID: running.lease });
+  async endLease(): Promise<void> {
+    const { api } = this.cluster;
+    const [running] = api.store.range(toRangeRequest({ key: 'schedule/job/running' }, {})).kvs;
+    assert.ok(running !== undefined, 'a run lasts');
+    await api.call(leaseService.methods.leaseRevoke, { ID: running.lease });
   }
 
   /** The runs in the store, the first one first, as `seconds state attempt`. */

@@ -4,7 +4,7 @@ import type { TestContext } from 'node:test';
 import { createServer, type TlsOptions, type TLSSocket } from 'node:tls';
 import type { CertifiedKey } from '@quorate/certificates';
 import { FakeMember } from './fake-member.ts';
-import { FakeStore } from './fake-store.ts';
+import { SharedApi } from './shared-api.ts';
 
 export type SecureFake = {
   /** As a URL. */
@@ -21,9 +21,9 @@ export async function serveByTls(
   context: TestContext,
   { certificate: cert, key }: CertifiedKey,
   options: TlsOptions = {},
-  store = new FakeStore(),
+  api = new SharedApi(),
 ): Promise<SecureFake> {
-  const member = await FakeMember.start(1n, store);
+  const member = await FakeMember.start(1n, api);
   const names: (string | undefined)[] = [];
   const sockets: TLSSocket[] = [];
   const server = createServer({ cert, key, ALPNProtocols: ['h2'], ...options });

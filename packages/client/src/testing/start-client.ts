@@ -2,7 +2,7 @@ import type { TestContext } from 'node:test';
 import type { QuorateClientOptions } from '../calls/client-options.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { FakeCluster } from './fake-cluster.ts';
-import { FakeStore } from './fake-store.ts';
+import { SharedApi } from './shared-api.ts';
 import { InstantClock } from './instant-clock.ts';
 
 /**
@@ -12,9 +12,9 @@ import { InstantClock } from './instant-clock.ts';
 export async function startClient(
   context: TestContext,
   options: Partial<QuorateClientOptions> = {},
-  store = new FakeStore(),
+  api = new SharedApi(),
 ): Promise<{ client: QuorateClient; cluster: FakeCluster; clock: InstantClock }> {
-  const cluster = await FakeCluster.start(3, store);
+  const cluster = await FakeCluster.start(3, api);
   const clock = new InstantClock();
   const client = new QuorateClient({
     endpoints: cluster.endpoints,

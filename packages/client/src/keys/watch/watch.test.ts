@@ -109,7 +109,7 @@ test('after a failure, the watch continues at another endpoint after the last ev
   const reader = new Reader(watch);
   const first = await opened(cluster, 1);
   // The third member lags behind, and the cluster does not.
-  cluster.store.revision = 15;
+  await cluster.api.advanceTo(15);
   first.respond(10, { created: true });
   await until('it is created', () => watch.revision === 10);
   first.fail(14, 'etcdserver: server stopped');
@@ -248,7 +248,8 @@ test('one response can have very many events', async (context) => {
   const reader = new Reader(watch);
   const stream = await opened(cluster, 1);
   stream.respond(1, { created: true });
-  stream.respond(2, { events: Array.from({ length: 200_000 }, () => toPut('a@2')) });
+  const event = toPut('a@2');
+  stream.respond(2, { events: Array.from({ length: 200_000 }, () => event) });
   await until('it is told', () => reader.told.length > 0);
   assert.equal(reader.told[0]?.length, '2: '.length + 2 * 200_000 - 1);
   await watch.close();
@@ -371,7 +372,7 @@ for (const [change, clusterId, revision] of [
     await until('it is told', () => reader.told.length === 1);
     first.fail(14, 'gone');
     const second = await opened(cluster, 2);
-    cluster.store.revision = revision;
+    await cluster.api.advanceTo(revision);
     second.clusterId = clusterId;
     second.respond(revision, { created: true });
     assert.equal(await codeOf(reader), 'cluster-restored');
