@@ -53,18 +53,18 @@ test('close ends a pause between attempts', async () => {
 
 test('a process ends by itself, whether or not it has closed its client', async () => {
   await using cluster = await FakeCluster.start(3);
-  const script = (end: string): string => `
-    import { QuorateClient } from '@quorate/client';
+  // Each of the three clients alone could keep the process running.
+  const use = (end: string): string => `{
     const client = new QuorateClient({ endpoints: ${JSON.stringify([...cluster.endpoints, '127.0.0.1:1'])} });
     await client.put('a', '1');
     console.log((await client.get('a')).text());
     ${end}
-  `;
-  for (const end of ['await client.close();', '', '{ await using again = client; }']) {
-    const args = ['--conditions=quorate-source', '--input-type=module', '--eval', script(end)];
-    const { stdout } = await run(process.execPath, args, { cwd: import.meta.dirname, timeout: 300_000 });
-    assert.equal(stdout, '1\n');
-  }
+  }`;
+  const uses = ['await client.close();', '', 'await using again = client;'].map(use);
+  const script = ["import { QuorateClient } from '@quorate/client';", ...uses].join('\n');
+  const args = ['--conditions=quorate-source', '--input-type=module', '--eval', script];
+  const { stdout } = await run(process.execPath, args, { cwd: import.meta.dirname, timeout: 300_000 });
+  assert.equal(stdout, '1\n1\n1\n');
 });
 
 test('a call frees its slot however it ends', async () => {

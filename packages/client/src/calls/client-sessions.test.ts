@@ -121,7 +121,7 @@ test('a session that the client leaves ends after its last write', () => {
   const session = new ClientSession(7n);
   const write = session.next(0);
   session.leave(() => ended.push(7n));
-  assert.deepEqual(ended, []);
+  assert.equal(ended.length, 0);
   write.release();
   assert.deepEqual(ended, [7n]);
   new ClientSession(8n).leave(() => ended.push(8n));

@@ -12,7 +12,7 @@ const noLeader: Fault = { kind: 'status', code: grpcStatus.unavailable, details:
 function impatient(cluster: FakeCluster): QuorateClient {
   return new QuorateClient({
     endpoints: cluster.endpoints,
-    retry: { retriesMax: 0, baseMs: 1, maxMs: 2 },
+    retry: { retriesMax: 0, baseMs: 1, maxMs: 100 },
   });
 }
 

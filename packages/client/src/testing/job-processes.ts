@@ -40,6 +40,7 @@ export class JobProcesses implements AsyncDisposable {
   readonly clock = new ManualClock();
   readonly cluster: FakeCluster;
   readonly clients: QuorateClient[] = [];
+  #reader: QuorateClient | null = null;
 
   private constructor(cluster: FakeCluster) {
     this.cluster = cluster;
@@ -76,7 +77,7 @@ export class JobProcesses implements AsyncDisposable {
 
   /** The runs in the store, the first one first, as `seconds state attempt`. */
   async history(): Promise<readonly string[]> {
-    const runs = await this.add().jobs.runs('job');
+    const runs = await (this.#reader ??= this.add()).jobs.runs('job');
     return runs
       .toReversed()
       .map(({ dueAt, state, attempt }) => `${dueAt.getTime() / 1000} ${state} ${attempt}`);
