@@ -61,6 +61,8 @@ async function threads(path: string, sources: Readonly<Record<string, string>>):
     export const startThread = (script, workerData) => new Worker(scripts[script], {
       workerData,
       eval: true,
+      // As in packages/kv/src/engine/start-thread.ts.
+      resourceLimits: { codeRangeSizeMb: 16 },
       // Node.js 22 would warn again in each thread that SQLite is experimental.
       env: { ...process.env, NODE_NO_WARNINGS: '1' },
     });`;

@@ -1,5 +1,6 @@
 import type { Clock } from '@quorate/replica';
 import type { BatchParts } from './batch/batch-parts.ts';
+import { AnswerTurns } from './calls/answer-turns.ts';
 import { FairPool } from './calls/fair-pool.ts';
 import type { ClusterParts } from './cluster/cluster-methods.ts';
 import { WaitingCalls } from './concurrency/waiting-call.ts';
@@ -13,9 +14,11 @@ import type { Diagnostician } from './reports/diagnostics-methods.ts';
 import type { WatchParts } from './watch/watch-responder.ts';
 
 export type ApiOptions = PipelineOptions &
-  ClusterParts &
-  Omit<BatchParts, 'pipeline'> &
-  Omit<WatchParts, 'messageMaxBytes'> & {
+  Omit<ClusterParts, 'answers'> &
+  Omit<BatchParts, 'pipeline' | 'memory' | 'answers'> &
+  Omit<WatchParts, 'messageMaxBytes' | 'answers'> & {
+    /** The size of `Api.memory`. Default: no limit. */
+    readonly memoryMaxBytes?: number;
     readonly diagnosis: Diagnostician;
     readonly reports: Pick<ClusterReports, 'make'>;
   };
@@ -35,6 +38,8 @@ export class Api {
   /** The largest message that a front should pass on, in bytes. */
   readonly messageMaxBytes: number;
   readonly gate: ReadyGate;
+  /** The bytes for requests that are under way and for answers that were not read. The API and all fronts take from it. */
+  readonly memory: FairPool;
   readonly #options: ApiOptions;
   readonly #pipeline: Pipeline;
   readonly #stopping = new AbortController();
@@ -45,9 +50,12 @@ export class Api {
     this.#pipeline = pipeline;
     this.gate = pipeline.gate;
     this.messageMaxBytes = options.requestMaxBytes + messageOverheadBytes;
+    this.memory = new FairPool({ size: options.memoryMaxBytes ?? Infinity, connectionParts: 2 });
     const parts = {
       ...options,
       pipeline,
+      memory: this.memory,
+      answers: new AnswerTurns(options.clock),
       messageMaxBytes: this.messageMaxBytes,
       stopping: this.stopping,
       waitingCalls: new WaitingCalls(options.member, this.stopping),

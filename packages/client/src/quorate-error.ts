@@ -41,7 +41,8 @@ export const errorCodes = {
     hint: 'Ask for fewer keys at once (limit, pageSize), or raise responseMaxBytes.',
   },
   'answer-too-large': {
-    meaning: 'The answer exceeds the limit of the cluster (256 MiB for a read, 32 MiB for a write).',
+    meaning:
+      'The answer exceeds the limit of the cluster (256 MiB for a read, 32 MiB for a write, or less with little memory).',
     hint: 'Read in pages, or only the keys. Delete without `previous`, or a shorter range at a time.',
   },
   'reads-too-much': {

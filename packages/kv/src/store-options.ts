@@ -11,6 +11,10 @@ export type StoreOptions = {
    */
   readonly commitMaxEntries?: number;
   readonly commitMaxBytes?: number;
+  /** The memory for the answers of running reads. The largest answer may take four fifths of it. Default 320 MiB. */
+  readonly readsMaxBytes?: number;
+  /** The memory for the records that long answers were made of. Default 64 MiB. */
+  readonly listCacheMaxBytes?: number;
   readonly checkpoint?: CheckpointOptions;
   readonly watch?: WatchOptions;
 };
@@ -19,6 +23,8 @@ export const defaultStoreOptions: Required<StoreOptions> = {
   transactionMaxOperations: 128,
   commitMaxEntries: 1024,
   commitMaxBytes: 1024 * 1024,
+  readsMaxBytes: 320 * 1024 * 1024,
+  listCacheMaxBytes: 64 * 1024 * 1024,
   checkpoint: defaultCheckpointOptions,
   watch: {},
 };

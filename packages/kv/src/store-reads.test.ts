@@ -132,6 +132,23 @@ test('also pauses between the single keys of a transaction', () => {
   assert.equal(responses.length, 10_000);
 });
 
+test('reads that begin while the memory is full hold nothing until there is room, and short ones go on', () => {
+  const driver = StoreDriver.withOptions({ readsMaxBytes: 10_000_000 });
+  const value = 'v'.repeat(1_000_000);
+  for (const key of ['k1', 'k2', 'k3']) driver.put(key, value);
+  driver.put('short', 'v');
+  const { reads, revision } = driver.store;
+  const running = Array.from({ length: 6 }, () => reads.range(all));
+  for (const read of running) read.next();
+  assert.equal(reads.range(rangeRequest('s', 't')).next().done, true);
+  driver.put('short', 'w');
+  // Those that had to drop their first slice have begun again, after the write.
+  const revisions = running.map((read) => readAtOnce(read).header?.revision);
+  assert.deepEqual(revisions, [revision, revision, revision + 1, revision + 1, revision + 1, revision + 1]);
+  for (const key of ['k4', 'k5', 'k6', 'k7', 'k8']) driver.put(key, value);
+  assertRefused(() => readAtOnce(reads.range(all)), 'answer-too-large');
+});
+
 /** Counts the records that are read, as if they lay on a disk. */
 class CountingEngine extends MemoryEngine {
   override readonly isPersistent = true;

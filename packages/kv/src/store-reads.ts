@@ -41,8 +41,6 @@ export interface ReadSource {
   read<Result>(work: () => Result): Result;
 }
 
-/** The limits of a read. */
-const readLimits: ReadLimits = { heldMaxBytes: 256 * 1024 * 1024, slicesMax: Infinity };
 /**
  * The limits of a command, which blocks a member while it is executed. They allow a transaction that compares and reads
  * 10,000 keys each, which is the highest configurable limit.
@@ -59,12 +57,26 @@ export class StoreReads {
   readonly #source: ReadSource;
   readonly #auth: AuthTable;
   readonly #transactionMaxOperations: number;
-  readonly #memory = new AnswerMemory();
+  readonly #memory: AnswerMemory;
+  readonly #readLimits: ReadLimits;
+  readonly #commandLimits: ReadLimits;
 
-  constructor(source: ReadSource, auth: AuthTable, options: { readonly transactionMaxOperations: number }) {
+  constructor(
+    source: ReadSource,
+    auth: AuthTable,
+    options: { readonly transactionMaxOperations: number; readonly readsMaxBytes: number },
+  ) {
     this.#source = source;
     this.#auth = auth;
     this.#transactionMaxOperations = options.transactionMaxOperations;
+    const sharedMaxBytes = options.readsMaxBytes / 5;
+    const heldMaxBytes = options.readsMaxBytes - sharedMaxBytes;
+    this.#memory = new AnswerMemory(sharedMaxBytes);
+    this.#readLimits = { heldMaxBytes, slicesMax: Infinity };
+    this.#commandLimits = {
+      ...commandLimits,
+      heldMaxBytes: Math.min(commandLimits.heldMaxBytes, heldMaxBytes),
+    };
   }
 
   /** Reads keys. */
@@ -124,28 +136,44 @@ export class StoreReads {
    */
   weigh(body: CommandBody): SlicedRead<number> | null {
     const commandReads = readsToWeigh(body);
-    return commandReads && this.#readSteadily((reader) => weigh(reader, commandReads), commandLimits);
+    return commandReads && this.#readSteadily((reader) => weigh(reader, commandReads), this.#commandLimits);
   }
 
   /** Starts a read again if a pause has changed what is readable, by compaction or a new snapshot. */
   *#readSteadily<Result>(
     begin: (reader: Reader) => SlicedRead<Result>,
-    limits = readLimits,
+    limits = this.#readLimits,
   ): SlicedRead<Result> {
     for (;;) {
-      const map = this.#source.usableMap();
-      const { compactedRevision } = map;
-      const reader = Reader.pinned(map, this.#memory, limits);
-      try {
-        const reading = begin(reader);
-        do {
-          const step = this.#source.read(() => reading.next());
-          if (step.done === true) return step.value;
-          yield;
-        } while (this.#source.usableMap() === map && map.compactedRevision === compactedRevision);
-      } finally {
-        this.#memory.leave(reader);
-      }
+      const done = yield* this.#attempt(begin, limits);
+      if (done !== null) return done.value;
+      while (this.#memory.isFull) yield;
+    }
+  }
+
+  /**
+   * Returns null if the read must start again. So must one that begins while the memory is full and is not done after a slice,
+   * because the first slices of all waiting reads would have no limit.
+   */
+  *#attempt<Result>(
+    begin: (reader: Reader) => SlicedRead<Result>,
+    limits: ReadLimits,
+  ): SlicedRead<{ readonly value: Result } | null> {
+    const map = this.#source.usableMap();
+    const { compactedRevision } = map;
+    const { isFull } = this.#memory;
+    const reader = Reader.pinned(map, this.#memory, limits);
+    try {
+      const reading = begin(reader);
+      do {
+        const step = this.#source.read(() => reading.next());
+        if (step.done === true) return step;
+        if (isFull && reader.heldBytes > 0) break;
+        yield;
+      } while (this.#source.usableMap() === map && map.compactedRevision === compactedRevision);
+      return null;
+    } finally {
+      this.#memory.leave(reader);
     }
   }
 }

@@ -116,7 +116,8 @@ export class Store {
       this.#options,
     );
     this.#watchHub = new WatchHub(this.#options.watch, this.#authTable);
-    this.#map = new VersionedMap(engine, new KeyIndex(), new LeaseTable(), initialState);
+    const { listCacheMaxBytes } = this.#options;
+    this.#map = new VersionedMap(engine, new KeyIndex(), new LeaseTable(), initialState, listCacheMaxBytes);
     this.#compactor = new Compactor(this.#map, initialState.removedRevision);
     this.#checkpointer = this.#createCheckpointer(null);
     this.#applied = { index: initialState.appliedIndex, term: initialState.appliedTerm };
@@ -126,7 +127,8 @@ export class Store {
   /** Loads the content of the engine. Throws an EngineError. */
   #restore({ facts, leases, index, checkpoint }: EngineContent): void {
     const state = decodeState(facts);
-    this.#map = new VersionedMap(this.#engine, index, leases, state, this.#map.operations);
+    const { listCacheMaxBytes } = this.#options;
+    this.#map = new VersionedMap(this.#engine, index, leases, state, listCacheMaxBytes, this.#map.operations);
     // An index from a checkpoint may have versions whose records were removed since then. Remove these, too.
     const removedRevision = Math.min(state.removedRevision, checkpoint?.removedRevision ?? Infinity);
     this.#compactor = new Compactor(this.#map, removedRevision);

@@ -6,7 +6,7 @@ import { BinaryWriter, messageHeadBytes } from './wire/binary-writer.ts';
  * buffer, and are passed on at once. Do not change the bytes.
  */
 export class JoinedMessages implements Iterable<Uint8Array> {
-  readonly bytes: Uint8Array;
+  bytes: Uint8Array;
   readonly count: number;
 
   /** `bytes` come from a BinaryWriter, which has written so many messages with `beginMessage` and `endMessage`. */
@@ -19,6 +19,14 @@ export class JoinedMessages implements Iterable<Uint8Array> {
     const writer = new BinaryWriter();
     for (const message of messages) codec.encode(message, writer.beginMessage()).endMessage();
     return new JoinedMessages(writer.finish(), messages.length);
+  }
+
+  /**
+   * Lets go of the bytes, which nobody may ask for afterwards. Call it when they are sent: the generators of an idle stream
+   * still refer to its last messages.
+   */
+  release(): void {
+    this.bytes = new Uint8Array(0);
   }
 
   /** The length of all messages without their heads. */

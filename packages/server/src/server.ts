@@ -18,6 +18,7 @@ import { frontOptions } from './configuration/options.ts';
 import { Fronts } from './fronts/fronts.ts';
 import { announce, announceReady } from './lifecycle/announce.ts';
 import { type Ports, takePorts } from './lifecycle/ports.ts';
+import { defaultBudgetBytes, divideBudget } from './configuration/memory-budget.ts';
 import { networkUrls } from './configuration/network-address.ts';
 import type { ServerConfiguration } from './configuration/server-configuration.ts';
 import { type MemberHost, openConfiguredMember } from './lifecycle/configured-member.ts';
@@ -29,6 +30,7 @@ import { discardFalseStart } from './lifecycle/joining/discard-false-start.ts';
 import { MemberSecurity } from './network/member-security.ts';
 import { MemberRegistry } from './observability/metrics/member-registry.ts';
 import { DiskSpace, type Space } from './platform/disk-space.ts';
+import { memoryLimitBytes } from './platform/memory-limit.ts';
 import { SystemClock } from './platform/system-clock.ts';
 import { SystemRandom } from './platform/system-random.ts';
 import { MetricsHistory } from './observability/reports/metrics-history.ts';
@@ -47,6 +49,8 @@ export type StartOptions = {
   readonly signal?: AbortSignal;
   /** DNS for `discovery-srv`. Default: the host's name servers. */
   readonly dns?: Dns;
+  /** Whether the process does other work too. The default of `memory-budget-bytes` is smaller then. Default: false. */
+  readonly isEmbedded?: boolean;
 };
 
 /**
@@ -84,20 +88,21 @@ async function start(
   const random = new SystemRandom();
   const metrics = new MemberRegistry();
   const fileSystem = new NodeFileSystem();
+  const memory = memoryOf(configuration, options);
   // Closed in reverse order.
   await using parts = new CleanupStack();
   const security = await MemberSecurity.open(configuration, { fileSystem, clock, logger });
   parts.defer(async () => security.close());
   metrics.followCertificates(() => security.expiries());
-  const ports = await takePorts(configuration, { security, clock }, parts);
+  const ports = await takePorts(configuration, { security, clock, ...memory }, parts);
   const { listenClientUrls: clientListener, listenPeerUrls: peerListener } = ports;
   throwIfCancelled(signal);
   await restartAlone({ configuration, fileSystem, random, logger });
   const founders = memoized(async () =>
     discoverMembers(configuration, { dns: options.dns ?? new SystemDns(), clock, signal }),
   );
-  const { links } = security;
-  const host = { fileSystem, clock, random, logger, version, metrics, peerListener, links, signal };
+  const network = { peerListener, links: security.links };
+  const host = { fileSystem, clock, random, logger, version, metrics, signal, ...network, ...memory };
   await discardFalseStart({ ...host, configuration });
   const replica = await openConfiguredMember(configuration, founders, host);
   parts.defer(async () => replica.close());
@@ -112,7 +117,7 @@ async function start(
   compactRegularly(running);
   // This runs first when the server closes, while it still serves.
   parts.defer(async () => handOver(running));
-  announce(configuration, replica.status(), ports, logger);
+  announce(configuration, replica.status(), ports, host);
 
   const owned = parts.move();
   let closing: Promise<void> | null = null;
@@ -131,6 +136,15 @@ async function start(
       return closing;
     },
   };
+}
+
+function memoryOf(
+  { memoryBudgetBytes, maxRequestBytes }: ServerConfiguration,
+  { isEmbedded = false }: StartOptions,
+): Pick<MemberHost, 'memoryBytes' | 'budget'> {
+  const memoryBytes = memoryLimitBytes();
+  const budgetBytes = memoryBudgetBytes ?? defaultBudgetBytes(memoryBytes, maxRequestBytes, isEmbedded);
+  return { memoryBytes, budget: divideBudget(budgetBytes) };
 }
 
 /** A running member, and the parts to close with it in reverse order. */
@@ -173,10 +187,11 @@ function publish(
 /** Makes the API, and lets the fronts serve it on their ports. */
 async function serveClients(running: RunningMember, ports: Ports): Promise<Api> {
   const { configuration, replica: member, host, parts } = running;
-  const { clock, random, logger, metrics } = host;
+  const { clock, random, logger, metrics, budget } = host;
   const keys = { current: () => member.store.auth.tokenKey };
   const fronts = new Fronts({
     configuration,
+    budget,
     member,
     clock,
     random,

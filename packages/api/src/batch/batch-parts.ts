@@ -1,4 +1,5 @@
 import type { OperationFailure } from '@quorate/protocol';
+import type { FairPool } from '../calls/fair-pool.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { statusNumbers } from '../errors/status-numbers.ts';
 import type { MemberParts } from '../method.ts';
@@ -7,6 +8,8 @@ import type { Pipeline } from '../pipeline/pipeline.ts';
 /** What the methods need whose messages carry many requests. */
 export type BatchParts = MemberParts & {
   readonly pipeline: Pipeline;
+  /** See `Api.memory`. */
+  readonly memory: FairPool;
   /** The largest command that the member proposes, in bytes. */
   readonly requestMaxBytes: number;
 };

@@ -10,6 +10,7 @@ import type { CallContext } from '../calls/call-context.ts';
 import { stampOf } from '../calls/session-metadata.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { ApiError } from '../errors/api-error.ts';
+import { noRoomForAnswer, replicaFailure } from '../errors/error-table.ts';
 import { deleteRange, put, range, txn } from '../kv/kv-methods.ts';
 import type { UnaryMethod } from '../method.ts';
 import { decodeRequest } from '../pipeline/pipeline.ts';
@@ -21,6 +22,7 @@ import { SharedWork } from './shared-work.ts';
 type Read = { readonly id: number; readonly method: UnaryMethod; readonly request: unknown };
 
 const noBytes = new Uint8Array(0);
+const noRoomForRead = (): ApiError => replicaFailure('overloaded');
 const putsRpc = { path: put.rpc.path, request: PutManyRequest };
 
 /** Unpacks one message of operations, and lets each enter the pipeline as a call of etcd's KV service. */
@@ -55,7 +57,7 @@ export class OperationExecutor {
     for (const operation of operations) {
       try {
         const response = this.#begin(operation);
-        if (response !== null) running.push(this.#answer(operation.id, response));
+        if (response !== null) running.push(this.#answer(operation.id, response, noRoomForAnswer));
       } catch (error) {
         this.#fail(operation.id, error);
       }
@@ -102,7 +104,7 @@ export class OperationExecutor {
     const context = this.#context(null);
     for (const { id, method, request } of [...this.#serializable, ...this.#linearizable]) {
       if (!this.#results.hasRoom) await this.#results.room();
-      await this.#answer(id, this.#enter(method, request, context));
+      await this.#answer(id, this.#enter(method, request, context), noRoomForRead);
     }
   }
 
@@ -124,9 +126,11 @@ export class OperationExecutor {
     );
   }
 
-  #answer(id: number, answered: Promise<Uint8Array>): Promise<void> {
+  #answer(id: number, answered: Promise<Uint8Array>, noRoom: () => ApiError): Promise<void> {
     return answered.then(
-      (response) => this.#results.add({ id, response, failure: undefined }),
+      (response) => {
+        if (!this.#results.add({ id, response, failure: undefined })) this.#fail(id, noRoom());
+      },
       (error: unknown) => this.#fail(id, error),
     );
   }

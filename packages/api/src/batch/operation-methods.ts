@@ -1,4 +1,5 @@
 import { type OperationBatch, operationsService, type ResultBatch } from '@quorate/protocol';
+import { Reservation } from '../calls/reservation.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { bidiStream, type Method } from '../method.ts';
 import { readsData, user } from '../rules.ts';
@@ -31,7 +32,7 @@ async function* executeAll(
   requests: AsyncIterable<OperationBatch>,
   context: StreamContext,
 ): AsyncGenerator<ResultBatch> {
-  const results = new ResultQueue();
+  const results = new ResultQueue(new Reservation(parts.memory, context.connection));
   const running = new RunningWork(batchesMax);
   const executeRequests = async (): Promise<void> => {
     let responseMaxBytes = 0;
@@ -40,13 +41,18 @@ async function* executeAll(
       // A limit holds for the later messages too.
       responseMaxBytes = message.responseMaxBytes ||= responseMaxBytes;
       await running.start(() => new OperationExecutor(parts, context, results, message).execute(operations));
+      operations.length = 0; // The generators of an idle stream still refer to its last message.
+      if (!results.hasRoom) await results.room();
     }
     await running.finish();
     results.end();
   };
   const executing = executeRequests().catch((error: unknown) => results.fail(error));
   try {
-    for (let batch = await results.next(); batch !== null; batch = await results.next()) yield batch;
+    for (let batch = await results.next(); batch !== null; batch = await results.next()) {
+      yield batch;
+      batch.results.length = 0;
+    }
   } finally {
     results.abandon();
     await executing;

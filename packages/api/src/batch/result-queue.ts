@@ -1,24 +1,38 @@
 import type { OperationResult, ResultBatch } from '@quorate/protocol';
+import type { Reservation } from '../calls/reservation.ts';
 import { Wakeup } from '../calls/wakeup.ts';
 
 /** The most bytes of responses in a message. One response may be larger. */
 const messageMaxBytes = 1024 * 1024;
-/** While results with this many bytes wait for the client, no further reads are executed. */
+/** While results with this many bytes wait for the client, no further reads and messages are executed. */
 const waitingMaxBytes = 4 * 1024 * 1024;
+/** Memory is reserved in such steps, so that a few small results need none. */
+const stepBytes = 64 * 1024;
+/** What a result takes besides its response. */
+const overheadBytes = 128;
 
 /** Results that were not sent yet. */
 export class ResultQueue {
   readonly #results: OperationResult[] = [];
+  readonly #reservation: Reservation;
   readonly #added = new Wakeup();
   #awaitingRoom: (() => void)[] = [];
   #bytes = 0;
   #end: { readonly error: Error | null } | null = null;
 
-  add(result: OperationResult): void {
-    if (this.#end !== null) return;
+  constructor(reservation: Reservation) {
+    this.#reservation = reservation;
+  }
+
+  /** Returns false, and adds nothing, if there is no memory for a response that is larger than a failure. */
+  add(result: OperationResult): boolean {
+    if (this.#end !== null) return true;
+    const bytes = this.#bytes + result.response.length + overheadBytes;
+    if (!this.#reserve(bytes) && result.response.length > overheadBytes) return false;
     this.#results.push(result);
-    this.#bytes += result.response.length;
+    this.#bytes = bytes;
     this.#added.wake();
+    return true;
   }
 
   get hasRoom(): boolean {
@@ -69,12 +83,17 @@ export class ResultQueue {
       bytes += response.length;
       count += 1;
     }
-    this.#taken(bytes);
+    this.#taken(bytes + count * overheadBytes);
     return { results: this.#results.splice(0, count) };
+  }
+
+  #reserve(bytes: number): boolean {
+    return this.#reservation.tryResize(bytes - (bytes % stepBytes));
   }
 
   #taken(bytes: number): void {
     this.#bytes -= bytes;
+    this.#reserve(this.#bytes);
     const waiting = this.#awaitingRoom;
     this.#awaitingRoom = [];
     for (const resolve of waiting) resolve();

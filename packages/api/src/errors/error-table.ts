@@ -228,6 +228,11 @@ export function streamFailure(code: StreamErrorCode): ApiError {
   return fromTable(streamErrors[code]);
 }
 
+/** The request has had its effect, if it has one, but its client leaves too much unread, or all clients together do. */
+export function noRoomForAnswer(): ApiError {
+  return fromTable({ ...replicaErrors.overloaded, outcome: 'unknown' });
+}
+
 function fromTable(entry: WireError, cause?: unknown): ApiError {
   return new ApiError(entry.status, entry.message, entry.outcome, cause);
 }

@@ -33,10 +33,11 @@ export const range: UnaryMethod = unary({
   learner: 'serves-serializable',
   metric: 'Range',
   routes: ['/v3/kv/range'],
-  handle: async ({ member }, request, context) => {
+  handle: async (parts, request, context) => {
     if (request.key.length === 0) throw new StoreError('key-not-provided');
-    if (!request.serializable) await (context.batch ?? member).linearize(context, () => keysOf(request));
-    return readRange(member, request, context.untilClientDeadline());
+    if (!request.serializable)
+      await (context.batch ?? parts.member).linearize(context, () => keysOf(request));
+    return readRange(parts, request, context.untilClientDeadline());
   },
 });
 
@@ -79,7 +80,7 @@ export const kvMethods: readonly Method[] = [
     ...readsData,
     pool: 'streams',
     routes: ['/v3/quorate/kv/rangestream'],
-    handle: ({ member }, request, context) => answerRangeStream(member, request, context),
+    handle: answerRangeStream,
   }),
   unary({
     rpc: methods.compact,

@@ -3,6 +3,7 @@ import type { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from '@quor
 import type { Call } from '@quorate/replica';
 import { catchUpBeforeRefusal } from '../catch-up.ts';
 import { completeHeader, type Member } from '../member.ts';
+import type { MemberParts } from '../method.ts';
 
 /** The keys for which a linearizable read must be confirmed. */
 export function keysOf({ key, rangeEnd }: RangeRequest): readonly KeyRange[] {
@@ -10,15 +11,23 @@ export function keysOf({ key, rangeEnd }: RangeRequest): readonly KeyRange[] {
 }
 
 /** Reads from this member's data, which may be stale: call `linearize` first for a linearizable read. */
-export async function readRange(member: Member, request: RangeRequest, call: Call): Promise<RangeResponse> {
+export async function readRange(
+  { member, answers }: MemberParts,
+  request: RangeRequest,
+  call: Call,
+): Promise<RangeResponse> {
   if (request.key.length === 0) throw new StoreError('key-not-provided');
   const response = await catchUpBeforeRefusal(member, call, () =>
-    // A single key is read at once. A range takes turns with other reads.
+    // A single key is read at once, unless this turn has made large answers. A range takes turns with other reads.
     request.rangeEnd.length === 0
-      ? member.store.range(request, call.author)
+      ? answers.run(() => member.store.range(request, call.author), valueBytes)
       : member.readTurns.run(member.store.reads.range(request, call.author), call),
   );
   return completeHeader(member, response);
+}
+
+function valueBytes({ kvs }: RangeResponse): number {
+  return kvs[0]?.value.length ?? 0;
 }
 
 /** The same for a transaction that only reads. */

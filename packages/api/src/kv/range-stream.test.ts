@@ -12,6 +12,7 @@ import {
 } from '@quorate/protocol';
 import { ManualClock } from '@quorate/replica/testing';
 import { SoloMember } from '../testing/solo-member.ts';
+import { AnswerTurns } from '../calls/answer-turns.ts';
 import { answerRangeStream } from './range-stream.ts';
 import { StreamContext } from '../calls/stream-context.ts';
 
@@ -53,7 +54,11 @@ class Listed {
       metadata: () => null,
     };
     const context = new StreamContext(incoming, this.clock, { timeoutMaxMs: 7_000, answerReserveMs: 150 });
-    return answerRangeStream(this.member, { ...all, ...request }, context);
+    return answerRangeStream(
+      { member: this.member, answers: new AnswerTurns(this.member.clock) },
+      { ...all, ...request },
+      context,
+    );
   }
 
   /** Of each part the number of keys, the revision, the count, and whether there is more. */

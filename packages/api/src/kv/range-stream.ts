@@ -9,8 +9,9 @@ import {
 } from '@quorate/protocol';
 import { type Call, streamRange } from '@quorate/replica';
 import { ApiError } from '../errors/api-error.ts';
+import type { MemberParts } from '../method.ts';
 import { keysOf, readRange } from './kv-reads.ts';
-import { headerAt, type Member } from '../member.ts';
+import { headerAt } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 
 /** The size of one part of the answer in bytes. A part may exceed it by one value. */
@@ -24,16 +25,17 @@ const numbersMaxBytes = 48;
  * the keys, or with bounds of revisions. Clients then use Range.
  */
 export async function* answerRangeStream(
-  member: Member,
+  parts: MemberParts,
   request: RangeRequest,
   context: StreamContext,
 ): AsyncGenerator<RangeStreamResponse> {
+  const { member } = parts;
   validateRange(request);
   refuseUnordered(request);
   if (!request.serializable) await member.linearize(context.call(), () => keysOf(request));
   const call = { ...context.call(), deadlineMs: Infinity };
   if (request.sortTarget !== SortTarget.KEY) {
-    yield* answerSorted(member, request, call);
+    yield* answerSorted(parts, request, call);
     return;
   }
   for await (const { kvs, end } of streamRange(member, request, partMaxBytes, call)) {
@@ -49,11 +51,11 @@ export async function* answerRangeStream(
  * is read at once, within the limits of Range.
  */
 async function* answerSorted(
-  member: Member,
+  parts: MemberParts,
   request: RangeRequest,
   call: Call,
 ): AsyncGenerator<RangeStreamResponse> {
-  const response = await readRange(member, request, call);
+  const response = await readRange(parts, request, call);
   let kvs: KeyValue[] = [];
   let bytes = 0;
   for (const kv of response.kvs) {

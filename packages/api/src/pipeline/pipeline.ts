@@ -267,10 +267,12 @@ export class Pipeline {
     context: StreamContext,
   ): AsyncGenerator<readonly unknown[]> {
     let decoded: unknown[] = [];
+    // A variable of this generator would keep the last request for as long as the stream is idle.
+    const decode = (bytes: Uint8Array): number => decoded.push(this.#decode(method, bytes));
     try {
       for await (const batch of untilAborted(requests, context.signal)) {
         this.admit(method);
-        for (const bytes of batch) decoded.push(this.#decode(method, bytes));
+        batch.forEach(decode);
         const complete = decoded;
         decoded = [];
         if (complete.length > 0) yield complete;

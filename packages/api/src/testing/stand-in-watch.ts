@@ -2,6 +2,7 @@ import { type WatchRequest, type WatchResponse, watchService } from '@quorate/pr
 import type { Clock } from '@quorate/replica';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { bidiStream } from '../method.ts';
+import { AnswerTurns } from '../calls/answer-turns.ts';
 import { Pipeline } from '../pipeline/pipeline.ts';
 import { readsData } from '../rules.ts';
 import { soloApiOptions } from './solo-api.ts';
@@ -28,5 +29,9 @@ export function standInWatch(handle: StandInHandler, clock: Clock) {
     routes: [],
     handle: (_parts, requests, context) => handle(requests, context),
   });
-  return { member, pools: pipeline.pools, method: pipeline.bind(declaration, { member }) };
+  return {
+    member,
+    pools: pipeline.pools,
+    method: pipeline.bind(declaration, { member, answers: new AnswerTurns(member.clock) }),
+  };
 }

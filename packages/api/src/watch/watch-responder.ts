@@ -9,12 +9,12 @@ import type { Random, Timer } from '@quorate/replica';
 import type { Auditor } from '../audit/audit-event.ts';
 import { authFailure } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
+import type { MemberParts } from '../method.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { Wakeup } from '../calls/wakeup.ts';
 import { type MakeHeader, WatchResponses } from './watch-responses.ts';
 
-export type WatchParts = {
-  readonly member: Member;
+export type WatchParts = MemberParts & {
   /** The interval of progress responses to watchers that request them, in milliseconds. */
   readonly watchProgressIntervalMs: number;
   /** Events of this size or more are split, for watchers that allow fragments. */
@@ -29,6 +29,8 @@ const progressJitter = 0.1;
 
 /** Ready responses are sent together until they reach this size. */
 const batchMaxBytes = 64 * 1024;
+
+const sizeOf = (responses: JoinedMessages | null): number => responses?.bytes.length ?? 0;
 
 /**
  * One client's watch stream. It passes requests to the state machine, and sends notices as fast as the client reads
@@ -65,9 +67,13 @@ export class WatchResponder {
     try {
       while (!signal.aborted) {
         if (this.#fault !== null) throw this.#fault.error;
-        const responses = this.#takeBatch();
+        if (this.#stream.isEmpty) {
+          await this.#sender.wait();
+          continue;
+        }
+        const made = this.#parts.answers.run(() => this.#takeBatch(), sizeOf);
+        const responses = made instanceof Promise ? await made : made;
         if (responses !== null) yield responses;
-        else if (this.#fault === null) await this.#sender.wait();
       }
     } finally {
       signal.removeEventListener('abort', this.#onAbort);

@@ -22,6 +22,7 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   replication: must('a string', isText),
   heartbeatIntervalMs: must('a number of milliseconds', isScalar),
   electionTimeoutMs: must('a number of milliseconds', isScalar),
+  memoryBudgetBytes: must('a number of bytes', isScalar),
   user: must(
     '{ name, password }',
     (value) =>
@@ -62,6 +63,7 @@ const names = new OptionNames<OpenMemberOptions>(
       joins: ['join', 'existing', 'initialClusterState'],
       listenClientUrls: ['clientUrls', 'clientUrl', 'clientPort', 'listen'],
       heartbeatIntervalMs: ['heartbeat', 'heartbeatTimeout'],
+      memoryBudgetBytes: ['memory', 'maxMemory', 'memoryLimit'],
       user: ['auth', 'credentials', 'username', 'password'],
       settings: ['flags', 'config', 'configuration', 'options'],
       logger: ['log', 'logging'],

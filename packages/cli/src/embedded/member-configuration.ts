@@ -68,6 +68,7 @@ function toFlags(options: OpenMemberOptions): Flags {
     replication: options.replication,
     'heartbeat-interval': options.heartbeatIntervalMs,
     'election-timeout': options.electionTimeoutMs,
+    'memory-budget-bytes': options.memoryBudgetBytes,
   };
 }
 

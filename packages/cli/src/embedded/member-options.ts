@@ -32,6 +32,11 @@ export type OpenMemberOptions = {
   readonly heartbeatIntervalMs?: number;
   /** How long members wait for a heartbeat before they start an election, in milliseconds. Default 1,000. */
   readonly electionTimeoutMs?: number;
+  /**
+   * The memory for requests, answers, queues and caches, in bytes, from 64 MiB. The keys take memory besides. Default: a
+   * quarter of what the container or the machine has beyond 256 MiB, and at most 512 MiB.
+   */
+  readonly memoryBudgetBytes?: number;
   /** The user for whom `client` makes its calls, if the cluster wants logins. */
   readonly user?: UserOptions;
   /** Other options of `quorate serve` by name, such as `{ 'snapshot-count': 5_000 }`. */

@@ -12,6 +12,7 @@ export const optionOfFlag: Readonly<Record<string, string>> = {
   replication: 'replication',
   'heartbeat-interval': 'heartbeatIntervalMs',
   'election-timeout': 'electionTimeoutMs',
+  'memory-budget-bytes': 'memoryBudgetBytes',
 };
 
 export const flagNames: readonly string[] = [...Object.values(options), configFileOption].map(

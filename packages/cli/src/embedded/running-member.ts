@@ -21,6 +21,7 @@ export async function startMember(given: OpenMemberOptions, surplus: unknown): P
   const server = await startServer(configuration, {
     logger: memberLogger(options, configuration, words),
     version: readVersion(),
+    isEmbedded: true,
     ...(signal === undefined ? {} : { signal }),
   }).catch((error: unknown) => {
     throw words.error(error);

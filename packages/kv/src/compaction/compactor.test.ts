@@ -10,7 +10,7 @@ import { VersionedMap } from '../mvcc/versioned-map.ts';
 
 /** A map with the given number of keys, each with two versions. */
 function twoVersions(keys: number): VersionedMap {
-  const map = new VersionedMap(new MemoryEngine(), new KeyIndex(), new LeaseTable(), initialState);
+  const map = new VersionedMap(new MemoryEngine(), new KeyIndex(), new LeaseTable(), initialState, 0);
   for (let round = 0; round < 2; round++) {
     for (let index = 0; index < keys; index++) {
       const key = `${index}`.padStart(6, '0');

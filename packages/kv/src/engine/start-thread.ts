@@ -4,9 +4,12 @@ import { Worker } from 'node:worker_threads';
 /** The scripts of threads in this package. */
 type Script = 'engine/sqlite-checkpoint-worker' | 'snapshot/record-worker';
 
+/** Node.js would reserve 512 MiB for the code of each thread, which `ulimit` counts. These scripts have little code. */
+const resourceLimits = { codeRangeSizeMb: 16 };
+
 /** Starts a thread. The package `quorate` contains the scripts instead: see release/inlined-files.ts. */
 export function startThread(script: Script, workerData: unknown): Worker {
   // The script has the same type as this file: TypeScript in the repository, JavaScript in a package.
   const file = `../${script}${path.extname(import.meta.filename)}`;
-  return new Worker(new URL(file, import.meta.url), { workerData });
+  return new Worker(new URL(file, import.meta.url), { workerData, resourceLimits });
 }

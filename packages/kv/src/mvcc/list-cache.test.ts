@@ -21,7 +21,7 @@ function recordOf(position: number, valueBytes: number): StoredRecord {
 describe('the cache for lists', () => {
   test('is emptied by a compaction, and answers keep their records', () => {
     const engine = Object.defineProperty(new MemoryEngine(), 'isPersistent', { value: true });
-    const map = new VersionedMap(engine, new KeyIndex(), new LeaseTable(), initialState);
+    const map = new VersionedMap(engine, new KeyIndex(), new LeaseTable(), initialState, 64 * 1024 * 1024);
     map.listed.add(1, recordOf(1, 100));
     const answered = map.listed.get(1);
     map.compact(1);

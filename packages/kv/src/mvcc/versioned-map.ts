@@ -18,9 +18,8 @@ const noBytes = new Uint8Array(0);
 /** A longer key in an answer is a view of the end of its header, because V8 would need a buffer for a copy. */
 const copiedKeyMaxBytes = 64;
 
-/** The memory for records that were read lately, and for those of long answers. */
+/** The memory for records that were read lately. */
 const cacheMaxBytes = 4 * 1024 * 1024;
-const listCacheMaxBytes = 64 * 1024 * 1024;
 
 /** The counters of a versioned map. Together with the records they are its state. */
 export type VersionedMapState = {
@@ -68,6 +67,7 @@ export class VersionedMap {
     index: KeyIndex,
     leases: LeaseTable,
     state: VersionedMapState,
+    listCacheMaxBytes: number,
     operations = new OperationCounts(),
   ) {
     this.#engine = engine;

@@ -2,6 +2,7 @@ import { defaultCompactionPolicy } from '@quorate/replica/snapshot-options';
 import { hostNameList, originList } from './allow-list.ts';
 import { authToken } from './auth-token.ts';
 import { foundingMembers } from './founding-members.ts';
+import { budgetLeastBytes } from './memory-budget.ts';
 import { advertiseUrls, listenUrls, protocolUrls } from './network-address.ts';
 import { type DerivedOption, derivedOption, option, type Option } from './option.ts';
 import { tlsOptions } from './tls-options.ts';
@@ -260,6 +261,14 @@ export const options = {
     default: 1.5 * 1024 * 1024,
     summary: 'Limits the size of a write, keys and values together.',
     reason: 'A large write delays all that come after it.',
+  }),
+  memoryBudgetBytes: derivedOption({
+    name: 'memory-budget-bytes',
+    type: byteSize({ min: budgetLeastBytes, max: 1024 * 1024 * 1024 * 1024 }),
+    derivedDefault: 'half of what the container or the machine has beyond 256 MiB',
+    summary: 'Limits the memory for requests, answers, queues and caches.',
+    reason:
+      'Beyond it, clients get "too many requests". The keys and Node.js itself take memory [besides](scaling.md#memory-budget). State it where the member shares its machine and has no container.',
   }),
   quotaBackendBytes: option({
     name: 'quota-backend-bytes',

@@ -3,6 +3,7 @@ import type { AutoCompactionPolicy } from '@quorate/replica';
 import { clusterIdentity } from './cluster-identity.ts';
 import { ConfigurationError, type ConfigurationProblem } from './configuration-error.ts';
 import { type FoundingMember, withOneUrlEach } from './founding-members.ts';
+import { budgetMinBytes } from './memory-budget.ts';
 import { isWildcard, parseUrl } from './network-address.ts';
 import { type FrontOption, frontOptions, options, type OptionKey, type StatedOptions } from './options.ts';
 import type { Origins } from './origins.ts';
@@ -24,6 +25,7 @@ export type ServerConfiguration = Required<
   Omit<
     StatedOptions,
     | 'advertiseClientUrls'
+    | 'memoryBudgetBytes'
     | 'backupDir'
     | 'auditLog'
     | 'autoCompactionMode'
@@ -48,6 +50,8 @@ export type ServerConfiguration = Required<
   readonly allowPlaintext: boolean;
   /** The URLs at which other hosts reach the member's data without TLS. Default: none. */
   readonly plaintextUrls?: readonly string[];
+  /** Default: derived at the start from the memory that the process may take. */
+  readonly memoryBudgetBytes?: number;
   /** Null: no backups are made. */
   readonly backupDir: string | null;
   /** Null: there is no audit log. */
@@ -82,6 +86,7 @@ const heartbeatsPerElectionTimeoutMin = 5;
 export function completeConfiguration(stated: StatedOptions): ServerConfiguration {
   const problems: ConfigurationProblem[] = [];
   const values = withDefaults(stated);
+  const { memoryBudgetBytes } = stated;
   const { name, listenClientUrls, listenPeerUrls } = values;
   const { url: peerUrl, alias } = ownPeerUrl(stated, name, listenPeerUrls, problems);
   const initialCluster = withOneUrlEach(stated.initialCluster ?? [{ name, peerUrl }]);
@@ -95,11 +100,13 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     discovery: discoveryOf(stated, problems),
     autoCompaction: autoCompactionOf(stated),
     cors: stated.cors ?? [],
+    ...(memoryBudgetBytes !== undefined && { memoryBudgetBytes }),
     ...completeSecurity(stated, values, problems),
     backupDir: stated.backupDir ?? null,
     auditLog: stated.auditLog ?? null,
   };
   checkTiming(complete.heartbeatInterval, complete.electionTimeout, problems);
+  checkBudget(memoryBudgetBytes, complete.maxRequestBytes, problems);
   const all =
     complete.initialClusterState === 'auto'
       ? withNewcomer({ name, peerUrl }, initialCluster, problems)
@@ -197,6 +204,21 @@ function checkTiming(
   problems.push(
     conflict(
       `${key('electionTimeout')} (${electionTimeout} ms) must be at least ${heartbeatsPerElectionTimeoutMin} times ${key('heartbeatInterval')} (${heartbeatInterval} ms); set it to ${electionTimeoutMin} or more`,
+    ),
+  );
+}
+
+function checkBudget(
+  budgetBytes: number | undefined,
+  requestBytes: number,
+  problems: ConfigurationProblem[],
+): void {
+  const minBytes = budgetMinBytes(requestBytes);
+  if (budgetBytes === undefined || budgetBytes >= minBytes) return;
+  const { format } = options.memoryBudgetBytes.type;
+  problems.push(
+    conflict(
+      `${key('memoryBudgetBytes')} (${format(budgetBytes)}) has no room for a request of ${key('maxRequestBytes')} (${format(requestBytes)}); set it to ${format(minBytes)} or more, or allow smaller requests only`,
     ),
   );
 }

@@ -20,8 +20,8 @@ const silenceMaxMs = 10_000;
 
 /** Opens what etcd's clients expect on one port: gRPC, and HTTP/1.1 with the JSON gateway. */
 export function openClientPort(context: FrontContext): Front {
-  const { api, clock, memory, connections } = context;
-  const { messageMaxBytes } = api;
+  const { api, clock, connections } = context;
+  const { messageMaxBytes, memory } = api;
   const methods = [...api.methods.values()];
   const limits = { clock, memory, messageMaxBytes, connectionCallsMax, keepaliveIntervalMs };
   const bodyMaxBytes = jsonExpansion * messageMaxBytes;

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { Api, ApiOptions, FairPool } from '@quorate/api/internal';
+import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { MetricsText } from '../observability/metrics/member-registry.ts';
 
@@ -17,6 +18,7 @@ export type OpenFront = (context: FrontContext) => Front;
 /** What the server gives to the API and to its fronts. */
 export type FrontOptions = ApiOptions & {
   readonly configuration: ServerConfiguration;
+  readonly budget: MemoryBudget;
   /** The response to `/metrics`. */
   readonly metrics: () => Promise<MetricsText>;
 };
@@ -24,8 +26,6 @@ export type FrontOptions = ApiOptions & {
 /** What all fronts of a member share. */
 export type FrontContext = FrontOptions & {
   readonly api: Api;
-  /** The bytes for requests that are under way, and for answers that were not read. */
-  readonly memory: FairPool;
   /** See `admitConnection`. */
   readonly connections: FairPool;
 };

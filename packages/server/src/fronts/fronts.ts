@@ -16,11 +16,6 @@ const fronts: Readonly<Record<FrontOption, OpenFront>> = {
   memcachedUrl: (context) => new MemcachedServer(context),
 };
 
-/** The most connections of clients at a time. */
-export const clientConnectionsMax = 16_384;
-/** The most memory for requests that are under way, and for answers that were not read. */
-const memoryMaxBytes = 768 * 1024 * 1024;
-
 /** The API of a member, and those of its fronts that are in use. */
 export class Fronts {
   readonly api: Api;
@@ -29,14 +24,18 @@ export class Fronts {
 
   constructor(options: FrontOptions) {
     const logger = options.logger.child({ component: 'api' });
-    this.api = new Api({ ...options, logger, certifiedNameOf, normalizePeerUrl: normalizedUrl });
-    this.#context = {
+    const { bytes, counts } = options.budget;
+    const api = new Api({
       ...options,
       logger,
-      api: this.api,
-      memory: new FairPool({ size: memoryMaxBytes, connectionParts: 2 }),
-      connections: new FairPool({ size: clientConnectionsMax, connectionParts: 1 }),
-    };
+      certifiedNameOf,
+      normalizePeerUrl: normalizedUrl,
+      memoryMaxBytes: bytes.clients,
+      poolSizes: { calls: counts.calls, streams: counts.streams },
+    });
+    const connections = new FairPool({ size: counts.connections, connectionParts: 1 });
+    this.api = api;
+    this.#context = { ...options, logger, api, connections };
   }
 
   /** Returns the front for the URLs of an option. The first call opens it. */

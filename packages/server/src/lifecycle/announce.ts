@@ -1,4 +1,5 @@
 import type { Logger, ReplicaStatus } from '@quorate/replica';
+import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { isLocal, parseUrl } from '../configuration/network-address.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { Ports } from './ports.ts';
@@ -21,17 +22,18 @@ export function announce(
   configuration: ServerConfiguration,
   { memberId, clusterId, configuration: inForce }: ReplicaStatus,
   ports: Ports,
-  logger: Logger,
+  { logger, budget }: { readonly logger: Logger; readonly budget: MemoryBudget },
 ): void {
   const members = inForce.addresses;
   const clientUrls = ports.listenClientUrls.urls;
   const peerUrls = ports.listenPeerUrls.urls;
   const { name, dataDir, engine, replication } = configuration;
+  const memoryBudgetBytes = budget.totalBytes;
   const id = memberId.toString(16);
   const cluster = clusterId.toString(16);
   logger.info(
-    { id, cluster, members: members.length, dataDir, engine, replication },
-    `member ${name} (${id})${members.length === 0 ? '' : ` of ${members.length}`} in cluster ${cluster}; data in ${dataDir}, engine ${engine}, replication ${replication}`,
+    { id, cluster, members: members.length, dataDir, engine, replication, memoryBudgetBytes },
+    `member ${name} (${id})${members.length === 0 ? '' : ` of ${members.length}`} in cluster ${cluster}; data in ${dataDir}, engine ${engine}, replication ${replication}, memory budget ${Math.round(memoryBudgetBytes / 2 ** 20)} MiB`,
   );
   const listed = (urls: readonly string[]): string => urls.join(', ') || 'no port';
   logger.info(

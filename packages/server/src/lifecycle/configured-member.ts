@@ -1,4 +1,3 @@
-import { totalmem } from 'node:os';
 import { Store } from '@quorate/kv';
 import { firstRaisedVersion } from '@quorate/kv/internal';
 import { type Configuration, productionRaftOptions, toMemberId } from '@quorate/raft';
@@ -16,6 +15,7 @@ import {
 import { defaultVersionPolicy } from '@quorate/replica/internal';
 import type { FileSystem, Identity } from '@quorate/storage';
 import { foundingConfiguration } from '../configuration/cluster-identity.ts';
+import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { openEngine } from './engine.ts';
 import { foundOrJoin } from './joining/found-or-join.ts';
@@ -30,6 +30,7 @@ import { measuredFileSystem } from '../observability/metrics/measured-file-syste
 import type { MemberRegistry } from '../observability/metrics/member-registry.ts';
 import type { PeerLinks } from '../network/peer/peer-links.ts';
 import { memberNames, TcpPeerTransport } from '../network/peer/tcp-peer-transport.ts';
+import { defaultTransportLimits } from '../network/peer/transport-limits.ts';
 
 /** The environment of a member. */
 export type MemberHost = {
@@ -42,6 +43,9 @@ export type MemberHost = {
   readonly metrics: MemberRegistry;
   readonly peerListener: Listener;
   readonly links: PeerLinks;
+  readonly budget: MemoryBudget;
+  /** The most memory that the process can get. */
+  readonly memoryBytes: number;
   /** Cancels the start. */
   readonly signal: AbortSignal | undefined;
 };
@@ -56,7 +60,7 @@ export async function openConfiguredMember(
   founders: () => Promise<ServerConfiguration>,
   host: MemberHost,
 ): Promise<Replica> {
-  const { fileSystem, clock, random, logger, version, metrics, signal } = host;
+  const { fileSystem, clock, random, logger, version, metrics, signal, budget } = host;
   try {
     return await openMember({
       fileSystem: measuredFileSystem(fileSystem, clock, metrics, 'log'),
@@ -70,7 +74,8 @@ export async function openConfiguredMember(
         isHeld: configuration.holdClusterVersion,
         delayMs: configuration.clusterVersionDelay,
       },
-      raft: raftOptions(configuration),
+      raft: raftOptions(configuration, budget),
+      recoveredCacheMaxBytes: budget.bytes.replication,
       nilext: configuration.replication === 'nilext',
       tickMs: configuration.heartbeatInterval,
       clock,
@@ -85,7 +90,7 @@ export async function openConfiguredMember(
         tailBytes: configuration.snapshotCatchupBytes,
       },
       transfer: defaultTransferLimits,
-      limits: replicaLimits(configuration),
+      limits: replicaLimits(configuration, host),
       starting: signal,
     });
   } catch (error) {
@@ -128,13 +133,22 @@ async function foundingOf(
 async function openStore(
   { engine: name, maxTxnOps }: ServerConfiguration,
   directory: string,
-  { clock, logger, metrics }: MemberHost,
+  { clock, logger, metrics, budget: { bytes, counts } }: MemberHost,
 ): Promise<Store> {
   const opened = await openEngine(name, directory);
   opened.onWarning?.((warning) => logger.warn({ err: warning.cause }, warning.message));
   const engine = new MeasuredEngine(opened, clock, metrics);
   try {
-    return Store.open(engine, { transactionMaxOperations: maxTxnOps });
+    return Store.open(engine, {
+      transactionMaxOperations: maxTxnOps,
+      readsMaxBytes: bytes.reads,
+      listCacheMaxBytes: bytes.listCache,
+      watch: {
+        watchersMax: counts.watchers,
+        totalMaxBytes: bytes.watchEvents,
+        longRangesMaxBytes: bytes.watchRanges,
+      },
+    });
   } catch (error) {
     await engine.close();
     throw error;
@@ -145,7 +159,7 @@ function connect(
   { initialAdvertisePeerUrls, initialCluster, members, name }: ServerConfiguration,
   events: PeerEvents,
   { directory, log, store }: MemberData,
-  { clock, random, logger, metrics, peerListener, links }: MemberHost,
+  { clock, random, logger, metrics, peerListener, links, budget }: MemberHost,
 ): TcpPeerTransport {
   const founderName = memberNames(members);
   const transport = new TcpPeerTransport({
@@ -160,6 +174,7 @@ function connect(
       },
     },
     links,
+    limits: { ...defaultTransportLimits, queueMaxBytes: budget.bytes.replication },
     events,
     clock,
     random,
@@ -175,30 +190,38 @@ function connect(
   return transport;
 }
 
-function raftOptions({ heartbeatInterval, electionTimeout, reads, replication }: ServerConfiguration) {
+function raftOptions(
+  { heartbeatInterval, electionTimeout, reads, replication }: ServerConfiguration,
+  { bytes }: MemoryBudget,
+) {
   const electionTimeoutTicks = Math.ceil(electionTimeout / heartbeatInterval);
-  return productionRaftOptions({ electionTimeoutTicks, reads, replication });
+  const options = productionRaftOptions({ electionTimeoutTicks, reads, replication });
+  // What is in flight must fit into the queue to a peer, which would drop the rest.
+  const inflightMaxBytes = Math.min(options.replication.inflightMaxBytes, Math.floor(bytes.replication / 2));
+  return {
+    ...options,
+    uncommittedMaxBytes: bytes.replication,
+    replication: { ...options.replication, inflightMaxBytes },
+  };
 }
 
 /** A replaced version takes 32 to 128 bytes of the index, so the history gets at most a quarter of the memory. */
 const memoryBytesPerVersion = 512;
 
-/** The memory of the host, or of the container if that is less. Without a limit, Node.js reports 0 or a huge number. */
-function memoryBytes(): number {
-  return Math.min(totalmem(), process.constrainedMemory() || Infinity);
-}
-
-function replicaLimits(configuration: ServerConfiguration): ReplicaLimits {
+function replicaLimits(
+  configuration: ServerConfiguration,
+  { budget, memoryBytes }: MemberHost,
+): ReplicaLimits {
   const { maxRequestBytes, quotaBackendBytes, quotaCompaction } = configuration;
   return {
     requestMaxBytes: maxRequestBytes,
     pendingProposalsMax: 65_536,
-    pendingProposalsMaxBytes: 256 * 1024 * 1024,
+    pendingProposalsMaxBytes: budget.bytes.writes,
     pendingReadsMax: 65_536,
     inputQueueMax: 65_536,
     applyLagMaxEntries: 5_000,
     spaceQuotaBytes: quotaBackendBytes,
     compactsAtQuota: quotaCompaction,
-    historyMaxVersions: Math.floor(memoryBytes() / memoryBytesPerVersion),
+    historyMaxVersions: Math.floor(memoryBytes / memoryBytesPerVersion),
   };
 }

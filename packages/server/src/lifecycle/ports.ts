@@ -1,8 +1,8 @@
 import type { Clock } from '@quorate/replica';
 import type { CleanupStack } from '@quorate/replica/internal';
+import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { type FrontOption, frontOptions, options } from '../configuration/options.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
-import { clientConnectionsMax } from '../fronts/fronts.ts';
 import { Listener } from '../network/listen/listener.ts';
 import type { MemberSecurity } from '../network/member-security.ts';
 
@@ -14,10 +14,12 @@ const closeGraceMs = 2_000;
 /** The listeners of a member, by the option that has their URLs. */
 export type Ports = Readonly<Record<FrontOption | 'listenPeerUrls', Listener>>;
 
+type PortsHost = { readonly security: MemberSecurity; readonly clock: Clock; readonly budget: MemoryBudget };
+
 /** Listens on all URLs of the member, until `parts` is closed. Whoever connects waits until the listener serves. */
 export async function takePorts(
   configuration: ServerConfiguration,
-  { security, clock }: { readonly security: MemberSecurity; readonly clock: Clock },
+  { security, clock, budget }: PortsHost,
   parts: CleanupStack,
 ): Promise<Ports> {
   const { listenClientUrls, listenClientHttpUrls } = configuration;
@@ -29,7 +31,7 @@ export async function takePorts(
       urls: urls[key] ?? [],
       option: options[key].name,
       siblings: Object.values(ports),
-      connectionsMax: connectionMaxima[key] ?? clientConnectionsMax,
+      connectionsMax: connectionMaxima[key] ?? budget.counts.connections,
       tls: key === 'listenPeerUrls' ? security.acceptPeers() : security.acceptClients(),
       clock,
     });

@@ -3,6 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { RecordingLogger, soloApiOptions, SoloMember } from '@quorate/api/testing';
 import { type AuditEvent, CallStatistics } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
+import { divideBudget } from '../configuration/memory-budget.ts';
 import { completeConfiguration } from '../configuration/server-configuration.ts';
 import { Fronts } from '../fronts/fronts.ts';
 import type { WebAccessOptions } from '../fronts/http/web-access.ts';
@@ -55,6 +56,7 @@ export class TestFrontend implements AsyncDisposable {
       logger: this.logger,
       statistics: this.statistics,
       metrics: async () => this.metrics.read(),
+      budget: divideBudget(4 * 1024 ** 3),
       configuration: completeConfiguration({ cors: allowedOrigins, hostWhitelist: allowedHosts }),
       audit: { record: (event) => this.audited.push(event) },
     });

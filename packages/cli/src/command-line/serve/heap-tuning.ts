@@ -1,10 +1,13 @@
 // These settings change the whole process. Only `quorate serve` makes them, because a member inside another program does
 // not own its process.
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { collectPassedDataWith } from '@quorate/storage/internal';
 
 type Collect = (options: { readonly type: 'minor' }) => unknown;
+
+/** V8 allows its heap half of a small machine or container. Below this, garbage would take what the memory budget needs. */
+const roomyHeapBytes = 1024 * 1024 * 1024;
 
 /** Call this before the member starts. */
 export function tuneHeapForRequests(): void {
@@ -24,6 +27,7 @@ export function tuneHeapForRequests(): void {
  * Call this after the member has started, so that the garbage of the start goes early.
  */
 export function letHeapGrow(): void {
+  if (getHeapStatistics().heap_size_limit < roomyHeapBytes) return;
   setFlagsFromString('--heap-growing-percent=200');
 }
 

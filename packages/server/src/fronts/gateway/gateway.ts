@@ -1,10 +1,17 @@
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ApiError, type ApiMethod, type FairPool, gatewayRoutes, toApiError } from '@quorate/api/internal';
-import type { JoinedMessages, MethodDescription } from '@quorate/protocol';
+import {
+  ApiError,
+  type ApiMethod,
+  type FairPool,
+  gatewayRoutes,
+  noRoomForAnswer,
+  Reservation,
+  toApiError,
+} from '@quorate/api/internal';
+import type { MethodDescription } from '@quorate/protocol';
 import { fromJson, JsonFormatError, jsonText, methodShapes, parseJson } from '@quorate/protocol/json';
 import { type Clock, ReadTurns } from '@quorate/replica';
-import { Reservation } from '../reservation.ts';
 import { HttpCall } from './http-call.ts';
 import { failureOf, streamFailureOf } from './http-failure.ts';
 import { readBody, readObjects } from './request-body.ts';
@@ -15,7 +22,7 @@ export type GatewayOptions = {
   readonly bodyMaxBytes: number;
   /** The time in which the request of a unary call must be complete, in milliseconds. */
   readonly bodyTimeoutMs: number;
-  /** The bytes for requests that are being received or executed. */
+  /** The bytes for requests that are being received or executed, and for answers that were not read. */
   readonly memory: FairPool;
 };
 
@@ -26,6 +33,11 @@ type JsonMethod = {
   /** Works in steps, because the response may be long. */
   readonly decodeResponse: (bytes: Uint8Array) => ReturnType<typeof jsonText>;
 };
+
+/** Such answers take no memory of the pool. A larger one takes twice its size: as protobuf, and as text. */
+const smallAnswerBytes = 16 * 1024;
+/** The time in which a client must read something of a large answer, in milliseconds. */
+const unreadMaxMs = 60_000;
 
 /** The path of etcd's gateway, and its path before etcd 3.4. */
 export const prefixes = /^\/v3(beta)?\//;
@@ -96,25 +108,38 @@ export class Gateway {
       return bytes;
     };
     const { signal, connection: caller } = call;
-    const write = async (bytes: Uint8Array): Promise<string> => {
-      return this.#turns.run(decodeResponse(bytes), { deadlineMs: Infinity, signal, caller });
+    const unread = new Reservation(memory, caller);
+    /** Passes answers to `send` as JSON, and waits until the client has room for more. */
+    const write = async (answers: readonly Uint8Array[], send: (texts: string[]) => void): Promise<void> => {
+      const bytes = answers.reduce((sum, { length }) => sum + length, 0);
+      const isLarge = bytes > smallAnswerBytes;
+      if (isLarge && !unread.tryResize(2 * bytes)) throw noRoomForAnswer();
+      const turn = { deadlineMs: Infinity, signal, caller };
+      send(await Promise.all(answers.map(async (each) => this.#turns.run(decodeResponse(each), turn))));
+      if (response.writableNeedDrain || (isLarge && response.writableEnded)) await drained(response, isLarge);
+      unread.resize(0);
     };
     try {
-      switch (method.kind) {
-        case 'unary':
-          answer(response, 200, await write(await method.invoke(await readOne(), call)));
-          return;
-        case 'server-stream':
-          await answerAll(response, method.invoke(await readOne(), call), write);
-          return;
-        case 'bidi-stream': {
-          const requests = encodeAll(readObjects(request, limits), encodeRequest);
-          await answerAll(response, method.invoke(requests, call), write);
-          return;
-        }
+      if (method.kind === 'unary') {
+        await write([await method.invoke(await readOne(), call)], ([text = '']) =>
+          answer(response, 200, text),
+        );
+        return;
       }
+      const answers =
+        method.kind === 'server-stream'
+          ? method.invoke(await readOne(), call)
+          : method.invoke(encodeAll(readObjects(request, limits), encodeRequest), call);
+      for await (const messages of answers) {
+        await write([...messages], (texts) => answerPart(response, texts));
+        messages.release();
+        if (response.destroyed) return;
+      }
+      answerPart(response, []);
+      response.end();
     } finally {
       held.resize(0);
+      unread.resize(0);
     }
   }
 }
@@ -149,31 +174,27 @@ async function* encodeAll(
   for await (const text of texts) yield [encode(text)];
 }
 
-/** Sends the responses of a stream, as fast as the client reads them. */
-async function answerAll(
-  response: ServerResponse,
-  answers: AsyncIterable<JoinedMessages>,
-  write: (answer: Uint8Array) => Promise<string>,
-): Promise<void> {
-  for await (const messages of answers) {
-    const texts = await Promise.all([...messages].map(write));
-    if (response.destroyed) return;
-    if (!response.headersSent) response.writeHead(200, headers);
-    if (!response.write(texts.map((text) => `{"result":${text}}\n`).join(''))) await drained(response);
-  }
-  if (!response.headersSent && !response.destroyed) response.writeHead(200, headers);
-  response.end();
+/** Sends responses of a stream. */
+function answerPart(response: ServerResponse, texts: readonly string[]): void {
+  if (response.destroyed) return;
+  if (!response.headersSent) response.writeHead(200, headers);
+  if (texts.length > 0) response.write(texts.map((text) => `{"result":${text}}\n`).join(''));
 }
 
-/** Resolves when the connection has room again, or is closed. */
-async function drained(response: ServerResponse): Promise<void> {
-  if (response.destroyed) return;
+/** Resolves when the connection has room again, the response has left, or the connection is closed. */
+async function drained(response: ServerResponse, hasTimeLimit: boolean): Promise<void> {
+  // A response that waits behind another on its connection does not hear that the connection has closed.
+  const { socket } = response.req;
+  if (response.destroyed || socket.destroyed) return;
   const { promise, resolve } = Promise.withResolvers<void>();
-  response.once('drain', resolve);
-  response.once('close', resolve);
+  response.once('drain', resolve).once('close', resolve);
+  // The HTTP server closes a connection at its timeout.
+  if (hasTimeLimit) socket.setTimeout(unreadMaxMs);
+  socket.once('close', resolve);
   await promise;
-  response.off('drain', resolve);
-  response.off('close', resolve);
+  response.off('drain', resolve).off('close', resolve);
+  if (hasTimeLimit) socket.setTimeout(0);
+  socket.off('close', resolve);
 }
 
 const headers = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' };

@@ -1,8 +1,7 @@
 import type { IncomingMessage } from 'node:http';
-import { ApiError } from '@quorate/api/internal';
+import { ApiError, type Reservation } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
 import { ByteQueue } from './byte-queue.ts';
-import type { Reservation } from '../reservation.ts';
 import { JsonSplitter } from './json-splitter.ts';
 
 export type BodyLimits = {

@@ -118,6 +118,7 @@ async function sendAll(call: ServerCall, answers: AsyncIterable<JoinedMessages>)
   try {
     for await (const messages of answers) {
       await call.send(messages.bytes);
+      messages.release();
       if (call.isOver) return;
     }
     call.end(okStatus);

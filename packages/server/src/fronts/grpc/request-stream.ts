@@ -3,6 +3,7 @@ import type { ServerCall } from '@quorate/grpc/server';
 /** The requests of a call, as methods take them: those together that have come at the same time. */
 export class RequestStream implements AsyncIterableIterator<readonly Uint8Array[]> {
   readonly #call: ServerCall;
+  #last: Uint8Array[] = [];
 
   constructor(call: ServerCall) {
     this.#call = call;
@@ -13,7 +14,9 @@ export class RequestStream implements AsyncIterableIterator<readonly Uint8Array[
   }
 
   async next(): Promise<IteratorResult<readonly Uint8Array[], undefined>> {
-    const value = await this.#call.receive();
+    this.#last.length = 0; // The generators of an idle stream still refer to this list.
+    const value = [...(await this.#call.receive())];
+    this.#last = value;
     return value.length === 0 ? { done: true, value: undefined } : { done: false, value };
   }
 }

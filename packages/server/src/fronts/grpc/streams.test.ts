@@ -3,22 +3,8 @@ import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-<<<<<<< HEAD
-import { RecordingLogger, SoloMember, testAccess } from '@quorate/api/testing';
-import {
-  FairPool,
-  type BidiHandler,
-  bidiStream,
-  bindMethod,
-  CallStatistics,
-  type Guard,
-  replicaFailure,
-  StreamLimit,
-} from '@quorate/api/internal';
-=======
-import { replicaFailure } from '@quorate/api/internal';
+import { FairPool, replicaFailure } from '@quorate/api/internal';
 import { type StandInHandler as WatchHandler, standInWatch } from '@quorate/api/testing';
->>>>>>> 7b4dbfb2 (api: declare each method once, and give every request one pipeline)
 import { type ClientDuplexStream, type StatusObject, status } from '@grpc/grpc-js';
 import { WatchRequest, WatchResponse, watchService } from '@quorate/protocol';
 import { Listener } from '../../network/listen/listener.ts';

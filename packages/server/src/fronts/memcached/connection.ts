@@ -1,9 +1,8 @@
 import type { Socket } from 'node:net';
-import { type IncomingCall, toApiError } from '@quorate/api/internal';
+import { type IncomingCall, Reservation, toApiError } from '@quorate/api/internal';
 import { StoreError } from '@quorate/kv';
 import type { Author } from '@quorate/protocol';
 import type { CancelSignal, Timer } from '@quorate/replica';
-import { Reservation } from '../reservation.ts';
 import { carryCertifiedName, certifiedNameOf } from '../../network/tls/certified-name.ts';
 import type { Command, StorageCommand } from './command.ts';
 import { type ItemCommand, failure } from './command-executor.ts';

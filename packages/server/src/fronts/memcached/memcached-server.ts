@@ -21,8 +21,8 @@ export class MemcachedServer implements Front {
   #isStopping = false;
 
   constructor(context: FrontContext) {
-    const { member, api, clock, logger, memory, connections, configuration, times } = context;
-    const { methods } = api;
+    const { member, api, clock, logger, connections, configuration, times } = context;
+    const { methods, memory } = api;
     const statistics = new Statistics();
     const items = new ItemStore({ member, methods, prefix: configuration.memcachedPrefix, ...times });
     const valueMaxBytes = Math.max(0, context.requestMaxBytes - overheadBytes);

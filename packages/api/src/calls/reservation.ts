@@ -1,4 +1,5 @@
-import { type Connection, type FairPool, replicaFailure } from '@quorate/api/internal';
+import { replicaFailure } from '../errors/error-table.ts';
+import type { Connection, FairPool } from './fair-pool.ts';
 
 /** The bytes that a request or an answer holds of its connection's share. Whoever made it resizes it to 0 at the end. */
 export class Reservation {
@@ -11,11 +12,17 @@ export class Reservation {
     this.#connection = connection;
   }
 
-  /** Throws an ApiError, and changes nothing, if there is no room for that many bytes. */
+  /** Throws `overloaded`, and changes nothing, if there is no room for that many bytes. */
   resize(bytes: number): void {
+    if (!this.tryResize(bytes)) throw replicaFailure('overloaded');
+  }
+
+  /** Returns false instead of throwing. */
+  tryResize(bytes: number): boolean {
     const moreBytes = bytes - this.#bytes;
-    if (moreBytes > 0 && !this.#memory.take(this.#connection, moreBytes)) throw replicaFailure('overloaded');
+    if (moreBytes > 0 && !this.#memory.take(this.#connection, moreBytes)) return false;
     if (moreBytes < 0) this.#memory.giveBack(this.#connection, -moreBytes);
     this.#bytes = bytes;
+    return true;
   }
 }

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ManualClock } from '@quorate/replica/testing';
+import { AnswerTurns } from './answer-turns.ts';
+
+test('a turn makes 4 MiB of answers, and later turns make the others in order', async () => {
+  const deferred: (() => void)[] = [];
+  const turns = new AnswerTurns(
+    Object.assign(new ManualClock(), { defer: (work: () => void) => deferred.push(work) }),
+  );
+  const made: number[] = [];
+  const make = (index: number): number => {
+    if (index === 5) throw new RangeError('no such revision');
+    return made.push(index);
+  };
+  const answers = Promise.allSettled(
+    Array.from({ length: 10 }, async (_, index) =>
+      turns.run(
+        () => make(index),
+        () => 1024 * 1024,
+      ),
+    ),
+  );
+  assert.deepEqual(made, [0, 1, 2, 3]);
+  deferred.shift()?.();
+  assert.deepEqual(made.slice(4), [4, 6, 7, 8]);
+  deferred.shift()?.();
+  assert.deepEqual([made.slice(8), deferred], [[9], []]);
+  assert.equal(
+    (await answers).findIndex(({ status }) => status === 'rejected'),
+    5,
+  );
+});

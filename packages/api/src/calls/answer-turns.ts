@@ -1,0 +1,47 @@
+import type { Clock } from '@quorate/replica';
+
+/** After answers with so many bytes, the next ones wait for another turn of the event loop. */
+const turnMaxBytes = 4 * 1024 * 1024;
+
+/**
+ * Limits the answers that are made in one turn. One read index wakes thousands of reads, and one write thousands of watch
+ * streams. Each makes its own copy of a large value, and all copies would exist before a front has sent or refused the first.
+ * Each call and each stream waits for its answer, so their pools limit the queue.
+ */
+export class AnswerTurns {
+  readonly #clock: Clock;
+  readonly #waiting: (() => void)[] = [];
+  #bytes = 0;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Calls `make` at once if this turn has room, and otherwise after those that wait already. */
+  run<Answer>(make: () => Answer, bytesOf: (answer: Answer) => number): Answer | Promise<Answer> {
+    if (this.#bytes < turnMaxBytes) return this.#make(make, bytesOf);
+    return new Promise((resolve, reject) => {
+      this.#waiting.push(() => {
+        try {
+          resolve(this.#make(make, bytesOf));
+        } catch (error) {
+          reject(error);
+        }
+      });
+    });
+  }
+
+  #make<Answer>(make: () => Answer, bytesOf: (answer: Answer) => number): Answer {
+    const answer = make();
+    this.#bytes += bytesOf(answer);
+    if (this.#bytes >= turnMaxBytes) this.#clock.defer(() => this.#beginTurn());
+    return answer;
+  }
+
+  #beginTurn(): void {
+    this.#bytes = 0;
+    let count = 0;
+    while (count < this.#waiting.length && this.#bytes < turnMaxBytes) this.#waiting[count++]?.();
+    this.#waiting.splice(0, count);
+  }
+}

@@ -1,0 +1,89 @@
+const kib = 1024;
+const mib = 1024 * kib;
+
+/**
+ * The pools of the budget. Each gets `percent` of it, up to `maxBytes`, beyond which more does not help. It needs room for
+ * `messagesMin` of the largest messages, or else the largest request could not pass an idle member.
+ */
+const pools = {
+  /**
+   * Requests that are under way, and answers that were not read. A request in JSON takes up to three messages, and its
+   * connection gets only a part of the pool.
+   */
+  clients: { percent: 40, maxBytes: 768 * mib, messagesMin: 8 },
+  /** Answers that are being read from the store. The largest may take four fifths. */
+  reads: { percent: 22, maxBytes: 320 * mib, messagesMin: 2 },
+  /** Writes of this member's clients that wait for their commit. */
+  writes: { percent: 12, maxBytes: 256 * mib, messagesMin: 2 },
+  /** Entries that wait for the disk or for peers. The queues to the peers refer to the same entries. */
+  replication: { percent: 8, maxBytes: 64 * mib, messagesMin: 2 },
+  /** Events that wait for watch streams. */
+  watchEvents: { percent: 8, maxBytes: 256 * mib, messagesMin: 1 },
+  /** The long key ranges of watchers. */
+  watchRanges: { percent: 4, maxBytes: 128 * mib, messagesMin: 1 },
+  /** The records that long answers were made of. */
+  listCache: { percent: 6, maxBytes: 64 * mib, messagesMin: 0 },
+} as const;
+
+/** What is limited by number, because each is small: one for every `budgetBytesEach` of the budget, up to `max`. */
+const counts = {
+  connections: { budgetBytesEach: 64 * kib, max: 16_384 },
+  streams: { budgetBytesEach: 32 * kib, max: 32_768 },
+  calls: { budgetBytesEach: 8 * kib, max: 65_536 },
+  watchers: { budgetBytesEach: kib, max: 1_048_576 },
+} as const;
+
+/** The memory that a member may take for its work, besides its data and Node.js itself. */
+export type MemoryBudget = {
+  readonly totalBytes: number;
+  /** The size of each pool. */
+  readonly bytes: Readonly<Record<keyof typeof pools, number>>;
+  /** The most of each thing at a time. */
+  readonly counts: Readonly<Record<keyof typeof counts, number>>;
+};
+
+/** By so much a message may exceed the largest request, as in the API. */
+const messageOverheadBytes = 512 * kib;
+/** What a busy process takes besides its budget and its data: code, the young heap, and garbage. */
+const runtimeBytes = 256 * mib;
+const embeddedMaxBytes = 512 * mib;
+export const budgetLeastBytes = 64 * mib;
+
+export function divideBudget(totalBytes: number): MemoryBudget {
+  return {
+    totalBytes,
+    bytes: mapValues(pools, ({ percent, maxBytes }) => Math.min(maxBytes, (totalBytes * percent) / 100)),
+    counts: mapValues(counts, ({ budgetBytesEach, max }) => Math.min(max, totalBytes / budgetBytesEach)),
+  };
+}
+
+/** The smallest budget whose pools all have room for the largest request, in whole MiB. */
+export function budgetMinBytes(requestMaxBytes: number): number {
+  const messageBytes = requestMaxBytes + messageOverheadBytes;
+  const needs = Object.values(pools).map(
+    ({ percent, messagesMin }) => (messagesMin * messageBytes * 100) / percent,
+  );
+  return Math.ceil(Math.max(budgetLeastBytes, ...needs) / mib) * mib;
+}
+
+/**
+ * The budget for a process that may take `memoryBytes`: half of what the runtime leaves, so that the data has the other half.
+ * A member inside another program takes half of that. It is never too small for the largest request.
+ */
+export function defaultBudgetBytes(
+  memoryBytes: number,
+  requestMaxBytes: number,
+  isEmbedded: boolean,
+): number {
+  const half = (memoryBytes - runtimeBytes) / 2;
+  const wanted = isEmbedded ? Math.min(half / 2, embeddedMaxBytes) : half;
+  return Math.max(Math.round(wanted / mib) * mib, budgetMinBytes(requestMaxBytes));
+}
+
+function mapValues<Key extends string, Row>(
+  table: Readonly<Record<Key, Row>>,
+  amountOf: (row: Row) => number,
+): Record<Key, number> {
+  const entries = Object.entries<Row>(table).map(([key, row]) => [key, Math.floor(amountOf(row))]);
+  return Object.fromEntries(entries) as Record<Key, number>;
+}
