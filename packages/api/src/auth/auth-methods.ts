@@ -6,6 +6,7 @@ import {
   type AuthenticateRequest,
   authService,
   type AuthUserChangePasswordRequest,
+  type MethodDescription,
   type ResponseHeader,
 } from '@quorate/protocol';
 import type { Authentication } from './authentication.ts';
@@ -17,6 +18,9 @@ import { authFailure } from '../errors/error-table.ts';
 import { execute } from '../execute.ts';
 import { currentHeader, type Member } from '../member.ts';
 
+type AuthParts = MemberParts & { readonly authentication: Authentication };
+type Change = NonNullable<AuthChange['change']>;
+
 const tokenKeyBytes = 32;
 
 const { methods } = authService;
@@ -27,7 +31,7 @@ const rootPermissions: Permissions = [
 ];
 
 /** etcd's Auth service: users, their roles, what roles may do, and how users log in. */
-export const authMethods: readonly Method<MemberParts & { readonly authentication: Authentication }>[] = [
+export const authMethods: readonly Method<AuthParts>[] = [
   unary({
     rpc: methods.authStatus,
     ...administers,
@@ -51,62 +55,28 @@ export const authMethods: readonly Method<MemberParts & { readonly authenticatio
       token: await logIn(member, authentication, request, context),
     }),
   }),
-  unary({
-    rpc: methods.authEnable,
-    ...administers,
-    routes: ['/v3/auth/enable'],
-    handle: ({ member }, enable, context) => change(member, { $case: 'enable', enable }, context),
+  change(methods.authEnable, '/v3/auth/enable', (enable) => ({ $case: 'enable', enable })),
+  change(methods.authDisable, '/v3/auth/disable', (disable) => ({ $case: 'disable', disable })),
+  change(methods.userAdd, '/v3/auth/user/add', async (request, authentication) => {
+    const hashedPassword = request.options?.noPassword === true ? '' : await hashOf(authentication, request);
+    return { $case: 'userAdd', userAdd: { ...request, password: '', hashedPassword } };
   }),
-  unary({
-    rpc: methods.authDisable,
-    ...administers,
-    routes: ['/v3/auth/disable'],
-    handle: ({ member }, disable, context) => change(member, { $case: 'disable', disable }, context),
+  change(methods.userChangePassword, '/v3/auth/user/changepw', async (request, authentication) => {
+    const hashedPassword = await hashOf(authentication, request);
+    return {
+      $case: 'userChangePassword',
+      userChangePassword: { name: request.name, password: '', hashedPassword },
+    };
   }),
-  unary({
-    rpc: methods.userAdd,
-    ...administers,
-    routes: ['/v3/auth/user/add'],
-    handle: async ({ member, authentication }, request, context) => {
-      const hashedPassword =
-        request.options?.noPassword === true ? '' : await hashOf(authentication, request);
-      return change(
-        member,
-        { $case: 'userAdd', userAdd: { ...request, password: '', hashedPassword } },
-        context,
-      );
-    },
-  }),
-  unary({
-    rpc: methods.userChangePassword,
-    ...administers,
-    routes: ['/v3/auth/user/changepw'],
-    handle: async ({ member, authentication }, request, context) => {
-      const hashedPassword = await hashOf(authentication, request);
-      const userChangePassword = { name: request.name, password: '', hashedPassword };
-      return change(member, { $case: 'userChangePassword', userChangePassword }, context);
-    },
-  }),
-  unary({
-    rpc: methods.userDelete,
-    ...administers,
-    routes: ['/v3/auth/user/delete'],
-    handle: ({ member }, userDelete, context) => change(member, { $case: 'userDelete', userDelete }, context),
-  }),
-  unary({
-    rpc: methods.userGrantRole,
-    ...administers,
-    routes: ['/v3/auth/user/grant'],
-    handle: ({ member }, userGrantRole, context) =>
-      change(member, { $case: 'userGrantRole', userGrantRole }, context),
-  }),
-  unary({
-    rpc: methods.userRevokeRole,
-    ...administers,
-    routes: ['/v3/auth/user/revoke'],
-    handle: ({ member }, userRevokeRole, context) =>
-      change(member, { $case: 'userRevokeRole', userRevokeRole }, context),
-  }),
+  change(methods.userDelete, '/v3/auth/user/delete', (userDelete) => ({ $case: 'userDelete', userDelete })),
+  change(methods.userGrantRole, '/v3/auth/user/grant', (userGrantRole) => ({
+    $case: 'userGrantRole',
+    userGrantRole,
+  })),
+  change(methods.userRevokeRole, '/v3/auth/user/revoke', (userRevokeRole) => ({
+    $case: 'userRevokeRole',
+    userRevokeRole,
+  })),
   // Users may look up themselves and their roles.
   unary({
     rpc: methods.userGet,
@@ -130,32 +100,16 @@ export const authMethods: readonly Method<MemberParts & { readonly authenticatio
       return { header: currentHeader(member), users: [...member.store.auth.users.keys()].sort() };
     },
   }),
-  unary({
-    rpc: methods.roleAdd,
-    ...administers,
-    routes: ['/v3/auth/role/add'],
-    handle: ({ member }, roleAdd, context) => change(member, { $case: 'roleAdd', roleAdd }, context),
-  }),
-  unary({
-    rpc: methods.roleDelete,
-    ...administers,
-    routes: ['/v3/auth/role/delete'],
-    handle: ({ member }, roleDelete, context) => change(member, { $case: 'roleDelete', roleDelete }, context),
-  }),
-  unary({
-    rpc: methods.roleGrantPermission,
-    ...administers,
-    routes: ['/v3/auth/role/grant'],
-    handle: ({ member }, roleGrantPermission, context) =>
-      change(member, { $case: 'roleGrantPermission', roleGrantPermission }, context),
-  }),
-  unary({
-    rpc: methods.roleRevokePermission,
-    ...administers,
-    routes: ['/v3/auth/role/revoke'],
-    handle: ({ member }, roleRevokePermission, context) =>
-      change(member, { $case: 'roleRevokePermission', roleRevokePermission }, context),
-  }),
+  change(methods.roleAdd, '/v3/auth/role/add', (roleAdd) => ({ $case: 'roleAdd', roleAdd })),
+  change(methods.roleDelete, '/v3/auth/role/delete', (roleDelete) => ({ $case: 'roleDelete', roleDelete })),
+  change(methods.roleGrantPermission, '/v3/auth/role/grant', (roleGrantPermission) => ({
+    $case: 'roleGrantPermission',
+    roleGrantPermission,
+  })),
+  change(methods.roleRevokePermission, '/v3/auth/role/revoke', (roleRevokePermission) => ({
+    $case: 'roleRevokePermission',
+    roleRevokePermission,
+  })),
   unary({
     rpc: methods.roleGet,
     ...administers,
@@ -181,14 +135,22 @@ export const authMethods: readonly Method<MemberParts & { readonly authenticatio
   }),
 ];
 
-/** Changes users, roles or permissions through the log. */
-async function change(
-  member: Member,
-  wanted: NonNullable<AuthChange['change']>,
-  context: CallContext,
-): Promise<{ readonly header: ResponseHeader }> {
-  await execute(member, { $case: 'authChange', authChange: { change: wanted } }, context);
-  return { header: currentHeader(member) };
+/** Declares a method that changes users, roles or permissions through the log. */
+function change<Request>(
+  rpc: MethodDescription<Request, { header: ResponseHeader | undefined }, false, false>,
+  route: string,
+  toChange: (request: Request, authentication: Authentication) => Change | Promise<Change>,
+): Method<AuthParts> {
+  return unary({
+    rpc,
+    ...administers,
+    routes: [route],
+    handle: async ({ member, authentication }, request, context) => {
+      const authChange = { change: await toChange(request, authentication) };
+      await execute(member, { $case: 'authChange', authChange }, context);
+      return { header: currentHeader(member) };
+    },
+  });
 }
 
 /** Returns a token for a user with the right password. Nothing of the password stays in memory. */
