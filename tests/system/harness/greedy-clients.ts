@@ -32,8 +32,8 @@ export class GreedyClients implements Disposable {
       ':path': path,
       'content-type': 'application/grpc',
     });
-    let status: unknown;
-    const note = (headers: Record<string, unknown>): void => {
+    let status: string | undefined;
+    const note = (headers: { 'grpc-status'?: string }): void => {
       status ??= headers['grpc-status'];
     };
     stream
@@ -55,7 +55,7 @@ export class GreedyClients implements Disposable {
         await closed;
         // gRPC's clients report ENHANCE_YOUR_CALM as RESOURCE_EXHAUSTED.
         if (status === undefined) return stream.rstCode === 11 ? 'status 8' : 'closed';
-        return status === '0' ? 'ok' : `status ${String(status)}`;
+        return status === '0' ? 'ok' : `status ${status}`;
       },
     };
   }

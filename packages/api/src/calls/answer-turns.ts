@@ -20,14 +20,9 @@ export class AnswerTurns {
   /** Calls `make` at once if this turn has room, and otherwise after those that wait already. */
   run<Answer>(make: () => Answer, bytesOf: (answer: Answer) => number): Answer | Promise<Answer> {
     if (this.#bytes < turnMaxBytes) return this.#make(make, bytesOf);
-    return new Promise((resolve, reject) => {
-      this.#waiting.push(() => {
-        try {
-          resolve(this.#make(make, bytesOf));
-        } catch (error) {
-          reject(error);
-        }
-      });
+    return new Promise((resolve) => {
+      const makeNow = async (): Promise<Answer> => this.#make(make, bytesOf);
+      this.#waiting.push(() => resolve(makeNow()));
     });
   }
 

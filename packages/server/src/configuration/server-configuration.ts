@@ -215,7 +215,7 @@ function checkBudget(
 ): void {
   const minBytes = budgetMinBytes(requestBytes);
   if (budgetBytes === undefined || budgetBytes >= minBytes) return;
-  const { format } = options.memoryBudgetBytes.type;
+  const format = (bytes: number): string => options.memoryBudgetBytes.type.format(bytes);
   problems.push(
     conflict(
       `${key('memoryBudgetBytes')} (${format(budgetBytes)}) has no room for a request of ${key('maxRequestBytes')} (${format(requestBytes)}); set it to ${format(minBytes)} or more, or allow smaller requests only`,

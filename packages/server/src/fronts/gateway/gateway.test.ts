@@ -410,3 +410,26 @@ test('requests count against the memory until they are answered', async () => {
   assert.deepEqual(new Set(await Promise.all(calls)), new Set([200, 429]));
   assert.equal(await put(), 200);
 });
+
+test('an answer for which there is no memory is refused', async () => {
+  await using gateway = await StreamGateway.open(async function* () {
+    yield WatchResponse.create({ cancelReason: 'x'.repeat(20_000) });
+  });
+  const { status, headers } = await post(gateway.url, '{}');
+  assert.deepEqual([status, headers.get('quorate-outcome')], [429, 'unknown']);
+});
+
+test('unread answers hold memory until their connection closes, also those that wait behind another', async () => {
+  await using frontend = await TestFrontend.open();
+  const { memory } = frontend.clients.api;
+  await post(`${frontend.url}/v3/kv/put`, JSON.stringify({ key: 'Zm9v', value: 'AAAA'.repeat(10_000) }));
+  // The answer to the put never comes, so the one to the range cannot leave.
+  frontend.member.gate = new Promise(() => undefined);
+  const socket = await frontend.connect();
+  const body = '{"key":"Zm9v","serializable":true}';
+  socket.write('POST /v3/kv/put HTTP/1.1\r\nhost: a\r\ncontent-length: 14\r\n\r\n{"key":"Zm9v"}');
+  socket.write(`POST /v3/kv/range HTTP/1.1\r\nhost: a\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+  await until('the answer is counted', () => memory.taken > 60_000);
+  socket.destroy();
+  await until('its memory is free', () => memory.taken === 0);
+});
