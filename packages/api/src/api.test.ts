@@ -295,7 +295,7 @@ describe('the number of calls', () => {
     );
     await api.put('1', '');
     // A signal compares each new listener with all that it has.
-    assert.equal(getEventListeners(api.api.stopping, 'abort').length, 2, 'one for locks, one for elections');
+    assert.equal(getEventListeners(api.api.stopping, 'abort').length, 1, 'one for all waiting calls');
     gone.abort();
     await Promise.allSettled(waiting);
     await api.call(lock, { name, lease: 1n });
@@ -436,6 +436,19 @@ describe('the cluster and the member', () => {
     );
     await api.call(maintenanceService.methods.status, {});
     await api.call(clusterService.methods.memberList, { linearizable: false });
+  });
+
+  test('a corrupt member without a leader lets a client that requires one retry elsewhere', async () => {
+    const api = new TestApi();
+    api.member.isIsolated = true;
+    api.member.leader = null;
+    const settings = { metadata: { hasleader: 'true' } };
+    await assertFails(api.call(kv.range, get('a'), settings), 'unavailable', 'etcdserver: no leader');
+    await assertFails(
+      api.collect(kv.rangeStream, get('a'), settings),
+      'unavailable',
+      'etcdserver: no leader',
+    );
   });
 
   test('hashes have the revision that they are of, and the compacted revision', async () => {

@@ -98,7 +98,7 @@ export class Pipeline {
   ): Promise<Uint8Array> {
     let status: Status = 'ok';
     try {
-      this.admit(method, () => request);
+      this.admit(method, false, () => request);
       const response = method.rpc.response.encode(await method.handle(parts, request, context)).finish();
       if (response.length <= maxBytes) return response;
       // The words of a client that receives too much.
@@ -114,8 +114,11 @@ export class Pipeline {
     }
   }
 
-  /** Throws an ApiError if this member, as it is now, does not serve the method. `request` is not called for one with lists. */
-  admit({ learner, corrupt }: AnyMethod, request: () => unknown = () => null): void {
+  /**
+   * Throws an ApiError if this member, as it is now, does not serve the method. `request` is not called for one with lists.
+   * A client that `needsLeader` tries another member if this one has none.
+   */
+  admit({ learner, corrupt }: AnyMethod, needsLeader = false, request: () => unknown = () => null): void {
     const { member } = this.#options;
     if (learner !== 'serves') {
       const { configuration, memberId } = member.status();
@@ -125,6 +128,7 @@ export class Pipeline {
           (request() as { serializable?: boolean } | null)?.serializable === true);
       if (!isServed) throw replicaFailure('learner');
     }
+    if (needsLeader && member.status().leader === null) throw replicaFailure('no-leader');
     if (corrupt === 'refuses' && member.isIsolated) throw replicaFailure('corrupt');
   }
 
@@ -181,8 +185,7 @@ export class Pipeline {
       if (gate.holds(method, context)) await gate.passCall(context);
       pools.beginCall(method.pool, call.connection);
       isPooled = true;
-      this.admit(method, () => (request = decode()));
-      this.#requireLeader(context);
+      this.admit(method, requiresLeader(context), () => (request = decode()));
       const isOpen = access.isOpen(method.access);
       // The request of an unauthenticated caller is not decoded, because that may take much time and many times its size.
       if (!isOpen) await access.identify(method.access, context, context);
@@ -225,8 +228,7 @@ export class Pipeline {
     try {
       if (gate.holds(method, context)) await gate.passStream(context);
       pools.beginStream(context);
-      this.admit(method);
-      this.#requireLeader(context);
+      this.admit(method, requiresLeader(context));
       this.#leaderless.add(context);
       await access.identify(method.access, context, context.call());
       const batches = input instanceof Uint8Array ? null : this.#decodeAll(method, input, context);
@@ -281,12 +283,6 @@ export class Pipeline {
       if (decoded.length > 0) yield decoded;
       context.fail(this.translate(method, error));
     }
-  }
-
-  /** So the client tries another member. */
-  #requireLeader(caller: Pick<IncomingCall, 'metadata'>): void {
-    if (requiresLeader(caller) && this.#options.member.status().leader === null)
-      throw replicaFailure('no-leader');
   }
 
   #decode(method: AnyMethod, bytes: Uint8Array): unknown {
