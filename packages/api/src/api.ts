@@ -5,7 +5,7 @@ import { FairPool } from './calls/fair-pool.ts';
 import type { ClusterParts } from './cluster/cluster-methods.ts';
 import { WaitingCalls } from './concurrency/waiting-call.ts';
 import { declarations } from './declarations.ts';
-import { snapshotsMax } from './maintenance/snapshot-methods.ts';
+import { snapshotPool } from './maintenance/snapshot-methods.ts';
 import type { ApiMethod } from './method.ts';
 import { Pipeline, type PipelineOptions } from './pipeline/pipeline.ts';
 import type { ReadyGate } from './pipeline/ready-gate.ts';
@@ -59,7 +59,7 @@ export class Api {
       messageMaxBytes: this.messageMaxBytes,
       stopping: this.stopping,
       waitingCalls: new WaitingCalls(options.member, this.stopping),
-      snapshots: new FairPool({ size: snapshotsMax, connectionParts: 16 }),
+      snapshots: snapshotPool(),
       serviceNames: new Set(declarations.map(({ rpc }) => rpc.path.split('/')[1] ?? '')),
     };
     this.methods = new Map(

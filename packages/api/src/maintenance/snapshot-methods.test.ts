@@ -7,13 +7,18 @@ import { ManualClock } from '@quorate/replica/testing';
 import { SnapshotFileDecoder } from '@quorate/storage';
 import { SoloMember } from '../testing/solo-member.ts';
 import { ApiError } from '../errors/api-error.ts';
-import { snapshotMethods } from './snapshot-methods.ts';
+import { snapshotMethods, snapshotPool } from './snapshot-methods.ts';
+import { AnswerTurns } from '../calls/answer-turns.ts';
 import { StreamContext } from '../calls/stream-context.ts';
 
 class TestSnapshots {
   readonly clock = new ManualClock();
   readonly member = new SoloMember(this.clock);
-  readonly #method = snapshotMethods(this.member)[0];
+  readonly #parts = {
+    member: this.member,
+    answers: new AnswerTurns(this.clock),
+    snapshots: snapshotPool(),
+  };
 
   async put(key: string, bytes = 10): Promise<void> {
     const put = PutRequest.create({ key: Buffer.from(key), value: new Uint8Array(bytes).fill(7) });
@@ -21,8 +26,9 @@ class TestSnapshots {
   }
 
   begin(context = this.context()): AsyncIterator<SnapshotResponse> {
-    assert(this.#method?.kind === 'server-stream');
-    const responses = this.#method.handle({}, context) as AsyncIterable<SnapshotResponse>;
+    const [method] = snapshotMethods;
+    assert(method?.kind === 'server-stream');
+    const responses = method.handle(this.#parts, {}, context) as AsyncIterable<SnapshotResponse>;
     return responses[Symbol.asyncIterator]();
   }
 

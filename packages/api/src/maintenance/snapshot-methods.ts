@@ -6,7 +6,7 @@ import { serverStream, type MemberParts, type Method } from '../method.ts';
 import { administers, rootWithoutLeader } from '../rules.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { replicaFailure } from '../errors/error-table.ts';
-import type { FairPool } from '../calls/fair-pool.ts';
+import { FairPool } from '../calls/fair-pool.ts';
 import { etcdVersion } from '../etcd-version.ts';
 import { headerAt, type Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
@@ -14,7 +14,7 @@ import type { StreamContext } from '../calls/stream-context.ts';
 /**
  * The most snapshots at a time, shared by all clients. Each one costs time, and keeps the engine from freeing space.
  */
-export const snapshotsMax = 8;
+const snapshotsMax = 8;
 /**
  * The longest time in milliseconds that a client may leave the stream waiting, because an open snapshot keeps the
  * engine from freeing space. Each byte that the client takes adds some time again, so it must take 64 KiB a second on
@@ -28,6 +28,8 @@ const paddingLengthBytes = 2;
 
 /** `snapshots` is taken from only after the authorization, so that nobody else keeps backups from running. */
 export type SnapshotParts = MemberParts & { readonly snapshots: FairPool };
+
+export const snapshotPool = (): FairPool => new FairPool({ size: snapshotsMax, connectionParts: 16 });
 
 /**
  * Snapshot: a backup of the member's state as a snapshot file in Quorate's own format (`storage`, FORMAT.md), not as a
