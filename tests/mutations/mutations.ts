@@ -11,6 +11,7 @@ import { operationsMutations } from './operations-mutations.ts';
 import { permissionMutations } from './permission-mutations.ts';
 import { raftMutations } from './raft-mutations.ts';
 import { replicaMutations } from './replica-mutations.ts';
+import { retryMutations } from './retry-mutations.ts';
 import { sessionMutations } from './session-mutations.ts';
 import { snapshotContentMutations } from './snapshot-content-mutations.ts';
 import { snapshotMutations } from './snapshot-mutations.ts';
@@ -36,6 +37,7 @@ export const mutations: readonly Mutation[] = [
   ...operationsMutations,
   ...clientMutations,
   ...sessionMutations,
+  ...retryMutations,
   ...nilextMutations,
   ...authenticationMutations,
   ...tlsMutations,
