@@ -12,17 +12,21 @@ const few = {
   watchersMax: 0,
   lessorsMax: 0,
   usersMax: 0,
+  workersMax: 0,
 } as const;
 
 /** Runs a cluster with one client that wants a session. Returns the detailed trace. */
-async function traceOf(old: 1 | 2 | null, faults: readonly Fault[]): Promise<string> {
+async function traceOf(old: 1 | 2 | null, faults: readonly Fault[], extraMs = 0): Promise<string> {
   const versions =
     old === null
       ? undefined
       : { old, hasUsers: false, delayMs: 300, joining: ['old', 'old', 'old', 'old'] as const };
   const plan = planWith(1, { ...few, workload: 'registers' }, { versions, spares: 1 }, faults);
   const workload = { ...plan.workload, sessionChance: 1, thinkMeanMs: 100, valueBytes: 0 };
-  const { violation, trace } = await runPlan({ ...plan, workload }, 'detail');
+  const { violation, trace } = await runPlan(
+    { ...plan, workload, durationMs: plan.durationMs + extraMs },
+    'detail',
+  );
   assert.equal(violation, null);
   return trace.join('\n');
 }
@@ -38,16 +42,20 @@ test('some seeds start on each earlier release, and most on this one', () => {
 });
 
 test('the clients of a new cluster write in sessions', async () => {
-  assert.match(await traceOf(null, []), /the cluster has version 3[^]* of session /);
+  assert.match(await traceOf(null, []), /the cluster has version 3[^]*c0 .*session and sequence/);
 });
 
 test('a client writes without a session until the raise, which follows a rollback and the last upgrade', async () => {
   const steps = [release(900, 0, 'new'), release(1000, 1, 'new'), release(1100, 0, 'old')];
-  const trace = await traceOf(1, [...steps, release(1200, 2, 'new'), release(2000, 0, 'new')]);
+  // The client asks for a session again five seconds after a refusal.
+  const trace = await traceOf(1, [...steps, release(1200, 2, 'new'), release(2000, 0, 'new')], 3500);
   const [before = '', ...after] = trace.split('the cluster has version 3');
-  assert.match(before, /c0 +asks n\d: put[^]*from new to old[^]*n1 +changes its release from old to new/);
-  assert.doesNotMatch(before, / of session /);
-  assert.match(after.join(''), /c0 +asks .* of session /);
+  assert.match(
+    before,
+    /c0 +put .* is answered[^]*from new to old[^]*n1 +changes its release from old to new/,
+  );
+  assert.doesNotMatch(before, /session and sequence/);
+  assert.match(after.join(''), /c0 .*session and sequence/);
 });
 
 test('an old member that joins after the raise gets no message until it is upgraded', async () => {

@@ -142,8 +142,7 @@ class Run {
     this.#injector = new FaultInjector({ ...parts, upgrades, random: seededRandom(plan.seed, 'faults') });
     this.#clients = workloadsOf(plan).map((workload, number) => {
       const random = seededRandom(plan.seed, `client.${number}`);
-      const breakChance = plan.faults.length > 0 ? 0.02 : 0;
-      return new KeyValueClient({ ...parts, number, workload, random, recorder, breakChance });
+      return new KeyValueClient({ ...parts, number, workload, random, recorder, faults: plan.faults });
     });
     this.#locks = new LockWorkload(plan.locks, parts);
     this.#access = new AccessWorkload(plan.access, parts, this.#checkers.stateMachineSafety);

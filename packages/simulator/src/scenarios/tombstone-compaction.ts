@@ -17,5 +17,5 @@ export const tombstoneCompaction: Scenario = {
       repeat(4, 1500, (atMs, round) => ({ atMs, kind: 'crash-all', power: round % 2 === 1, downMs: 100 })),
     );
   },
-  signs: [/is told compacted/, /[1-9]\d* deleted/, /starts again/],
+  signs: [/refused: compacted/, /[1-9]\d* deleted/, /starts again/],
 };

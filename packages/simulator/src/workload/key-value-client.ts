@@ -5,6 +5,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
 import { describeStoreOperation } from '../linearizability/store-description.ts';
+import type { Fault } from '../plan/fault.ts';
 import type { WorkloadPlan } from '../plan/plan.ts';
 import type { Answer, Call } from './call.ts';
 import { CallGenerator } from './call-generator.ts';
@@ -17,6 +18,8 @@ import { SessionProxy } from './session-proxy.ts';
 /** The most calls of one client at a time. */
 const openCallsMax = 6;
 const pauseAfterFailureMs = 50;
+/** In a run with faults, the probability for each call that the client's connections break a moment later. */
+const breakChance = 0.02;
 
 /** The errors that faults explain, besides outages. Any other one is a violation. */
 const faultErrors: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
@@ -35,8 +38,8 @@ export type KeyValueClientParts = {
   readonly workload: WorkloadPlan;
   readonly random: RandomStream;
   readonly recorder: HistoryRecorder;
-  /** The probability for each call that the client's connections break a moment later. Default 0. */
-  readonly breakChance?: number;
+  /** Those of the run. Default: none. */
+  readonly faults?: readonly Fault[];
 };
 
 /**
@@ -71,7 +74,7 @@ export class KeyValueClient {
   }
 
   async #run(): Promise<void> {
-    const { workload, random, recorder, breakChance = 0 } = this.#parts;
+    const { workload, random, recorder, faults = [] } = this.#parts;
     let process = this.#startProcess();
     for (;;) {
       const count = random.chance(0.2) ? random.between(2, 4) : 1;
@@ -91,7 +94,7 @@ export class KeyValueClient {
       for (let made = 0; made < count && this.#openCalls < openCallsMax; made += 1) {
         void this.#call(process, this.#generator.next(arePuts ? 'put' : null));
       }
-      if (random.chance(count * breakChance)) this.#breakSoon(process);
+      if (random.chance(faults.length > 0 ? count * breakChance : 0)) this.#breakSoon(process);
     }
   }
 
@@ -175,6 +178,9 @@ export class KeyValueClient {
     else this.#parts.recorder.failed(open);
     this.#tell(open, null, `fails with ${code}, outcome ${outcome}: ${error.message}`);
     if (error.isOutage || faultErrors.has(code)) return;
+    // A member with a wrong date refuses the tokens of the others.
+    if (code === 'unauthenticated' && this.#parts.faults?.some(({ kind }) => kind === 'wall-clock-jump'))
+      return;
     this.#parts.trace.story(
       this.#name,
       `gets an error from ${error.endpoint} that no fault explains: ${code}`,
