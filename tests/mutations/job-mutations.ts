@@ -40,7 +40,7 @@ export const jobMutations: readonly Mutation[] = [
         replace: 'attempt <= definition.attemptsMax',
       },
     ],
-    detectors: [jobTests, simulate(100)],
+    detectors: [jobTests],
   },
   {
     name: 'job-ended-by-a-stranger',

@@ -197,7 +197,7 @@ export const storeMutations: readonly Mutation[] = [
         replace: 'yield { kvs, end: { revision: store.revision, count: sent',
       },
     ],
-    detectors: [simulate(40), tests('packages/api/src/kv/range-stream.test.ts')],
+    detectors: [tests('packages/api/src/kv/range-stream.test.ts')],
   },
   {
     name: 'answers-that-nobody-awaits',

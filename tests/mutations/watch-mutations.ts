@@ -166,4 +166,28 @@ export const watchMutations: readonly Mutation[] = [
     ],
     detectors: [simulate(100), tests(watchTests)],
   },
+  {
+    name: 'client-resumes-watch-late',
+    fault: 'the client continues a watch at another member one revision too late',
+    edits: [
+      {
+        file: 'packages/client/src/keys/watch/watcher.ts',
+        find: 'watchId, startRevision: this.next }',
+        replace: 'watchId, startRevision: this.wasServed ? this.next + 1 : this.next }',
+      },
+    ],
+    detectors: [simulate(40)],
+  },
+  {
+    name: 'pages-of-later-revisions',
+    fault: 'the client reads each page of a list at the latest revision, not at the one that was asked for',
+    edits: [
+      {
+        file: 'packages/client/src/keys/range-pages.ts',
+        find: '{ limit, revision, serializable,',
+        replace: '{ limit, serializable,',
+      },
+    ],
+    detectors: [simulate(100)],
+  },
 ];

@@ -85,6 +85,7 @@ export class WatchingProgram {
       if (error?.code !== 'compacted' || error.compactedRevision === null) throw error;
       session.told.push({ type: 'compacted', compactedRevision: error.compactedRevision });
       asked = error.compactedRevision;
+      await process.sleep(random.exponential(20));
     }
   }
 
