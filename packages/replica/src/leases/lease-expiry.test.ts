@@ -5,7 +5,6 @@ import { toTerm } from '@quorate/raft';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { silentLogger } from '../testing/silent-logger.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
-import { defaultLeaseLimits } from './lease-limits.ts';
 import { LeaseTimekeeper } from './lease-timekeeper.ts';
 
 const term = toTerm(1);
@@ -31,7 +30,7 @@ async function expiredLeases() {
     linearize: async () => confirmation.promise,
   };
   const timekeeper = new LeaseTimekeeper(store);
-  const expiry = new LeaseExpiry(driver, timekeeper, defaultLeaseLimits);
+  const expiry = new LeaseExpiry(driver, timekeeper);
   for (const ID of [7n, 8n]) apply({ $case: 'leaseGrant', leaseGrant: { ID, TTL: 1 } });
   timekeeper.begin(term, clock.monotonicMs());
   expiry.tick(term);

@@ -3,8 +3,12 @@ import type { MonotonicMs, Term } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import { ReplicaError } from '../replica-error.ts';
-import type { LeaseLimits } from './lease-limits.ts';
 import type { LeaseTimekeeper } from './lease-timekeeper.ts';
+
+/** The most expired leases that a leader revokes in a second, as in etcd, so that other work continues. */
+const revokesPerSecondMax = 1000;
+/** The most leases in the log entry of one lease checkpoint. */
+const checkpointMaxLeases = 1000;
 
 /** The part of the driver that is used here. */
 type LeaseExpiryDriver = Pick<Driver, 'clock' | 'logger' | 'electionTimeoutMs' | 'linearize' | 'proposeOnce'>;
@@ -18,24 +22,21 @@ type LeaseExpiryDriver = Pick<Driver, 'clock' | 'logger' | 'electionTimeoutMs' |
 export class LeaseExpiry {
   readonly #driver: LeaseExpiryDriver;
   readonly #timekeeper: LeaseTimekeeper;
-  readonly #limits: LeaseLimits;
   /** The number of leases that may be revoked now, and when it was computed. */
   #allowance = 0;
   #allowanceMs: MonotonicMs;
   #revoking: Promise<void> | null = null;
   readonly #checkpoints = new Set<Promise<void>>();
 
-  constructor(driver: LeaseExpiryDriver, timekeeper: LeaseTimekeeper, limits: LeaseLimits) {
+  constructor(driver: LeaseExpiryDriver, timekeeper: LeaseTimekeeper) {
     this.#driver = driver;
     this.#timekeeper = timekeeper;
-    this.#limits = limits;
     this.#allowanceMs = driver.clock.monotonicMs();
   }
 
   /** Called with every tick while this member is the leader. */
   tick(term: Term): void {
     const nowMs = this.#driver.clock.monotonicMs();
-    const { revokesPerSecondMax, checkpointMaxLeases } = this.#limits;
     const earned = ((nowMs - this.#allowanceMs) / 1000) * revokesPerSecondMax;
     this.#allowance = Math.min(this.#allowance + earned, revokesPerSecondMax);
     this.#allowanceMs = nowMs;

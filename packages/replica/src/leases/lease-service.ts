@@ -10,7 +10,6 @@ import { type LeaseQuestion, type LeaseTime, PeerCallError } from '../peers/peer
 import { randomId } from '../random-id.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
-import { defaultLeaseLimits } from './lease-limits.ts';
 import { leaseTimes } from './lease-times.ts';
 import { LeaseTimekeeper } from './lease-timekeeper.ts';
 
@@ -68,7 +67,7 @@ export class LeaseService implements Feature {
   constructor(driver: LeaseDriver) {
     this.#driver = driver;
     this.#timekeeper = new LeaseTimekeeper(driver.store);
-    this.#expiry = new LeaseExpiry(driver, this.#timekeeper, defaultLeaseLimits);
+    this.#expiry = new LeaseExpiry(driver, this.#timekeeper);
     this.#pauses = new Pauses(driver.clock);
     // Like in etcd, a lease must last long enough for its client to find a new leader.
     this.#ttlMinSeconds = Math.ceil((1.5 * driver.electionTimeoutMs) / 1000);

@@ -26,7 +26,6 @@ import type { Peer } from '../peers/peer-transport.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { leaderFailure } from './leader-failure.ts';
 import { MembershipChanges, type MembershipView } from './membership-changes.ts';
-import { PeerActivity } from './peer-activity.ts';
 import { chooseSuccessor } from './successor.ts';
 
 /**
@@ -53,7 +52,8 @@ export class Membership implements Feature {
   /** The other members in that configuration, if known. */
   readonly #joinedPeers: readonly Peer[];
   readonly #changes: MembershipChanges;
-  readonly #activity = new PeerActivity();
+  /** The time of the last message from each peer. */
+  readonly #heardMs = new Map<MemberId, MonotonicMs>();
   readonly #pauses: Pauses;
   /** The peers that do not know this member, with the log index of their last configuration. */
   readonly #dismissals = new Map<MemberId, LogIndex>();
@@ -124,7 +124,7 @@ export class Membership implements Feature {
         }
       }
     }
-    this.#activity.keep(new Set(peers.keys()));
+    for (const id of this.#heardMs.keys()) if (!peers.has(id)) this.#heardMs.delete(id);
     this.#driver.setPeers([...peers.values()]);
   }
 
@@ -194,7 +194,7 @@ export class Membership implements Feature {
   }
 
   stepped(input: Input, { events }: Output): void {
-    if (input.type === 'message') this.#activity.heard(input.message.from, this.#driver.clock.monotonicMs());
+    if (input.type === 'message') this.#heardMs.set(input.message.from, this.#driver.clock.monotonicMs());
     if (events.some(({ type }) => type === 'configuration-changed')) this.updatePeers();
   }
 
@@ -312,6 +312,7 @@ export class Membership implements Feature {
   /** Whether this member has received a message from the other one within an election timeout. */
   #isActive(id: MemberId): boolean {
     const { memberId, clock, electionTimeoutMs } = this.#driver;
-    return id === memberId || this.#activity.isActive(id, clock.monotonicMs() - electionTimeoutMs);
+    const heardMs = this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY;
+    return id === memberId || heardMs >= clock.monotonicMs() - electionTimeoutMs;
   }
 }

@@ -10,27 +10,11 @@ import {
 import type { WriteAheadLog } from '@quorate/storage';
 import { ReplicaError } from '../replica-error.ts';
 import type { ReplicaOptions } from '../options/replica-options.ts';
-import { restoreState } from './restore-state.ts';
+import { restoreState, type RestoreStateOptions } from './restore-state.ts';
 
 /** The part of the options from which the core is restored. */
-export type RestoreOptions = Pick<
-  ReplicaOptions,
-  | 'log'
-  | 'store'
-  | 'snapshots'
-  | 'clusterId'
-  | 'founding'
-  | 'joinedAt'
-  | 'memberId'
-  | 'clock'
-  | 'logger'
-  | 'observer'
-  | 'random'
-  | 'raft'
-  | 'tickMs'
-  | 'connect'
-  | 'starting'
->;
+export type RestoreOptions = RestoreStateOptions &
+  Pick<ReplicaOptions, 'founding' | 'joinedAt' | 'random' | 'raft' | 'tickMs'>;
 
 /**
  * Restores the core from the log and the state machine. Rejects with `inconsistent-data` if the two do not belong

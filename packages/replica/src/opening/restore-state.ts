@@ -1,28 +1,14 @@
-import { SnapshotError, type Store } from '@quorate/kv';
-import type { MemberAddress, MemberId, SnapshotDescription } from '@quorate/raft';
-import { type IncomingSnapshot, StorageError, type WriteAheadLog } from '@quorate/storage';
-import type { CoreObserver } from '../options/core-observer.ts';
+import { SnapshotError } from '@quorate/kv';
+import type { MemberAddress, SnapshotDescription } from '@quorate/raft';
+import { type IncomingSnapshot, StorageError } from '@quorate/storage';
+import type { ReplicaOptions } from '../options/replica-options.ts';
 import { ignoredEvents } from '../peers/shared-transport.ts';
-import type { PeerEvents, PeerTransport } from '../peers/peer-transport.ts';
-import type { Clock, Logger } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
-import { loadSnapshot } from './load-snapshot.ts';
-import type { SnapshotOptions } from '../options/snapshot-options.ts';
+import { loadSnapshot, type LoadSnapshotParts } from './load-snapshot.ts';
 import { type ReceiverDriver, type SnapshotDemand, SnapshotReceiver } from '../snapshot/snapshot-receiver.ts';
 
-export type RestoreStateOptions = {
-  readonly memberId: MemberId;
-  readonly clusterId: bigint;
-  readonly log: WriteAheadLog;
-  readonly store: Store;
-  readonly snapshots: SnapshotOptions;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly observer?: CoreObserver | undefined;
-  readonly connect: (events: PeerEvents) => PeerTransport;
-  /** Cancels the start. */
-  readonly starting?: AbortSignal | undefined;
-};
+export type RestoreStateOptions = Omit<LoadSnapshotParts, 'directory'> &
+  Pick<ReplicaOptions, 'memberId' | 'snapshots' | 'connect' | 'starting'>;
 
 /** After this time without progress in milliseconds, the next peer is asked. Then the pause between peers. */
 const patienceMs = 2_000;
@@ -94,9 +80,7 @@ async function fetchSnapshot(options: RestoreStateOptions, index: number): Promi
       if (starting?.aborted === true) throw new ReplicaError('stopped', 'the start was cancelled');
       if (turn === peers.length)
         logger.warn({ index }, 'no member has a snapshot for this one yet, will keep asking');
-      const { promise, resolve } = Promise.withResolvers<void>();
-      clock.setTimer(pauseMs, resolve);
-      await promise;
+      await new Promise<void>((resolve) => void clock.setTimer(pauseMs, resolve));
     }
   } finally {
     starting?.removeEventListener('abort', cancel);
