@@ -3,5 +3,6 @@ export { namesHost } from './files/host-names.ts';
 export { certificateBlocks, type PemBlock, PemError, pemBlocks, pemText } from './files/pem-file.ts';
 export { decodeTextFile, encodingOf, type TextFile } from './files/text-file.ts';
 export { editDistance } from './edit-distance.ts';
+export { Inbox } from './inbox.ts';
 // Clients import these from here, because the package's entry also loads the codecs of peers.
 export * from './messages.ts';

@@ -1,11 +1,12 @@
 import type { MessageStream, TransportFailure } from '@quorate/client';
+import { Inbox } from '@quorate/protocol/internal';
 import type { ApiMethod, IncomingCall } from '@quorate/server';
 import type { CallSignal } from './call-signal.ts';
 import { failureOf, unknownMethod } from './local-failure.ts';
 
 /** A stream to the API of a member in the same process. */
 export class LocalStream implements MessageStream {
-  readonly #requests = new RequestQueue();
+  readonly #requests = new Inbox();
   readonly #signal: CallSignal;
   readonly #answers: AsyncGenerator<Uint8Array, TransportFailure | null, undefined>;
 
@@ -60,39 +61,6 @@ export class LocalStream implements MessageStream {
       return failureOf(error);
     } finally {
       this.#signal.abort();
-    }
-  }
-}
-
-/** Requests on a stream that the member has not read yet. The client limits their number. */
-class RequestQueue implements AsyncIterable<readonly Uint8Array[]> {
-  #waiting: Uint8Array[] = [];
-  #isEnded = false;
-  #wake: () => void = () => undefined;
-
-  add(request: Uint8Array): void {
-    this.#waiting.push(request);
-    this.#wake();
-  }
-
-  end(): void {
-    this.#isEnded = true;
-    this.#wake();
-  }
-
-  async *[Symbol.asyncIterator](): AsyncGenerator<readonly Uint8Array[], void, undefined> {
-    for (;;) {
-      if (this.#waiting.length > 0) {
-        const requests = this.#waiting;
-        this.#waiting = [];
-        yield requests;
-      } else if (this.#isEnded) {
-        return;
-      } else {
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve;
-        });
-      }
     }
   }
 }

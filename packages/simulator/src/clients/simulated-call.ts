@@ -1,5 +1,6 @@
 import { ApiError, type IncomingCall, statusNumbers } from '@quorate/api/internal';
 import type { MessageStream, TransportFailure } from '@quorate/client';
+import { Inbox } from '@quorate/protocol/internal';
 import type { SimulatedSocket, SocketUser } from './simulated-socket.ts';
 
 /** A failure that the client finds out by itself. */
@@ -144,37 +145,5 @@ export class SimulatedCall implements MessageStream, SocketUser {
   #respond(message: Uint8Array): void {
     this.#unreadBytes += message.length;
     this.#socket.toClient(() => this.#responses.add(message));
-  }
-}
-
-/** The messages that have arrived and were not read. It has one reader. */
-class Inbox implements AsyncIterable<readonly Uint8Array[]> {
-  readonly waiting: Uint8Array[] = [];
-  #isEnded = false;
-  #wake: (() => void) | null = null;
-
-  add(message: Uint8Array): void {
-    if (!this.#isEnded) this.waiting.push(message);
-    this.#wake?.();
-  }
-
-  end(): void {
-    this.#isEnded = true;
-    this.#wake?.();
-  }
-
-  /** Waits for a message or for the end. */
-  async hasMore(): Promise<boolean> {
-    if (this.waiting.length === 0 && !this.#isEnded) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-    return this.waiting.length > 0;
-  }
-
-  /** Yields together what has arrived together. */
-  async *[Symbol.asyncIterator](): AsyncGenerator<readonly Uint8Array[], void, undefined> {
-    while (await this.hasMore()) yield this.waiting.splice(0);
   }
 }
