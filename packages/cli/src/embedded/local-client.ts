@@ -15,15 +15,20 @@ import type { IncomingCall, RunningServer } from '@quorate/server';
 import { CallSignal } from './call-signal.ts';
 import { failureOf, noAnswer } from './local-failure.ts';
 import { LocalStream } from './local-stream.ts';
+import type { Trouble } from './member-trouble.ts';
 
-/** The methods of the API of a member in this process. */
-export type LocalApi = Pick<RunningServer, 'methods'>;
+/** A member in this process, as its client sees it. */
+export interface LocalMember {
+  readonly api: Pick<RunningServer, 'methods'>;
+  readonly name: string;
+  trouble(): Trouble | null;
+}
 
 /** Calls the API of a member in the same process, without a socket. */
 export class LocalConnection implements Connection, OperationConnection {
   /** A response of any size is welcome, because it is in this process already. */
   readonly responseMaxBytes = 0;
-  readonly #server: LocalApi;
+  readonly #member: LocalMember;
   readonly #credentials: Credentials;
   /** Identifies this client to the member, whose limits count requests by connection. */
   readonly #caller = {};
@@ -32,8 +37,8 @@ export class LocalConnection implements Connection, OperationConnection {
   readonly #writes = new Operations(this);
   #writesUnderWay = 0;
 
-  constructor(server: LocalApi, credentials: Credentials) {
-    this.#server = server;
+  constructor(member: LocalMember, credentials: Credentials) {
+    this.#member = member;
     this.#credentials = credentials;
   }
 
@@ -44,6 +49,10 @@ export class LocalConnection implements Connection, OperationConnection {
   /** The first write does not wait for others. */
   get takesPutMany(): boolean {
     return this.#writesUnderWay > 0;
+  }
+
+  condition(): { readonly member: string; readonly trouble: Trouble | null } {
+    return { member: `member ${this.#member.name}`, trouble: this.#member.trouble() };
   }
 
   async connect(): ReturnType<Connection['connect']> {
@@ -96,7 +105,7 @@ export class LocalConnection implements Connection, OperationConnection {
     { path, body, timeoutMs, session }: UnaryAttempt,
     signal: CallSignal,
   ): Promise<UnaryResult> {
-    const method = this.#server.methods.get(path);
+    const method = this.#member.api.methods.get(path);
     if (method?.kind !== 'unary') return this.#askStream(path, body, timeoutMs, signal);
     const fields = session === null ? {} : { [sessionKey]: toSessionMetadata(session) };
     try {
@@ -126,7 +135,8 @@ export class LocalConnection implements Connection, OperationConnection {
   }
 
   #open(path: string, fields: Readonly<Record<string, string>>, signal: CallSignal): LocalStream {
-    return new LocalStream(this.#server.methods.get(path), path, this.#call(signal, null, fields), signal);
+    const method = this.#member.api.methods.get(path);
+    return new LocalStream(method, path, this.#call(signal, null, fields), signal);
   }
 
   #call(

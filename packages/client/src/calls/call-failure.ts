@@ -148,7 +148,7 @@ const refusals: ReadonlySet<number> = new Set<number>([
  * revision, lease or member in `request`.
  */
 export function judgeFailure(
-  failure: TransportFailure & { readonly condition?: MemberCondition },
+  failure: TransportFailure & { readonly condition?: MemberCondition | undefined },
   kind: CallKind,
   endpoint: string,
   responseMaxBytes: number,

@@ -1,12 +1,13 @@
 import { grpcStatus } from '@quorate/grpc/client';
 import { QuorateError, rejected } from '../quorate-error.ts';
 import type { UnaryAnswer, UnaryResult } from '../transport/connection.ts';
-import { type CallFailure, judgeFailure } from './call-failure.ts';
+import { type CallFailure, type CallKind, judgeFailure } from './call-failure.ts';
 import type { Settings } from './client-options.ts';
 import { EndpointSet, noRoutes, type Route } from './endpoint-set.ts';
 import { LeaderTracker } from './leader-tracker.ts';
 import { Pauses } from './pauses.ts';
 import type { PreparedCall } from './prepared-call.ts';
+import type { TransportFailure } from '../transport/transport-failure.ts';
 
 /** How an attempt at an endpoint has ended, and the token that it had. */
 export type EndedAttempt = { readonly route: Route; readonly token: string | null } & (
@@ -76,10 +77,19 @@ export class Sender {
     // Any other status is an answer, so the endpoint works.
     if (grpcCode === grpcStatus.unavailable || grpcCode === grpcStatus.deadlineExceeded)
       this.noteUnavailable(route);
-    const { responseMaxBytes } = this.settings;
-    const { address } = route.endpoint;
-    const failure = judgeFailure(result.failure, call.kind, address, responseMaxBytes, call.decodeRequest());
+    const failure = this.explain(route, result.failure, call.kind, call.decodeRequest());
     return { route, token, answer: null, failure };
+  }
+
+  /** Translates a failure, with what the connection knows of its member. See `judgeFailure`. */
+  explain(
+    { connection, endpoint }: Route,
+    failure: TransportFailure,
+    kind: CallKind,
+    request = {},
+  ): CallFailure {
+    const known = { condition: connection.condition?.(), ...failure };
+    return judgeFailure(known, kind, endpoint.address, this.settings.responseMaxBytes, request);
   }
 
   /** Throws `server-error` if the answer is malformed. */

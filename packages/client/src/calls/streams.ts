@@ -2,7 +2,7 @@ import { grpcStatus } from '@quorate/grpc/client';
 import type { MessageStream } from '../transport/connection.ts';
 import type { TransportFailure } from '../transport/transport-failure.ts';
 import { logIn, mayLogInAgain } from './authenticator.ts';
-import { type CallFailure, judgeFailure } from './call-failure.ts';
+import type { CallFailure } from './call-failure.ts';
 import type { Route } from './endpoint-set.ts';
 import type { Sender } from './sender.ts';
 
@@ -34,7 +34,7 @@ export async function openStream(
 /** Notes that a stream has failed, and translates the failure. With the advice `log-in`, open another one. */
 export function streamFailed(sender: Sender, opened: OpenedStream, failure: TransportFailure): CallFailure {
   const { route, token } = opened;
-  const judged = judgeFailure(failure, 'read', route.endpoint.address, sender.settings.responseMaxBytes);
+  const judged = sender.explain(route, failure, 'read');
   if (mayLogInAgain(sender, judged, token)) return { ...judged, advice: 'log-in' };
   if (judged.advice === 'log-in') return { ...judged, advice: 'give-up' };
   if (failure.grpcCode === grpcStatus.unavailable) sender.noteUnavailable(route);
