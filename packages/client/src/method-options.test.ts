@@ -5,7 +5,7 @@ import { Leadership } from './coordination/election.ts';
 import { compare, exists, missing, operation, QuorateClient, QuorateError } from './index.ts';
 import { Lease } from './keys/lease.ts';
 import { Lock } from './coordination/lock.ts';
-import type { Owned } from './coordination/ownership.ts';
+import type { Ownership } from './coordination/ownership.ts';
 import { ManualClock } from './testing/manual-clock.ts';
 import { warningsOf } from './testing/warnings.ts';
 
@@ -51,7 +51,7 @@ const clientMethods: Methods = {
 };
 
 function ownersOf(client: QuorateClient): readonly (readonly [object, Methods])[] {
-  const owned = {} as Owned;
+  const ownership = {} as Ownership;
   const user = { add: ['u'], remove: ['u'], list: [] };
   return [
     [client, clientMethods],
@@ -68,8 +68,8 @@ function ownersOf(client: QuorateClient): readonly (readonly [object, Methods])[
     [client.transaction(), Object.fromEntries(['if', 'then', 'else', 'commit'].map((name) => [name, []]))],
     [client.watch('k'), { batches: [], requestProgress: null, endWithClient: null, close: null }],
     [Object.create(Lease.prototype) as Lease, { revoke: [], abandon: null }],
-    [new Lock(owned), { release: [] }],
-    [new Leadership(owned), { proclaim: ['v'], resign: [] }],
+    [new Lock(ownership), { release: [] }],
+    [new Leadership(ownership), { proclaim: ['v'], resign: [] }],
     [
       operation,
       { put: ['k', 'v'], get: ['k'], range: [range], delete: ['k'], deleteRange: [range], transaction: [] },

@@ -1,6 +1,7 @@
-import { maintenanceService, SnapshotResponse } from '@quorate/protocol/internal';
+import { maintenanceService } from '@quorate/protocol/internal';
 import type { Route } from '../calls/endpoint-set.ts';
 import { loginsMax } from '../calls/login.ts';
+import { decodeAnswer } from '../calls/prepared-call.ts';
 import type { Sender } from '../calls/sender.ts';
 import { openStream, streamFailed } from '../calls/streams.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
@@ -24,7 +25,7 @@ export async function* readSnapshot(
   signal: AbortSignal,
   logins = 0,
 ): AsyncGenerator<SnapshotPart, void, undefined> {
-  const { path, request } = maintenanceService.methods.snapshot;
+  const { path, request, response } = maintenanceService.methods.snapshot;
   const opened = await openStream(sender, route, path, signal, false);
   const { stream, failure } = opened;
   if (stream === null) throw signal.aborted ? cancelled(signal, 'none') : failure.error;
@@ -49,7 +50,7 @@ export async function* readSnapshot(
         if (!isComplete) throw cutShort(route);
         return;
       }
-      const { blob, remainingBytes, header } = decode(next.value, route);
+      const { blob, remainingBytes, header } = decodeAnswer(response, next.value, route.endpoint.address);
       hasBegun = true;
       isComplete = remainingBytes === 0;
       yield { bytes: blob, remainingBytes, revision: header?.revision ?? 0 };
@@ -57,16 +58,6 @@ export async function* readSnapshot(
   } finally {
     signal.removeEventListener('abort', cancel);
     stream.cancel();
-  }
-}
-
-function decode(bytes: Uint8Array, route: Route): SnapshotResponse {
-  try {
-    return SnapshotResponse.decode(bytes);
-  } catch (cause) {
-    const { address } = route.endpoint;
-    const message = `${address} answered with a malformed message`;
-    throw new QuorateError('server-error', message, { endpoint: address, cause });
   }
 }
 

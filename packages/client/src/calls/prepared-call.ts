@@ -14,7 +14,7 @@ import type { WriteId } from './client-session.ts';
 import type { Connection, UnaryAnswer, UnaryAttempt } from '../transport/connection.ts';
 import type { Route } from './endpoint-set.ts';
 import { operationMethodOf } from '../transport/operation-stream.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { type Outcome, QuorateError } from '../quorate-error.ts';
 
 /** A method of the API with one request and one response. */
 export type UnaryMethod<Request, Response> = {
@@ -124,13 +124,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
 
   /** Throws `server-error` if the answer of this endpoint is malformed. */
   decodeResponse({ body }: UnaryAnswer, endpoint: string): Response {
-    try {
-      return this.#method.response.decode(body);
-    } catch (cause) {
-      const outcome = this.#kind === 'read' ? 'none' : 'unknown';
-      const message = `${endpoint} answered with a malformed message`;
-      throw new QuorateError('server-error', message, { outcome, endpoint, cause });
-    }
+    return decodeAnswer(this.#method.response, body, endpoint, this.#kind === 'read' ? 'none' : 'unknown');
   }
 
   /** The next attempt. A call that may be retried leaves time for another one of so many endpoints. */
@@ -139,6 +133,21 @@ export class PreparedCall<Response extends object = object, Request extends obje
     const timeoutMs = attemptTimeoutMs(this.deadlineMs - nowMs, isLast);
     // When a member stops, the writes on its stream have an unknown outcome. A call of its own is finished or refused.
     return new Attempt(this, timeoutMs, this.kind === 'write' ? null : this.#operation);
+  }
+}
+
+/** Throws `server-error` with this outcome if the answer of the endpoint is malformed. */
+export function decodeAnswer<Response>(
+  codec: Codec<Response>,
+  body: Uint8Array,
+  endpoint: string,
+  outcome: Outcome = 'none',
+): Response {
+  try {
+    return codec.decode(body);
+  } catch (cause) {
+    const message = `${endpoint} answered with a malformed message`;
+    throw new QuorateError('server-error', message, { outcome, endpoint, cause });
   }
 }
 

@@ -4,7 +4,7 @@ import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from '../keys/compare.ts';
 import type { KeyValue } from '../keys/key-value.ts';
-import { type Owned, type Ownership, ownerOf, type QueueClient, queueRange } from './ownership.ts';
+import { type Ownership, ownerOf, type QueueClient, queueRange } from './ownership.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 
 /** The current leader of an election, with the value that it proclaims. */
@@ -22,12 +22,10 @@ export type Leader = {
  */
 export class Leadership implements AsyncDisposable {
   readonly #ownership: Ownership;
-  readonly #ownsLease: boolean;
 
   /** Made by `QuorateClient.campaign`. */
-  constructor({ ownership, ownsLease }: Owned) {
+  constructor(ownership: Ownership) {
     this.#ownership = ownership;
-    this.#ownsLease = ownsLease;
   }
 
   get key(): Uint8Array {
@@ -58,7 +56,7 @@ export class Leadership implements AsyncDisposable {
   /** Gives up the leadership, so that the next candidate leads. It is no error if the leadership was already lost. */
   async resign(options: CallOptions = {}): Promise<void> {
     callOptions.check('leadership.resign', options, arguments[1]);
-    await (this.#ownsLease ? this.#ownership.lease.revoke(options) : this.#ownership.leave(options));
+    await this.#ownership.giveUp(options);
   }
 
   /** Resigns. If that fails, the leadership ends with its lease. */

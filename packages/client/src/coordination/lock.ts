@@ -1,6 +1,6 @@
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Comparison } from '../keys/compare.ts';
-import type { Owned, Ownership } from './ownership.ts';
+import type { Ownership } from './ownership.ts';
 
 /**
  * A lock that this process holds. Nobody else holds it while its key exists. But a process that was paused may not know
@@ -9,12 +9,10 @@ import type { Owned, Ownership } from './ownership.ts';
  */
 export class Lock implements AsyncDisposable {
   readonly #ownership: Ownership;
-  readonly #ownsLease: boolean;
 
   /** Made by `QuorateClient.lock`. */
-  constructor({ ownership, ownsLease }: Owned) {
+  constructor(ownership: Ownership) {
     this.#ownership = ownership;
-    this.#ownsLease = ownsLease;
   }
 
   /** The key that exists while the lock is held. */
@@ -40,7 +38,7 @@ export class Lock implements AsyncDisposable {
   /** Releases the lock. It is no error if the lock was already lost. */
   async release(options: CallOptions = {}): Promise<void> {
     callOptions.check('lock.release', options, arguments[1]);
-    await (this.#ownsLease ? this.#ownership.lease.revoke(options) : this.#ownership.leave(options));
+    await this.#ownership.giveUp(options);
   }
 
   /** Releases the lock. If that fails, the lock ends with its lease. */

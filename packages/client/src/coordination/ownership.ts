@@ -40,9 +40,6 @@ const defaultTtlSeconds = 10;
 /** The time limit of the request that deletes the key of a candidate that gave up. If it fails, the lease does that. */
 const cleanupMs = 500;
 
-/** An ownership. `ownsLease` is true if its lease was granted for it alone. */
-export type Owned = { readonly ownership: Ownership; readonly ownsLease: boolean };
-
 /**
  * Waits for the ownership of a name. Rejects with `deadline-exceeded` after `waitMs`, and with `cancelled`. If the
  * cluster cannot be reached at the beginning, it rejects like any call. Later it waits for the end of outages. If an
@@ -55,7 +52,7 @@ export async function own(
   name: Bytes,
   value: Bytes,
   options: LockOptions,
-): Promise<Owned> {
+): Promise<Ownership> {
   using limit = new WaitLimit(caller.settings.clock, options);
   const { signal } = limit;
   const { ttlSeconds = defaultTtlSeconds } = options;
@@ -64,14 +61,13 @@ export async function own(
   try {
     let lease = options.lease ?? (await grant());
     for (;;) {
-      const ownership = new Ownership(client, caller, name, lease);
+      const ownership = new Ownership(client, caller, name, lease, ownsLease);
       try {
         await ownership.acquire(value, signal);
-        return { ownership, ownsLease };
+        return ownership;
       } catch (error) {
         if (!ownsLease || !isLoss(error)) {
-          const cleanup = { timeoutMs: cleanupMs };
-          await (ownsLease ? lease.revoke(cleanup) : ownership.leave(cleanup)).catch(() => undefined);
+          await ownership.giveUp({ timeoutMs: cleanupMs }).catch(() => undefined);
           throw error;
         }
       }
@@ -129,13 +125,16 @@ export class Ownership {
   readonly #client: QueueClient;
   readonly #caller: Caller;
   readonly #prefix: Uint8Array;
+  readonly #ownsLease: boolean;
   #revision = 0;
 
-  constructor(client: QueueClient, caller: Caller, name: Bytes, lease: Lease) {
+  /** `ownsLease` is true if the lease was granted for this ownership alone. */
+  constructor(client: QueueClient, caller: Caller, name: Bytes, lease: Lease, ownsLease: boolean) {
     this.#client = client;
     this.#caller = caller;
     this.#prefix = queuePrefix(name);
     this.lease = lease;
+    this.#ownsLease = ownsLease;
     this.key = concat(this.#prefix, toBytes(lease.id.toString(16)));
   }
 
@@ -173,8 +172,9 @@ export class Ownership {
     if (!succeeded) throw lostOwnership();
   }
 
-  /** Deletes the key, if it exists. */
-  async leave(options: CallOptions = {}): Promise<void> {
+  /** Deletes the key, if it exists, and ends a lease that was granted for it alone. */
+  async giveUp(options: CallOptions): Promise<void> {
+    if (this.#ownsLease) return this.lease.revoke(options);
     // If the answer to `#enter` was lost, the revision is not known: then recognize the key by its lease.
     const held = this.#revision === 0 ? compare(this.key, 'lease', '=', this.lease.id) : this.held;
     await this.#client.transaction().if(held).then(operation.delete(this.key)).commit(options);

@@ -5,6 +5,7 @@ import {
   type PutResponse,
   type RequestOp,
   type ResponseOp,
+  type TxnRequest,
 } from '@quorate/protocol/internal';
 import { type Bytes, toBytes } from '../bytes.ts';
 import type { Comparison } from './compare.ts';
@@ -143,18 +144,20 @@ export const operation = {
   /** A transaction inside a transaction. Its conditions see the state before the outer transaction. */
   transaction(parts: TransactionParts): Operation {
     optionsOf.transaction.check('operation.transaction', parts, arguments[1]);
-    const { conditions = [], success = [], failure = [] } = parts;
-    const requestTxn = {
-      compare: conditions.map((condition) => condition.wire),
-      success: success.map((each) => each.wire),
-      failure: failure.map((each) => each.wire),
-    };
-    return {
-      wire: { request: { $case: 'requestTxn', requestTxn } },
-      isRead: [...success, ...failure].every((each) => each.isRead),
-    };
+    const { request: requestTxn, isRead } = toTxnRequest(parts);
+    return { wire: { request: { $case: 'requestTxn', requestTxn } }, isRead };
   },
 } as const;
+
+export function toTxnRequest(parts: TransactionParts): { request: TxnRequest; isRead: boolean } {
+  const { conditions = [], success = [], failure = [] } = parts;
+  const request = {
+    compare: conditions.map((condition) => condition.wire),
+    success: success.map((each) => each.wire),
+    failure: failure.map((each) => each.wire),
+  };
+  return { request, isRead: [...success, ...failure].every((each) => each.isRead) };
+}
 
 function toRangeOperation(range: KeyRange, options: PageOptions): Operation {
   const requestRange = toRangeRequest(range, options);
@@ -193,13 +196,11 @@ export function toDeleteResult({ header, deleted, prevKvs }: DeleteRangeResponse
 export function toOperationResult(wire: ResponseOp): OperationResult {
   const { response } = wire;
   switch (response?.$case) {
-    case 'responsePut': {
-      const { prevKv } = response.responsePut;
-      return { kind: 'put', previous: prevKv === undefined ? null : new KeyValue(prevKv) };
-    }
+    case 'responsePut':
+      return { kind: 'put', previous: toPutResult(response.responsePut).previous };
     case 'responseDeleteRange': {
-      const { deleted, prevKvs } = response.responseDeleteRange;
-      return { kind: 'delete', deleted, previous: prevKvs.map((each) => new KeyValue(each)) };
+      const { deleted, previous } = toDeleteResult(response.responseDeleteRange);
+      return { kind: 'delete', deleted, previous };
     }
     case 'responseRange':
       return { kind: 'range', ...toRangePage(response.responseRange) };

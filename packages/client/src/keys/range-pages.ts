@@ -1,5 +1,5 @@
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
-import { type KeyRange, type WireRange, nextKey, toWireRange } from './key-range.ts';
+import { fromWireRange, type KeyRange, type WireRange, nextKey, toWireRange } from './key-range.ts';
 import type { KeyValue } from './key-value.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { natural, type RangePage, type PageOptions, type ReadOptions } from './read-options.ts';
@@ -40,7 +40,7 @@ export async function* readPages(
   while (left > 0) {
     const limit = Math.min(pageSize, left);
     const read = { limit, revision, serializable, keysOnly, sort: { order }, ...call };
-    const page = await readPage(toKeyRange(rest), read).catch((error: unknown) => {
+    const page = await readPage(fromWireRange(rest), read).catch((error: unknown) => {
       if (!(error instanceof QuorateError)) throw error;
       if (error.code === 'response-too-large' && limit > 1) return 'halve' as const;
       // This page came from another member, which has not applied the revision yet. The leader has.
@@ -63,11 +63,4 @@ export async function* readPages(
     if (revision === 0) revision = page.revision;
     rest = order === 'ascending' ? { ...rest, key: nextKey(last.key) } : { ...rest, rangeEnd: last.key };
   }
-}
-
-/** Translates a range of the API to a `KeyRange`. */
-function toKeyRange(range: WireRange): KeyRange {
-  if (range.rangeEnd.length === 0) return { key: range.key };
-  const isOpen = range.rangeEnd.length === 1 && range.rangeEnd[0] === 0;
-  return isOpen ? { from: range.key } : { from: range.key, to: range.rangeEnd };
 }

@@ -2,7 +2,7 @@ import { kvService } from '@quorate/protocol/internal';
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from './compare.ts';
-import { type Operation, type OperationResult, toOperationResult } from './operation.ts';
+import { type Operation, type OperationResult, toOperationResult, toTxnRequest } from './operation.ts';
 import { QuorateError } from '../quorate-error.ts';
 
 export type TransactionResult = {
@@ -28,9 +28,11 @@ export type TransactionResult = {
  */
 export class Transaction {
   readonly #caller: Caller;
-  readonly #conditions: Comparison[] = [];
-  readonly #success: Operation[] = [];
-  readonly #failure: Operation[] = [];
+  readonly #parts = {
+    conditions: [] as Comparison[],
+    success: [] as Operation[],
+    failure: [] as Operation[],
+  };
 
   /** `QuorateClient.transaction` calls it. */
   constructor(caller: Caller) {
@@ -39,7 +41,7 @@ export class Transaction {
 
   /** Adds conditions. Without conditions, the operations of `then` always run. */
   if(...conditions: readonly Comparison[]): this {
-    this.#conditions.push(...checked('if', conditions));
+    this.#parts.conditions.push(...checked('if', conditions));
     return this;
   }
 
@@ -50,13 +52,13 @@ export class Transaction {
     if (operations.some((each) => typeof each === 'function')) {
       throw new QuorateError('invalid-argument', 'a transaction is not a promise: await its commit()');
     }
-    this.#success.push(...checked('then', operations));
+    this.#parts.success.push(...checked('then', operations));
     return this;
   }
 
   /** Adds operations that run if a condition is false. */
   else(...operations: readonly Operation[]): this {
-    this.#failure.push(...checked('else', operations));
+    this.#parts.failure.push(...checked('else', operations));
     return this;
   }
 
@@ -66,20 +68,10 @@ export class Transaction {
    */
   async commit(options: CallOptions = {}): Promise<TransactionResult> {
     callOptions.check('commit', options, arguments[1]);
-    const reads = [...this.#success, ...this.#failure].every((each) => each.isRead);
-    const response = await this.#caller.call(
-      {
-        method: kvService.methods.txn,
-        request: {
-          compare: this.#conditions.map((condition) => condition.wire),
-          success: this.#success.map((each) => each.wire),
-          failure: this.#failure.map((each) => each.wire),
-        },
-        kind: reads ? 'read' : 'session-write',
-        to: 'leader',
-      },
-      options,
-    );
+    const { request, isRead } = toTxnRequest(this.#parts);
+    const { txn } = kvService.methods;
+    const kind = isRead ? 'read' : 'session-write';
+    const response = await this.#caller.call({ method: txn, request, kind, to: 'leader' }, options);
     return {
       succeeded: response.succeeded,
       revision: response.header?.revision ?? 0,

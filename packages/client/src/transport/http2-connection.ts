@@ -1,11 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import {
-  type ClientCall,
-  ClientConnection,
-  type ConnectionOwner,
-  grpcStatus,
-  localStatus,
-} from '@quorate/grpc/client';
+import { ClientConnection, type ConnectionOwner, grpcStatus, localStatus } from '@quorate/grpc/client';
 import { operationsService } from '@quorate/protocol/internal';
 import { answerMarginMs } from './answer-margin.ts';
 import { type ConnectionProblem, type ConnectionStage, explainEnd } from './connection-problem.ts';
@@ -90,9 +84,9 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     return explainEnd(this.#grpc.error, this.#stage);
   }
 
-  /** Starts a call. `fields` has the name and the value of each header in turn. */
-  call(path: string, fields: readonly string[], responseMaxBytes = this.responseMaxBytes): ClientCall {
-    return this.#grpc.call(path, fields, responseMaxBytes);
+  /** `fields` has the name and the value of each header in turn. */
+  openStream(path: string, fields: readonly string[], responseMaxBytes: number): MessageStream {
+    return new NetworkStream(this.#grpc.call(path, fields, responseMaxBytes), this.#grpc);
   }
 
   async askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
@@ -100,7 +94,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     const fields = ['grpc-timeout', toGrpcTimeout(timeoutMs - answerMarginMs(timeoutMs))];
     if (session !== null) fields.push(sessionKey, toSessionMetadata(session));
     if (token !== null) fields.push(tokenKey, token);
-    const call = this.call(path, fields);
+    const call = this.#grpc.call(path, fields, this.responseMaxBytes);
     const timer = setTimeout(() => {
       const message = `no answer within ${Math.round(timeoutMs)} ms`;
       call.cancel(localStatus(grpcStatus.deadlineExceeded, message));
@@ -116,11 +110,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
   openOperations(token: string | null): MessageStream {
     const { path } = operationsService.methods.execute;
     const fields = token === null ? [] : [tokenKey, token];
-    return new NetworkStream(this.#grpc.call(path, fields, this.responseMaxBytes + resultsMaxBytes), this);
-  }
-
-  setIdle(call: ClientCall, isIdle: boolean): void {
-    this.#grpc.setIdle(call, isIdle);
+    return this.openStream(path, fields, this.responseMaxBytes + resultsMaxBytes);
   }
 
   get responseMaxBytes(): number {

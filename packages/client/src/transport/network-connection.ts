@@ -10,7 +10,6 @@ import {
   type UnaryAttempt,
   type UnaryResult,
 } from './connection.ts';
-import { NetworkStream } from './network-stream.ts';
 import type { NetworkSettings } from './network-settings.ts';
 import { Http2Connection } from './http2-connection.ts';
 import { type TransportFailure, unsent } from './transport-failure.ts';
@@ -79,7 +78,7 @@ export class NetworkConnection implements Connection {
     const { responseMaxBytes } = this.#settings;
     const isShared = path === watchService.methods.watch.path;
     const maxBytes = isShared ? Math.max(responseMaxBytes, watchResponseMaxBytes) : responseMaxBytes;
-    return new NetworkStream(http2.call(path, fields, maxBytes), http2);
+    return http2.openStream(path, fields, maxBytes);
   }
 
   close(): void {

@@ -1,21 +1,15 @@
-import { type ClientCall, grpcStatus } from '@quorate/grpc/client';
+import { type ClientCall, type ClientConnection, grpcStatus } from '@quorate/grpc/client';
 import type { MessageStream } from './connection.ts';
 import { toFailure, type TransportFailure } from './transport-failure.ts';
-
-/** What the stream needs of its connection. */
-export interface StreamOwner {
-  /** An idle call does not keep the process running. */
-  setIdle(call: ClientCall, isIdle: boolean): void;
-}
 
 /** A stream over the network, which is a call by gRPC. */
 export class NetworkStream implements MessageStream {
   readonly #call: ClientCall;
-  readonly #owner: StreamOwner;
+  readonly #connection: ClientConnection;
 
-  constructor(call: ClientCall, owner: StreamOwner) {
+  constructor(call: ClientCall, connection: ClientConnection) {
     this.#call = call;
-    this.#owner = owner;
+    this.#connection = connection;
   }
 
   send(body: Uint8Array): void {
@@ -31,7 +25,7 @@ export class NetworkStream implements MessageStream {
   }
 
   setIdle(isIdle: boolean): void {
-    this.#owner.setIdle(this.#call, isIdle);
+    this.#connection.setIdle(this.#call, isIdle);
   }
 
   cancel(): void {

@@ -1,4 +1,9 @@
-import { type Event, Event_EventType as EventType, recognizeAcrossCopies } from '@quorate/protocol/internal';
+import {
+  type Event,
+  Event_EventType as EventType,
+  KeyValue as WireKeyValue,
+  recognizeAcrossCopies,
+} from '@quorate/protocol/internal';
 import { KeyValue } from '../key-value.ts';
 
 /** One change of one key. */
@@ -15,7 +20,7 @@ export class WatchEvent {
 
   constructor(wire: Event) {
     this.type = wire.type === EventType.DELETE ? 'delete' : 'put';
-    this.entry = new KeyValue(wire.kv ?? emptyKeyValue);
+    this.entry = new KeyValue(wire.kv ?? WireKeyValue.create());
     this.previous = wire.prevKv === undefined ? null : new KeyValue(wire.prevKv);
   }
 
@@ -63,13 +68,3 @@ export function toBatches(events: readonly Event[]): WatchBatch[] {
   }
   return batches;
 }
-
-const noBytes = new Uint8Array(0);
-const emptyKeyValue = {
-  key: noBytes,
-  value: noBytes,
-  createRevision: 0,
-  modRevision: 0,
-  version: 0,
-  lease: 0n,
-};

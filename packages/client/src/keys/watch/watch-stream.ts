@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { type Event, WatchRequest, WatchResponse } from '@quorate/protocol/internal';
 import type { Caller } from '../../calls/caller.ts';
+import { decodeAnswer } from '../../calls/prepared-call.ts';
 import type { OpenedStream } from '../../calls/streams.ts';
 import type { MessageStream } from '../../transport/connection.ts';
 import { QuorateError } from '../../quorate-error.ts';
@@ -273,15 +274,7 @@ export class WatchStream {
   }
 
   #decode(message: Uint8Array): WatchResponse {
-    try {
-      return WatchResponse.decode(message);
-    } catch (cause) {
-      const endpoint = this.#endpoint;
-      throw new QuorateError('server-error', `${endpoint} answered with a malformed message`, {
-        endpoint,
-        cause,
-      });
-    }
+    return decodeAnswer(WatchResponse, message, this.#endpoint);
   }
 }
 

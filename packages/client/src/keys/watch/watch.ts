@@ -3,9 +3,9 @@ import {
   WatchCreateRequest_FilterType as FilterType,
   recognizeAcrossCopies,
 } from '@quorate/protocol/internal';
-import { type Bytes, toBytes } from '../../bytes.ts';
+import type { Bytes } from '../../bytes.ts';
 import type { Caller } from '../../calls/caller.ts';
-import { type KeyRange, toWireRange } from '../key-range.ts';
+import { type KeyRange, toKeyRange, toWireRange } from '../key-range.ts';
 import { noOptions } from '../../options/option-names.ts';
 import { QuorateError } from '../../quorate-error.ts';
 import { natural } from '../read-options.ts';
@@ -63,7 +63,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     const { only, patienceMs = Number.POSITIVE_INFINITY } = options;
     const startRevision = natural('startRevision', options.startRevision);
     const request = WatchCreateRequest.create({
-      ...toWireRange(isRange(target) ? target : { key: toBytes(target) }),
+      ...toWireRange(toKeyRange(target)),
       startRevision,
       prevKv: options.previous ?? false,
       progressNotify: options.progress ?? false,
@@ -155,8 +155,4 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     if (this.#endsWithClient) return false;
     throw new QuorateError('client-closed', 'the client was closed during the watch');
   }
-}
-
-function isRange(target: Bytes | KeyRange): target is KeyRange {
-  return typeof target === 'object' && !(target instanceof Uint8Array);
 }
