@@ -28,7 +28,7 @@ test('the default follows the memory, is smaller inside another program, and has
   const defaults = (isEmbedded: boolean, request = requestBytes): number[] =>
     [128, 512, 2_048, 65_536].map((memory) => defaultBudgetBytes(memory * mib, request, isEmbedded) / mib);
   assert.deepEqual(defaults(false), [64, 128, 896, 32_640]);
-  assert.deepEqual(defaults(true), [64, 64, 448, 512]);
+  assert.deepEqual(defaults(true), [64, 64, 448, 1_024]);
   assert.deepEqual(defaults(false, 16 * mib), [413, 413, 896, 32_640]);
 });
 

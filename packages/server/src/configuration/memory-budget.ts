@@ -46,7 +46,7 @@ export type MemoryBudget = {
 const messageOverheadBytes = 512 * kib;
 /** What a busy process takes besides its budget and its data: code, the young heap, and garbage. */
 const runtimeBytes = 256 * mib;
-const embeddedMaxBytes = 512 * mib;
+const embeddedMaxBytes = 1024 * mib;
 export const budgetLeastBytes = 64 * mib;
 
 export function divideBudget(totalBytes: number): MemoryBudget {
