@@ -21,7 +21,10 @@ export async function logIn(
       ended.abort();
     });
   await sender.pauses.wait(deadlineMs - clock.nowMs(), ended.signal, signal);
-  return failure === null ? null : { error: failure, advice: failure.isOutage ? 'pause' : 'give-up' };
+  if (failure === null) return null;
+  // The login has tried each endpoint only once. Another member than the one that refused it may soon take it.
+  const mayPass = failure.isOutage || failure.code === 'learner' || failure.code === 'corrupt';
+  return { error: failure, advice: mayPass ? 'pause' : 'give-up' };
 }
 
 /** Whether another login may help after a member refused something for which this token was sent. */

@@ -51,6 +51,15 @@ test('a call gives up if members refuse each new token', async (context) => {
   assert.equal(api.logins.length, 5);
 });
 
+test('a login is retried like any call if only learners have answered', async (context) => {
+  const { client, cluster } = await start(context);
+  for (const member of cluster.members) {
+    member.faultyMethods = new Set(['Authenticate']);
+    member.faults.push({ kind: 'status', code: 9, details: 'etcdserver: rpc not supported for learner' });
+  }
+  assert.equal(await client.get('a'), null);
+});
+
 test('a wrong password is reported to each call, and never shown', async (context) => {
   let password = 'guess';
   const { client, api } = await start(context, { name: 'ada', password: async () => password });

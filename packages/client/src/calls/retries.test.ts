@@ -123,6 +123,15 @@ test('a write that fails with an unknown outcome is not retried', async (context
   assert.deepEqual(cluster.calls(), ['0:Put', '1:Put']);
 });
 
+test('a learner does not hide that the voters are down', async (context) => {
+  const { client, cluster } = await startClient(context, { retry: { retriesMax: 1 } });
+  const learner: Fault = { kind: 'status', code: 9, details: 'etcdserver: rpc not supported for learner' };
+  for (const member of cluster.members) member.always = learner;
+  await assert.rejects(client.get('a'), { code: 'learner', isOutage: false });
+  await cluster.member(0).stop();
+  await assert.rejects(client.get('a'), { code: 'unavailable', isOutage: true });
+});
+
 test('calls to an overloaded cluster are retried, and finally reject with `overloaded`', async (context) => {
   const { client, cluster, clock } = await startClient(context, { retry: { retriesMax: 2 } });
   cluster.member(0).faults.push(overloaded, overloaded);

@@ -60,7 +60,8 @@ export class RetryPolicy {
 
 /**
  * Chooses the error to report after several attempts. A missing leader is more useful to know than an unreachable
- * member, and that more than a timeout. Of two equally useful errors, the newer one is reported.
+ * member, that more than a learner, which says nothing about the voters, and that more than a timeout. Of two equally
+ * useful errors, the newer one is reported.
  */
 function moreUseful(earlier: QuorateError | null, error: QuorateError): QuorateError {
   return earlier === null || rank(error) >= rank(earlier) ? error : earlier;
@@ -68,5 +69,6 @@ function moreUseful(earlier: QuorateError | null, error: QuorateError): QuorateE
 
 function rank({ code }: QuorateError): number {
   if (code === 'deadline-exceeded') return 0;
-  return code === 'unavailable' ? 1 : 2;
+  if (code === 'learner') return 1;
+  return code === 'unavailable' ? 2 : 3;
 }
