@@ -35,9 +35,15 @@ export class Programs {
       await main({ ...this.#parts, name, process, client: process.client, random });
       if (!process.life.alive) return;
       process.kill();
-      void run();
+      launch();
     };
-    void run();
+    // End the run at once. Otherwise the missing program could cause another violation first.
+    const fail = (error: unknown): void =>
+      void this.#parts.kernel.schedule(0, () => {
+        throw error;
+      });
+    const launch = (): void => void run().catch(fail);
+    launch();
   }
 
   /** Kills all processes for good. */
