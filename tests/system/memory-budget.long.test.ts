@@ -106,11 +106,14 @@ function statusBytes(status: string, name: string): number {
   return 1024 * Number(new RegExp(`${name}:\\s*(\\d+)`).exec(status)?.[1]);
 }
 
-/** `ulimit -d` also counts what Node.js reserves and never touches: 512 MiB for code, and the stacks of its threads. */
+/**
+ * `ulimit -d` also counts what Node.js reserves and never touches: 512 MiB for code, the stacks of its threads, and 64 MiB
+ * for the threads of the engine. The test also asserts that the resident memory never reaches the cap.
+ */
 function dataLimitKib(): number {
   const script = 'require("node:fs").readFileSync("/proc/self/status", "utf8")';
   const status = execFileSync(process.execPath, ['--print', script], { encoding: 'utf8' });
-  return (capBytes + statusBytes(status, 'VmData') - statusBytes(status, 'RssAnon')) / 1024;
+  return (capBytes + 64 * mib + statusBytes(status, 'VmData') - statusBytes(status, 'RssAnon')) / 1024;
 }
 
 const skip = process.platform !== 'linux' && 'it reads /proc';
@@ -131,13 +134,13 @@ test('with 512 MiB, overload ends in typed errors, and the member goes on', { sk
     using clients = new GreedyClients();
     const sent = loads.flatMap((load) => load(clients, ports));
     await Promise.all(sent.map(async ({ began }) => began));
-    assert(member.isRunning, `${name}: ${member.lastOutput()}`);
     const outcomes = Map.groupBy(await Promise.all(sent.map(async (each) => each.outcome())), String);
+    assert(member.isRunning, `${name}: ${member.lastOutput()}`);
     const peakBytes = statusBytes(readFileSync(`/proc/${member.pid}/status`, 'utf8'), 'VmHWM');
     const counts = [...outcomes].map(([outcome, { length }]) => `${length} ${outcome}`).join(', ');
     context.diagnostic(`${name}: ${counts}; at most ${Math.round(peakBytes / mib)} MiB so far`);
     for (const outcome of outcomes.keys()) assert.match(outcome, allowed, name);
-    assert(peakBytes < capBytes, `${name}: the member has taken ${peakBytes} bytes`);
+    assert(peakBytes < capBytes, `${name}: the member has taken ${peakBytes} bytes; ${member.lastOutput()}`);
   }
 
   await eventually('the member takes large requests again', async () => requestLarge(ports));

@@ -34,7 +34,7 @@ export type OpenMemberOptions = {
   readonly electionTimeoutMs?: number;
   /**
    * The memory for requests, answers, queues and caches, in bytes, from 64 MiB. The keys take memory besides. Default: a
-   * quarter of what the container or the machine has beyond 256 MiB, and at most 1 GiB.
+   * quarter of what the container or the machine has beyond 320 MiB, and at most 1 GiB.
    */
   readonly memoryBudgetBytes?: number;
   /** The user for whom `client` makes its calls, if the cluster wants logins. */

@@ -27,9 +27,9 @@ test('the manual has the shares and the maxima of the pools, and the shares are 
 test('the default follows the memory, is smaller inside another program, and has room for the largest request', () => {
   const defaults = (isEmbedded: boolean, request = requestBytes): number[] =>
     [128, 512, 2_048, 65_536].map((memory) => defaultBudgetBytes(memory * mib, request, isEmbedded) / mib);
-  assert.deepEqual(defaults(false), [64, 128, 896, 32_640]);
-  assert.deepEqual(defaults(true), [64, 64, 448, 1_024]);
-  assert.deepEqual(defaults(false, 16 * mib), [413, 413, 896, 32_640]);
+  assert.deepEqual(defaults(false), [64, 96, 864, 32_608]);
+  assert.deepEqual(defaults(true), [64, 64, 432, 1_024]);
+  assert.deepEqual(defaults(false, 16 * mib), [413, 413, 864, 32_608]);
 });
 
 test('a budget without room for the largest request is refused', () => {

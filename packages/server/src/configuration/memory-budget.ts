@@ -45,7 +45,7 @@ export type MemoryBudget = {
 /** By so much a message may exceed the largest request, as in the API. */
 const messageOverheadBytes = 512 * kib;
 /** What a busy process takes besides its budget and its data: code, the young heap, and garbage. */
-const runtimeBytes = 256 * mib;
+const runtimeBytes = 320 * mib;
 const embeddedMaxBytes = 1024 * mib;
 export const budgetLeastBytes = 64 * mib;
 

@@ -265,7 +265,7 @@ export const options = {
   memoryBudgetBytes: derivedOption({
     name: 'memory-budget-bytes',
     type: byteSize({ min: budgetLeastBytes, max: 1024 * 1024 * 1024 * 1024 }),
-    derivedDefault: 'half of what the container or the machine has beyond 256 MiB',
+    derivedDefault: 'half of what the container or the machine has beyond 320 MiB',
     summary: 'Limits the memory for requests, answers, queues and caches.',
     reason:
       'Beyond it, clients get "too many requests". The keys and Node.js itself take memory [besides](scaling.md#memory-budget). State it where the member shares its machine and has no container.',

@@ -1,6 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 
+/** What the threads of an engine reserve and never touch. They start after the limit is read. */
+const threadsReserveBytes = 64 * 1024 * 1024;
+
 /** The most memory that this process can get, in bytes: that of the host, or the limit of its container or of `ulimit`. */
 export function memoryLimitBytes(): number {
   // Without a limit, Node.js reports 0 or a huge number.
@@ -18,7 +21,7 @@ export function ulimitBytes(limits: string, status: string): number {
   const limit = (name: string): number =>
     Number(new RegExp(`^Max ${name} +(\\d+)`, 'm').exec(limits)?.[1] ?? Infinity);
   const left = Math.min(limit('data size') - used('VmData'), limit('address space') - used('VmSize'));
-  return left + used('RssAnon');
+  return left + used('RssAnon') - threadsReserveBytes;
 }
 
 /** Empty where there is no such file, as on other systems than Linux, or where the process may not read it. */
