@@ -87,6 +87,7 @@ export class Alarms implements Feature {
   async #propose(request: AlarmRequest): Promise<void> {
     const { clock, logger } = this.#driver;
     const isRaising = request.action === AlarmAction.ACTIVATE;
+    if (this.#compaction !== null) this.#compaction.expectsAlarm = isRaising;
     try {
       await this.#driver.propose(
         { $case: 'alarm', alarm: request },
@@ -106,5 +107,6 @@ export class Alarms implements Feature {
       this.#pausedUntilMs = clock.monotonicMs() + pauseMs;
       logger.debug({ err: error }, `could not ${isRaising ? 'raise' : 'clear'} an alarm yet`);
     }
+    if (this.#compaction !== null) this.#compaction.expectsAlarm = false;
   }
 }

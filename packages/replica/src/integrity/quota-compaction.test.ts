@@ -281,6 +281,27 @@ test('live data raises the alarm without a compaction, and a deletion ends it', 
   assert.equal(await world.execute(leader, put('again')), 'done');
 });
 
+test('a write after a deletion succeeds while the alarm is still on its way through the log', async () => {
+  await using world = await World.start();
+  const { leader, cluster } = world;
+  for (let number = 0; (await world.execute(leader, put(`live ${number}`, 6000))) === 'done'; ) number++;
+  const { memberId, lastIndex } = leader.status();
+  const events = cluster.eventsOf(memberId);
+  const receive = events.receive.bind(events);
+  const late = [];
+  events.receive = (message) => late.push(message);
+  const deleted = world.propose(leader, deletion('live ', 'live!'));
+  await cluster.clock.until(() => leader.status().lastIndex === lastIndex + 2);
+  // The first answer of a follower commits the deletion, and not the alarm behind it.
+  receive(late.shift());
+  await cluster.clock.finish(deleted);
+  assert.deepEqual(leader.store.alarms(), []);
+  const written = world.propose(leader, put('small', 1));
+  events.receive = receive;
+  for (const message of late) receive(message);
+  assert.equal(await cluster.clock.outcome(written), 'done');
+});
+
 test('without it history raises the alarm, and with it the first write after a restart succeeds', async () => {
   await using world = await World.start({ members: 1, limits: { compactsAtQuota: false } });
   await world.fill(overwrite);

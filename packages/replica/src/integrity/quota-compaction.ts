@@ -45,6 +45,8 @@ const pauseMs = 100;
  * A write that does not fit is held until there is room. It is refused only if no compaction can make room for it.
  */
 export class QuotaCompaction implements Feature {
+  /** Set while this member's alarm NOSPACE is proposed. A write behind it in the log would fail, so it is held. */
+  expectsAlarm = false;
   readonly #driver: Driver;
   readonly #quotaBytes: number;
   /** The engine's size costs a query, so it is measured only now and then. This was the state at that time. */
@@ -134,7 +136,8 @@ export class QuotaCompaction implements Feature {
   }
 
   #fits(bytes: number): boolean {
-    return this.#usedBytes + this.#driver.writes.releasedBytes + bytes <= this.#quotaBytes && !this.#hasAlarm;
+    const neededBytes = this.#usedBytes + this.#driver.writes.releasedBytes + bytes;
+    return neededBytes <= this.#quotaBytes && !this.#hasAlarm && !this.expectsAlarm;
   }
 
   /** Sets a goal if the index holds too many replaced versions. Small values reach that limit before the quota. */
