@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { type KeyRange, QuorateError, type Watch } from '@quorate/client';
 import type { RandomStream } from '@quorate/raft/testing';
 import type { WatchPlan } from '../plan/plan.ts';
@@ -81,8 +82,9 @@ export class WatchingProgram {
       const watch = client.watch(range, { ...options, startRevision: asked });
       this.#watches.set(name, watch);
       const error = await outcomeOf(receive(watch, session));
+      assert(error !== undefined, 'a watch ends only with an error');
       // The client must get over everything else.
-      if (error?.code !== 'compacted' || error.compactedRevision === null) throw error;
+      if (error.code !== 'compacted' || error.compactedRevision === null) throw error;
       session.told.push({ type: 'compacted', compactedRevision: error.compactedRevision });
       asked = error.compactedRevision;
       await process.sleep(random.exponential(20));
