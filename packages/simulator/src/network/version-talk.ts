@@ -34,11 +34,12 @@ export class VersionTalk {
     return this.#requests > 0;
   }
 
-  /** The announcements in the rounds of pings that have ended at this very time. See `Round.announced`. */
+  /**
+   * The announcements in the rounds in which a ping has ended at this very time. See `Round.announced`. A round may have
+   * open pings: two requests for the raise that begin together share it.
+   */
   get justAnnounced(): ReadonlyMap<MemberId, boolean> {
-    const ended = this.#rounds.filter(
-      ({ open, settledUs }) => open === 0 && settledUs === this.#kernel.nowUs,
-    );
+    const ended = this.#rounds.filter(({ settledUs }) => settledUs === this.#kernel.nowUs);
     return new Map(ended.flatMap(({ announced }) => [...announced]));
   }
 
