@@ -2,19 +2,31 @@ import { join } from 'node:path';
 import { findEtcd, quorateSystem, type System } from '@quorate/bench';
 import type { Engine } from './options.ts';
 
-const commandLine = join(import.meta.dirname, '../../bin/quorate.js');
+type Choice = {
+  readonly engine: Engine;
+  readonly etcd: boolean;
+  readonly replication?: string;
+  readonly against?: string;
+};
 
-/** Quorate, and etcd if it is wanted and installed, in the order of the measurements. `flags` apply to all members. */
-export function chooseSystems(
-  options: { readonly engine: Engine; readonly etcd: boolean; readonly replication?: string },
-  flags: readonly string[] = [],
-): System[] {
-  const quorate = quorateSystem({
-    quorate: { file: process.execPath, args: ['--conditions=quorate-source', commandLine] },
-    replication: options.replication ?? 'pipelined',
-    engine: options.engine,
-    flags,
-  });
+/**
+ * Quorate, and another checkout or etcd if that is wanted and installed, in the order of the measurements. `flags` apply to all
+ * members.
+ */
+export function chooseSystems(options: Choice, flags: readonly string[] = []): System[] {
+  const systemOf = (checkout: string): System =>
+    quorateSystem({
+      quorate: {
+        file: process.execPath,
+        args: ['--conditions=quorate-source', join(checkout, 'bin/quorate.js')],
+      },
+      replication: options.replication ?? 'pipelined',
+      engine: options.engine,
+      flags,
+    });
+  const quorate = systemOf(join(import.meta.dirname, '../..'));
+  if (options.against !== undefined)
+    return [quorate, { ...systemOf(options.against), name: 'quorate, other checkout' }];
   const etcd = options.etcd ? findEtcd(flags) : null;
   return etcd === null ? [quorate] : [quorate, etcd];
 }

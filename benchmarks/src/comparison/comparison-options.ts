@@ -1,4 +1,6 @@
-import { choice, type Engine, integer, readFlags, type ReplicationMode } from '../options.ts';
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { choice, type Engine, integer, readFlags, type ReplicationMode, UsageError } from '../options.ts';
 
 /** The options of a run. */
 export type ComparisonOptions = {
@@ -13,6 +15,8 @@ export type ComparisonOptions = {
   readonly replication: ReplicationMode;
   readonly engine: Engine;
   readonly etcd: boolean;
+  /** Another checkout of Quorate, which takes the place of etcd. */
+  readonly against?: string;
   readonly json: boolean;
 };
 
@@ -31,6 +35,7 @@ at the first run.
   --members 1|3|5      members of each cluster (default 3)
   --replication MODE   vanilla or pipelined (default pipelined)
   --engine NAME        sqlite, memory or lmdb (default sqlite)
+  --against DIRECTORY  compare with another checkout of Quorate, after its npm ci, instead of etcd
   --no-etcd            measure Quorate alone
   --json               print one JSON document instead of a table
   --help               print this text`;
@@ -48,6 +53,7 @@ const flags = {
   replication: text,
   engine: text,
   etcd: flag,
+  against: text,
   json: flag,
   help: flag,
 } as const;
@@ -67,7 +73,13 @@ export function parseComparisonOptions(args: readonly string[]): ComparisonOptio
     members: Number(choice('members', values.members ?? '3', ['1', '3', '5'])),
     replication: choice('replication', values.replication ?? 'pipelined', ['vanilla', 'pipelined']),
     engine: choice('engine', values.engine ?? 'sqlite', ['sqlite', 'memory', 'lmdb']),
-    etcd: values.etcd ?? true,
+    etcd: values.against === undefined && (values.etcd ?? true),
+    ...(values.against !== undefined && { against: checkout(values.against) }),
     json: values.json ?? false,
   };
+}
+
+function checkout(directory: string): string {
+  if (existsSync(join(directory, 'bin/quorate.js'))) return resolve(directory);
+  throw new UsageError(`--against needs a checkout of Quorate, and ${directory} has no bin/quorate.js`);
 }

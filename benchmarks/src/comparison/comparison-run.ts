@@ -68,7 +68,7 @@ async function measureRound(round: number, loads: readonly Load[], plan: Plan): 
       const leader = await findLeader(cluster.plans);
       const endpoints = load.to === 'all' ? cluster.endpoints : cluster.endpoints.slice(leader, leader + 1);
       systems[index] =
-        load.isOwnClient === true && index === 0
+        load.isOwnClient === true && system.startsWith('quorate')
           ? await measureOwnClient(cluster, options)
           : await measureLoad(program, load, cluster, endpoints, options, signal);
       cluster.assertRunning();
