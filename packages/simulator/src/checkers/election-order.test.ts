@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CommandBody, encodeCommand, MemoryEngine, Store } from '@quorate/kv';
 import type { LeaderSighting, Proclamation } from '../workload/lock-record.ts';
-import { enterQueue, firstInQueue, leaveQueue, lockKey, proclaim } from '../workload/lock-requests.ts';
+import { enterQueue, firstInQueue, leaveQueue, lockKey, proclaim } from '../testing/lock-requests.ts';
 import { toText } from '../workload/requests.ts';
 import { checkElectionOrder, type ElectionHistory } from './election-order.ts';
 

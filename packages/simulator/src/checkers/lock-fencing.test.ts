@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type CommandBody, encodeCommand, MemoryEngine, Store } from '@quorate/kv';
 import { FencedResource } from '../workload/fenced-resource.ts';
 import type { LockAct, LockTurn } from '../workload/lock-record.ts';
-import { actFenced, enterQueue, guardedValue, leaveQueue, lockKey } from '../workload/lock-requests.ts';
+import { actFenced, enterQueue, guardedValue, leaveQueue, lockKey } from '../testing/lock-requests.ts';
 import { type GuardedWrite, GuardedWrites } from './guarded-writes.ts';
 import { checkLockFencing, type LockHistory } from './lock-fencing.ts';
 

@@ -4,7 +4,7 @@ import { type CommandBody, encodeCommand, MemoryEngine, Store } from '@quorate/k
 import { PutRequest, RangeResponse } from '@quorate/protocol';
 import { type Entry, toLogIndex, toTerm } from '@quorate/raft';
 import type { CallRecord } from '../workload/call.ts';
-import { actFenced, enterQueue, guardedValue, leaveQueue } from '../workload/lock-requests.ts';
+import { actFenced, enterQueue, guardedValue, leaveQueue } from '../testing/lock-requests.ts';
 import { put, rangeRequest, toBytes } from '../workload/requests.ts';
 import { judgeHistory } from './judge-history.ts';
 import { LogReplay } from './log-replay.ts';

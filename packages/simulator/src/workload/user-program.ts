@@ -90,7 +90,9 @@ export class UserProgram {
       ? client.transaction().then(read).commit()
       : client.rangePage(range, { serializable });
     // A member allows a serializable read by what it has applied. It catches up before it refuses one.
-    await this.#judge<{ revision: number }>(read, reading, (from, { revision }) => (serializable ? { revision } : from));
+    await this.#judge<{ revision: number }>(read, reading, (from, { revision }) =>
+      serializable ? { revision } : from,
+    );
   }
 
   async #write(value: string): Promise<void> {
