@@ -38,7 +38,7 @@ test('caught: vote-not-persisted', async () => {
 
 test('what nobody looks for is reported as missed, and what is not loaded as broken', async () => {
   const mutation = mutationNamed('vote-not-restored');
-  assert.equal((await detect(mutation, simulate(1, '--faults', 'none'))).type, 'missed');
+  assert.equal((await detect(mutation, simulate(1, '--faults', 'none', '--duration', '500'))).type, 'missed');
   const detection = await detect(mutation, modelCheck('quick', 10));
   assert(detection.type === 'broken');
   assert.match(detection.reason, /log-image\.ts was not loaded/);

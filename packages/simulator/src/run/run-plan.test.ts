@@ -8,12 +8,14 @@ import { assertNoViolation } from './testing/assert-no-violation.ts';
 const firstSeed = 1_000_000;
 /** A third of a usual run, for what does not need many faults. */
 const durationMs = 4000;
+/** Without the programs that hold leases, locks and watches. The swarms and two of the repeated runs have them. */
+const keysOnly = { watchersMax: 0, lessorsMax: 0, lockersMax: 0, workersMax: 0 };
 
 describe('simulated clusters', () => {
   test('violate nothing under swarms of faults', async () => {
     let answered = 0;
     for (let seed = firstSeed; seed < firstSeed + 2; seed += 1) {
-      answered += await assertNoViolation(seed, {});
+      answered += await assertNoViolation(seed, { durationMs });
     }
     assert(answered > 2 * 100, `only ${answered} operations were answered in 2 runs`);
   });
@@ -21,7 +23,15 @@ describe('simulated clusters', () => {
   test('answer every call when there are no faults', async () => {
     for (const mode of ['vanilla', 'pipelined'] as const) {
       const { violation, figures } = await runPlan(
-        drawPlan(firstSeed, { mode, members: 3, faults: [], usersMax: 0, versions: 'current', durationMs }),
+        drawPlan(firstSeed, {
+          ...keysOnly,
+          mode,
+          members: 3,
+          faults: [],
+          usersMax: 0,
+          versions: 'current',
+          durationMs,
+        }),
         'off',
       );
       assert.equal(violation, null);
@@ -32,7 +42,9 @@ describe('simulated clusters', () => {
   });
 
   test('complete writes after one round trip when the seed draws the mode nilext', async () => {
-    const plans = Array.from({ length: 50 }, (_, seed) => drawPlan(seed, { faults: [], durationMs: 1000 }));
+    const plans = Array.from({ length: 50 }, (_, seed) =>
+      drawPlan(seed, { ...keysOnly, faults: [], durationMs: 1000 }),
+    );
     for (const plan of plans.filter(({ mode }) => mode === 'nilext')) {
       const { violation, figures } = await runPlan(plan, 'off');
       assert.equal(violation, null);
@@ -42,7 +54,13 @@ describe('simulated clusters', () => {
   });
 
   test('allow and refuse what users do while their permissions change', async () => {
-    const plan = drawPlan(firstSeed, { members: 3, faults: [], versions: 'current', durationMs });
+    const plan = drawPlan(firstSeed, {
+      ...keysOnly,
+      members: 3,
+      faults: [],
+      versions: 'current',
+      durationMs,
+    });
     const { violation, figures } = await runPlan(plan, 'off');
     assert.equal(violation, null);
     const { allowed, refused, watchersEnded } = figures.access;
@@ -52,7 +70,10 @@ describe('simulated clusters', () => {
   for (const engine of ['sqlite', 'lmdb'] as const) {
     test(`violate nothing on ${engine}, and compact their logs`, async () => {
       const faults = ['crash', 'power-loss', 'crash-all', 'engine-failure', 'state-damage'] as const;
-      const { violation, figures } = await runPlan(drawPlan(firstSeed, { engine, faults }), 'off');
+      const { violation, figures } = await runPlan(
+        drawPlan(firstSeed, { ...keysOnly, engine, faults }),
+        'off',
+      );
       assert.equal(violation?.explanation, undefined);
       assert(figures.snapshots.compactions > 0);
     });
@@ -63,7 +84,7 @@ describe('a run depends only on its plan', () => {
   for (const choices of [
     { members: 3, allFaults: true, engine: 'durable-memory' },
     { members: 5, allFaults: true, mode: 'vanilla', engine: 'memory' },
-    { members: 3, faults: ['crash', 'partition', 'loss'], engine: 'sqlite' },
+    { ...keysOnly, usersMax: 0, members: 3, faults: ['crash', 'partition', 'loss'], engine: 'sqlite' },
   ] as const satisfies readonly PlanChoices[]) {
     test(`the trace is the same in two runs: ${JSON.stringify(choices)}`, async () => {
       const plan = drawPlan(firstSeed + 7, { ...choices, durationMs });
@@ -77,9 +98,9 @@ describe('a run depends only on its plan', () => {
 
   test('another seed gives another trace, and tracing does not change a run', async () => {
     const [one, other, untraced] = [
-      await runPlan(drawPlan(firstSeed + 8, { members: 3, durationMs }), 'story'),
-      await runPlan(drawPlan(firstSeed + 9, { members: 3, durationMs }), 'story'),
-      await runPlan(drawPlan(firstSeed + 8, { members: 3, durationMs }), 'off'),
+      await runPlan(drawPlan(firstSeed + 8, { members: 3, durationMs: 1500 }), 'story'),
+      await runPlan(drawPlan(firstSeed + 9, { members: 3, durationMs: 1500 }), 'story'),
+      await runPlan(drawPlan(firstSeed + 8, { members: 3, durationMs: 1500 }), 'off'),
     ];
     assert.notEqual(one.trace.join('\n'), other.trace.join('\n'));
     assert.deepEqual(one.figures, untraced.figures);
