@@ -99,7 +99,7 @@ test('the Debian package is installed, upgraded, removed and purged', { skip }, 
   await host.succeed('dpkg', '--install', '/tmp/quorate.deb');
   await host.succeed('quorate', '--timeout=120s', 'put', 'color', 'blue');
   assert.equal(await host.succeed('stat', '--format=%U %a', '/var/lib/quorate/n1'), 'quorate 700\n');
-  assert.match(await host.succeed('journalctl', '--unit=quorate'), /"caller":"server\/server\.ts"/);
+  assert.match(await host.succeed('journalctl', '--unit=quorate'), /"caller":"lifecycle\/announce\.ts"/);
   await host.succeed('systemd-analyze', 'verify', 'quorate.service');
   await host.succeed('systemd-analyze', 'security', '--threshold=20', 'quorate.service');
 
