@@ -8,7 +8,7 @@ test('every RPC has one declaration, and every route one method', () => {
   const services = Object.values(protocol).filter(
     (value) => typeof value === 'object' && 'serviceName' in value,
   );
-  const paths = services.flatMap(({ methods }) => Object.values(methods).map(({ path }) => path));
+  const paths = services.flatMap(({ methods }) => Object.values(methods).map(({ path }) => String(path)));
   assert.deepEqual(declarations.map(({ rpc }) => rpc.path).sort(), paths.sort());
   assert.equal(gatewayRoutes.size, declarations.flatMap(({ routes }) => routes).length);
 });
