@@ -12,9 +12,12 @@ const groupSizes: readonly (readonly [path: string, files: number])[] = [
   ['tests/system/', 4],
   ['tests/', 6],
   ['packages/simulator/', 10],
+  ['packages/kv/', 30],
+  ['packages/replica/', 30],
   ['packages/cli/', 14],
+  ['packages/storage/', 30],
   ['packages/server/', 26],
-  ['', 30],
+  ['', 20],
 ];
 
 /** Divides test files, named by their paths from the root, into groups that share a process, in the order of their start. */

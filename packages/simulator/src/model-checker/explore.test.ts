@@ -5,7 +5,7 @@ import { explore, type ExploreReport } from './explore.ts';
 import { formatTrail } from './trail.ts';
 
 /** explore.long.test.ts and `npm run model-check` go further. */
-const statesMax = 2_000;
+const statesMax = 1_000;
 
 function check(bounds: string, limit = statesMax): ExploreReport {
   const report = explore({
