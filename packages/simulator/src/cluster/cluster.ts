@@ -150,6 +150,8 @@ export class Cluster {
     if (known === undefined) {
       return;
     }
+    // All members may be down at the next look, and this one would then count as removed.
+    if (known.index > (this.#latest?.index ?? 0)) this.#latest = known;
     const joinedPeers = known.configuration.addresses
       .filter((address) => address.id !== id)
       .map((address) => ({ id: address.id, urls: address.peerUrls }));

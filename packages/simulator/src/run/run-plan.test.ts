@@ -67,6 +67,17 @@ describe('simulated clusters', () => {
     assert(allowed > 100 && refused > 0 && watchersEnded > 0, JSON.stringify(figures.access));
   });
 
+  test('keep a member that was added just before all lost power', async () => {
+    const calm = ['duplication', 'flaky-connections'] as const;
+    const few = { clientsMax: 1, operationsMax: 10, watchersMax: 0, lessorsMax: 0, usersMax: 0 };
+    const { violation, trace } = await runPlan(
+      drawPlan(1652, { ...few, durationMs: 1500, drop: [0, 1, 2], calm }),
+      'story',
+    );
+    assert.equal(violation, null);
+    assert.match(trace.join('\n'), /n2 +starts.*n2 +loses power.*all faults end.*n2 +is up/s);
+  });
+
   for (const engine of ['sqlite', 'lmdb'] as const) {
     test(`violate nothing on ${engine}, and compact their logs`, async () => {
       const faults = ['crash', 'power-loss', 'crash-all', 'engine-failure', 'state-damage'] as const;
