@@ -54,6 +54,11 @@ export function readImport(bytes: Uint8Array): ImportedFile {
   return { wanted: [...wanted.values()], warnings: warningsOf(found), isExport };
 }
 
+/** The keys in the text of a file. Throws as `readImport` does. */
+export function parseExport(text: string): readonly Wanted[] {
+  return readImport(new TextEncoder().encode(text)).wanted;
+}
+
 function warningsOf(found: readonly FoundEntry[]): readonly string[] {
   const warnings: string[] = [];
   if (found.every(({ entry, isOutput }) => isOutput && (entry['value'] ?? '') === '')) {

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { savedForms } from '@quorate/protocol/testing';
 import { bytesOfKey, type Key } from '../store/key.ts';
 import type { Entry } from '../store/key-store.ts';
-import { exportedLine, readImport, type Wanted } from './export-format.ts';
+import { exportedLine, parseExport, readImport, type Wanted } from './export-format.ts';
 import { planWrites } from './write-plan.ts';
 
 const wanted = (key: Key, value: string): Wanted => ({ key, value: bytesOfKey(value) });
@@ -132,7 +132,3 @@ describe('a plan for writes', () => {
     assert.deepEqual(planWrites([], new Map(), false).steps, []);
   });
 });
-
-function parseExport(text: string): readonly Wanted[] {
-  return readImport(new TextEncoder().encode(text)).wanted;
-}
