@@ -1,4 +1,5 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { describe } from 'node:test';
 import { pathToFileURL } from 'node:url';
@@ -25,6 +26,8 @@ export async function loadInTurn(files: readonly string[]): Promise<void> {
   for (const file of files) {
     await describe(file, async () => {
       await import(pathToFileURL(file).href);
+      // Node.js would write the cache at the exit, and until then other processes would compile the same files.
+      flushCompileCache();
     });
   }
 }
