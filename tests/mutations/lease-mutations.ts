@@ -22,12 +22,24 @@ export const leaseMutations: readonly Mutation[] = [
       },
       {
         file: `${leases}/lease-service.ts`,
-        find: 'if (leader !== null && leader !== this.#driver.memberId) return await there(leader);',
+        find: 'if (leader !== null && leader !== memberId) return there(leader, attempt);',
         replace:
-          'if (this.#timekeeper.term === null && leader !== null && leader !== this.#driver.memberId) return await there(leader);',
+          'if (this.#timekeeper.term === null && leader !== null && leader !== memberId) return there(leader, attempt);',
       },
     ],
     detectors: [tests(leaseTests), simulate(300, '--faults', 'transfer,partition,crash')],
+  },
+  {
+    name: 'renewal-waits-for-a-deposed-leader',
+    fault: 'a renewal waits for a leader that hangs, although there is a new one',
+    edits: [
+      {
+        file: `${leases}/leader-waits.ts`,
+        find: 'for (const controller of this.#running) controller.abort(null);',
+        replace: '',
+      },
+    ],
+    detectors: [tests(leaseTests)],
   },
   {
     name: 'lease-begins-anew',

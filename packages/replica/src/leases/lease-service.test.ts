@@ -208,6 +208,44 @@ describe('when the leader changes', () => {
     assertBetween(await endOf(cluster, next), 7_500, 8_700);
   });
 
+  test('a renewal that was forwarded to a silent leader goes to the next one', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 3 });
+    const leader = await cluster.awaitLeader();
+    await grant(cluster, leader, 2);
+    cluster.disconnect(leader.status().memberId);
+    const others = cluster.ids.filter((member) => member !== leader.status().memberId);
+    const renewals = others.map(async (member) =>
+      cluster.member(Number(member)).leases.renew(id, call(cluster)),
+    );
+    assert.deepEqual(await cluster.clock.finish(Promise.all(renewals)), [2, 2]);
+  });
+
+  test('a renewal at a leader whose disk hangs goes to the next one', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 3 });
+    const leader = await cluster.awaitLeader();
+    const { memberId } = leader.status();
+    await grant(cluster, leader, 2);
+    const disk = cluster.disks[cluster.ids.indexOf(memberId)] ?? assert.fail('it has a disk');
+    const recovery = Promise.withResolvers<void>();
+    disk.latency = async () => recovery.promise;
+    try {
+      // The others commit this, and the leader cannot apply it.
+      await cluster.clock.finish(followerOf(cluster, leader).propose(put(id), call(cluster)));
+      const atOnce = leader.leases.renewAtOnce([id], call(cluster));
+      const renewal = leader.leases.renew(id, call(cluster));
+      cluster.disconnect(memberId);
+      await cluster.awaitLeader();
+      cluster.reconnect(memberId);
+      assert.deepEqual(await cluster.clock.finish(Promise.all([atOnce, renewal])), [[], 2]);
+      for (let round = 0; round < 3; round++) {
+        await cluster.clock.advance(700);
+        assert.equal(await cluster.clock.finish(leader.leases.renew(id, call(cluster))), 2);
+      }
+    } finally {
+      recovery.resolve();
+    }
+  });
+
   test('the old leader neither renews nor ends leases', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();

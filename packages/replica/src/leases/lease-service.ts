@@ -9,6 +9,7 @@ import { Pauses } from '../pauses.ts';
 import { type LeaseQuestion, type LeaseTime, PeerCallError } from '../peers/peer-call.ts';
 import { randomId } from '../random-id.ts';
 import { ReplicaError } from '../replica-error.ts';
+import { LeaderWaits } from './leader-waits.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
 import { leaseTimes } from './lease-times.ts';
 import { LeaseTimekeeper } from './lease-timekeeper.ts';
@@ -45,23 +46,24 @@ export type LeaseDriver = Pick<
  */
 export class LeaseService implements Feature {
   readonly answers: PeerAnswers = {
-    'renew-lease': async ({ id }, _from, call) => ({
+    'renew-lease': async ({ id }, _from, peerCall) => ({
       type: 'renew-lease',
-      ttlSeconds: await this.#asLeader(async (term) => this.#renewHere(id, term, call)),
+      ttlSeconds: await this.#answer(peerCall, async (term, call) => this.#renewHere(id, term, call)),
     }),
-    'lease-remaining': async ({ id }, _from, call) => ({
+    'lease-remaining': async ({ id }, _from, peerCall) => ({
       type: 'lease-remaining',
-      remainingMs: await this.#asLeader(async (term) => this.#remainingHere(id, term, call)),
+      remainingMs: await this.#answer(peerCall, async (term, call) => this.#remainingHere(id, term, call)),
     }),
-    'lease-times': async (question, _from, call) => ({
+    'lease-times': async (question, _from, peerCall) => ({
       type: 'lease-times',
-      times: await this.#asLeader(async (term) => this.#timesHere(question, term, call)),
+      times: await this.#answer(peerCall, async (term, call) => this.#timesHere(question, term, call)),
     }),
   };
   readonly #driver: LeaseDriver;
   readonly #timekeeper: LeaseTimekeeper;
   readonly #expiry: LeaseExpiry;
   readonly #pauses: Pauses;
+  readonly #waits = new LeaderWaits();
   readonly #ttlMinSeconds: number;
 
   constructor(driver: LeaseDriver) {
@@ -107,20 +109,27 @@ export class LeaseService implements Feature {
   async renew(id: bigint, call: Call): Promise<number> {
     return this.#askLeader(
       call,
-      async (term) => this.#renewHere(id, term, call),
-      async (leader) => (await this.#driver.callPeer(leader, { type: 'renew-lease', id }, call)).ttlSeconds,
+      async (term, attempt) => this.#renewHere(id, term, attempt),
+      async (leader, attempt) =>
+        (await this.#driver.callPeer(leader, { type: 'renew-lease', id }, attempt)).ttlSeconds,
     );
   }
 
   /**
    * Renews leases, in their order, that need not wait for anything: they share one question whether this member still
-   * leads. Returns the TTLs of the first ones; none if the very first must wait, or if another member leads.
+   * leads. Returns the TTLs of the first ones; none if the very first must wait, or if another member leads by then.
    */
   async renewAtOnce(ids: readonly bigint[], call: Call): Promise<readonly number[]> {
     const ttls: number[] = [];
     const { term } = this.#timekeeper;
     if (term === null) return ttls;
-    await this.#driver.linearize(call);
+    try {
+      await this.#waits.run(call, async (attempt) => this.#driver.linearize(attempt));
+    } catch (error) {
+      const failure = failureOf(error);
+      if (failure !== null) throw failure;
+      return ttls;
+    }
     const nowMs = this.#driver.clock.monotonicMs();
     for (const id of ids) {
       const ttlSeconds = this.#renewNow(id, term, nowMs);
@@ -134,9 +143,9 @@ export class LeaseService implements Feature {
   async lifeOf(id: bigint, call: Call): Promise<LeaseLife | null> {
     const remainingMs = await this.#askLeader(
       call,
-      async (term) => this.#remainingHere(id, term, call),
-      async (leader) =>
-        (await this.#driver.callPeer(leader, { type: 'lease-remaining', id }, call)).remainingMs,
+      async (term, attempt) => this.#remainingHere(id, term, attempt),
+      async (leader, attempt) =>
+        (await this.#driver.callPeer(leader, { type: 'lease-remaining', id }, attempt)).remainingMs,
     );
     await this.#driver.linearize(call);
     const lease = this.#driver.store.lease(id);
@@ -150,10 +159,10 @@ export class LeaseService implements Feature {
   async times(question: LeaseQuestion, call: Call): Promise<readonly LeaseTime[]> {
     return this.#askLeader(
       call,
-      async (term) => this.#timesHere(question, term, call),
-      async (leader) => {
+      async (term, attempt) => this.#timesHere(question, term, attempt),
+      async (leader, attempt) => {
         try {
-          return (await this.#driver.callPeer(leader, { type: 'lease-times', ...question }, call)).times;
+          return (await this.#driver.callPeer(leader, { type: 'lease-times', ...question }, attempt)).times;
         } catch (error) {
           const isOlder = error instanceof PeerCallError && error.refusal?.code === 'unsupported-request';
           if (!isOlder) throw error;
@@ -185,6 +194,7 @@ export class LeaseService implements Feature {
   stepped(_input: Input, { events }: Output): void {
     const isDeposed = events.some((event) => event.type === 'role-changed' && event.role !== 'leader');
     if (isDeposed) this.#timekeeper.end();
+    if (events.some((event) => event.type === 'leader-changed')) this.#waits.leaderChanged();
   }
 
   ticked(): void {
@@ -202,33 +212,42 @@ export class LeaseService implements Feature {
   }
 
   /**
-   * Asks the leader, and retries until the deadline. That is safe, because these requests can be retried without
-   * harm.
+   * Asks the leader, and retries until the deadline: after a tick, or as soon as the leader changes. That is safe,
+   * because these requests can be retried without harm.
    */
   async #askLeader<Answer>(
     call: Call,
-    here: (term: Term) => Promise<Answer>,
-    there: (leader: MemberId) => Promise<Answer>,
+    here: (term: Term, attempt: Call) => Promise<Answer>,
+    there: (leader: MemberId, attempt: Call) => Promise<Answer>,
   ): Promise<Answer> {
-    for (;;) {
-      const leader = this.#driver.core.leader;
+    const { core, memberId, options } = this.#driver;
+    for (let mustPause = false; ; ) {
+      const { leader } = core;
       try {
-        if (leader !== null && leader !== this.#driver.memberId) return await there(leader);
-        return await this.#asLeader(here);
+        return await this.#waits.run(call, async (attempt) => {
+          if (mustPause) await this.#pauses.pause(options.tickMs, attempt);
+          if (leader !== null && leader !== memberId) return there(leader, attempt);
+          return this.#asLeader(attempt, here);
+        });
       } catch (error) {
         const failure = failureOf(error);
         if (failure !== null) throw failure;
       }
-      await this.#pauses.pause(this.#driver.options.tickMs, call);
+      mustPause = core.leader === leader;
     }
   }
 
-  async #asLeader<Answer>(ask: (term: Term) => Promise<Answer>): Promise<Answer> {
+  /** Answers a peer, which retries if this member does not lead any more. */
+  async #answer<Answer>(call: Call, ask: (term: Term, attempt: Call) => Promise<Answer>): Promise<Answer> {
+    return this.#waits.run(call, async (attempt) => this.#asLeader(attempt, ask));
+  }
+
+  async #asLeader<Answer>(call: Call, ask: (term: Term, call: Call) => Promise<Answer>): Promise<Answer> {
     const { term } = this.#timekeeper;
     if (term === null) {
       throw notLeader();
     }
-    return ask(term);
+    return ask(term, call);
   }
 
   async #renewHere(id: bigint, term: Term, call: Call): Promise<number> {
@@ -317,7 +336,8 @@ function failureOf(error: unknown): Error | null {
     if (error.code === 'timed-out') return new ReplicaError('timed-out', error.message);
     return error.code === 'cancelled' ? new ReplicaError('cancelled', error.message) : null;
   }
-  const isPassing = error instanceof ReplicaError && error.code === 'not-leader';
+  // A member whose disk hangs can still ask the next leader.
+  const isPassing = error instanceof ReplicaError && ['not-leader', 'disk-hung'].includes(error.code);
   if (isPassing) return null;
   return error instanceof Error ? error : new Error('a request to the leader failed', { cause: error });
 }
