@@ -6,6 +6,7 @@ import {
   campaign,
   countOwnVote,
   handleLeaderClosed,
+  handleLeaderSilent,
   handlePeerConnected,
   handlePreVoteRequest,
   handlePreVoteResponse,
@@ -214,6 +215,8 @@ function handleInput(step: Step, input: Input): void {
         return handleUnreachable(step, role, input.peer);
       }
       return handleLeaderClosed(step, input.peer);
+    case 'leader-silent':
+      return handleLeaderSilent(step);
     case 'peer-connected':
       return handlePeerConnected(step);
     case 'peer-unreachable':

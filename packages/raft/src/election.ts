@@ -69,6 +69,26 @@ export function handleLeaderClosed(step: Step, leader: MemberId): void {
 }
 
 /**
+ * The caller takes the leader for silent. This member goes on as if the shortest election timeout had passed: it grants
+ * pre-votes, and asks for them in its turn, from the next tick on, when the others have noticed the silence too. A false
+ * alarm of a minority ends with the pre-vote (dissertation, section 9.6). A promise that the leader's lease depends on
+ * still holds.
+ */
+export function handleLeaderSilent(step: Step): void {
+  const { state, options } = step;
+  const { role, election } = state;
+  if (role.kind !== 'follower' || role.leader === null || !options.preVote || isPromised(step)) {
+    return;
+  }
+  const others = votersOf(configurationOf(state)).filter((id) => id !== role.leader);
+  const rank = others.indexOf(state.id);
+  if (rank >= 0 && election.elapsedTicks < options.electionTimeoutTicks) {
+    election.elapsedTicks = options.electionTimeoutTicks;
+    election.timeoutTicks = election.elapsedTicks + 1 + rank * campaignStaggerTicks;
+  }
+}
+
+/**
  * A connection to a peer has opened. If no leader is known, this peer may complete a majority, so a cluster that starts
  * does not wait for an election timeout. In a running cluster the member hears the leader soon.
  */

@@ -26,6 +26,8 @@ export type Input =
   | { readonly type: 'peer-connected'; readonly peer: MemberId }
   /** The peer's host closed the connection, so the peer's process has ended. */
   | { readonly type: 'peer-closed'; readonly peer: MemberId }
+  /** The leader has been silent for much longer than usual, but not yet for an election timeout. */
+  | { readonly type: 'leader-silent' }
   /** Messages to this peer may have been lost. */
   | { readonly type: 'peer-unreachable'; readonly peer: MemberId }
   | { readonly type: 'transfer-leadership'; readonly to: MemberId }

@@ -261,10 +261,16 @@ function offerSnapshot(step: Step, progress: Progress): void {
   send(step, { type: 'snapshot-request', from: state.id, to: progress.id, term: state.term, snapshot });
 }
 
-/** The last entry that the leader may send. With `persistBeforeSend` it must be on the leader's own disk. */
+/**
+ * The last entry that the leader may send. With `persistBeforeSend` it must be on the leader's own disk, except during a
+ * transfer, which must not wait for a disk that hangs. That is safe (dissertation, section 10.2.1).
+ */
 function sendableIndex(step: Step): LogIndex {
   const { state, options } = step;
-  return options.replication.persistBeforeSend ? state.persistence.durableIndex : state.log.lastIndex;
+  const isTransferring = state.role.kind === 'leader' && state.role.transfer !== null;
+  return options.replication.persistBeforeSend && !isTransferring
+    ? state.persistence.durableIndex
+    : state.log.lastIndex;
 }
 
 function isWindowFull(step: Step, progress: Progress): boolean {

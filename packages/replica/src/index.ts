@@ -51,6 +51,7 @@ export {
 export { ReplicaError, type ReplicaErrorCode, replicaErrorCodes } from './replica-error.ts';
 export type { CoreObserver } from './options/core-observer.ts';
 export type {
+  HealthOptions,
   ReplicaLimits,
   ReplicaMeasures,
   ReplicaOptions,

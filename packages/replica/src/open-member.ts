@@ -21,6 +21,7 @@ export type MemberOptions = MemberDataOptions &
     | 'corruptionCheckIntervalMs'
     | 'limits'
     | 'membership'
+    | 'health'
     | 'observer'
     | 'nilext'
   > & {

@@ -9,6 +9,7 @@
  * - `request-too-large`: the command exceeds the limit. It has no effect.
  * - `cancelled`: the caller cancelled the request. A write may take effect.
  * - `stopped`: the member is stopping. A write that was proposed is answered `unknown-outcome` instead.
+ * - `disk-hung`: the member's disk does not answer, and other members are well. The same holds for writes.
  * - `not-leader`: only the leader can handle the request.
  * - `bad-transferee`: leadership cannot go to that member.
  * - `corrupt`: this member's data differs from that of the others. It serves no data until it is repaired.
@@ -33,6 +34,7 @@ export const replicaErrorCodes = [
   'request-too-large',
   'cancelled',
   'stopped',
+  'disk-hung',
   'not-leader',
   'bad-transferee',
   'corrupt',

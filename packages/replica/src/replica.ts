@@ -4,6 +4,8 @@ import type { DataDirectory } from '@quorate/storage';
 import type { Call } from './call.ts';
 import { Driver } from './driver/driver.ts';
 import type { ReadKeys } from './driver/feature.ts';
+import { Health, type HealthReport } from './health/health.ts';
+import { LeaderSilence } from './health/leader-silence.ts';
 import { Alarms } from './integrity/alarms.ts';
 import { CorruptionCheck } from './integrity/corruption-check.ts';
 import { QuotaCompaction } from './integrity/quota-compaction.ts';
@@ -43,6 +45,8 @@ export class Replica {
   readonly fastWrites: FastWrites;
   /** Which commands the log may have. */
   readonly clusterVersion: ClusterVersion;
+  /** Whether the disk hangs, and why the member has given way. */
+  readonly health: HealthReport;
   readonly #driver: Driver;
   readonly #membership: Membership;
   readonly #leadership: Leadership;
@@ -90,6 +94,11 @@ export class Replica {
     this.sessions = new SessionService(driver);
     this.fastWrites = new FastWrites(driver, durabilityLog);
     this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0);
+    const health = new Health(driver);
+    this.health = health;
+    driver.add(health);
+    const silenceMinMs = options.health?.silenceMinMs;
+    if (silenceMinMs !== undefined) driver.add(new LeaderSilence(driver, silenceMinMs));
     driver.add(snapshots);
     driver.add(this.#leadership);
     const compaction = options.limits.compactsAtQuota === false ? null : new QuotaCompaction(driver);

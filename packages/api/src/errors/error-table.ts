@@ -99,6 +99,8 @@ export const replicaErrors: Readonly<Record<ReplicaErrorCode, WireError>> = {
   'request-too-large': refused('invalid-argument', 'etcdserver: request is too large'),
   cancelled: { status: 'cancelled', message: 'etcdserver: request canceled', outcome: 'unknown' },
   stopped: refused('unavailable', 'etcdserver: server stopped'),
+  // etcd has no such error.
+  'disk-hung': refused('unavailable', 'quorate: the disk of this member does not answer; use another member'),
   'not-leader': refused('failed-precondition', 'etcdserver: not leader'),
   'bad-transferee': refused('failed-precondition', 'etcdserver: bad leader transferee'),
   corrupt: refused('data-loss', 'etcdserver: corrupt cluster'),

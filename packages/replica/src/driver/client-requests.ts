@@ -142,10 +142,4 @@ export class ClientRequests {
     this.writes.expire(nowMs);
     this.reads.expire(nowMs, isLeaderKnown);
   }
-
-  /** Answers all waiting callers. */
-  stop(): void {
-    this.writes.stop();
-    this.reads.stop();
-  }
 }

@@ -98,7 +98,7 @@ export class Driver {
     this.#requests = new ClientRequests(options);
     this.writes = this.#requests.writes;
     this.applier = new Applier(options, this.#requests.writes, this.#requests.reads);
-    this.persister = new Persister(log, {
+    this.persister = new Persister(log, clock, {
       durable: (batch, messages) => this.#persisted(batch, messages),
       failed: (error) => this.fail(error),
     });
@@ -296,6 +296,12 @@ export class Driver {
     this.#stop();
     this.#failure ??= error;
     this.#failing.resolve(error);
+  }
+
+  /** Fails the waiting writes and reads. A write that may be in a log gets `unknown-outcome` instead. */
+  failRequests(code: 'stopped' | 'disk-hung', message: string): void {
+    this.#requests.writes.failAll(code, message);
+    this.#requests.reads.failAll(code, message);
   }
 
   /** For metrics and checks. */
@@ -502,7 +508,7 @@ export class Driver {
     this.#inputs = [];
     this.#delayed = [];
     this.applier.drop();
-    this.#requests.stop();
+    this.failRequests('stopped', 'the member is stopping');
     this.readTurns.stop();
     for (const feature of this.#features) feature.stop?.();
   }

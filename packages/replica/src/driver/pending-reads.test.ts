@@ -94,7 +94,7 @@ test('a stopping member answers every read', async () => {
   const asked = watch(reads.add({ deadlineMs: 100 }));
   reads.nextBatch(0);
   const unasked = watch(reads.add({ deadlineMs: 100 }));
-  reads.stop();
+  reads.failAll('stopped', 'the member is stopping');
   assert.equal(await asked.outcome(), 'stopped');
   assert.equal(await unasked.outcome(), 'stopped');
 });

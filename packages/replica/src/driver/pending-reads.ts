@@ -1,5 +1,5 @@
 import type { LogIndex, MonotonicMs } from '@quorate/raft';
-import { ReplicaError } from '../replica-error.ts';
+import { ReplicaError, type ReplicaErrorCode } from '../replica-error.ts';
 import type { Call, CancelSignal } from '../call.ts';
 
 type Reader = {
@@ -169,12 +169,12 @@ export class PendingReads {
     }
   }
 
-  /** Fails all reads, because the member stops. */
-  stop(): void {
+  failAll(code: ReplicaErrorCode, message: string): void {
     for (const reader of this.#readers()) {
-      this.#fail(reader, new ReplicaError('stopped', 'the member is stopping'));
+      this.#fail(reader, new ReplicaError(code, message));
     }
     this.#batches.clear();
+    this.#asking = 0;
     this.#unasked = [];
   }
 

@@ -100,7 +100,7 @@ test('a stopping member answers each write with what is known of it', async () =
   const proposed = writes.add(1, data, { deadlineMs: 100 });
   writes.takeBatch(toTerm(2));
   const waiting = writes.add(2, data, { deadlineMs: 100 });
-  writes.stop();
+  writes.failAll('stopped', 'the member is stopping');
   assert.equal(await codeOf(proposed), 'unknown-outcome');
   assert.equal(await codeOf(waiting), 'stopped');
 });

@@ -1,6 +1,6 @@
 import type { ApplyResult, CommandBody, CommandResponse } from '@quorate/kv';
 import type { MonotonicMs, Proposal, RefusalReason, Term } from '@quorate/raft';
-import { ReplicaError } from '../replica-error.ts';
+import { ReplicaError, type ReplicaErrorCode } from '../replica-error.ts';
 import type { Call, CancelSignal } from '../call.ts';
 
 type PendingWrite = {
@@ -256,10 +256,10 @@ export class PendingWrites {
     }
   }
 
-  /** Fails all writes, because the member stops. */
-  stop(): void {
+  /** Fails all writes. Those that may be in a log get `unknown-outcome`. */
+  failAll(code: ReplicaErrorCode, message: string): void {
     for (const write of this.#pending.values()) {
-      this.#fail(write, lost(write, 'stopped', 'the member is stopping'));
+      this.#fail(write, lost(write, code, message));
     }
   }
 
@@ -296,7 +296,7 @@ export class PendingWrites {
 }
 
 /** The error for a write without an answer: `code` if it certainly has no effect, or else `unknown-outcome`. */
-function lost(write: PendingWrite, code: 'no-leader' | 'stopped', message: string): ReplicaError {
+function lost(write: PendingWrite, code: ReplicaErrorCode, message: string): ReplicaError {
   return write.proposedTerm === null
     ? new ReplicaError(code, message)
     : new ReplicaError('unknown-outcome', 'the write was proposed, but not seen to commit in time');

@@ -39,10 +39,14 @@ async function slowDisk() {
     }
   };
   const told: string[] = [];
-  const persister = new Persister(log, {
-    durable: (number, messages) => told.push(`${number}: ${messages.map(describe).join(' ')}`),
-    failed: (error) => told.push(`failed: ${String(error)}`),
-  });
+  const persister = new Persister(
+    log,
+    { monotonicMs: () => 0 },
+    {
+      durable: (number, messages) => told.push(`${number}: ${messages.map(describe).join(' ')}`),
+      failed: (error) => told.push(`failed: ${String(error)}`),
+    },
+  );
   return {
     disk,
     persister,

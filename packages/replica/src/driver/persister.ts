@@ -1,5 +1,7 @@
 import type { Message, Persist } from '@quorate/raft';
 import type { WriteAheadLog } from '@quorate/storage';
+import { DiskDelay } from '../health/delays.ts';
+import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
 
 /** The events of the persister. */
@@ -26,14 +28,18 @@ type Item =
  * Group commit: everything that is queued during one write goes to the disk as one write with one fsync.
  */
 export class Persister {
+  readonly delay: DiskDelay;
   readonly #log: WriteAheadLog;
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #events: PersisterEvents;
   #queue: Item[] = [];
   #queuedBytes = 0;
   #running: Promise<void> | null = null;
   #stopped = false;
 
-  constructor(log: WriteAheadLog, events: PersisterEvents) {
+  constructor(log: WriteAheadLog, clock: Pick<Clock, 'monotonicMs'>, events: PersisterEvents) {
+    this.delay = new DiskDelay(clock.monotonicMs());
+    this.#clock = clock;
     this.#log = log;
     this.#events = events;
   }
@@ -91,7 +97,9 @@ export class Persister {
         const [first] = this.#queue;
         if (first?.kind === 'task') {
           this.#queue.shift();
+          this.delay.began(this.#clock.monotonicMs());
           await runTask(first.task);
+          this.delay.ended(this.#clock.monotonicMs(), false);
         } else {
           await this.#write(this.#takeWrites());
         }
@@ -107,7 +115,10 @@ export class Persister {
   async #write(writes: readonly Write[]): Promise<void> {
     const persists = writes.flatMap(({ persist }) => (persist === null ? [] : [persist]));
     if (persists.length > 0) {
+      const flushes = persists.some(({ sync }) => sync);
+      this.delay.began(this.#clock.monotonicMs());
       await this.#log.append(persists);
+      this.delay.ended(this.#clock.monotonicMs(), flushes);
     }
     for (const persist of persists) {
       this.#queuedBytes -= bytesOf(persist);

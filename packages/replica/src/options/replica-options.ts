@@ -58,9 +58,18 @@ export type ReplicaOptions = {
   readonly limits: ReplicaLimits;
   /** Default: etcd's limits. */
   readonly membership?: MembershipLimits;
+  readonly health?: HealthOptions;
   readonly snapshots: SnapshotOptions;
   /** For tests: observes the core. */
   readonly observer?: CoreObserver;
+};
+
+/** When leadership moves although the leader runs. */
+export type HealthOptions = {
+  /** The shortest silence after which followers replace their leader, in milliseconds. Default: the election timeout. */
+  readonly silenceMinMs?: number;
+  /** A leader hands over to a healthy voter with a higher priority. A 32-bit integer. Default 0. */
+  readonly leaderPriority?: number;
 };
 
 /** Limits of a member's memory and disk space. Beyond them, callers get `overloaded` or `request-too-large`. */

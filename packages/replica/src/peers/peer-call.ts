@@ -14,6 +14,7 @@ import type { MembershipChange, MembershipOutcome } from './membership-change.ts
  * - `digest`: asks for the checksum of the records at these positions, if the store is compacted at this revision.
  * - `change-membership`: asks the leader for a change. Any other member refuses with `not-leader`, without effect.
  * - `transfer-leadership`: asks the leader to hand leadership over to a voter. Any other member refuses with `not-leader`.
+ * - `condition`: asks how well the peer could lead.
  * - `raise-version`: asks the leader to raise the cluster version. Any other member refuses with `not-leader`.
  * - `renew-lease`: asks the leader to renew a lease. Can be retried without harm.
  * - `lease-remaining`: asks the leader for the remaining time of a lease.
@@ -42,12 +43,22 @@ export type PeerRequest =
     }
   | { readonly type: 'change-membership'; readonly changes: readonly MembershipChange[] }
   | { readonly type: 'transfer-leadership'; readonly to: MemberId }
+  | { readonly type: 'condition' }
   | { readonly type: 'raise-version'; readonly onlyIfNew: boolean }
   | { readonly type: 'renew-lease'; readonly id: bigint }
   | { readonly type: 'lease-remaining'; readonly id: bigint }
   | ({ readonly type: 'lease-times' } & LeaseQuestion)
   | ({ readonly type: 'durability-log'; readonly term: number } & LogPosition)
   | { readonly type: 'report'; readonly samples: number };
+
+/** How well a member could lead. */
+export type Condition = {
+  /** By how many milliseconds its disk or its event loop has delayed requests lately. */
+  readonly delayMs: number;
+  readonly priority: number;
+  /** It has just started or handed over, or its data is in doubt. */
+  readonly declines: boolean;
+};
 
 /** What members compare of a range of records: see `RecordDigest`. */
 export type SliceChecksum = {
@@ -91,6 +102,7 @@ export type PeerResponse =
     }
   | { readonly type: 'change-membership'; readonly outcome: MembershipOutcome }
   | { readonly type: 'transfer-leadership' }
+  | ({ readonly type: 'condition' } & Condition)
   | { readonly type: 'raise-version' }
   /** The lease's TTL, which starts now. 0 if there is no such lease. */
   | { readonly type: 'renew-lease'; readonly ttlSeconds: number }

@@ -105,7 +105,7 @@ async function follower(seed = 1) {
   const failed = (error: unknown) => void failures.push(error);
   const directory = await SnapshotDirectory.open(fileSystem, '/snapshot');
   const clock = new ManualClock();
-  const persister = new Persister(log, { durable: () => undefined, failed });
+  const persister = new Persister(log, { monotonicMs: () => 0 }, { durable: () => undefined, failed });
   const heard = { term: toTerm(3), vote: null, commit: toLogIndex(3) };
   persister.add({ batch: 1, hardState: heard, entries: [], sync: true }, []);
   const parts = { clusterId, directory, store: storeAt(3, 2, engine), log, clock, logger: silentLogger };

@@ -53,6 +53,8 @@ function requestToWire(request: PeerRequest): wire.Call['request'] {
       };
     case 'transfer-leadership':
       return { $case: 'transferLeadership', transferLeadership: { to: request.to } };
+    case 'condition':
+      return { $case: 'condition', condition: {} };
     case 'raise-version':
       return { $case: 'raiseVersion', raiseVersion: { onlyIfNew: request.onlyIfNew } };
     case 'renew-lease':
@@ -87,6 +89,8 @@ function requestFromWire(request: wire.Call['request']): PeerRequest | null {
       return { type: 'change-membership', changes: request.changeMembership.changes.map(changeFromWire) };
     case 'transferLeadership':
       return { type: 'transfer-leadership', to: toMemberId(request.transferLeadership.to) };
+    case 'condition':
+      return { type: 'condition' };
     case 'raiseVersion':
       return { type: 'raise-version', onlyIfNew: request.raiseVersion.onlyIfNew };
     case 'renewLease':
@@ -125,6 +129,8 @@ function responseToWire(response: PeerResponse): wire.Answer['response'] {
     }
     case 'transfer-leadership':
       return { $case: 'transferLeadership', transferLeadership: {} };
+    case 'condition':
+      return { $case: 'condition', condition: response };
     case 'raise-version':
       return { $case: 'raiseVersion', raiseVersion: {} };
     case 'renew-lease':
@@ -179,6 +185,8 @@ function answerFromWire(response: wire.Answer['response']): PeerAnswer {
     }
     case 'transferLeadership':
       return { ok: true, response: { type: 'transfer-leadership' } };
+    case 'condition':
+      return { ok: true, response: { type: 'condition', ...response.condition } };
     case 'raiseVersion':
       return { ok: true, response: { type: 'raise-version' } };
     case 'renewLease':

@@ -394,6 +394,7 @@ export type Call = {
     | { $case: 'changeMembership'; changeMembership: ChangeMembershipRequest }
     | { $case: 'transferLeadership'; transferLeadership: TransferLeadershipRequest }
     | { $case: 'raiseVersion'; raiseVersion: RaiseVersionRequest }
+    | { $case: 'condition'; condition: ConditionRequest }
     | { $case: 'renewLease'; renewLease: RenewLeaseRequest }
     | { $case: 'leaseRemaining'; leaseRemaining: LeaseRemainingRequest }
     | { $case: 'leaseTimes'; leaseTimes: LeaseTimesRequest }
@@ -426,6 +427,9 @@ export const Call: MessageCodec<Call> = {
         break;
       case 'raiseVersion':
         RaiseVersionRequest.encode(message.request.raiseVersion, writer.uint32(178).fork()).join();
+        break;
+      case 'condition':
+        ConditionRequest.encode(message.request.condition, writer.uint32(186).fork()).join();
         break;
       case 'renewLease':
         RenewLeaseRequest.encode(message.request.renewLease, writer.uint32(242).fork()).join();
@@ -476,6 +480,9 @@ export const Call: MessageCodec<Call> = {
         case 178:
           message.request = { $case: 'raiseVersion', raiseVersion: RaiseVersionRequest.decode(reader, reader.uint32()) };
           break;
+        case 186:
+          message.request = { $case: 'condition', condition: ConditionRequest.decode(reader, reader.uint32()) };
+          break;
         case 242:
           message.request = { $case: 'renewLease', renewLease: RenewLeaseRequest.decode(reader, reader.uint32()) };
           break;
@@ -501,7 +508,7 @@ export const Call: MessageCodec<Call> = {
   create(base = {}) {
     return {
       id: base.id ?? 0,
-      request: createCase(base.request, { ping: PingRequest.create, snapshotOpen: SnapshotOpenRequest.create, snapshotRead: SnapshotReadRequest.create, digest: DigestRequest.create, changeMembership: ChangeMembershipRequest.create, transferLeadership: TransferLeadershipRequest.create, raiseVersion: RaiseVersionRequest.create, renewLease: RenewLeaseRequest.create, leaseRemaining: LeaseRemainingRequest.create, leaseTimes: LeaseTimesRequest.create, durabilityLog: DurabilityLogRequest.create, report: ReportRequest.create }),
+      request: createCase(base.request, { ping: PingRequest.create, snapshotOpen: SnapshotOpenRequest.create, snapshotRead: SnapshotReadRequest.create, digest: DigestRequest.create, changeMembership: ChangeMembershipRequest.create, transferLeadership: TransferLeadershipRequest.create, raiseVersion: RaiseVersionRequest.create, condition: ConditionRequest.create, renewLease: RenewLeaseRequest.create, leaseRemaining: LeaseRemainingRequest.create, leaseTimes: LeaseTimesRequest.create, durabilityLog: DurabilityLogRequest.create, report: ReportRequest.create }),
     };
   },
   fromPartial: (base) => Call.create(base),
@@ -518,6 +525,7 @@ export type Answer = {
     | { $case: 'changeMembership'; changeMembership: ChangeMembershipResponse }
     | { $case: 'transferLeadership'; transferLeadership: TransferLeadershipResponse }
     | { $case: 'raiseVersion'; raiseVersion: RaiseVersionResponse }
+    | { $case: 'condition'; condition: ConditionResponse }
     | { $case: 'renewLease'; renewLease: RenewLeaseResponse }
     | { $case: 'leaseRemaining'; leaseRemaining: LeaseRemainingResponse }
     | { $case: 'leaseTimes'; leaseTimes: LeaseTimesResponse }
@@ -553,6 +561,9 @@ export const Answer: MessageCodec<Answer> = {
         break;
       case 'raiseVersion':
         RaiseVersionResponse.encode(message.response.raiseVersion, writer.uint32(178).fork()).join();
+        break;
+      case 'condition':
+        ConditionResponse.encode(message.response.condition, writer.uint32(186).fork()).join();
         break;
       case 'renewLease':
         RenewLeaseResponse.encode(message.response.renewLease, writer.uint32(242).fork()).join();
@@ -606,6 +617,9 @@ export const Answer: MessageCodec<Answer> = {
         case 178:
           message.response = { $case: 'raiseVersion', raiseVersion: RaiseVersionResponse.decode(reader, reader.uint32()) };
           break;
+        case 186:
+          message.response = { $case: 'condition', condition: ConditionResponse.decode(reader, reader.uint32()) };
+          break;
         case 242:
           message.response = { $case: 'renewLease', renewLease: RenewLeaseResponse.decode(reader, reader.uint32()) };
           break;
@@ -631,7 +645,7 @@ export const Answer: MessageCodec<Answer> = {
   create(base = {}) {
     return {
       id: base.id ?? 0,
-      response: createCase(base.response, { refusal: Refusal.create, ping: PingResponse.create, snapshotOpen: SnapshotOpenResponse.create, snapshotRead: SnapshotReadResponse.create, digest: DigestResponse.create, changeMembership: ChangeMembershipResponse.create, transferLeadership: TransferLeadershipResponse.create, raiseVersion: RaiseVersionResponse.create, renewLease: RenewLeaseResponse.create, leaseRemaining: LeaseRemainingResponse.create, leaseTimes: LeaseTimesResponse.create, durabilityLog: DurabilityLogResponse.create, report: MemberState.create }),
+      response: createCase(base.response, { refusal: Refusal.create, ping: PingResponse.create, snapshotOpen: SnapshotOpenResponse.create, snapshotRead: SnapshotReadResponse.create, digest: DigestResponse.create, changeMembership: ChangeMembershipResponse.create, transferLeadership: TransferLeadershipResponse.create, raiseVersion: RaiseVersionResponse.create, condition: ConditionResponse.create, renewLease: RenewLeaseResponse.create, leaseRemaining: LeaseRemainingResponse.create, leaseTimes: LeaseTimesResponse.create, durabilityLog: DurabilityLogResponse.create, report: MemberState.create }),
     };
   },
   fromPartial: (base) => Answer.create(base),
@@ -1061,6 +1075,84 @@ export const RaiseVersionResponse: MessageCodec<RaiseVersionResponse> = {
     };
   },
   fromPartial: (base) => RaiseVersionResponse.create(base),
+};
+
+/** Asks how well the peer could lead. */
+export type ConditionRequest = {
+};
+
+export const ConditionRequest: MessageCodec<ConditionRequest> = {
+  encode(_message, writer = new BinaryWriter()) {
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: ConditionRequest = {  };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create() {
+    return {
+    };
+  },
+  fromPartial: (base) => ConditionRequest.create(base),
+};
+
+export type ConditionResponse = {
+  /** By how long its disk or its event loop has delayed requests lately. */
+  delayMs: number;
+  /** A leader hands over to a healthy voter with a higher one. */
+  priority: number;
+  /** It has just started or handed over, or its data is in doubt. */
+  declines: boolean;
+};
+
+export const ConditionResponse: MessageCodec<ConditionResponse> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.delayMs !== 0) writer.uint32(8).uint64(message.delayMs);
+    if (message.priority !== 0) writer.uint32(16).int32(message.priority);
+    if (message.declines) writer.uint32(24).bool(message.declines);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: ConditionResponse = { delayMs: 0, priority: 0, declines: false };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.delayMs = reader.uint64Number();
+          break;
+        case 16:
+          message.priority = reader.int32();
+          break;
+        case 24:
+          message.declines = reader.bool();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      delayMs: base.delayMs ?? 0,
+      priority: base.priority ?? 0,
+      declines: base.declines ?? false,
+    };
+  },
+  fromPartial: (base) => ConditionResponse.create(base),
 };
 
 export type PingResponse = {
