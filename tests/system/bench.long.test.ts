@@ -32,6 +32,15 @@ describe('quorate bench', () => {
     for (const [percentile, latencyUs] of distribution) assert(latencyUs >= 49_900, `${percentile} %`);
   });
 
+  test('delays the flushes of a member, which has no switch for that', async () => {
+    const faults = ['--fault=hung-disk,slow-disk,stutter', '--members=1', '--repeat=1', '--json'];
+    const { code, stdout, stderr } = await quorate(['bench', ...quick, ...faults]);
+    assert.equal(code, 0, stderr);
+    const [hung] = JSON.parse(stdout).outages[0].outages;
+    const answers = hung.timeline.slice(100, -1).reduce((sum: number, count: number) => sum + count, 0);
+    assert(answers <= 4, `${answers} answers: only the puts that were flushed before the fault may get one`);
+  });
+
   test('starts a cluster with delays, kills its leader, and reports the outage', async () => {
     await using directory = await TemporaryDirectory.create();
     const html = join(directory.path, 'report.html');

@@ -8,6 +8,8 @@ import { once } from 'node:events';
 import { freePorts } from '../network/free-ports.ts';
 import { ClusterError } from './cluster-error.ts';
 import { ClusterNetwork } from './cluster-network.ts';
+import { setFlushDelay, writeDiskPreload } from './disk-preload.ts';
+import { traceFlushes } from './disk-trace.ts';
 import type { MemberPlan } from './member-plan.ts';
 import type { System } from './system.ts';
 
@@ -18,7 +20,12 @@ export type ClusterPlan = {
   readonly system: System;
   /** Puts proxies before all ports, which `network` controls. They cost time and CPU. Default: false. */
   readonly withNetwork?: boolean;
+  /** Prepares the members for `delayFlushes`. Default: false. */
+  readonly withDiskFaults?: boolean;
 };
+
+/** A plan, and the environment of its members. */
+type Launch = ClusterPlan & { readonly environment: NodeJS.ProcessEnv };
 
 const stopTimeoutMs = 10_000;
 
@@ -26,14 +33,14 @@ const stopTimeoutMs = 10_000;
 export class Cluster implements AsyncDisposable {
   /** Null if the plan wants no proxies. */
   readonly network: ClusterNetwork | null;
-  readonly #plan: ClusterPlan;
+  readonly #plan: Launch;
   readonly #plans: MemberPlan[];
   readonly #processes: ChildProcess[];
   readonly #killAll = (): void => {
     for (const process of this.#processes) process.kill('SIGKILL');
   };
 
-  private constructor(plan: ClusterPlan, network: ClusterNetwork | null, members: MemberPlan[]) {
+  private constructor(plan: Launch, network: ClusterNetwork | null, members: MemberPlan[]) {
     this.#plan = plan;
     this.network = network;
     this.#plans = members;
@@ -44,6 +51,8 @@ export class Cluster implements AsyncDisposable {
   /** Starts the processes, without waiting until they answer. Their output goes to files in the directory. */
   static async start(plan: ClusterPlan): Promise<Cluster> {
     await mkdir(plan.directory, { recursive: true });
+    const isPreloaded = plan.withDiskFaults === true && plan.system.takesPreload === true;
+    const environment = isPreloaded ? await writeDiskPreload(plan.directory) : process.env;
     const ports = await freePorts(plan.members * 2);
     const network = plan.withNetwork === true ? new ClusterNetwork(plan.system) : null;
     try {
@@ -52,7 +61,7 @@ export class Cluster implements AsyncDisposable {
         const [clientPort = 0, peerPort = 0] = ports.slice(index * 2);
         members.push(await planMember(plan, `m${index + 1}`, { clientPort, peerPort }, network));
       }
-      return new Cluster(plan, network, members);
+      return new Cluster({ ...plan, environment }, network, members);
     } catch (error) {
       await network?.[Symbol.asyncDispose]();
       throw error;
@@ -85,6 +94,20 @@ export class Cluster implements AsyncDisposable {
 
   resumeMember(index: number): void {
     this.#process(index).kill('SIGCONT');
+  }
+
+  /**
+   * Delays each flush of a member's log. Resolves to a function that ends the delay, also of the flushes that wait. Rejects
+   * with a ClusterError if the fault cannot be made on this machine.
+   */
+  async delayFlushes(index: number, delayMs: number): Promise<() => Promise<void>> {
+    assert(this.#plan.withDiskFaults === true, 'the plan must have withDiskFaults');
+    const process = this.#process(index);
+    if (this.#plan.system.takesPreload !== true) {
+      return traceFlushes(process.pid ?? 0, this.#member(index).dataDirectory, delayMs);
+    }
+    await setFlushDelay(process, delayMs);
+    return () => setFlushDelay(process, 0);
   }
 
   /** Starts a member again with its data, without waiting until it answers. */
@@ -155,12 +178,12 @@ async function planMember(
   };
 }
 
-function launch(plan: ClusterPlan, member: MemberPlan, all: readonly MemberPlan[]): ChildProcess {
+function launch(plan: Launch, member: MemberPlan, all: readonly MemberPlan[]): ChildProcess {
   const { file, args } = plan.system.command(member, all);
   const output = openSync(join(plan.directory, `${member.name}.log`), 'a');
   try {
     // A supervised member ends when the channel closes.
-    return spawn(file, args, { stdio: ['ignore', output, output, 'ipc'] });
+    return spawn(file, args, { env: plan.environment, stdio: ['ignore', output, output, 'ipc'] });
   } finally {
     closeSync(output);
   }

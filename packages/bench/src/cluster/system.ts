@@ -7,6 +7,8 @@ export type System = {
   readonly name: string;
   /** Whether members introduce themselves to each other as Quorate's do, so that a proxy can tell them apart. */
   readonly sendsHello: boolean;
+  /** Whether members are Quorate's and run on Node.js, so that a module can slow their disks. Otherwise strace does. */
+  readonly takesPreload?: boolean;
   /** The command that runs a member. */
   readonly command: (member: MemberPlan, all: readonly MemberPlan[]) => Command;
 };
@@ -24,6 +26,7 @@ export function quorateSystem({ quorate, replication, engine, flags = [] }: Quor
   return {
     name: `quorate ${replication}`,
     sendsHello: true,
+    takesPreload: true,
     command: (member, all) => ({
       file: quorate.file,
       args: [

@@ -21,6 +21,11 @@ export async function readUsage(endpoints: readonly string[]): Promise<Usage | n
   return Object.values(usage).some(Number.isNaN) ? null : usage;
 }
 
+/** How many changes of leader a member has seen since its start. NaN if it does not tell. */
+export async function readLeaderChanges(endpoint: string): Promise<number> {
+  return metric(await readMetrics(endpoint), 'etcd_server_leader_changes_seen_total');
+}
+
 async function readMetrics(endpoint: string): Promise<string> {
   const url = endpoint.includes('://') ? endpoint : `http://${endpoint}`;
   try {

@@ -33,6 +33,11 @@ function outagesOf(...gapsMs: readonly number[]): OutageResult {
     answered: 10,
     errors: { other: { count: 1, example: 'refused' } },
     timeline: [gapMs, 0, 1],
+    medianBeforeMs: 5,
+    medianAfterMs: gapMs > 1000 ? null : 6,
+    backAfterMs: gapMs > 1000 ? null : gapMs,
+    leaderChanges: 1,
+    isLeaseKept: gapMs < 1000,
   }));
   return { scenario: scenarioOf('a', 0), fault: 'kill', target: 'leader', outages };
 }
@@ -53,7 +58,9 @@ test('what all scenarios have in common stands above the table', () => {
 
 test('outages are told by their median, and a gap without an end by its least length', () => {
   const { rows } = outageTable([outagesOf(90, 2000, 100)]);
-  assert.deepEqual(rows, [['kill leader', '3', '100 ms', '90 ms', '> 2000 ms', '3', '30']]);
+  assert.deepEqual(rows, [
+    ['kill leader', '3', '100 ms', '90 ms', '> 2000 ms', '3', '30', '5 ms', '6 ms', 'not back', '3', '1'],
+  ]);
 });
 
 test('charts compare systems over the round trip, and leave out what has no answers', () => {

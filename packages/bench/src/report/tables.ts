@@ -1,3 +1,4 @@
+import type { Recovery } from '../run/recovery.ts';
 import type { Outage, OutageResult, SpeedResult } from '../run/result.ts';
 import { scenarioColumns } from './scenario-columns.ts';
 
@@ -35,6 +36,7 @@ export function outageTable(results: readonly OutageResult[]): Table {
   const headings = [
     ...columns.map(({ heading }) => heading),
     ...['FAULT', 'TIMES', 'MEDIAN GAP', 'SHORTEST', 'LONGEST', 'FAILED', 'ANSWERED'],
+    ...['P50 BEFORE', 'P50 AFTER', 'BACK AFTER', 'NEW LEADERS', 'LEASES LOST'],
   ];
   const rows = results.map(({ scenario, fault, target, outages }) => {
     const byGap = outages.toSorted((one, other) => one.gapMs - other.gapMs);
@@ -45,6 +47,7 @@ export function outageTable(results: readonly OutageResult[]): Table {
       ...[byGap[Math.floor(byGap.length / 2)], byGap[0], byGap.at(-1)].map(gapText),
       String(sum(outages.flatMap(({ errors }) => Object.values(errors).map(({ count }) => count)))),
       String(sum(outages.map(({ answered }) => answered))),
+      ...recoveryCells(outages),
     ];
   });
   return { headings, rows, numbersFrom: columns.length + 1 };
@@ -60,6 +63,23 @@ function usageCells({
     cpuUsPerOperation?.toFixed(0) ?? '',
     flushesPerOperation?.toFixed(2) ?? '',
     residentBytes === null ? '' : (residentBytes / 2 ** 20).toFixed(0),
+  ];
+}
+
+/** The latencies are the medians over the outages, the time until they are back is the longest, and the counts are sums. */
+function recoveryCells(outages: readonly Outage[]): readonly string[] {
+  const sorted = (field: keyof Recovery): number[] =>
+    outages.map((outage) => outage[field] ?? Number.POSITIVE_INFINITY).sort((one, other) => one - other);
+  const text = (ms: number | undefined, otherwise: string): string =>
+    Number.isFinite(ms) ? `${ms} ms` : otherwise;
+  const middle = Math.floor(outages.length / 2);
+  const changes = sum(outages.map(({ leaderChanges }) => leaderChanges ?? Number.NaN));
+  return [
+    text(sorted('medianBeforeMs')[middle], 'failed'),
+    text(sorted('medianAfterMs')[middle], 'failed'),
+    text(sorted('backAfterMs').at(-1), 'not back'),
+    Number.isNaN(changes) ? '' : String(changes),
+    String(outages.filter(({ isLeaseKept }) => isLeaseKept === false).length),
   ];
 }
 

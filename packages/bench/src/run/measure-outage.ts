@@ -1,7 +1,11 @@
+import assert from 'node:assert/strict';
 import { nowMs } from '../clock/now.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { readLeaderChanges } from '../cluster/usage.ts';
 import type { Load } from '../load/load.ts';
 import { type FaultKind, injectFault } from './fault.ts';
+import { Probe, type ProbeResult } from './probe.ts';
+import { recoveryOf } from './recovery.ts';
 import type { Outage } from './result.ts';
 
 /** The load is measured for so long before the fault. */
@@ -22,15 +26,25 @@ export async function measureOutage(parts: {
   readonly wait: (durationMs: number) => Promise<void>;
 }): Promise<Outage> {
   const { cluster, member, fault, load, durationMs, wait } = parts;
+  // Another member counts the changes of leader, because the harmed one may not answer.
+  const witness = cluster.endpoints.find((_, index) => index !== member);
+  const readChanges = async (): Promise<number> => (witness === undefined ? 0 : readLeaderChanges(witness));
+  const changesBefore = await readChanges();
+  await using probe = await Probe.start(cluster.endpoints);
   let faultMs = 0;
   let endFault = async (): Promise<void> => undefined;
-  const { latencies, errors } = await load.during(async () => {
-    await wait(quietMs);
-    faultMs = nowMs();
-    endFault = injectFault(cluster, member, fault);
-    await wait(durationMs);
-  });
-  await endFault();
+  let seen: Promise<[ProbeResult, number]> | undefined;
+  const { latencies, errors } = await load
+    .during(async () => {
+      await wait(quietMs);
+      endFault = await injectFault(cluster, member, fault);
+      faultMs = nowMs();
+      await wait(durationMs);
+      seen = Promise.all([probe.stop(), readChanges()]);
+    })
+    .finally(() => endFault());
+  assert(seen !== undefined);
+  const [{ samples, isLeaseKept }, changesAfter] = await seen;
   const endMs = faultMs + durationMs;
   const gap = load.timeline.longestGap(faultMs, endMs);
   return {
@@ -40,5 +54,8 @@ export async function measureOutage(parts: {
     answered: Object.values(latencies).reduce((sum, { count }) => sum + count, 0),
     errors,
     timeline: load.timeline.counts(faultMs - quietMs, endMs, timelineIntervalMs),
+    ...recoveryOf(samples, faultMs, endMs),
+    leaderChanges: Number.isNaN(changesAfter - changesBefore) ? null : changesAfter - changesBefore,
+    isLeaseKept,
   };
 }

@@ -3,6 +3,7 @@ import type { Pace } from '../load/load-generator.ts';
 import type { RequestErrors } from '../load/request-errors.ts';
 import type { OperationKind } from '../workload/mixes.ts';
 import type { FaultKind, FaultTarget } from './fault.ts';
+import type { Recovery } from './recovery.ts';
 
 /** What a result belongs to. */
 export type Scenario = {
@@ -40,8 +41,8 @@ export type SpeedResult = {
   readonly loadBusy: number;
 };
 
-/** One fault under load. */
-export type Outage = {
+/** One fault under load. `runBench` sets the optional fields, too. The medians are those of a put every 20 ms. */
+export type Outage = Partial<Recovery> & {
   /** The longest time without an answer after the fault. */
   readonly gapMs: number;
   /** The time from the fault to the last answer before the gap. */
@@ -52,6 +53,10 @@ export type Outage = {
   readonly errors: RequestErrors;
   /** Answers in each interval of 10 ms. The fault is after the first second. */
   readonly timeline: readonly number[];
+  /** Changes of leader during the fault, as another member counts them. Null if it does not tell. */
+  readonly leaderChanges?: number | null;
+  /** Whether a client that renews a lease of three seconds still had it when the fault ended. */
+  readonly isLeaseKept?: boolean;
 };
 
 export type OutageResult = {

@@ -13,7 +13,7 @@ import type { Pace } from '../load/load-generator.ts';
 import { writeAllKeys } from '../load/write-all-keys.ts';
 import { keyPrefix } from '../workload/keys.ts';
 import type { BenchObserver, BenchPlan, Site } from './bench-plan.ts';
-import type { FaultKind } from './fault.ts';
+import { type FaultKind, isDiskFault } from './fault.ts';
 import { measureOutage, quietMs } from './measure-outage.ts';
 import { measureSpeed } from './measure-speed.ts';
 import type { BenchResults, Outage, OutageResult, Scenario, SpeedResult } from './result.ts';
@@ -96,6 +96,7 @@ class BenchRun {
             members: size,
             system,
             withNetwork,
+            withDiskFaults: this.#plan.faults.some(isDiskFault),
           });
           await this.#measureCluster(cluster, system, roundTripsMs);
         }

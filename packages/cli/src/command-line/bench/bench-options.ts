@@ -70,7 +70,9 @@ export function toBenchPlan(workload: string, options: BenchOptions, context: Co
 
 /** Windows has no signals that stop a process cleanly or pause it. */
 function faultKindsOn(platform: NodeJS.Platform): BenchPlan['faults'] {
-  return platform === 'win32' ? ['kill', 'partition'] : ['kill', 'stop', 'pause', 'partition'];
+  return platform === 'win32'
+    ? ['kill', 'partition', 'hung-disk', 'slow-disk']
+    : ['kill', 'stop', 'pause', 'partition', 'hung-disk', 'slow-disk', 'stutter'];
 }
 
 function refuseLocalOptions({ fault, compare, roundTrip }: BenchOptions): void {

@@ -18,11 +18,21 @@ Workloads:
   recent   as mixed, but half of the reads, or --recent, read a key that was just written
   ycsb-a to ycsb-f  the core workloads of YCSB
 
+Faults:
+  kill       SIGKILL ends the member
+  stop       SIGTERM ends it
+  pause      it hangs, and its connections stay open
+  partition  the other members do not reach it (left out for etcd)
+  hung-disk  no flush of its log returns (for etcd, this needs strace)
+  slow-disk  each flush of its log takes 300 ms longer (likewise)
+  stutter    it is stopped for 400 of every 500 ms
+
 Examples:
   quorate bench
   quorate bench mixed --writes 10% --clients 1,16,256
   quorate bench --compare all --round-trip 0,1ms,10ms,50ms --members 3,5 --html report.html
-  quorate bench --fault kill,stop --repeat 5`;
+  quorate bench --fault kill,stop --repeat 5
+  quorate bench --fault pause,hung-disk,slow-disk,stutter --rate 50 --connections 1 --duration 8s`;
 
 /** `quorate bench` */
 export function addBench(program: Command, { context }: Invocation): void {
@@ -56,7 +66,7 @@ export function addBench(program: Command, { context }: Invocation): void {
       'the time for a message and its answer between local members: 0,1ms,10ms',
       '0',
     )
-    .option('--fault <list>', 'measure outages of a local cluster: kill, stop, pause, partition')
+    .option('--fault <list>', 'measure outages of a local cluster by these faults')
     .option('--fault-target <member>', 'leader or follower', 'leader')
     .option('--repeat <n>', 'how often each fault happens', '3')
     .option('--json', 'print JSON')
