@@ -122,3 +122,16 @@ test('an unknown option, and a setting without effect, give one warning', async 
   const [ofEtcd] = await warningsOf(() => configured({ dataDir, settings: { 'enable-pprof': true } }));
   assert.match(ofEtcd ?? '', /settings\['enable-pprof'\] changes nothing/);
 });
+
+test('an embedded member waits the full election timeout, unless it opts in', () => {
+  assert.equal(configured({ dataDir }).electionTimeoutMin, undefined);
+  assert.equal(configured({ dataDir, electionTimeoutMinMs: 500 }).electionTimeoutMin, 500);
+  assert.equal(
+    configured({ dataDir, settings: { 'election-timeout-min': '600ms' } }).electionTimeoutMin,
+    600,
+  );
+  assert.equal(configured({ dataDir, leaderPriority: -1 }).leaderPriority, -1);
+  assertRefused([
+    [{ dataDir, electionTimeoutMinMs: 2_000 }, /^electionTimeoutMinMs .* at most electionTimeoutMs/],
+  ]);
+});

@@ -22,6 +22,8 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   replication: must('a string', isText),
   heartbeatIntervalMs: must('a number of milliseconds', isScalar),
   electionTimeoutMs: must('a number of milliseconds', isScalar),
+  electionTimeoutMinMs: must('a number of milliseconds', isScalar),
+  leaderPriority: must('a whole number', isScalar),
   memoryBudgetBytes: must('a number of bytes', isScalar),
   user: must(
     '{ name, password }',

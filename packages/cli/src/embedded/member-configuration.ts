@@ -39,8 +39,11 @@ export function configure(options: OpenMemberOptions): ServerConfiguration {
         `${url} has no TLS: anyone on the network can read and change everything; use certificates, or set settings['allow-plaintext'] to true if you trust the network`,
       );
     }
+    // The member shares the program's event loop, whose pauses say little about the next one.
+    const { electionTimeoutMin: _, ...patient } = configuration;
+    const isOptedIn = (settings['election-timeout-min'] ?? own['election-timeout-min']) !== undefined;
     return {
-      ...configuration,
+      ...(isOptedIn ? configuration : patient),
       ...(listenClientUrls.length === 0 ? { listenClientUrls: [] } : {}),
       ...(members === undefined ? { listenPeerUrls: [] } : {}),
     };
@@ -68,6 +71,8 @@ function toFlags(options: OpenMemberOptions): Flags {
     replication: options.replication,
     'heartbeat-interval': options.heartbeatIntervalMs,
     'election-timeout': options.electionTimeoutMs,
+    'election-timeout-min': options.electionTimeoutMinMs,
+    'leader-priority': options.leaderPriority,
     'memory-budget-bytes': options.memoryBudgetBytes,
   };
 }

@@ -33,6 +33,14 @@ export type OpenMemberOptions = {
   /** How long members wait for a heartbeat before they start an election, in milliseconds. Default 1,000. */
   readonly electionTimeoutMs?: number;
   /**
+   * Lets members replace a silent leader after as little as this many milliseconds, where its heartbeats have been steady.
+   * Set it, to 400 for example, only if your program never blocks its event loop for that long. Default: members wait all
+   * of `electionTimeoutMs`.
+   */
+  readonly electionTimeoutMinMs?: number;
+  /** A leader hands over to a healthy member with a higher priority: a whole number from -1,000 to 1,000. Default 0. */
+  readonly leaderPriority?: number;
+  /**
    * The memory for requests, answers, queues and caches, in bytes, from 64 MiB. The keys take memory besides. Default: a
    * quarter of what the container or the machine has beyond 320 MiB, and at most 1 GiB.
    */

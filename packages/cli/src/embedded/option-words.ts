@@ -12,6 +12,8 @@ export const optionOfFlag: Readonly<Record<string, string>> = {
   replication: 'replication',
   'heartbeat-interval': 'heartbeatIntervalMs',
   'election-timeout': 'electionTimeoutMs',
+  'election-timeout-min': 'electionTimeoutMinMs',
+  'leader-priority': 'leaderPriority',
   'memory-budget-bytes': 'memoryBudgetBytes',
 };
 

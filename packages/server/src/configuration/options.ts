@@ -222,6 +222,24 @@ export const options = {
     reason:
       'A shorter time ends an outage sooner; a longer one tolerates slow networks and busy machines. Use at least five heartbeat intervals, and the same for all members.',
   }),
+  electionTimeoutMin: derivedOption({
+    name: 'election-timeout-min',
+    type: duration({ minMs: 30, maxMs: 50_000, plainUnit: 'ms' }),
+    derivedDefault:
+      '`400ms`, or four heartbeat intervals if that is more; all of `election-timeout` if you set that',
+    summary:
+      'Sets the shortest silence after which followers replace a leader, where the network has been steady.',
+    reason:
+      'Followers wait longer, up to `election-timeout`, where heartbeats have been late. Use at least three heartbeat intervals. With `reads` `lease` they always wait all of `election-timeout`.',
+  }),
+  leaderPriority: option({
+    name: 'leader-priority',
+    type: wholeNumber({ min: -1000, max: 1000, placeholder: 'N' }),
+    default: 0,
+    summary: 'Makes this member preferred as the leader (above 0), or makes it avoid leading (below 0).',
+    reason:
+      'A leader hands over to a healthy member with a higher priority. Any voter can still win an election, so a priority never costs availability.',
+  }),
   snapshotCount: option({
     name: 'snapshot-count',
     type: zeroForDefault(

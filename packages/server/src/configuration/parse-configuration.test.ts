@@ -487,3 +487,35 @@ test('values that start etcd without doing anything there start a member too', (
   assert.deepEqual(configuration.authToken, { kind: 'simple' });
   assert.match(warnings.join(), /auto-compaction-retention is a time, which compacts nothing/);
 });
+
+test('followers replace a silent leader early, unless a timeout is stated or reads use a lease', () => {
+  const shortest = (...flags: string[]) => configurationOf({ flags }).electionTimeoutMin;
+  assert.equal(shortest(), 400);
+  assert.equal(shortest('--heartbeat-interval=200'), 800);
+  assert.equal(shortest('--election-timeout=1000'), undefined);
+  assert.equal(
+    configurationOf({ environment: { ETCD_ELECTION_TIMEOUT: '1000' } }).electionTimeoutMin,
+    undefined,
+  );
+  assert.equal(shortest('--election-timeout=5s', '--election-timeout-min=1s'), 1_000);
+  assert.equal(shortest('--reads=lease'), undefined);
+  const { configuration, warnings } = parse({ flags: ['--reads=lease', '--election-timeout-min=500'] });
+  assert.equal(configuration.electionTimeoutMin, undefined);
+  assert.match(warnings.join(), /election-timeout-min changes nothing: with reads lease/);
+  for (const ms of [299, 1_001]) {
+    assert.throws(
+      () => shortest(`--election-timeout-min=${ms}`),
+      /at least 3 times .* at most election-timeout/,
+    );
+  }
+});
+
+test('a leader priority is a whole number, which may be negative', () => {
+  assert.equal(configurationOf({}).leaderPriority, 0);
+  assert.equal(configurationOf({ flags: ['--leader-priority', '-1'] }).leaderPriority, -1);
+  assert.equal(configurationOf({ file: 'leader-priority: -7' }).leaderPriority, -7);
+  assert.throws(
+    () => configurationOf({ flags: ['--leader-priority=0.5'] }),
+    /"0.5" is not a whole number from -1000 to 1000/,
+  );
+});

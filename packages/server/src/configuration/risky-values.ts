@@ -13,6 +13,11 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
       `${nameOf('quotaBackendBytes')} is above 8GiB: the index of all keys is in memory, and starting and joining read everything`,
     );
   }
+  if (stated.electionTimeoutMin !== undefined && configuration.reads === 'lease') {
+    warnings.push(
+      `${nameOf('electionTimeoutMin')} changes nothing: with ${nameOf('reads')} lease, followers wait all of ${nameOf('electionTimeout')}`,
+    );
+  }
   const clientUrls = frontOptions.flatMap((option) => configuration[option] ?? []);
   if (configuration.clientSecurity !== null && !clientUrls.some(isSecure)) {
     warnings.push(unused('certFile', 'listenClientUrls'));

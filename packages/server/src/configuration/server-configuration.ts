@@ -26,6 +26,8 @@ export type ServerConfiguration = Required<
     StatedOptions,
     | 'advertiseClientUrls'
     | 'memoryBudgetBytes'
+    | 'electionTimeoutMin'
+    | 'leaderPriority'
     | 'backupDir'
     | 'auditLog'
     | 'autoCompactionMode'
@@ -52,6 +54,10 @@ export type ServerConfiguration = Required<
   readonly plaintextUrls?: readonly string[];
   /** Default: derived at the start from the memory that the process may take. */
   readonly memoryBudgetBytes?: number;
+  /** The shortest silence after which followers replace a leader, in milliseconds. Default: all of `electionTimeout`. */
+  readonly electionTimeoutMin?: number;
+  /** A leader hands over to a healthy member with a higher one. Default: 0. */
+  readonly leaderPriority?: number;
   /** Null: no backups are made. */
   readonly backupDir: string | null;
   /** Null: there is no audit log. */
@@ -82,6 +88,10 @@ type PlainValues = Pick<ServerConfiguration, (KeyWithDefault | FrontOption) & ke
 /** The fewest heartbeats in an election timeout. A single lost heartbeat must not cause an election. */
 const heartbeatsPerElectionTimeoutMin = 5;
 
+/** The default of `election-timeout-min` is this time, or this number of heartbeat intervals if they take longer. */
+const silenceDefault = { ms: 400, heartbeats: 4 };
+const heartbeatsPerSilenceMin = 3;
+
 /** Adds the defaults, checks the relations between options, and derives the ids. Throws `ConfigurationError`. */
 export function completeConfiguration(stated: StatedOptions): ServerConfiguration {
   const problems: ConfigurationProblem[] = [];
@@ -101,6 +111,7 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     autoCompaction: autoCompactionOf(stated),
     cors: stated.cors ?? [],
     ...(memoryBudgetBytes !== undefined && { memoryBudgetBytes }),
+    ...shortestSilence(stated, values, problems),
     ...completeSecurity(stated, values, problems),
     backupDir: stated.backupDir ?? null,
     auditLog: stated.auditLog ?? null,
@@ -199,13 +210,34 @@ function checkTiming(
   electionTimeout: number,
   problems: ConfigurationProblem[],
 ): void {
-  const electionTimeoutMin = heartbeatInterval * heartbeatsPerElectionTimeoutMin;
-  if (electionTimeout >= electionTimeoutMin) return;
+  const leastMs = heartbeatInterval * heartbeatsPerElectionTimeoutMin;
+  if (electionTimeout >= leastMs) return;
   problems.push(
     conflict(
-      `${key('electionTimeout')} (${electionTimeout} ms) must be at least ${heartbeatsPerElectionTimeoutMin} times ${key('heartbeatInterval')} (${heartbeatInterval} ms); set it to ${electionTimeoutMin} or more`,
+      `${key('electionTimeout')} (${electionTimeout} ms) must be at least ${heartbeatsPerElectionTimeoutMin} times ${key('heartbeatInterval')} (${heartbeatInterval} ms); set it to ${leastMs} or more`,
     ),
   );
+}
+
+function shortestSilence(
+  stated: StatedOptions,
+  { heartbeatInterval, electionTimeout, reads }: PlainValues,
+  problems: ConfigurationProblem[],
+): Pick<ServerConfiguration, 'electionTimeoutMin'> {
+  const { electionTimeoutMin: statedMs } = stated;
+  const leastMs = heartbeatInterval * heartbeatsPerSilenceMin;
+  if (statedMs !== undefined && (statedMs < leastMs || statedMs > electionTimeout)) {
+    problems.push(
+      conflict(
+        `${key('electionTimeoutMin')} (${statedMs} ms) must be at least ${heartbeatsPerSilenceMin} times ${key('heartbeatInterval')} (${heartbeatInterval} ms), and at most ${key('electionTimeout')} (${electionTimeout} ms)`,
+      ),
+    );
+  }
+  // A leader's read lease counts on followers that wait the full timeout.
+  if (reads === 'lease') return {};
+  if (statedMs !== undefined) return { electionTimeoutMin: statedMs };
+  if (stated.electionTimeout !== undefined) return {};
+  return { electionTimeoutMin: Math.max(silenceDefault.ms, silenceDefault.heartbeats * heartbeatInterval) };
 }
 
 function checkBudget(

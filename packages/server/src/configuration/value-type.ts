@@ -113,19 +113,21 @@ export function listOf(items: {
 export function wholeNumber(range: {
   min: number;
   max: number;
-  unit: string;
+  unit?: string;
   placeholder: string;
 }): ValueType<number> {
   const { min, max, unit, placeholder } = range;
+  const kind = unit === undefined ? 'whole number' : `whole number of ${unit}`;
+  const digits = min < 0 ? /^-?[0-9]+$/ : /^[0-9]+$/;
   const parseText = (value: string): number => {
-    const number = /^[0-9]+$/.test(inDecimal(value)) ? Number(inDecimal(value)) : Number.NaN;
+    const number = digits.test(inDecimal(value)) ? Number(inDecimal(value)) : Number.NaN;
     if (!Number.isSafeInteger(number) || number < min || number > max) {
-      throw new MalformedValue(`"${value}" is not a whole number of ${unit} from ${min} to ${max}`);
+      throw new MalformedValue(`"${value}" is not a ${kind} from ${min} to ${max}`);
     }
     return number;
   };
   return {
-    description: `whole number of ${unit}, ${min} to ${max}`,
+    description: `${kind}, ${min} to ${max}`,
     placeholder,
     parseText,
     parseFileValue: (value) => parseText(scalarText(value)),

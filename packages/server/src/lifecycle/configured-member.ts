@@ -75,6 +75,7 @@ export async function openConfiguredMember(
         delayMs: configuration.clusterVersionDelay,
       },
       raft: raftOptions(configuration, budget),
+      health: healthOptions(configuration),
       recoveredCacheMaxBytes: budget.bytes.replication,
       nilext: configuration.replication === 'nilext',
       tickMs: configuration.heartbeatInterval,
@@ -203,6 +204,10 @@ function raftOptions(
     uncommittedMaxBytes: bytes.replication,
     replication: { ...options.replication, inflightMaxBytes },
   };
+}
+
+function healthOptions({ electionTimeoutMin, leaderPriority = 0 }: ServerConfiguration) {
+  return { leaderPriority, ...(electionTimeoutMin !== undefined && { silenceMinMs: electionTimeoutMin }) };
 }
 
 /** A replaced version takes 32 to 128 bytes of the index, so the history gets at most a quarter of the memory. */
