@@ -1,4 +1,5 @@
 import { writeFile } from 'node:fs/promises';
+import { loadavg } from 'node:os';
 import { describeMachine, formatPage } from '@quorate/bench';
 import { checkoutCommit, ProgressBar } from '@quorate/simulator';
 import { table as formatTable } from '../../benchmarks/src/table.ts';
@@ -43,6 +44,7 @@ async function soak({ plan, html, isJson, keep }: SoakOptions): Promise<0 | 1> {
     run.stop();
     process.once('SIGINT', () => process.exit(130));
   });
+  tell(`The logs of the members are in ${run.cluster.directory}.`);
   const members = run.cluster.members.map(({ name }) => name);
   const report = async (trends: readonly MeasuredTrend[], checks: readonly SoakCheck[]): Promise<void> => {
     const summary = summarizeSoak([...describeRun(run), place], trends, checks);
@@ -50,13 +52,17 @@ async function soak({ plan, html, isJson, keep }: SoakOptions): Promise<0 | 1> {
   };
   const ticker = setInterval(() => bar.update(describeRun(run).slice(0, 1), elapsedMs()), 200);
   const reporter = setInterval(() => {
+    tell(
+      `${(run.elapsedMs / 60_000).toFixed(1)} min: load average ${loadavg()[0]?.toFixed(1)}. ${run.elections.describe()}`,
+    );
     report(trendsOf(run.samples, members), []).catch((error: unknown) => tell(String(error)));
   }, reportEveryMs);
   const seen = await run.run();
   clearInterval(ticker);
   clearInterval(reporter);
   const trends = trendsOf(run.samples, members);
-  const checks = [...seen, checkTrends(trends)].filter((check) => check !== null);
+  const needless = { property: 'only faults change the leader', problems: run.elections.unexplained };
+  const checks = [...seen, needless, checkTrends(trends)].filter((check) => check !== null);
   await report(trends, checks);
   const isSound = checks.every(({ problems }) => problems.length === 0);
   if (!isSound || keep) run.cluster.keepDirectory();

@@ -18,6 +18,10 @@ type Flags = {
   readonly members: string;
   readonly engine: SoakPlan['engine'];
   readonly plaintext: boolean;
+  readonly faults: boolean;
+  readonly light: boolean;
+  readonly roundTrip?: number;
+  readonly jitter?: number;
   readonly seed?: number;
   readonly html: string;
   readonly json: boolean;
@@ -28,6 +32,7 @@ const sampleEveryMs = 5_000;
 /** Shorter runs have shorter windows and more disturbances, so that all kinds of them happen. */
 const windowMaxMs = 30_000;
 const disturbEveryMaxMs = 300_000;
+const lightPauseFactor = 20;
 
 /** Parses the arguments. Prints the help or an error and exits if necessary, as commander does. */
 export function parseSoakOptions(argv: readonly string[]): SoakOptions {
@@ -38,6 +43,14 @@ export function parseSoakOptions(argv: readonly string[]): SoakOptions {
     .addOption(new Option('--members <count>').choices(['1', '3', '5', '7', '9']).default('3'))
     .addOption(new Option('--engine <engine>').choices(['sqlite', 'lmdb', 'memory']).default('sqlite'))
     .option('--plaintext', 'without TLS, users and roles', false)
+    .option('--no-faults', 'leave the members alone, so that every election is needless')
+    .option('--light', 'with a twentieth of the calls', false)
+    .addOption(
+      new Option('--round-trip <ms>', 'put this round trip between the members; implies --no-faults')
+        .argParser(positive)
+        .implies({ faults: false }),
+    )
+    .option('--jitter <ms>', 'how much longer or shorter a round trip may be (default: 40 % of it)', natural)
     .option('--seed <seed>', 'draws the calls (default: a random one, which is printed)', natural)
     .option('--html <file>', 'where the report goes', join(tmpdir(), 'quorate-soak.html'))
     .option('--json', 'print the results as JSON', false)
@@ -49,18 +62,28 @@ export function parseSoakOptions(argv: readonly string[]): SoakOptions {
     members,
     engine,
     plaintext,
+    faults,
+    light,
+    roundTrip = 0,
+    jitter = roundTrip * 0.4,
     seed,
     html,
     json,
     keep,
   } = command.opts<Flags>();
+  if (jitter > roundTrip) command.error('error: --jitter needs a --round-trip that is at least as long');
   const durationMs = minutes * 60_000;
   const windowMs = Math.min(windowMaxMs, durationMs / 10);
   return {
     plan: {
       durationMs,
       windowMs,
-      windowsPerDisturbance: Math.round(Math.min(disturbEveryMaxMs, durationMs / 5) / windowMs),
+      windowsPerDisturbance: faults
+        ? Math.round(Math.min(disturbEveryMaxMs, durationMs / 5) / windowMs)
+        : null,
+      electionTimeoutMs: null,
+      distance: roundTrip === 0 ? null : { roundTripMs: roundTrip, jitterMs: jitter },
+      pauseFactor: light ? lightPauseFactor : 1,
       sampleEveryMs,
       members: Number(members),
       engine,

@@ -113,5 +113,6 @@ export function describeRun(run: SoakRun): readonly string[] {
   return [
     `${(run.elapsedMs / 60_000).toFixed(1)} minutes, ${run.judgedCalls} judged calls, ${run.visitors.count} visits of clients.`,
     `The administrator did: ${deeds.join(', ')}.`,
+    run.elections.describe(),
   ];
 }

@@ -5,9 +5,11 @@ import { Members } from '../chaos/members.ts';
 import { accessThrough, type StoreAccess } from '../chaos/store-access.ts';
 import { freePorts } from '../system/harness/free-ports.ts';
 import { TestCluster } from '../system/harness/test-cluster.ts';
+import { Elections } from './elections.ts';
 import { Administrator } from './load/administrator.ts';
 import { SteadyWriter } from './load/steady-writer.ts';
 import { Visitors } from './load/visitors.ts';
+import { type Distance, DistantLinks } from './network/distant-links.ts';
 import { LatencyMeter } from './samples/latency-meter.ts';
 import { Sampler } from './samples/sampler.ts';
 import { SampleTable } from './samples/sample-table.ts';
@@ -17,8 +19,14 @@ export type SoakPlan = {
   readonly durationMs: number;
   /** The time in which clients make the calls that are judged together. */
   readonly windowMs: number;
-  /** The number of windows between two disturbances of members. */
-  readonly windowsPerDisturbance: number;
+  /** The number of windows between two disturbances of members. Null: there are none. */
+  readonly windowsPerDisturbance: number | null;
+  /** Null: the members have their default timeouts. */
+  readonly electionTimeoutMs: number | null;
+  /** Null: the members reach each other directly. */
+  readonly distance: Distance | null;
+  /** Makes the pauses of clients this many times as long. */
+  readonly pauseFactor: number;
   readonly sampleEveryMs: number;
   readonly members: number;
   readonly engine: 'sqlite' | 'lmdb' | 'memory';
@@ -40,9 +48,11 @@ export class SoakRun implements AsyncDisposable {
   readonly samples = new SampleTable();
   readonly visitors: Visitors;
   readonly administrator: Administrator;
+  readonly elections = new Elections();
   /** The number of judged calls. */
   judgedCalls = 0;
   readonly #plan: SoakPlan;
+  readonly #parts: AsyncDisposableStack;
   readonly #members: Members;
   readonly #latencies: readonly LatencyMeter[];
   readonly #samplers: readonly Sampler[];
@@ -56,6 +66,7 @@ export class SoakRun implements AsyncDisposable {
   private constructor(parts: {
     readonly plan: SoakPlan;
     readonly cluster: TestCluster;
+    readonly stack: AsyncDisposableStack;
     readonly metricsPorts: readonly number[];
     readonly tell: (line: string) => void;
     readonly wrap: (access: StoreAccess) => StoreAccess;
@@ -63,6 +74,7 @@ export class SoakRun implements AsyncDisposable {
     const { plan, cluster, metricsPorts } = parts;
     this.cluster = cluster;
     this.#plan = plan;
+    this.#parts = parts.stack;
     this.#tell = parts.tell;
     this.#wrap = parts.wrap;
     this.#members = new Members(cluster);
@@ -70,10 +82,11 @@ export class SoakRun implements AsyncDisposable {
     this.#samplers = this.#latencies.map(
       (meter, position) => new Sampler(`${metricsUrl(metricsPorts[position])}/metrics`, meter),
     );
-    this.administrator = new Administrator(cluster, this.#members, (position) =>
-      flagsOf(plan, metricsPorts[position]),
-    );
-    this.#writer = new SteadyWriter(cluster.client, seededRandom(plan.seed, 'soak.writer'));
+    this.administrator = new Administrator(cluster, this.#members, (position) => ({
+      flags: flagsOf(plan, metricsPorts[position]),
+      electionTimeoutMs: plan.electionTimeoutMs,
+    }));
+    this.#writer = new SteadyWriter(cluster.client, seededRandom(plan.seed, 'soak.writer'), plan.pauseFactor);
     this.visitors = new Visitors(
       () => cluster.connect({ timeoutMs: callTimeoutMs }),
       seededRandom(plan.seed, 'soak.visitors'),
@@ -87,12 +100,17 @@ export class SoakRun implements AsyncDisposable {
     wrap: (access: StoreAccess) => StoreAccess = (access) => access,
   ): Promise<SoakRun> {
     const metricsPorts = await freePorts(plan.members);
+    await using stack = new AsyncDisposableStack();
+    const links = plan.distance === null ? null : stack.use(new DistantLinks(plan.distance, plan.seed));
     const cluster = await TestCluster.start({
       members: plan.members,
+      electionTimeoutMs: plan.electionTimeoutMs,
+      ...(links !== null && { exposePeer: (name, port) => links.expose(name, port) }),
       secure: plan.isSecure,
       flagsOf: (position) => flagsOf(plan, metricsPorts[position]),
     });
-    return new SoakRun({ plan, cluster, metricsPorts, tell, wrap });
+    stack.use(cluster);
+    return new SoakRun({ plan, cluster, stack: stack.move(), metricsPorts, tell, wrap });
   }
 
   /** The time since the start of the load. */
@@ -125,7 +143,7 @@ export class SoakRun implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.cluster[Symbol.asyncDispose]();
+    await this.#parts.disposeAsync();
   }
 
   /** Adds explanations of violations in the windows. Rejects if the cluster does not recover from something. */
@@ -153,9 +171,17 @@ export class SoakRun implements AsyncDisposable {
   async #judgeWindows(problems: string[]): Promise<void> {
     const { durationMs, windowsPerDisturbance } = this.#plan;
     for (let number = 0; number === 0 || (!this.#isStopped && this.elapsedMs < durationMs); number += 1) {
-      const isDisturbed = number % windowsPerDisturbance === windowsPerDisturbance - 1;
+      const isDisturbed = windowsPerDisturbance !== null && (number + 1) % windowsPerDisturbance === 0;
       problems.push(...(await this.#judgeWindow(number, isDisturbed)));
+      this.#tellElections();
       if (problems.length > 0 || this.#isBroken()) return;
+    }
+  }
+
+  #tellElections(): void {
+    const logs = this.cluster.members.map((member) => ({ name: member.name, lines: member.logLines() }));
+    for (const { summary, lines } of this.elections.read(logs)) {
+      this.#tell([`no fault explains the ${summary}`, ...lines].join('\n  '));
     }
   }
 
@@ -176,6 +202,7 @@ export class SoakRun implements AsyncDisposable {
         number,
         seed: this.#plan.seed + number,
         durationMs: this.#plan.windowMs,
+        pauseFactor: this.#plan.pauseFactor,
         callers: [connect(endpoints), ...loyal],
         watchers: [1, 2].map(() => clients.use(this.cluster.connect())),
       },
@@ -183,7 +210,7 @@ export class SoakRun implements AsyncDisposable {
     );
     const work = async (): Promise<void> => {
       await this.administrator.maintain(revision);
-      const deed = isDisturbed ? await this.administrator.disturb() : null;
+      const deed = isDisturbed ? await this.elections.explainBy(() => this.administrator.disturb()) : null;
       if (deed !== null) this.#tell(`${(this.elapsedMs / 60_000).toFixed(1)} min: ${deed}`);
     };
     const working = work();

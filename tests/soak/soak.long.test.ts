@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { patientElectionTimeoutMs } from '../system/harness/test-cluster.ts';
 import { SoakRun } from './soak-run.ts';
 
 test('a cluster of three outlives restarts, a crash and the replacement of a member', async () => {
@@ -9,6 +10,9 @@ test('a cluster of three outlives restarts, a crash and the replacement of a mem
       durationMs: Number.POSITIVE_INFINITY,
       windowMs: 500,
       windowsPerDisturbance: 1,
+      electionTimeoutMs: patientElectionTimeoutMs,
+      distance: null,
+      pauseFactor: 1,
       sampleEveryMs: 500,
       members: 3,
       engine: 'sqlite',
@@ -25,5 +29,6 @@ test('a cluster of three outlives restarts, a crash and the replacement of a mem
     checks.flatMap(({ problems }) => problems),
     [],
   );
-  assert.equal(deeds.length, 4);
+  assert.equal(deeds.filter((line) => line.includes(' min: ')).length, 4);
+  assert(run.elections.explained > 0, 'the move of the leader is counted');
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StoreResult } from '@quorate/simulator';
 import type { StoreAccess } from '../chaos/store-access.ts';
+import { patientElectionTimeoutMs } from '../system/harness/test-cluster.ts';
 import { type SoakPlan, SoakRun } from './soak-run.ts';
 
 /** A single window, with one member. */
@@ -9,6 +10,9 @@ const plan: SoakPlan = {
   durationMs: 1,
   windowMs: 1,
   windowsPerDisturbance: 1,
+  electionTimeoutMs: patientElectionTimeoutMs,
+  distance: null,
+  pauseFactor: 1,
   sampleEveryMs: 200,
   members: 1,
   engine: 'memory',

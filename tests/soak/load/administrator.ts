@@ -3,11 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Members } from '../../chaos/members.ts';
 import { eventually } from '../../system/harness/eventually.ts';
 import type { MemberProcess } from '../../system/harness/member-process.ts';
-import { addMember } from '../../system/harness/new-member.ts';
+import { addMember, type NewMember } from '../../system/harness/new-member.ts';
 import type { TestCluster } from '../../system/harness/test-cluster.ts';
 
 const deeds = ['restart', 'move-leader', 'kill', 'replace'] as const;
 export type Deed = (typeof deeds)[number];
+
+/** How the member with a position is started. */
+type SetupOf = (position: number) => Pick<NewMember, 'flags' | 'electionTimeoutMs'>;
 
 const timeoutMs = 300_000;
 const downMs = 3_000;
@@ -18,14 +21,13 @@ export class Administrator {
   readonly counts = new Map<Deed | 'back-up' | 'compact' | 'renew-certificates', number>();
   readonly #cluster: TestCluster;
   readonly #members: Members;
-  readonly #flagsOf: (position: number) => readonly string[];
+  readonly #setupOf: SetupOf;
   #deedsDone = 0;
 
-  /** `flagsOf` returns the additional flags of the member with this position. */
-  constructor(cluster: TestCluster, members: Members, flagsOf: (position: number) => readonly string[]) {
+  constructor(cluster: TestCluster, members: Members, setupOf: SetupOf) {
     this.#cluster = cluster;
     this.#members = members;
-    this.#flagsOf = flagsOf;
+    this.#setupOf = setupOf;
   }
 
   /** Compacts up to this revision, makes a backup, and renews the certificates if there are any. */
@@ -96,7 +98,7 @@ export class Administrator {
         clientPort: member.plan.clientPort,
         peerPort: member.plan.peerPort,
         endpoints: members.filter((other) => other !== member).map(({ endpoint }) => endpoint),
-        flags: this.#flagsOf(members.indexOf(member)),
+        ...this.#setupOf(members.indexOf(member)),
       }),
     );
     this.#cluster.replace(member, successor);

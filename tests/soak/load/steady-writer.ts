@@ -24,9 +24,11 @@ export class SteadyWriter {
     least: 0,
     latest: 0,
   }));
+  readonly #pauseMs: number;
   #stopping = false;
 
-  constructor(client: QuorateClient, random: RandomStream) {
+  constructor(client: QuorateClient, random: RandomStream, pauseFactor: number) {
+    this.#pauseMs = pauseMs * pauseFactor;
     this.#client = client;
     this.#random = random;
   }
@@ -38,7 +40,7 @@ export class SteadyWriter {
       const keys = Array.from({ length: this.#random.between(1, batchMax) }, (_, index) => first + index);
       await Promise.all(keys.map((key) => this.#write(key)));
       await this.#check(this.#random.integer(keysCount));
-      await sleep(pauseMs);
+      await sleep(this.#pauseMs);
     }
   }
 

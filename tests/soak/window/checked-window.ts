@@ -15,6 +15,8 @@ export type WindowPlan = {
   readonly number: number;
   readonly seed: number;
   readonly durationMs: number;
+  /** Makes the pauses of clients this many times as long. */
+  readonly pauseFactor: number;
   /** For each calling client, how it reaches the cluster. */
   readonly callers: readonly StoreAccess[];
   /** For each watching client, itself. */
@@ -71,8 +73,11 @@ export class CheckedWindow {
   }
 
   async #call(): Promise<void> {
-    const { seed, callers, durationMs } = this.#plan;
-    const workload = { ...drawWorkload(seededRandom(seed, 'soak.workload'), 'everything'), thinkMeanMs };
+    const { seed, callers, durationMs, pauseFactor } = this.#plan;
+    const workload = {
+      ...drawWorkload(seededRandom(seed, 'soak.workload'), 'everything'),
+      thinkMeanMs: thinkMeanMs * pauseFactor,
+    };
     const clients = callers.map(
       (access, number) =>
         new ChaosClient({

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { quorate } from './command.ts';
 import { MemberProcess } from './member-process.ts';
-import { patientElectionTimeoutMs, type TestCluster } from './test-cluster.ts';
+import { type TestCluster, type TestClusterOptions, timeoutFlags } from './test-cluster.ts';
 
-export type NewMember = {
+export type NewMember = Pick<TestClusterOptions, 'electionTimeoutMs'> & {
   readonly name: string;
   readonly clientPort: number;
   readonly peerPort: number;
@@ -39,7 +39,7 @@ export async function addMember(cluster: TestCluster, member: NewMember): Promis
       ...args,
       ...(await cluster.security.flagsFor(name, peerUrl)),
       `--data-dir=${dataDirectory}`,
-      `--election-timeout=${patientElectionTimeoutMs}`,
+      ...timeoutFlags(member.electionTimeoutMs),
       '--log-format=json',
       '--log-level=debug',
       ...flags,

@@ -18,9 +18,9 @@ export type TestClusterOptions = {
   /**
    * The election timeout. Default: 10,000. It is long, so that a leader is not deposed because the machine is busy. If
    * a leader is killed, its connections close, and followers notice that at once. Tests with leaders that hang use a
-   * few seconds.
+   * few seconds. Null leaves members their default timeouts.
    */
-  readonly electionTimeoutMs?: number;
+  readonly electionTimeoutMs?: number | null;
   /**
    * Adds a proxy between members: receives the name and the peer port of a member, and returns the port that other
    * members use. Default: the same port.
@@ -32,6 +32,11 @@ export type TestClusterOptions = {
 
 /** `TestClusterOptions.electionTimeoutMs` explains it. */
 export const patientElectionTimeoutMs = 10_000;
+
+/** The flags for `TestClusterOptions.electionTimeoutMs`. */
+export function timeoutFlags(ms: number | null = patientElectionTimeoutMs): readonly string[] {
+  return ms === null ? [] : [`--election-timeout=${ms}`];
+}
 
 /** So long that only a failing test reaches it. */
 export const requestTimeoutMs = 120_000;
@@ -266,7 +271,7 @@ async function planMembers(
         `--listen-peer-urls=${scheme}://127.0.0.1:${peerPort}`,
         `--initial-advertise-peer-urls=${exposedUrl(index)}`,
         `--initial-cluster=${initialCluster}`,
-        `--election-timeout=${options.electionTimeoutMs ?? patientElectionTimeoutMs}`,
+        ...timeoutFlags(options.electionTimeoutMs),
         '--log-format=json',
         '--log-level=debug',
         ...(flags[index] ?? []),
