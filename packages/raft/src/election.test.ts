@@ -169,6 +169,64 @@ describe("when the leader's connection closes", () => {
   });
 });
 
+describe('when the leader is taken for silent', () => {
+  const silent = { type: 'leader-silent' } as const;
+
+  test('the voters ask for pre-votes in the order of their ids, from the next tick on', () => {
+    const ticksUntilAsking = (id) => {
+      const member = SoloMember.inCluster(5, [], { id: memberId(id) });
+      member.follow(2, 2);
+      member.tick(4);
+      member.give(silent);
+      let ticks = 0;
+      for (; member.core.role === 'follower'; ticks += 1) member.tick();
+      return [ticks, member.core.role, member.core.term];
+    };
+    assert.deepEqual(
+      [1, 3, 4, 5].map(ticksUntilAsking),
+      [1, 3, 5, 7].map((ticks) => [ticks, 'pre-candidate', 2]),
+    );
+  });
+
+  const grants = (member) =>
+    member
+      .give({
+        type: 'message',
+        message: {
+          type: 'pre-vote-request',
+          from: memberId(3),
+          to: memberId(1),
+          term: 3,
+          lastIndex: 9,
+          lastTerm: 2,
+        },
+      })
+      .messages.map(({ granted }) => granted);
+
+  test('a member grants pre-votes until it hears the leader again, and then waits the whole timeout', () => {
+    const member = SoloMember.inCluster(3);
+    member.follow(2, 2);
+    assert.deepEqual(grants(member), [false]);
+    member.give(silent);
+    assert.deepEqual(grants(member), [true]);
+    assert.equal(member.core.leader, memberId(2));
+    member.follow(2, 2);
+    member.tick(9);
+    assert.deepEqual(grants(member), [false]);
+    assert.equal(member.core.role, 'follower');
+  });
+
+  for (const options of [{ reads: 'lease' }, { preVote: false }]) {
+    test(`nothing changes with ${JSON.stringify(options)}`, () => {
+      const member = SoloMember.inCluster(3, [], options);
+      member.follow(2, 2);
+      const before = { ...member.core.state.election };
+      member.give(silent);
+      assert.deepEqual(member.core.state.election, before);
+    });
+  }
+});
+
 describe('when a peer connects while nobody leads', () => {
   const connected = { type: 'peer-connected', peer: memberId(2) } as const;
 

@@ -1,10 +1,11 @@
-import type { Clock, Replica, Timer } from '@quorate/replica';
+import type { Clock, Timer } from '@quorate/replica';
 import { replicaFailure } from '../errors/error-table.ts';
+import type { Member } from '../member.ts';
 import { requiresLeader } from '../calls/call-context.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 
 export type LeaderlessStreamsOptions = {
-  readonly member: Pick<Replica, 'status'>;
+  readonly member: Pick<Member, 'status' | 'health'>;
   readonly clock: Clock;
   readonly electionTimeoutMs: number;
 };
@@ -13,12 +14,12 @@ export type LeaderlessStreamsOptions = {
 const electionTimeoutsMax = 3;
 
 /**
- * Ends streams with the metadata `hasleader: true` when there has been no leader for three election timeouts, so that
- * the clients try another member.
+ * Ends streams so that their clients try another member: those with the metadata `hasleader: true` when there has been no
+ * leader for three election timeouts, and all that carry data when the member's disk hangs.
  */
 export class LeaderlessStreams {
   readonly #options: LeaderlessStreamsOptions;
-  readonly #open = new Set<StreamContext>();
+  readonly #open = new Map<StreamContext, { readonly carriesData: boolean }>();
   #timer: Timer | null = null;
   /** The number of successive checks that found no leader. There is one each election timeout. */
   #timeouts = 0;
@@ -27,9 +28,9 @@ export class LeaderlessStreams {
     this.#options = options;
   }
 
-  add(context: StreamContext): void {
-    if (!requiresLeader(context)) return;
-    this.#open.add(context);
+  add(context: StreamContext, carriesData: boolean): void {
+    if (!carriesData && !requiresLeader(context)) return;
+    this.#open.set(context, { carriesData });
     this.#arm();
   }
 
@@ -54,8 +55,14 @@ export class LeaderlessStreams {
   }
 
   #look(): void {
-    this.#timeouts = this.#options.member.status().leader === null ? this.#timeouts + 1 : 0;
-    if (this.#timeouts < electionTimeoutsMax) return;
-    for (const context of this.#open) context.fail(replicaFailure('no-leader'));
+    const { member } = this.#options;
+    this.#timeouts = member.status().leader === null ? this.#timeouts + 1 : 0;
+    const isLeaderless = this.#timeouts >= electionTimeoutsMax;
+    const { isRefusing } = member.health;
+    if (!isLeaderless && !isRefusing) return;
+    for (const [context, { carriesData }] of this.#open) {
+      if (isRefusing && carriesData) context.fail(replicaFailure('disk-hung'));
+      else if (isLeaderless && requiresLeader(context)) context.fail(replicaFailure('no-leader'));
+    }
   }
 }

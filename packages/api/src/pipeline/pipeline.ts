@@ -229,7 +229,7 @@ export class Pipeline {
       if (gate.holds(method, context)) await gate.passStream(context);
       pools.beginStream(context);
       this.admit(method, requiresLeader(context));
-      this.#leaderless.add(context);
+      this.#leaderless.add(context, method.corrupt === 'refuses');
       await access.identify(method.access, context, context.call());
       const batches = input instanceof Uint8Array ? null : this.#decodeAll(method, input, context);
       if (input instanceof Uint8Array) request = this.#decode(method, input);

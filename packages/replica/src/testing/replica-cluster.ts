@@ -19,7 +19,7 @@ import { PeerCalls } from '../peers/peer-calls.ts';
 import type { Peer, PeerEvents, PeerTransport } from '../peers/peer-transport.ts';
 import { openMember } from '../open-member.ts';
 import type { Replica } from '../replica.ts';
-import type { ReplicaLimits } from '../options/replica-options.ts';
+import type { HealthOptions, ReplicaLimits } from '../options/replica-options.ts';
 import {
   type CompactionPolicy,
   defaultCompactionPolicy,
@@ -32,6 +32,8 @@ import { silentLogger } from './silent-logger.ts';
 
 export type ReplicaClusterOptions = {
   readonly members: number;
+  /** Default 10. */
+  readonly tickMs?: number;
   readonly replication?: ReplicationPresetName;
   readonly raft?: Partial<RaftOptions>;
   readonly limits?: Partial<ReplicaLimits>;
@@ -42,6 +44,7 @@ export type ReplicaClusterOptions = {
   readonly compaction?: Partial<CompactionPolicy>;
   readonly transfer?: Partial<TransferLimits>;
   /** By the number of the member. Read at each start. */
+  readonly health?: (member: number) => HealthOptions;
   readonly versionPolicy?: (member: number) => Partial<VersionPolicy>;
 };
 
@@ -116,7 +119,8 @@ export class ReplicaCluster implements AsyncDisposable {
       versionPolicy: { ...defaultVersionPolicy, ...this.#options.versionPolicy?.(Number(id)) },
       raft: { ...defaults, replication: replicationPreset(replication), ...raft },
       nilext: replication === 'nilext',
-      tickMs,
+      tickMs: this.#options.tickMs ?? tickMs,
+      health: this.#options.health?.(Number(id)) ?? {},
       founding: async () => foundingConfiguration(this.ids),
       openStore: async () => Store.open(engine),
       clock: this.clock,

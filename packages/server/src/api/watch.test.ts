@@ -212,3 +212,16 @@ test('a client that does not read costs bounded memory, and gets every event whe
     Array.from({ length: 60 }, (_, index) => index + 2),
   );
 });
+
+test('a watch ends when the disk of its member hangs, so that the client goes elsewhere', async () => {
+  const clock = new ManualClock();
+  await using frontend = await TestFrontend.open(clock);
+  const watcher = new WatchTester(frontend.client);
+  watcher.create('a');
+  await watcher.next(1);
+  frontend.member.health.isRefusing = true;
+  await clock.advance(1_000);
+  const end = await watcher.status;
+  assert.equal(end.code, status.UNAVAILABLE);
+  assert.match(end.details, /the disk of this member does not answer/);
+});
