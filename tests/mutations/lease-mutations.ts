@@ -132,9 +132,9 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/kv/src/apply/lease-commands.ts',
-        find: 'map.deleteKeys([...lease.keys].sort());\n    map.leases.remove(id);',
+        find: 'map.deleteKeys(keys);\n    map.leases.remove(id);',
         replace:
-          'map.deleteKeys([...lease.keys].sort().slice(0, -1));\n    for (const key of lease.keys) map.leases.detach(key);\n    map.leases.remove(id);',
+          'map.deleteKeys(keys.slice(0, -1));\n    for (const key of lease.keys) map.leases.detach(key);\n    map.leases.remove(id);',
       },
     ],
     detectors: [simulate(40), tests(...kvTests)],

@@ -1,4 +1,5 @@
 import { type CheckpointOptions, defaultCheckpointOptions } from './index-checkpoint/index-checkpointer.ts';
+import { defaultSliceKeys } from './mvcc/versioned-map.ts';
 import type { WatchOptions } from './watch/watch-hub.ts';
 
 export type StoreOptions = {
@@ -11,6 +12,8 @@ export type StoreOptions = {
    */
   readonly commitMaxEntries?: number;
   readonly commitMaxBytes?: number;
+  /** The most keys that one call of `applySlice` visits to delete them. Default 2,048. */
+  readonly deletionSliceKeys?: number;
   /** The memory for the answers of running reads. The largest answer may take four fifths of it. Default 320 MiB. */
   readonly readsMaxBytes?: number;
   /** The memory for the records that long answers were made of. Default 64 MiB. */
@@ -23,6 +26,7 @@ export const defaultStoreOptions: Required<StoreOptions> = {
   transactionMaxOperations: 128,
   commitMaxEntries: 1024,
   commitMaxBytes: 1024 * 1024,
+  deletionSliceKeys: defaultSliceKeys,
   readsMaxBytes: 320 * 1024 * 1024,
   listCacheMaxBytes: 64 * 1024 * 1024,
   checkpoint: defaultCheckpointOptions,

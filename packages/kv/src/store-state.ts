@@ -33,6 +33,7 @@ export const initialState: StoreState = {
 /** The metadata entry that holds the state. A store without it is empty. */
 export const stateEntryName = 'state';
 const contentBytes = 4 + 6 * 8;
+const unfinishedBytes = contentBytes + 4;
 
 /** Encodes the state: the format version (32 bits), then six counters as doubles, all little-endian. */
 export function encodeState(state: StoreState): Fact {
@@ -46,6 +47,23 @@ export function encodeState(state: StoreState): Fact {
   view.setFloat64(36, state.removedRevision, true);
   view.setFloat64(44, state.nextPosition, true);
   return { name: stateEntryName, content };
+}
+
+/**
+ * The state before an entry that is applied in slices, with a mark that the engine may have some records of that entry.
+ * It claims the newest format, so that releases which would not remove those records refuse the store. The real format
+ * version follows the counters.
+ */
+export function encodeUnfinishedState(state: StoreState): Fact {
+  const content = new Uint8Array(unfinishedBytes);
+  content.set(encodeState({ ...state, formatVersion: clusterVersionMax }).content);
+  new DataView(content.buffer).setUint32(contentBytes, state.formatVersion, true);
+  return { name: stateEntryName, content };
+}
+
+/** Whether the state has the mark of `encodeUnfinishedState`. */
+export function isUnfinished(facts: readonly Fact[]): boolean {
+  return facts.find((fact) => fact.name === stateEntryName)?.content.length === unfinishedBytes;
 }
 
 /** Decodes the state; without one the store is empty. Throws an EngineError `newer-format` or `damaged`. */
@@ -62,7 +80,13 @@ export function decodeState(facts: readonly Fact[]): StoreState {
       `the store has format ${version}, this release knows up to ${clusterVersionMax}: start the member with the release that wrote it, or a newer one`,
     );
   }
-  if (version < firstFormatVersion || content.length !== contentBytes) {
+  const isMarked = content.length === unfinishedBytes;
+  const formatVersion = isMarked ? view.getUint32(contentBytes, true) : version;
+  if (
+    formatVersion < firstFormatVersion ||
+    formatVersion > version ||
+    (!isMarked && content.length !== contentBytes)
+  ) {
     throw new EngineError('damaged', 'the state of the store is invalid');
   }
   const counter = (offset: number): number => {
@@ -73,7 +97,7 @@ export function decodeState(facts: readonly Fact[]): StoreState {
     return value;
   };
   return {
-    formatVersion: version,
+    formatVersion,
     appliedIndex: counter(4),
     appliedTerm: counter(12),
     revision: counter(20),

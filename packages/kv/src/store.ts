@@ -3,7 +3,7 @@ import type * as wire from '@quorate/protocol';
 import { AlarmTable } from './cluster/alarm-table.ts';
 import { AuthTable, type StoreAuth } from './auth/auth-table.ts';
 import { checkAuthor } from './auth/command-rights.ts';
-import { type CommandBody, decodeCommand } from './commands/command.ts';
+import type { CommandBody } from './commands/command.ts';
 import type { AnswerReceiver } from './apply/command-answer.ts';
 import type { IndexCheckpoint } from './index-checkpoint/checkpoint-metadata.ts';
 import { IndexCheckpointer } from './index-checkpoint/index-checkpointer.ts';
@@ -11,12 +11,12 @@ import { Compactor, removalsAfter } from './compaction/compactor.ts';
 import { stateDigest } from './checksums/digest.ts';
 import type { Engine } from './engine/engine.ts';
 import { EngineError } from './engine/engine-error.ts';
-import { Executor } from './apply/executor.ts';
+import { EntryRunner } from './apply/entry-runner.ts';
+import { discardUnfinishedEntry } from './apply/unfinished-entry.ts';
 import { HistoryMeter } from './compaction/history-meter.ts';
 import { type MemberAttributes, MemberAttributesTable } from './cluster/member-attributes.ts';
 import { KeyIndex } from './index/key-index.ts';
 import { type Lease, LeaseTable } from './leases/lease-table.ts';
-import { Reader } from './reads/reader.ts';
 import { type DigestRange, RecordDigest } from './checksums/record-digest.ts';
 import { restoreIndex } from './index-checkpoint/restore-index.ts';
 import type { OperationCounts } from './mvcc/operation-counts.ts';
@@ -27,13 +27,19 @@ import {
   installContent,
 } from './snapshot/snapshot-installation.ts';
 import { readAtOnce } from './sliced-read.ts';
-import { StoreError } from './store-error.ts';
+import { StoreGuard } from './store-guard.ts';
 import { StoreReads } from './store-reads.ts';
 import type { StoreSizes } from './store-sizes.ts';
 import { StoreSnapshot } from './snapshot/store-snapshot.ts';
 import type { ApplyResult, StoreEntry } from './commands/store-entry.ts';
 import { defaultStoreOptions, type StoreOptions } from './store-options.ts';
-import { decodeState, encodeState, initialState } from './store-state.ts';
+import {
+  decodeState,
+  encodeState,
+  encodeUnfinishedState,
+  initialState,
+  type StoreState,
+} from './store-state.ts';
 import { limitOperations } from './apply/validation.ts';
 import { VersionTable } from './cluster/version-table.ts';
 import { VersionedMap } from './mvcc/versioned-map.ts';
@@ -43,8 +49,8 @@ import type { WatchStream } from './watch/watch-stream.ts';
 /** The default: all answers are wanted. */
 const everyone: AnswerReceiver = { awaits: () => true };
 
-/** The most memory for the answers of one call of `apply`. */
-const answersMaxBytes = 128 * 1024 * 1024;
+/** The most slices of a large entry whose records wait while the engine finishes its upkeep. */
+const waitingSlicesMax = 8;
 /** The factor by which batches may be larger while the engine finishes its upkeep. */
 const upkeepFactor = 2;
 /** The most keys that compaction may visit in one call. */
@@ -73,15 +79,12 @@ export class Store {
   #checkpointer: IndexCheckpointer;
   readonly #watchHub: WatchHub;
   #sessionTable = new SessionTable();
-  #executor: Executor;
-  #applied: { readonly index: number; readonly term: number };
+  #runner: EntryRunner;
   /** Records that compaction has removed from the index, but not from the engine yet. */
   #removedPositions: number[] = [];
   #uncommittedEntries = 0;
   #isIndexFileDamaged = false;
-  #failure: Error | null = null;
-  /** `incomplete`: the installation of a snapshot has failed after its first change, and must be retried. */
-  #phase: 'serving' | 'installing' | 'incomplete' = 'serving';
+  readonly #guard = new StoreGuard();
   /** The number of open snapshots that need records which compaction would remove. */
   #snapshotsInNeed = 0;
   /** Whether the engine may be able to free more space. */
@@ -94,6 +97,7 @@ export class Store {
    */
   static open(engine: Engine, options: StoreOptions = {}): Store {
     discardPartlyInstalled(engine);
+    discardUnfinishedEntry(engine);
     const view = engine.openView();
     try {
       const store = new Store(engine, options);
@@ -111,7 +115,7 @@ export class Store {
     this.#engine = engine;
     this.#options = { ...defaultStoreOptions, ...options };
     this.reads = new StoreReads(
-      { usableMap: () => this.#usableMap(), read: (work) => this.#read(work) },
+      { usableMap: () => this.#usableMap(), read: (work) => this.#guard.read(work) },
       this.#authTable,
       this.#options,
     );
@@ -120,22 +124,21 @@ export class Store {
     this.#map = new VersionedMap(engine, new KeyIndex(), new LeaseTable(), initialState, listCacheMaxBytes);
     this.#compactor = new Compactor(this.#map, initialState.removedRevision);
     this.#checkpointer = this.#createCheckpointer(null);
-    this.#applied = { index: initialState.appliedIndex, term: initialState.appliedTerm };
-    this.#executor = this.#createExecutor();
+    this.#runner = this.#createRunner(initialState);
   }
 
   /** Loads the content of the engine. Throws an EngineError. */
   #restore({ facts, leases, index, checkpoint }: EngineContent): void {
     const state = decodeState(facts);
-    const { listCacheMaxBytes } = this.#options;
-    this.#map = new VersionedMap(this.#engine, index, leases, state, listCacheMaxBytes, this.#map.operations);
+    const { listCacheMaxBytes: cacheBytes, deletionSliceKeys: sliceKeys } = this.#options;
+    const { operations } = this.#map;
+    this.#map = new VersionedMap(this.#engine, index, leases, state, cacheBytes, operations, sliceKeys);
     // An index from a checkpoint may have versions whose records were removed since then. Remove these, too.
     const removedRevision = Math.min(state.removedRevision, checkpoint?.removedRevision ?? Infinity);
     this.#compactor = new Compactor(this.#map, removedRevision);
     this.#historyMeter = null;
     this.#checkpointer.abandon();
     this.#checkpointer = this.#createCheckpointer(checkpoint);
-    this.#applied = { index: state.appliedIndex, term: state.appliedTerm };
     this.#removedPositions = [];
     this.#uncommittedEntries = 0;
     this.#members = new MemberAttributesTable();
@@ -146,15 +149,15 @@ export class Store {
     this.#sessionTable.restore(facts);
     // While a snapshot is installed, the present users and permissions stay in force.
     if (facts.length > 0) this.#authTable.restore(facts);
-    this.#executor = this.#createExecutor();
+    this.#runner = this.#createRunner(state);
   }
 
   #createCheckpointer(valid: IndexCheckpoint | null): IndexCheckpointer {
     return new IndexCheckpointer(this.#engine.indexFile ?? null, this.#options.checkpoint, valid);
   }
 
-  #createExecutor(): Executor {
-    return new Executor({
+  #createRunner({ appliedIndex, appliedTerm }: StoreState): EntryRunner {
+    const tables = {
       map: this.#map,
       members: this.#members,
       alarms: this.#alarmTable,
@@ -162,7 +165,8 @@ export class Store {
       auth: this.#authTable,
       versions: this.#versions,
       watches: this.#watchHub,
-    });
+    };
+    return new EntryRunner(tables, { index: appliedIndex, term: appliedTerm });
   }
 
   /**
@@ -175,22 +179,22 @@ export class Store {
 
   /** Whether the installation of a snapshot has failed and left the store empty. */
   get isIncomplete(): boolean {
-    return this.#phase === 'incomplete';
+    return this.#guard.phase === 'incomplete';
   }
 
   /** The error after which the store can only be closed; null if there is none. */
   get fault(): Error | null {
-    return this.#failure;
+    return this.#guard.failure;
   }
 
   /** The index of the last applied log entry; 0 before the first. */
   get appliedIndex(): number {
-    return this.#applied.index;
+    return this.#runner.applied.index;
   }
 
   /** The term of the last applied log entry. */
   get appliedTerm(): number {
-    return this.#applied.term;
+    return this.#runner.applied.term;
   }
 
   /** The current revision; 1 before the first change. */
@@ -213,27 +217,38 @@ export class Store {
    * Answers contain data only for the commands that `receiver` awaits.
    */
   apply(entries: readonly StoreEntry[], receiver: AnswerReceiver = everyone): readonly ApplyResult[] {
-    return this.#guard(() => {
-      const results: ApplyResult[] = [];
-      const { nextPosition } = this.#map;
-      const reader = Reader.live(this.#map, answersMaxBytes);
-      for (const entry of entries) {
-        if (entry.index <= this.#applied.index) continue;
-        assert(entry.index === this.#applied.index + 1, 'entries are applied without a gap');
-        if (entry.data !== null) {
-          const command = entry.decoded ?? decodeCommand(entry.data);
-          const { requestId } = command;
-          const isAwaited = receiver.awaits(requestId);
-          const outcome = this.#executor.execute(command, { term: entry.term, reader, isAwaited });
-          results.push({ index: entry.index, requestId, command, outcome });
-        }
-        this.#applied = { index: entry.index, term: entry.term };
-        this.#uncommittedEntries += 1;
+    const lastIndex = entries.at(-1)?.index ?? 0;
+    const slices = [this.applySlice(entries, receiver)];
+    while (this.appliedIndex < lastIndex) slices.push(this.applySlice(entries, receiver));
+    return slices.flat();
+  }
+
+  /**
+   * Like `apply`, but returns early when it has deleted `deletionSliceKeys` keys, even within an entry. Call it again after
+   * other work, until `appliedIndex` is that of the last entry. Nothing shows a part of a revision meanwhile, except the
+   * keys of leases. Snapshots, `sync` and a restart have the state at `appliedIndex`.
+   */
+  applySlice(entries: readonly StoreEntry[], receiver: AnswerReceiver = everyone): readonly ApplyResult[] {
+    return this.#guard.change(() => {
+      const { appliedIndex, nextPosition, isWithinEntry: wasWithinEntry } = this;
+      const results = this.#runner.run(entries, receiver);
+      this.#uncommittedEntries += this.appliedIndex - appliedIndex;
+      if (wasWithinEntry !== this.isWithinEntry) {
+        this.#commitState();
+      } else if (wasWithinEntry) {
+        const mayWait = this.#map.pendingRecords < waitingSlicesMax * this.#map.sliceKeys;
+        if (!mayWait || this.#engine.upkeep !== 'finishing') this.#commit();
+      } else {
+        this.#stepCompaction(removalsAfter(entries.length, this.#map.nextPosition - nextPosition));
+        if (this.#isCommitDue) this.#commit();
       }
-      this.#stepCompaction(removalsAfter(entries.length, this.#map.nextPosition - nextPosition));
-      if (this.#isCommitDue) this.#commit();
       return results;
     });
+  }
+
+  /** Whether `applySlice` has begun the entry after `appliedIndex`, and has not completed it. */
+  get isWithinEntry(): boolean {
+    return this.#runner.isWithinEntry;
   }
 
   /** Reads keys without pauses, for short ranges. Use `reads` for long ones. Throws a StoreError. */
@@ -255,7 +270,7 @@ export class Store {
       limitOperations(body.txn, this.#options.transactionMaxOperations);
     }
     checkAuthor(this.#authTable, this.#map.leases, body, author ?? null);
-    this.#executor.validate(body);
+    this.#runner.executor.validate(body);
   }
 
   /** The raised alarms, sorted by type and member. Member 0 means the whole cluster. */
@@ -265,13 +280,13 @@ export class Store {
 
   /** A lease, which changes with later entries, or undefined. */
   lease(id: bigint): Lease | undefined {
-    this.#checkUsable();
+    this.#guard.check();
     return this.#map.leases.get(id);
   }
 
   /** All leases, in the order in which they were granted. Entries may be applied during the iteration. */
   leases(): Iterable<Lease> {
-    this.#checkUsable();
+    this.#guard.check();
     return this.#map.leases.all();
   }
 
@@ -281,7 +296,7 @@ export class Store {
    * who watches. A watcher ends when this user may no longer read its keys.
    */
   watch(notify: () => void, author?: wire.Author): WatchStream {
-    this.#checkUsable();
+    this.#guard.check();
     return this.#watchHub.open(notify, author);
   }
 
@@ -290,8 +305,8 @@ export class Store {
    * again after other work. Does nothing during the installation of a snapshot.
    */
   feedWatchers(): boolean {
-    if (this.#phase !== 'serving' || !this.#watchHub.isBehind) return false;
-    return this.#guard(() => this.#watchHub.step());
+    if (this.#guard.phase !== 'serving' || !this.#watchHub.isBehind) return false;
+    return this.#guard.change(() => this.#watchHub.step());
   }
 
   /** `wake` is called when a client's request makes `feedWatchers` necessary. */
@@ -301,7 +316,7 @@ export class Store {
 
   /** The client sessions, which change with later entries. */
   get sessions(): Pick<SessionTable, 'size' | 'clockMs' | 'has' | 'isFinished' | 'hasRoomFor' | 'latest'> {
-    this.#checkUsable();
+    this.#guard.check();
     return this.#sessionTable;
   }
 
@@ -326,7 +341,7 @@ export class Store {
    * the engine's upkeep is behind.
    */
   removeCompacted(maxRecords: number): boolean {
-    return this.#guard(() => {
+    return this.#guard.change(() => {
       if (this.#engine.upkeep === 'done') {
         this.#stepCompaction(maxRecords);
         this.#commit();
@@ -342,7 +357,7 @@ export class Store {
 
   /** Measures what compactions would free. It is valid until a snapshot is installed. */
   get history(): HistoryMeter {
-    this.#checkUsable();
+    this.#guard.check();
     return (this.#historyMeter ??= new HistoryMeter(this.#map));
   }
 
@@ -351,12 +366,12 @@ export class Store {
    * more of the index should be written soon. Throws the store's fault if there is one.
    */
   tidy(): boolean {
-    if (this.#failure !== null) throw this.#failure;
-    if (this.#phase !== 'serving') return false;
+    if (this.#guard.failure !== null) throw this.#guard.failure;
+    if (this.#guard.phase !== 'serving' || this.isWithinEntry) return false;
     const isWaiting = !this.isRemoving || this.#snapshotsInNeed > 0;
     if (this.#mayShrink || !isWaiting) this.removeCompacted(tidyMaxRecords);
     if (this.#engine.upkeep !== 'done' || !this.#checkpointer.isDue(this.#map)) return false;
-    return this.#guard(() => !this.#stepIndexCheckpoint());
+    return this.#guard.change(() => !this.#stepIndexCheckpoint());
   }
 
   /**
@@ -364,15 +379,15 @@ export class Store {
    * to that index. Resolves with 0 if the engine is not persistent.
    */
   async sync(): Promise<number> {
-    this.#guard(() => this.#commit());
-    const { index } = this.#applied;
+    this.#guard.change(() => this.#commit());
+    const index = this.appliedIndex;
     await this.#engine.sync();
     return this.#engine.isPersistent ? index : 0;
   }
 
   /** Opens a snapshot of the current content, for another member or a backup. Close it before the store. */
   openSnapshot(): StoreSnapshot {
-    return this.#guard(() => {
+    return this.#guard.change(() => {
       this.#commit();
       const snapshot = new StoreSnapshot(this.#engine.openView(), this.#map.index, () => {
         if (!snapshot.isComplete) this.#snapshotsInNeed -= 1;
@@ -395,10 +410,10 @@ export class Store {
    * methods do.
    */
   async install(source: AsyncIterable<Uint8Array>, pause: () => Promise<void>): Promise<void> {
-    if (this.#failure !== null) throw this.#failure;
-    assert(this.#phase !== 'installing', 'one snapshot is installed at a time');
-    let phaseOnFailure = this.#phase;
-    this.#phase = 'installing';
+    if (this.#guard.failure !== null) throw this.#guard.failure;
+    assert(this.#guard.phase !== 'installing', 'one snapshot is installed at a time');
+    let phaseOnFailure = this.#guard.phase;
+    this.#guard.phase = 'installing';
     try {
       const rest = async (): Promise<void> => {
         do await pause();
@@ -410,24 +425,25 @@ export class Store {
         this.#restore({ facts: [], leases: new LeaseTable(), index: new KeyIndex(), checkpoint: null });
       });
       this.#restore(content);
-      this.#phase = 'serving';
+      this.#guard.phase = 'serving';
       this.#watchHub.resume(this.#map);
     } catch (error) {
-      this.#phase = phaseOnFailure;
-      if (error instanceof EngineError) this.#failure = error;
+      this.#guard.phase = phaseOnFailure;
+      if (error instanceof EngineError) this.#guard.failure = error;
       throw error;
     }
   }
 
   /** Starts a checksum (see `RecordDigest`). `lastPosition` is before `nextPosition`, or infinite. */
   openDigest(range: DigestRange): RecordDigest {
-    return this.#guard(() => {
+    return this.#guard.change(() => {
       this.#commit();
       const map = this.#map;
       return new RecordDigest(
         {
           map,
-          readFrom: (position, maxRecords) => this.#guard(() => this.#engine.readFrom(position, maxRecords)),
+          readFrom: (position, maxRecords) =>
+            this.#guard.change(() => this.#engine.readFrom(position, maxRecords)),
           isCurrent: () => this.#map === map,
         },
         range,
@@ -437,7 +453,7 @@ export class Store {
 
   /** The revision that a request means by `requested`. Throws a StoreError `compacted` or `future-revision`. */
   resolveRevision(requested: number): number {
-    this.#checkUsable();
+    this.#guard.check();
     return this.#map.resolveRevision(requested);
   }
 
@@ -448,7 +464,7 @@ export class Store {
 
   /** Whether a snapshot is being installed, or an installation has failed. All other requests are refused then. */
   get isInstalling(): boolean {
-    return this.#phase !== 'serving';
+    return this.#guard.phase !== 'serving';
   }
 
   /** Whether the data survives the end of the process. */
@@ -487,7 +503,8 @@ export class Store {
    * It reads everything, so use it only in tests and simulations.
    */
   digest(): string {
-    this.#guard(() => this.#commit());
+    assert(!this.isWithinEntry, 'a digest is made between two entries');
+    this.#guard.change(() => this.#commit());
     return stateDigest(
       this.#engine,
       this.#map,
@@ -504,9 +521,9 @@ export class Store {
    */
   async close(pause: () => Promise<void> = async () => {}): Promise<void> {
     try {
-      if (this.#failure === null && this.#phase === 'serving') {
+      if (this.#guard.failure === null && this.#guard.phase === 'serving') {
         this.#commit();
-        if (this.#checkpointer.isDue(this.#map, 0)) {
+        if (!this.isWithinEntry && this.#checkpointer.isDue(this.#map, 0)) {
           while (!this.#stepIndexCheckpoint()) await pause();
         }
       }
@@ -517,6 +534,7 @@ export class Store {
 
   #stepCompaction(maxRecords: number): void {
     if (this.#compactor.isDone || this.#snapshotsInNeed > 0 || this.#engine.upkeep !== 'done') return;
+    if (this.isWithinEntry) return;
     this.#removedPositions.push(...this.#compactor.step(maxRecords, removalMaxKeys));
   }
 
@@ -536,11 +554,24 @@ export class Store {
     );
   }
 
+  /** Within an entry it commits only records, so that the metadata in the engine stays that before the entry. */
   #commit(): void {
-    const state = encodeState({
+    if (!this.isWithinEntry) this.#commitState();
+    else if (this.#map.pendingRecords > 0) {
+      this.#engine.commit({
+        records: this.#map.takeRecords(),
+        removedPositions: [],
+        facts: [],
+        removedFacts: [],
+      });
+    }
+  }
+
+  #commitState(): void {
+    const state = (this.isWithinEntry ? encodeUnfinishedState : encodeState)({
       formatVersion: this.#versions.formatVersion,
-      appliedIndex: this.#applied.index,
-      appliedTerm: this.#applied.term,
+      appliedIndex: this.#runner.applied.index,
+      appliedTerm: this.#runner.applied.term,
       revision: this.#map.revision,
       compactedRevision: this.#map.compactedRevision,
       removedRevision: this.#compactor.removedRevision,
@@ -549,7 +580,7 @@ export class Store {
     this.#checkpointer.removingDeletion(this.#compactor.lastRemovedDeletion);
     const tables = [this.#members, this.#alarmTable, this.#map.leases, this.#sessionTable, this.#authTable];
     const changes = tables.map((table) => table.takeMetadata());
-    changes.push(this.#checkpointer.takeMetadata(this.#map, this.#applied.index));
+    changes.push(this.#checkpointer.takeMetadata(this.#map, this.#runner.applied.index));
     this.#engine.commit({
       records: this.#map.takeRecords(),
       removedPositions: this.#removedPositions,
@@ -561,36 +592,8 @@ export class Store {
     if (this.#engine.upkeep === 'done') this.#mayShrink = this.#engine.shrink();
   }
 
-  /** Runs a read. After an error of the engine the store cannot be used, but a refused request does no harm. */
-  #read<Result>(work: () => Result): Result {
-    try {
-      return work();
-    } catch (error) {
-      if (error instanceof EngineError) this.#failure ??= error;
-      throw error;
-    }
-  }
-
-  /** Runs a change. After any error memory and engine may differ, so the store cannot be used. */
-  #guard<Result>(work: () => Result): Result {
-    this.#checkUsable();
-    try {
-      return work();
-    } catch (error) {
-      this.#failure = error instanceof Error ? error : new Error('the store failed', { cause: error });
-      throw this.#failure;
-    }
-  }
-
   #usableMap(): VersionedMap {
-    this.#checkUsable();
+    this.#guard.check();
     return this.#map;
-  }
-
-  #checkUsable(): void {
-    if (this.#failure !== null) throw this.#failure;
-    if (this.#phase !== 'serving') {
-      throw new StoreError('installing');
-    }
   }
 }

@@ -12,7 +12,8 @@ import type { Member } from '../member.ts';
 import type { MemberParts } from '../method.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { Wakeup } from '../calls/wakeup.ts';
-import { type MakeHeader, WatchResponses } from './watch-responses.ts';
+import { encodeInSlices, sliceEvents } from './large-notice.ts';
+import { type EventsNotice, type MakeHeader, WatchResponses } from './watch-responses.ts';
 
 export type WatchParts = MemberParts & {
   /** The interval of progress responses to watchers that request them, in milliseconds. */
@@ -46,6 +47,8 @@ export class WatchResponder {
   /** Wakes the receiving loop when there is room for notices, or when the stream is over. */
   readonly #receiver = new Wakeup();
   #progressTimer: Timer | null = null;
+  /** A notice with many events that was taken from the stream, and is sent next. */
+  #large: EventsNotice | null = null;
   #fault: { readonly error: unknown } | null = null;
 
   /** Throws a StoreError if the member cannot serve watches now. */
@@ -74,6 +77,7 @@ export class WatchResponder {
         const made = this.#parts.answers.run(() => this.#takeBatch(), sizeOf);
         const responses = made instanceof Promise ? await made : made;
         if (responses !== null) yield responses;
+        if (this.#large !== null) yield await this.#encodeLarge(this.#large);
       }
     } finally {
       signal.removeEventListener('abort', this.#onAbort);
@@ -85,9 +89,7 @@ export class WatchResponder {
   /** Takes the waiting notices, up to `batchMaxBytes`. Returns null if there is none. */
   #takeBatch(): JoinedMessages | null {
     if (this.#stream.isEmpty) return null;
-    const { clusterId, memberId, term } = this.#member.status();
-    const header: MakeHeader = (revision) => ({ clusterId, memberId, revision, raftTerm: term });
-    const responses = new WatchResponses(header, this.#parts.messageMaxBytes);
+    const responses = this.#newResponses();
     while (responses.bytes < batchMaxBytes) {
       const notice = this.#stream.take();
       if (notice === null) break;
@@ -95,11 +97,32 @@ export class WatchResponder {
         this.#fault = { error: authFailure('login-ended') };
         break;
       }
+      if (notice.type === 'events' && notice.events.length > sliceEvents) {
+        this.#large = notice;
+        break;
+      }
       responses.add(notice);
     }
     if (responses.bytes === 0) return null;
     if (this.#stream.hasRoom) this.#receiver.wake();
     return responses.finish();
+  }
+
+  async #encodeLarge(notice: EventsNotice): Promise<JoinedMessages> {
+    this.#large = null;
+    const parts = await encodeInSlices(notice.events, this.#parts.messageMaxBytes, this.#member.clock);
+    if (this.#stream.hasRoom) this.#receiver.wake();
+    return this.#parts.answers.run(() => {
+      const responses = this.#newResponses();
+      responses.addEncoded(notice, parts);
+      return responses.finish();
+    }, sizeOf);
+  }
+
+  #newResponses(): WatchResponses {
+    const { clusterId, memberId, term } = this.#member.status();
+    const header: MakeHeader = (revision) => ({ clusterId, memberId, revision, raftTerm: term });
+    return new WatchResponses(header, this.#parts.messageMaxBytes);
   }
 
   async #receive(requests: AsyncIterable<WatchRequest>): Promise<void> {

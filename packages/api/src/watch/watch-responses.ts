@@ -26,7 +26,7 @@ const refusalReasons: Readonly<Record<WatchRefusal, string>> = {
 /** The most bytes of a watcher's id and of the mark of a fragment. */
 const ownMaxBytes = 13;
 
-type EventsNotice = Extract<WatchNotice, { readonly type: 'events' }>;
+export type EventsNotice = Extract<WatchNotice, { readonly type: 'events' }>;
 
 /**
  * Encodes the responses of a stream that are sent together.
@@ -61,15 +61,20 @@ export class WatchResponses {
     this.#count += 1;
   }
 
+  /** Adds a notice whose events are encoded already, as `parts`. */
+  addEncoded(notice: EventsNotice, parts: readonly Uint8Array[]): void {
+    this.#addEvents(notice, parts);
+  }
+
   /** Returns all responses. Nothing can be added any more. */
   finish(): JoinedMessages {
     return new JoinedMessages(this.#writer.finish(), this.#count);
   }
 
-  #addEvents({ watcher, events, revision }: EventsNotice): void {
+  #addEvents({ watcher, events, revision }: EventsNotice, encoded?: readonly Uint8Array[]): void {
     if (this.#shared?.events !== events || this.#shared.revision !== revision) {
       const header = encodePart({ header: this.#makeHeader(revision) });
-      this.#shared = { events, revision, header, parts: events.map(eventPart) };
+      this.#shared = { events, revision, header, parts: encoded ?? events.map(eventPart) };
     }
     const { header, parts } = this.#shared;
     if (!watcher.allowsFragments) {
@@ -97,7 +102,7 @@ type SharedParts = {
   readonly events: readonly Event[];
   readonly revision: number;
   readonly header: Uint8Array;
-  /** One for each event. */
+  /** Each has one or more events. */
   readonly parts: readonly Uint8Array[];
 };
 

@@ -24,6 +24,7 @@ import type { MemberAttributesTable } from '../cluster/member-attributes.ts';
 import type { Reader } from '../reads/reader.ts';
 import { responseHeader } from '../response-header.ts';
 import { keptAnswerMaxBytes, type SessionTable } from '../sessions/session-table.ts';
+import { readAtOnce, type SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import { executeTransaction } from './transaction.ts';
 import { takesSpace, validateCommand } from './validation.ts';
@@ -48,6 +49,8 @@ export type Execution = {
   readonly term: number;
   readonly reader: Reader;
   readonly isAwaited: boolean;
+  /** Whether other work runs in the pauses of the command. */
+  readonly isLarge: boolean;
   /** Whether the client already knows that the write is durable. Default false. */
   readonly isAcknowledged?: boolean;
 };
@@ -70,21 +73,23 @@ export class Executor {
     if (this.#tables.alarms.isRaised(AlarmType.NOSPACE) && takesSpace(body)) throw new StoreError('no-space');
   }
 
-  execute(command: DecodedCommand, execution: Execution): CommandOutcome {
+  /** Only deletions pause. */
+  *execute(command: DecodedCommand, execution: Execution): SlicedRead<CommandOutcome> {
     const { body, session, author } = command;
     this.#tables.versions.note(command);
     if (body.$case === 'putMany') {
       const outcomes = this.#refusesNone(body, author)
         ? this.#putAll(body.putMany)
         : batchedWritesOf(body.putMany, author ?? undefined).map((put) =>
-            toPutOutcome(this.#executeWrite(put, execution)),
+            toPutOutcome(readAtOnce(this.#executeWrite(put, execution))),
           );
       return { ok: true, response: { $case: 'putMany', outcomes } };
     }
-    if (body.$case !== 'writeBatch') return this.#executeOnce(body, session, author, execution);
+    if (body.$case !== 'writeBatch') return yield* this.#executeOnce(body, session, author, execution);
     const { writes, isAcknowledged } = body.writeBatch;
     const one = { ...execution, isAcknowledged };
-    const outcomes = writes.map((write) => this.#executeWrite(write, one));
+    const outcomes: CommandOutcome[] = [];
+    for (const write of writes) outcomes.push(yield* this.#executeWrite(write, one));
     return { ok: true, response: { $case: 'writeBatch', outcomes } };
   }
 
@@ -119,18 +124,21 @@ export class Executor {
     return revisions;
   }
 
-  #executeWrite({ operation, session, author }: BatchedWrite, execution: Execution): CommandOutcome {
+  *#executeWrite(
+    { operation, session, author }: BatchedWrite,
+    execution: Execution,
+  ): SlicedRead<CommandOutcome> {
     if (operation === undefined) return { ok: false, error: new StoreError('key-not-found') };
-    return this.#executeOnce(operation, session ?? null, author ?? null, execution);
+    return yield* this.#executeOnce(operation, session ?? null, author ?? null, execution);
   }
 
   /** Executes a command, or returns its first answer if the client has sent it before. */
-  #executeOnce(
+  *#executeOnce(
     body: CommandBody,
     stamp: SessionStamp | null,
     author: Author | null,
     execution: Execution,
-  ): CommandOutcome {
+  ): SlicedRead<CommandOutcome> {
     const { reader, isAwaited, isAcknowledged = false } = execution;
     const { sessions, auth, map } = this.#tables;
     try {
@@ -148,21 +156,26 @@ export class Executor {
       if (stamp !== null && isFinal) sessions.keep(stamp, refused, 0);
       return refused;
     }
-    if (stamp === null) return this.#attempt(body, execution, new CommandAnswer(reader, isAwaited, 0));
+    if (stamp === null) return yield* this.#attempt(body, execution, new CommandAnswer(reader, isAwaited, 0));
     const answer = new CommandAnswer(reader, isAwaited, keptAnswerMaxBytes);
-    const outcome = this.#attempt(body, execution, answer);
+    const outcome = yield* this.#attempt(body, execution, answer);
     sessions.keep(stamp, answer.isKept ? outcome : null, answer.keptBytes);
     return outcome;
   }
 
-  #attempt(body: CommandBody, { term, isAcknowledged }: Execution, answer: CommandAnswer): CommandOutcome {
+  *#attempt(
+    body: CommandBody,
+    { term, isAcknowledged, isLarge }: Execution,
+    answer: CommandAnswer,
+  ): SlicedRead<CommandOutcome> {
     const { map, watches } = this.#tables;
     const firstRecord = map.nextPosition;
     try {
       this.validate(body, isAcknowledged);
-      const response = this.#run(body, term, answer);
+      const response = yield* this.#run(body, term, answer);
       map.endStep();
-      watches.changed(firstRecord, map.nextPosition);
+      if (isLarge && map.nextPosition - firstRecord > map.sliceKeys) yield* watches.changedMany();
+      else watches.changed(firstRecord, map.nextPosition);
       return answer.isLost
         ? { ok: false, error: new StoreError('answer-lost'), response }
         : { ok: true, response };
@@ -173,16 +186,19 @@ export class Executor {
     }
   }
 
-  #run(body: CommandBody, term: number, answer: CommandAnswer): CommandResponse {
+  *#run(body: CommandBody, term: number, answer: CommandAnswer): SlicedRead<CommandResponse> {
     const { map, members, alarms, sessions, auth, versions } = this.#tables;
     switch (body.$case) {
       case 'put':
         checkPut(map, body.put);
         return { $case: 'put', put: executePut(map, body.put, answer) };
       case 'deleteRange':
-        return { $case: 'deleteRange', deleteRange: executeDeleteRange(map, body.deleteRange, answer) };
+        return {
+          $case: 'deleteRange',
+          deleteRange: yield* executeDeleteRange(map, body.deleteRange, answer),
+        };
       case 'txn':
-        return { $case: 'txn', txn: executeTransaction(map, body.txn, answer) };
+        return { $case: 'txn', txn: yield* executeTransaction(map, body.txn, answer) };
       case 'compaction':
         map.compact(body.compaction.revision);
         return { $case: 'compaction', compaction: { header: responseHeader(map.revision) } };
@@ -192,7 +208,7 @@ export class Executor {
       case 'leaseGrant':
         return { $case: 'leaseGrant', leaseGrant: executeGrant(map, body.leaseGrant) };
       case 'leaseRevoke':
-        return { $case: 'leaseRevoke', leaseRevoke: executeRevoke(map, body.leaseRevoke, term) };
+        return { $case: 'leaseRevoke', leaseRevoke: yield* executeRevoke(map, body.leaseRevoke, term) };
       case 'leaseCheckpoint':
         executeLeaseCheckpoint(map, body.leaseCheckpoint, term);
         return { $case: 'leaseCheckpoint' };

@@ -8,7 +8,9 @@ import type {
   RevokeLease,
 } from '@quorate/protocol';
 import type { CommandAnswer } from './command-answer.ts';
+import { sortInSlices } from '../reads/sliced-sort.ts';
 import { responseHeader } from '../response-header.ts';
+import type { SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import { checkPutTo, executePut } from './write.ts';
@@ -25,17 +27,18 @@ export function executeGrant(map: VersionedMap, { ID, TTL }: LeaseGrantRequest):
  * A leader's decision that a lease has expired counts only in the log of the leader's own term. Otherwise a deposed
  * leader's decision, which is proposed again to the new leader, could end a lease that was renewed since.
  */
-export function executeRevoke(
+export function* executeRevoke(
   map: VersionedMap,
   { id, expiredInTerm }: RevokeLease,
   term: number,
-): LeaseRevokeResponse {
+): SlicedRead<LeaseRevokeResponse> {
   if (expiredInTerm === 0 || expiredInTerm === term) {
     const lease = map.leases.get(id);
     if (lease === undefined) {
       throw new StoreError('lease-not-found');
     }
-    map.deleteKeys([...lease.keys].sort());
+    const keys = yield* sortInSlices([...lease.keys], (one, other) => (one < other ? -1 : 1));
+    yield* map.deleteKeys(keys);
     map.leases.remove(id);
   }
   return { header: responseHeader(map.revision) };

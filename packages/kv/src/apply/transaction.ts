@@ -14,14 +14,14 @@ import { checkPut, executeDeleteRange, executePut } from './write.ts';
  * Executes a valid transaction atomically. It evaluates all comparisons and checks all operations before it executes
  * the first one, so a transaction that throws a StoreError has changed nothing.
  */
-export function executeTransaction(
+export function* executeTransaction(
   map: VersionedMap,
   request: TxnRequest,
   answer: CommandAnswer,
-): TxnResponse {
+): SlicedRead<TxnResponse> {
   const plan = readAtOnce(decide(answer.reader, request));
   check(map, plan);
-  const response = execute(map, plan, answer);
+  const response = yield* execute(map, plan, answer);
   count(map, plan);
   return { ...response, header: responseHeader(map.revision) };
 }
@@ -86,32 +86,37 @@ function check(map: VersionedMap, plan: Plan): void {
 }
 
 /** Executes the operations. Each one sees the changes of the earlier ones. */
-function execute(map: VersionedMap, plan: Plan, answer: CommandAnswer): TxnResponse {
+function* execute(map: VersionedMap, plan: Plan, answer: CommandAnswer): SlicedRead<TxnResponse> {
   /** The answer to all puts that return no previous version. They have the same revision. */
   let plainPut: ResponseOp | null = null;
-  const responses = plan.steps.map((step): ResponseOp => {
+  const responses: ResponseOp[] = [];
+  for (const step of plan.steps) {
     switch (step.$case) {
       case 'requestRange': {
         const responseRange = answer.part(RangeResponse.create(), (reader) =>
           readAtOnce(executeRange(reader, step.requestRange)),
         );
-        return respond({ $case: 'responseRange', responseRange });
+        responses.push(respond({ $case: 'responseRange', responseRange }));
+        break;
       }
       case 'requestPut': {
         const responsePut = executePut(map, step.requestPut, answer);
-        if (responsePut.prevKv !== undefined) return respond({ $case: 'responsePut', responsePut });
-        plainPut ??= respond({ $case: 'responsePut', responsePut });
-        return plainPut;
+        if (responsePut.prevKv !== undefined) responses.push(respond({ $case: 'responsePut', responsePut }));
+        else responses.push((plainPut ??= respond({ $case: 'responsePut', responsePut })));
+        break;
       }
-      case 'requestDeleteRange':
-        return respond({
-          $case: 'responseDeleteRange',
-          responseDeleteRange: executeDeleteRange(map, step.requestDeleteRange, answer),
-        });
+      case 'requestDeleteRange': {
+        const responseDeleteRange = yield* executeDeleteRange(map, step.requestDeleteRange, answer);
+        responses.push(respond({ $case: 'responseDeleteRange', responseDeleteRange }));
+        break;
+      }
       case 'plan':
-        return respond({ $case: 'responseTxn', responseTxn: execute(map, step.plan, answer) });
+        responses.push(
+          respond({ $case: 'responseTxn', responseTxn: yield* execute(map, step.plan, answer) }),
+        );
+        break;
     }
-  });
+  }
   return toResponse(plan, responses);
 }
 

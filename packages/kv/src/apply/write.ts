@@ -1,7 +1,14 @@
-import type { DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse } from '@quorate/protocol';
+import type {
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  KeyValue,
+  PutRequest,
+  PutResponse,
+} from '@quorate/protocol';
 import type { CommandAnswer } from './command-answer.ts';
 import { toKey, toKeyRange } from '../key-range.ts';
 import { responseHeader } from '../response-header.ts';
+import type { SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
 
@@ -42,15 +49,24 @@ export function executePut(map: VersionedMap, request: PutRequest, answer: Comma
 }
 
 /** Executes a valid deletion. It makes no revision if there is nothing to delete. */
-export function executeDeleteRange(
+export function* executeDeleteRange(
   map: VersionedMap,
   request: DeleteRangeRequest,
   answer: CommandAnswer,
-): DeleteRangeResponse {
+): SlicedRead<DeleteRangeResponse> {
   map.operations.deletes += 1;
-  const deleted = map.delete(toKeyRange(request.key, request.rangeEnd));
-  const prevKvs = request.prevKv
-    ? answer.part([], (reader) => deleted.map(({ key, version }) => reader.answer(key, version, false)))
-    : [];
-  return { header: responseHeader(map.revision), deleted: deleted.length, prevKvs };
+  let deleted = 0;
+  const prevKvs: KeyValue[] = [];
+  let isAnswered = request.prevKv;
+  yield* map.delete(toKeyRange(request.key, request.rangeEnd), (keys) => {
+    deleted += keys.length;
+    if (!isAnswered) return;
+    const part = answer.part(null, (reader) =>
+      keys.map(({ key, version }) => reader.answer(key, version, false)),
+    );
+    isAnswered = part !== null;
+    if (part === null) prevKvs.length = 0;
+    else for (const previous of part) prevKvs.push(previous);
+  });
+  return { header: responseHeader(map.revision), deleted, prevKvs };
 }

@@ -86,6 +86,7 @@ export class RecordDigest {
     const records = readFrom(this.#position, maxRecords);
     for (const record of records) {
       if (record.position > this.#range.lastPosition) break;
+      if (map.isPaused && record.position >= map.nextPosition) break;
       const need = this.#needOf(record);
       if (need === 'later') break;
       this.#position = record.position + 1;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { readAtOnce } from '../sliced-read.ts';
 import { Compactor } from './compactor.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { KeyIndex } from '../index/key-index.ts';
@@ -36,7 +37,7 @@ test('a step stops at its limits of records and keys, and the next one continues
 
 test('keys without versions are removed from the index', () => {
   const map = twoVersions(10);
-  map.delete({ start: '000003', end: '000007' });
+  readAtOnce(map.delete({ start: '000003', end: '000007' }, () => undefined));
   map.endStep();
   map.put(bytes('z'), bytes(''), 0n);
   map.endStep();

@@ -64,7 +64,9 @@ export class MemoryChunk {
   hasRoomFor({ position, header, value }: PositionedRecord): boolean {
     const isFull =
       this.#count === chunkMaxRecords || this.#usedBytes + header.length + value.length > chunkMaxBytes;
-    return this.#count === 0 || (!isFull && position - this.firstPosition < positionsMax);
+    // The table may still have removed records at or after this position.
+    const isLast = position - this.firstPosition > (this.#table[(this.#count - 1) * width] ?? -1);
+    return this.#count === 0 || (!isFull && isLast && position - this.firstPosition < positionsMax);
   }
 
   /** Adds a record at the end. */

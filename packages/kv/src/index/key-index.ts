@@ -83,6 +83,16 @@ export class KeyIndex {
     return { count, cost, next: null };
   }
 
+  /** The number of keys in a range, even deleted ones. It stops counting soon after `max`. */
+  sizeOf(range: KeyRange, max: number): number {
+    let size = 0;
+    for (const rows of this.#order.within(range)) {
+      size += rows.length;
+      if (size > max) break;
+    }
+    return size;
+  }
+
   /** The keys after `key`, or all keys if that is null, with their histories, in order. */
   *entriesAfter(key: Key | null): Iterable<[Key, KeyHistory]> {
     for (const rows of this.#order.within(keysAfter(key))) {

@@ -11,6 +11,7 @@ import { ListCache } from './list-cache.ts';
 import { encodeHeader, leaseOf } from './record.ts';
 import { RecordCache } from './record-cache.ts';
 import { OperationCounts } from './operation-counts.ts';
+import type { SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 
 const noBytes = new Uint8Array(0);
@@ -20,6 +21,12 @@ const copiedKeyMaxBytes = 64;
 
 /** The memory for records that were read lately. */
 const cacheMaxBytes = 4 * 1024 * 1024;
+
+/** So many keys are deleted and written to an engine in about five milliseconds. */
+export const defaultSliceKeys = 2048;
+
+/** A key that was deleted, with its last version. */
+export type DeletedKey = { readonly key: Key; readonly version: KeyVersion };
 
 /** The counters of a versioned map. Together with the records they are its state. */
 export type VersionedMapState = {
@@ -49,6 +56,12 @@ export class VersionedMap {
   readonly latest: RecordCache;
   readonly listed: ListCache;
   readonly counted = new CountCache();
+  /** How many keys deletions visit between two pauses. */
+  readonly sliceKeys: number;
+  /** While this is set, `revision` and `nextPosition` are those before the current step, so that nobody reads a part of it. */
+  isPaused = false;
+  /** The keys that deletions have visited since the last pause. */
+  #visitedKeys = 0;
   #currentRevision: number;
   #compacted: number;
   /** The position of the first record that the engine does not have yet. */
@@ -56,7 +69,8 @@ export class VersionedMap {
   #pendingRecords: PositionedRecord[] = [];
   #pendingRecordBytes = 0;
   #takenRecordBytes = 0;
-  #stepHasChanges = false;
+  /** The number of records of the current step. */
+  #stepRecords = 0;
   #deletionCount = 0;
   /** Null until somebody asks. */
   #keyCount: number | null = null;
@@ -69,7 +83,10 @@ export class VersionedMap {
     state: VersionedMapState,
     listCacheMaxBytes: number,
     operations = new OperationCounts(),
+    sliceKeys = defaultSliceKeys,
   ) {
+    assert(Number.isInteger(sliceKeys) && sliceKeys > 0, 'a slice deletes at least one key');
+    this.sliceKeys = sliceKeys;
     this.#engine = engine;
     // An engine in memory is as quick, and its records are parts of larger pieces.
     this.latest = new RecordCache(engine.isPersistent ? cacheMaxBytes : 0);
@@ -84,12 +101,12 @@ export class VersionedMap {
 
   /** The current revision. After a change in a step it is that of the step. */
   get revision(): number {
-    return this.#stepHasChanges ? this.#currentRevision + 1 : this.#currentRevision;
+    return this.isChanging && !this.isPaused ? this.#currentRevision + 1 : this.#currentRevision;
   }
 
   /** Whether the current step has changed something. */
   get isChanging(): boolean {
-    return this.#stepHasChanges;
+    return this.#stepRecords > 0;
   }
 
   /** The number of keys that were deleted since this object was created. */
@@ -99,7 +116,7 @@ export class VersionedMap {
 
   /** The number of keys that exist. The first use goes through the index, and changes keep the number from then on. */
   get existingKeys(): number {
-    this.#keyCount ??= this.index.count(keysAfter(null), this.revision, Infinity).count;
+    this.#keyCount ??= this.index.count(keysAfter(null), Infinity, Infinity).count;
     return this.#keyCount;
   }
 
@@ -108,7 +125,12 @@ export class VersionedMap {
   }
 
   get nextPosition(): number {
-    return this.#pendingPosition + this.#pendingRecords.length;
+    return this.#pendingPosition + this.#pendingRecords.length - (this.isPaused ? this.#stepRecords : 0);
+  }
+
+  /** The number of records that `takeRecords` would return. */
+  get pendingRecords(): number {
+    return this.#pendingRecords.length;
   }
 
   /** The number of bytes that `takeRecords` would return. */
@@ -159,7 +181,7 @@ export class VersionedMap {
   /** Ends a step, whose revision becomes the current one. */
   endStep(): void {
     this.#currentRevision = this.revision;
-    this.#stepHasChanges = false;
+    this.#stepRecords = 0;
   }
 
   put(key: Uint8Array, value: Uint8Array, lease: bigint): void {
@@ -179,28 +201,37 @@ export class VersionedMap {
     if (lease !== 0n || this.leases.hasKeys) this.leases.attach(toKey(key), lease);
   }
 
-  /** Deletes all keys of a range. Returns the keys that existed, in order, with their last versions. */
-  delete(range: KeyRange): readonly { readonly key: Key; readonly version: KeyVersion }[] {
-    const found: { key: Key; history: KeyHistory; version: KeyVersion }[] = [];
-    this.index.visitHistories(range, (key, history) => {
-      if (!history.isDeleted) {
-        found.push({ key, history, version: history.newest() });
-      }
-      return true;
-    });
-    for (const { key, history } of found) {
-      this.#addDeletion(key, history);
+  /** Deletes all keys of a range. Before each pause and at the end, `deleted` gets the next ones that existed, in order. */
+  *delete({ start, end }: KeyRange, deleted: (keys: readonly DeletedKey[]) => void): SlicedRead<void> {
+    for (let next: Key | null = start; next !== null; ) {
+      const found: DeletedKey[] = [];
+      next = this.index.visitHistories({ start: next, end }, (key, history) => {
+        if (this.#isSliceOver()) return false;
+        if (history.isDeleted) return true;
+        found.push({ key, version: history.newest() });
+        this.#addDeletion(key, history);
+        return true;
+      });
+      deleted(found);
+      if (next !== null) yield;
     }
-    return found;
   }
 
   /** Deletes keys, which must exist. */
-  deleteKeys(keys: readonly Key[]): void {
+  *deleteKeys(keys: readonly Key[]): SlicedRead<void> {
     for (const key of keys) {
+      while (this.#isSliceOver()) yield;
       const history = this.index.get(key);
       assert(history !== undefined && !history.isDeleted, 'a key that is to be deleted exists');
       this.#addDeletion(key, history);
     }
+  }
+
+  /** Counts a key that is to be visited. If the slice has no room for it, returns true and begins the next slice. */
+  #isSliceOver(): boolean {
+    const isOver = this.#visitedKeys === this.sliceKeys;
+    this.#visitedKeys = isOver ? 0 : this.#visitedKeys + 1;
+    return isOver;
   }
 
   /** Makes revisions before `revision` unreadable. Throws `compacted` or `future-revision`. */
@@ -254,7 +285,7 @@ export class VersionedMap {
     const position = this.nextPosition;
     this.#pendingRecords.push({ position, header, value });
     this.#pendingRecordBytes += header.length + value.length;
-    this.#stepHasChanges = true;
+    this.#stepRecords += 1;
     return position;
   }
 

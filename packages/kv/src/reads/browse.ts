@@ -72,7 +72,7 @@ export function* listVersions(reader: Reader, request: VersionsRequest): SlicedR
   const limit = request.limit || defaultLimit;
   const key = toKey(request.key);
   const versions: PastVersion[] = [];
-  let next = reader.versionBefore(key, request.before || Infinity);
+  let next = reader.versionBefore(key, Math.min(request.before || Infinity, reader.revision + 1));
   // A version is readable at the revision before the next one.
   let readableTo = request.before ? request.before - 1 : reader.revision;
   while (next !== null && readableTo >= compactedRevision && versions.length < limit) {
@@ -96,7 +96,8 @@ export function* listDeleted(reader: Reader, request: DeletedRequest): SlicedRea
   const stoppedAt = yield* reader.walkAll(toKeyRange(request.key, request.rangeEnd), (key, history) => {
     if (keys.length === limit) return false;
     const { modRevision, isDeleted } = history;
-    if (isDeleted && modRevision > compactedRevision && history.at(modRevision - 1) !== null) {
+    const isReadable = modRevision > compactedRevision && modRevision <= reader.revision;
+    if (isDeleted && isReadable && history.at(modRevision - 1) !== null) {
       reader.hold(entryOverheadBytes + key.length);
       keys.push({ key: toBytes(key), deletedRevision: modRevision });
     }

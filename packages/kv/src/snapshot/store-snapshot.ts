@@ -140,12 +140,15 @@ export class StoreSnapshot {
 
   /** The needed records. Their choice does not depend on the progress of compaction. */
   *#records(firstPosition = 1): Iterable<PositionedRecord> {
-    if (this.isComplete) {
-      yield* this.#view.records(firstPosition);
-      return;
-    }
-    const { compactedRevision } = this.#state;
+    const { isComplete } = this;
+    const { compactedRevision, nextPosition } = this.#state;
     for (const record of this.#view.records(firstPosition)) {
+      // Later records belong to an entry that is not applied completely.
+      if (record.position >= nextPosition) return;
+      if (isComplete) {
+        yield record;
+        continue;
+      }
       const { key, modRevision } = decodeHeader(record.header);
       if (this.#index.get(key)?.isNeeded(modRevision, compactedRevision) === true) yield record;
     }

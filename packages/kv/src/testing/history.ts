@@ -90,6 +90,7 @@ export const guardedHistories: fc.Arbitrary<readonly HistoryStep[]> = historiesO
 
 export const storeOptions: fc.Arbitrary<StoreOptions> = fc.record({
   commitMaxEntries: fc.integer({ min: 1, max: 8 }),
+  deletionSliceKeys: fc.constantFrom(1, 2, 2048),
   commitMaxBytes: fc.constantFrom(1, 1_000_000),
   checkpoint: fc.record({
     minRecords: fc.integer({ min: 0, max: 10 }),

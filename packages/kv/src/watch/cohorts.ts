@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Event } from '@quorate/protocol';
+import type { SlicedRead } from '../sliced-read.ts';
 import type { ChangeLog } from './change-log.ts';
 import type { SingleEvent } from './change.ts';
 import type { Watcher } from './watcher.ts';
@@ -17,7 +18,7 @@ class Cohort {
   }
 }
 
-/** How much is read at once. A revision is never split, so the changes of a large one may exceed the limits. */
+/** How much is read at once. A larger revision is read in several steps, and its events are sent together. */
 export type SliceLimits = {
   /** The most changes, and bytes of their keys and values. */
   readonly maxChanges: number;
@@ -26,6 +27,9 @@ export type SliceLimits = {
 
 /** Slices end before multiples of this revision, so that cohorts that are close to each other meet and merge. */
 const sliceRevisions = 512;
+
+/** To read a change takes about as long as to add its event to the lists of so many watchers. */
+const workPerChange = 64;
 
 type Slice = {
   readonly told: ReadonlyMap<Watcher, readonly Event[]>;
@@ -42,13 +46,22 @@ export class Cohorts {
   /** The cohorts by `next`, in the order of their turns. */
   readonly #queue = new Map<number, Cohort>();
   readonly #cohortOf = new Map<Watcher, Cohort>();
+  /** The cohort whose turn has paused within a revision. It is not in the queue, so no watcher joins it. */
+  #current: { readonly cohort: Cohort; readonly turn: SlicedRead<readonly Watcher[]> } | null = null;
 
   constructor(limits: SliceLimits) {
     this.#limits = limits;
   }
 
   get isEmpty(): boolean {
-    return this.#queue.size === 0;
+    return this.#queue.size === 0 && this.#current === null;
+  }
+
+  /** Returns a test of whether the watchers that now wait for revision `next` still do. */
+  waitingAt(next: number): () => boolean {
+    const cohort = this.#queue.get(next);
+    return () =>
+      cohort !== undefined && (this.#queue.get(next) === cohort || this.#current?.cohort === cohort);
   }
 
   add(watcher: Watcher, next: number): void {
@@ -64,14 +77,17 @@ export class Cohorts {
     const cohort = this.#cohortOf.get(watcher);
     assert(cohort !== undefined, 'a watcher that is catching up is in a cohort');
     this.#leave(watcher, cohort);
-    // During `step` the current cohort is not in the queue.
+    if (cohort.watchers.size === 0 && this.#current?.cohort === cohort) this.#current = null;
+    // During its turn a cohort is not in the queue.
     if (cohort.watchers.size === 0 && this.#queue.get(cohort.next) === cohort)
       this.#queue.delete(cohort.next);
   }
 
   /** Removes all watchers, and returns each with its next revision. */
   takeAll(): { readonly watcher: Watcher; readonly next: number }[] {
-    const all = [...this.#queue.values()].flatMap(({ next, watchers }) =>
+    const cohorts = [...this.#queue.values(), ...(this.#current === null ? [] : [this.#current.cohort])];
+    this.#current = null;
+    const all = cohorts.flatMap(({ next, watchers }) =>
       [...watchers.watchers].map((watcher) => ({ watcher, next })),
     );
     this.#queue.clear();
@@ -81,17 +97,32 @@ export class Cohorts {
 
   /** Reads a slice for the next cohort. Returns the watchers that are up to date now. */
   step(log: ChangeLog): readonly Watcher[] {
-    const [cohort] = this.#queue.values();
-    assert(cohort !== undefined, 'there is a cohort to read for');
-    this.#queue.delete(cohort.next);
+    let current = this.#current;
+    this.#current = null;
+    if (current === null) {
+      const [cohort] = this.#queue.values();
+      assert(cohort !== undefined, 'there is a cohort to read for');
+      this.#queue.delete(cohort.next);
+      current = { cohort, turn: this.#turn(log, cohort) };
+    }
+    const { cohort, turn } = current;
     if (cohort.next < log.compactedRevision) {
       for (const watcher of [...cohort.watchers.watchers]) {
         watcher.stream.compacted(watcher, log.compactedRevision);
       }
       return [];
     }
-    const { told, end, reached } = this.#read(log, cohort);
+    const step = turn.next();
+    if (step.done === true) return step.value;
+    this.#current = current;
+    return [];
+  }
+
+  *#turn(log: ChangeLog, cohort: Cohort): SlicedRead<readonly Watcher[]> {
+    const { told, end, reached } = yield* this.#read(log, cohort);
     for (const [watcher, events] of told) {
+      // It may have ended in a pause.
+      if (this.#cohortOf.get(watcher) !== cohort) continue;
       if (watcher.stream.hasRoom) {
         watcher.stream.tell(watcher, events, reached);
       } else {
@@ -106,12 +137,14 @@ export class Cohorts {
     return [];
   }
 
-  #read(log: ChangeLog, cohort: Cohort): Slice {
+  *#read(log: ChangeLog, cohort: Cohort): SlicedRead<Slice> {
     const boundary = (Math.floor(cohort.next / sliceRevisions) + 1) * sliceRevisions;
     const told = new Map<Watcher, SingleEvent | Event[]>();
     const begin = cohort.position ?? log.locate(cohort.next);
     let reached = cohort.next - 1;
     let bytes = 0;
+    /** The changes that were read and the events that were made since the last pause. */
+    let work = 0;
     for (let position = begin; position < log.end; position += 1) {
       const change = log.read(position);
       const isFull = position - begin >= this.#limits.maxChanges || bytes >= this.#limits.maxBytes;
@@ -120,7 +153,15 @@ export class Cohorts {
         reached = change.revision;
       }
       bytes += change.bytes;
-      cohort.watchers.visit(change.key, (watcher) => tell(told, watcher, change));
+      if (isFull && work >= workPerChange * this.#limits.maxChanges) {
+        work = 0;
+        yield;
+      }
+      work += workPerChange;
+      cohort.watchers.visit(change.key, (watcher) => {
+        work += 1;
+        tell(told, watcher, change);
+      });
     }
     return { told, end: log.end, reached: log.revision };
   }

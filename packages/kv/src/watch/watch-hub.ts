@@ -1,6 +1,7 @@
 import type { Author, Event } from '@quorate/protocol';
 import type { AuthTable } from '../auth/auth-table.ts';
 import type { Rights } from '../auth/rights.ts';
+import type { SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import type { SingleEvent } from './change.ts';
@@ -177,6 +178,27 @@ export class WatchHub {
     if (log === null) return;
     if (this.#synced.size > 0) this.#tellSynced(log, begin, end);
     this.#revision = log.revision;
+  }
+
+  /**
+   * The same for a revision with many records. The synced watchers read it as a cohort. That must end before the next
+   * entry is applied, which may be a compaction.
+   */
+  *changedMany(): SlicedRead<void> {
+    const log = this.#log;
+    if (log === null) return;
+    const { revision } = log;
+    this.#revision = revision;
+    for (const watcher of [...this.#synced.watchers]) {
+      if (watcher.startRevision > revision) continue;
+      this.#synced.delete(watcher);
+      this.#cohorts.add(watcher, revision);
+    }
+    const isWaiting = this.#cohorts.waitingAt(revision);
+    while (isWaiting()) {
+      yield;
+      this.step();
+    }
   }
 
   #tellSynced(log: ChangeLog, begin: number, end: number): void {

@@ -1,4 +1,4 @@
-import type { AnswerReceiver } from '@quorate/kv';
+import type { AnswerReceiver, StoreEntry } from '@quorate/kv';
 import type { RequestId } from '@quorate/protocol';
 import { type Entry, type LogIndex, type SnapshotDescription, type Term, toTerm } from '@quorate/raft';
 import { DecodedCommands } from './decoded-commands.ts';
@@ -23,6 +23,8 @@ export class Applier implements AnswerReceiver {
   readonly #writes: PendingWrites;
   readonly #reads: PendingReads;
   #batches: (readonly Entry[])[] = [];
+  /** The first batch as the store takes it, if some of it is left after a slice. */
+  #begun: readonly StoreEntry[] | null = null;
   #appliedTerm: Term = toTerm(0);
   #slowCount = 0;
 
@@ -55,25 +57,37 @@ export class Applier implements AnswerReceiver {
   /** Drops all entries, because the state machine will be replaced or the member stops. */
   drop(): void {
     this.#batches = [];
+    this.#begun = null;
   }
 
-  /** Applies one batch. Returns null if there is none. */
+  /** Whether `applyNext` has more to do. */
+  get hasMore(): boolean {
+    return this.#batches.length > 0;
+  }
+
+  /** Applies one batch, or a slice of one that deletes many keys. Returns null if it has completed no entry. */
   applyNext(): AppliedBatch | null {
-    const entries = this.#batches.shift() ?? [];
-    const last = entries.at(-1);
-    if (last === undefined) return null;
+    const [entries] = this.#batches;
+    if (entries === undefined) return null;
     const { store, memberId, clock } = this.#options;
     const startMs = clock.monotonicMs();
-    const results = store.apply(
-      entries.map((entry) => ({
-        index: entry.index,
-        term: entry.term,
-        data: entry.kind === 'command' ? entry.data : null,
-        decoded: entry.kind === 'command' ? this.decoded.take(entry.data) : undefined,
-      })),
-      this,
-    );
+    const { appliedIndex } = store;
+    this.#begun ??= entries.map((entry) => ({
+      index: entry.index,
+      term: entry.term,
+      data: entry.kind === 'command' ? entry.data : null,
+      decoded: entry.kind === 'command' ? this.decoded.take(entry.data) : undefined,
+    }));
+    const results = store.applySlice(this.#begun, this);
     if (clock.monotonicMs() - startMs > slowBatchMs) this.#slowCount += 1;
+    const last = entries.findLast(({ index }) => index <= store.appliedIndex);
+    if (last === undefined) return null;
+    if (last === entries.at(-1)) {
+      this.#batches.shift();
+      this.#begun = null;
+    } else if (store.appliedIndex === appliedIndex) {
+      return null;
+    }
     for (const { requestId, outcome } of results) {
       if (requestId?.member === memberId) {
         this.#writes.settle(requestId.sequence, outcome);

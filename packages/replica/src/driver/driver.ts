@@ -491,6 +491,7 @@ export class Driver {
   /** Applies one batch in each turn, so that a long apply does not delay heartbeats. */
   #applyNext(): void {
     const applied = this.applier.applyNext();
+    if (this.applier.hasMore) this.wake();
     if (applied === null) return;
     for (const feature of this.#features) feature.applied?.(applied);
     this.enqueue({ type: 'applied', index: applied.last.index });

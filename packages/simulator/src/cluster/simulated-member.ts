@@ -291,7 +291,11 @@ export class SimulatedMember {
       founding: async () => origin.founding,
       openStore: async (directory) => {
         const engine = await this.engines.openIn(fileSystem, directory, process.life);
-        return Store.open(engine, { watch: watchOptionsOf(plan), checkpoint: checkpointOptions });
+        return Store.open(engine, {
+          watch: watchOptionsOf(plan),
+          checkpoint: checkpointOptions,
+          deletionSliceKeys,
+        });
       },
       version: 'simulated',
       versionPolicy: versionPolicyOf(plan, this.release),
@@ -423,6 +427,9 @@ function versionPolicyOf({ versions }: ClusterPlan, release: Release): VersionPo
 
 /** So small that short runs have many checkpoints. */
 const checkpointOptions: CheckpointOptions = { minRecords: 1, partMaxKeys: 2 };
+
+/** So few that most deletions of ranges and leases take several turns. */
+const deletionSliceKeys = 1;
 
 function watchOptionsOf({ watch }: ClusterPlan): WatchOptions {
   const { bufferMaxBytes, totalMaxBytes, sliceMaxChanges } = watch;

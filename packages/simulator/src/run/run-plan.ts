@@ -312,7 +312,7 @@ class Run {
 
   #observeStore(identity: MemberIdentity, always: boolean): void {
     const store = this.#cluster.at(identity.host)?.store;
-    if (store !== null && store !== undefined && !store.isInstalling) {
+    if (store !== null && store !== undefined && !store.isInstalling && !store.isWithinEntry) {
       this.#checkers.revisionOrder.observe(identity.name, store.appliedIndex, store.revision);
       this.#checkers.stateDigest.observe(identity.name, store.appliedIndex, () => store.digest(), always);
     }

@@ -1,0 +1,29 @@
+import type { Engine } from '../engine/engine.ts';
+import { decodeState, encodeState, isUnfinished } from '../store-state.ts';
+
+/** The number of records that one commit removes. */
+const removalMaxRecords = 4096;
+
+/**
+ * Removes the records of an entry that was being applied in slices when the process ended. The engine then has the state
+ * before that entry, and the log supplies it again. A crash in between does no harm, because the mark is removed last.
+ */
+export function discardUnfinishedEntry(engine: Engine): void {
+  const view = engine.openView();
+  let facts;
+  try {
+    facts = view.facts();
+  } finally {
+    view.close();
+  }
+  if (!isUnfinished(facts)) return;
+  const state = decodeState(facts);
+  for (;;) {
+    const removedPositions = engine
+      .readFrom(state.nextPosition, removalMaxRecords)
+      .map(({ position }) => position);
+    if (removedPositions.length === 0) break;
+    engine.commit({ records: [], removedPositions, facts: [], removedFacts: [] });
+  }
+  engine.commit({ records: [], removedPositions: [], facts: [encodeState(state)], removedFacts: [] });
+}
