@@ -90,7 +90,7 @@ export const snapshotContentMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/snapshot/store-snapshot.ts`,
-        find: '    if (this.isComplete) {',
+        find: '      if (isComplete) {',
         replace: '    if (this.#state.revision > 0) {',
       },
     ],

@@ -6,6 +6,42 @@ const kvTests = `${kv}/**/*.test.ts`;
 /** Faults in the state machine. */
 export const storeMutations: readonly Mutation[] = [
   {
+    name: 'deletion-read-in-part',
+    fault: 'a read sees the slices of a deletion that is not complete',
+    edits: [{ file: `${kv}/apply/entry-runner.ts`, find: 'map.isPaused = true;', replace: '' }],
+    detectors: [tests(`${kv}/apply/entry-runner.test.ts`)],
+  },
+  {
+    name: 'deletion-survives-in-part',
+    fault: 'a restart keeps the records of a deletion that was not complete',
+    edits: [{ file: `${kv}/store.ts`, find: '    discardUnfinishedEntry(engine);', replace: '' }],
+    detectors: [tests(`${kv}/apply/entry-runner.test.ts`)],
+  },
+  {
+    name: 'deletion-in-snapshot-in-part',
+    fault: 'a snapshot has the records of a deletion that is not complete',
+    edits: [
+      {
+        file: `${kv}/snapshot/store-snapshot.ts`,
+        find: 'if (record.position >= nextPosition) return;',
+        replace: '',
+      },
+    ],
+    detectors: [tests(`${kv}/apply/entry-runner.test.ts`)],
+  },
+  {
+    name: 'deletion-compacted-before-watchers',
+    fault: 'later entries are applied before the watchers have read a large deletion',
+    edits: [
+      {
+        file: `${kv}/watch/watch-hub.ts`,
+        find: 'while (isWaiting()) {',
+        replace: 'while (isWaiting() && revision < 0) {',
+      },
+    ],
+    detectors: [tests(`${kv}/apply/entry-runner.test.ts`)],
+  },
+  {
     name: 'cache-keeps-compacted-records',
     fault: 'the cache for lists fills with records that are compacted',
     edits: [{ file: `${kv}/mvcc/versioned-map.ts`, find: 'this.listed.clear();', replace: '' }],
@@ -47,8 +83,8 @@ export const storeMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/store.ts`,
-        find: '      appliedIndex: this.#applied.index,',
-        replace: '      appliedIndex: Math.max(0, this.#applied.index - 1),',
+        find: '      appliedIndex: this.#runner.applied.index,',
+        replace: '      appliedIndex: Math.max(0, this.#runner.applied.index - 1),',
       },
     ],
     detectors: [simulate(100), tests(kvTests)],
@@ -58,9 +94,9 @@ export const storeMutations: readonly Mutation[] = [
     fault: 'entries that are applied already are applied again after a restart',
     edits: [
       {
-        file: `${kv}/store.ts`,
-        find: '        if (entry.index <= this.#applied.index) continue;\n        assert(entry.index === this.#applied.index + 1',
-        replace: '        assert(entry.index > 0',
+        file: `${kv}/apply/entry-runner.ts`,
+        find: '      if (index <= this.#applied.index) continue;\n      assert(index === this.#applied.index + 1',
+        replace: '      assert(index > 0',
       },
       {
         file: 'packages/replica/src/opening/restore-core.ts',
@@ -88,9 +124,9 @@ export const storeMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/apply/write.ts`,
-        find: 'return { header: responseHeader(map.revision), deleted: deleted.length, prevKvs };',
+        find: 'return { header: responseHeader(map.revision), deleted, prevKvs };',
         replace:
-          'const extra = deleted.length === 0 ? 1 : 0;\n  return { header: responseHeader(map.revision + extra), deleted: deleted.length, prevKvs };',
+          'const extra = deleted === 0 ? 1 : 0;\n  return { header: responseHeader(map.revision + extra), deleted, prevKvs };',
       },
     ],
     detectors: [simulate(50), tests(kvTests)],
@@ -107,9 +143,9 @@ export const storeMutations: readonly Mutation[] = [
       },
       {
         file: `${kv}/apply/transaction.ts`,
-        find: 'responseTxn: execute(map, step.plan, answer) });',
+        find: 'responseTxn: yield* execute(map, step.plan, answer) })',
         replace:
-          'responseTxn: execute(map, readAtOnce(decide(answer.reader, step.plan.request)), answer) });',
+          'responseTxn: yield* execute(map, readAtOnce(decide(answer.reader, step.plan.request)), answer) })',
       },
     ],
     detectors: [tests(kvTests), simulate(100)],
