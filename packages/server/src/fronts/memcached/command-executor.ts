@@ -16,7 +16,9 @@ import {
   arithmeticChange,
   deleteChange,
   type DeleteResult,
+  type ItemChange,
   metaGetChange,
+  type MetaGetResult,
   storageChange,
   type StorageResult,
   touchChange,
@@ -33,6 +35,13 @@ export type ItemCommand = Extract<
   Command,
   { readonly kind: 'meta-get' | 'store' | 'arithmetic' | 'delete' | 'touch' | 'debug' | 'refused' }
 >;
+
+/** What a meta get has found. */
+type Seen = {
+  readonly found: (Item & { readonly size: number }) | null;
+  readonly isWinner: boolean;
+  readonly wasClaimed: boolean;
+};
 
 /** How long a command reads items before it lets others go first, in milliseconds. */
 const turnMs = 1;
@@ -211,24 +220,17 @@ export class CommandExecutor {
   }
 
   async #metaGet(command: MetaGetCommand, call: IncomingCall): Promise<Answer> {
-    const { key, vivify, recache, exptime, knownCas, reply } = command;
-    let found = await this.#items.read(key, call);
-    let { isWinner, wasClaimed } = { isWinner: false, wasClaimed: found?.isClaimed === true };
-    const endsSoon = recache === null ? null : await this.#leaseEndingWithin(recache, found, call);
-    const mayWin = found !== null && !found.isClaimed && (found.isStale || endsSoon !== null);
-    if (mayWin || exptime !== null || (found === null && vivify !== null)) {
-      const change = metaGetChange(command, endsSoon, this.#clock.wallMs());
-      const { result, item } = await this.#items.change(key, change, call);
-      ({ isWinner } = result);
-      wasClaimed = result.found?.isClaimed === true;
-      found = item ?? result.found;
-    }
+    const { exptime, knownCas, reply } = command;
+    // Each step is a function of its own, so that the item of one is not in memory while the next one waits.
+    const seen = await this.#look(command, call);
+    const { found, isWinner, wasClaimed } =
+      typeof seen === 'function' ? await this.#claim(command, seen, call) : seen;
     this.#statistics.add(exptime === null ? 'cmd_get' : 'cmd_touch');
     this.#statistics.addSearch(exptime === null ? 'get' : 'touch', found !== null);
     if (found === null) return reply.isQuiet ? none : [`${metaLine('EN', reply)}${lineEnd}`];
-    const { data, flags, revision: cas, isStale } = found;
+    const { data, size, flags, revision: cas, isStale } = found;
     const facts = {
-      size: data.length,
+      size,
       flags,
       cas,
       isInUse: true,
@@ -238,6 +240,29 @@ export class CommandExecutor {
     const isKnown = knownCas !== null && knownCas === BigInt(cas);
     if (!command.wantsValue || isKnown) return [`${metaLine('HD', reply, facts)}${marks}`];
     return [`${metaLine(`VA ${data.length}`, reply, facts)}${marks}`, data, lineEnd];
+  }
+
+  /** Reads the item of a meta get. Returns the change instead if the command must make one. */
+  async #look(command: MetaGetCommand, call: IncomingCall): Promise<Seen | ItemChange<MetaGetResult>> {
+    const { key, vivify, recache, exptime } = command;
+    if (exptime !== null && recache === null) return metaGetChange(command, null, this.#clock.wallMs());
+    const found = await this.#items.read(key, call).then((item) => neededOf(item, command));
+    const endsSoon = recache === null ? null : await this.#leaseEndingWithin(recache, found, call);
+    const mayWin = found !== null && !found.isClaimed && (found.isStale || endsSoon !== null);
+    if (mayWin || exptime !== null || (found === null && vivify !== null)) {
+      return metaGetChange(command, endsSoon, this.#clock.wallMs());
+    }
+    return { found, isWinner: false, wasClaimed: found?.isClaimed === true };
+  }
+
+  async #claim(
+    command: MetaGetCommand,
+    change: ItemChange<MetaGetResult>,
+    call: IncomingCall,
+  ): Promise<Seen> {
+    const { result, item } = await this.#items.change(command.key, change, call);
+    const found = neededOf(item ?? result.found, command);
+    return { found, isWinner: result.isWinner, wasClaimed: result.found?.isClaimed === true };
   }
 
   /** The lease of an item if it ends within so many seconds. */
@@ -270,6 +295,12 @@ export function failure(error: unknown): Answer {
   const known = toApiError(error);
   if (known === null) throw error;
   return [`${errorLine(known)}${lineEnd}`];
+}
+
+/** An item without its data if the client does not want that. Many such commands of a connection run at a time. */
+function neededOf(item: Item | null, { wantsValue }: MetaGetCommand): Seen['found'] {
+  if (item === null) return null;
+  return { ...item, size: item.data.length, data: wantsValue ? item.data : new Uint8Array(0) };
 }
 
 /** A line for a classic command, or an error for any command. */

@@ -1,5 +1,13 @@
 import assert from 'node:assert/strict';
-import { ApiError, type ApiMethod, type IncomingCall, type Member } from '@quorate/api/internal';
+import {
+  ApiError,
+  type ApiMethod,
+  type FairPool,
+  type IncomingCall,
+  type Member,
+  Reservation,
+  toApiError,
+} from '@quorate/api/internal';
 import { type KeyRange, type SlicedRead, StoreError, toBytes, toKeyRange } from '@quorate/kv';
 import {
   Compare,
@@ -21,6 +29,7 @@ import type { Call } from '@quorate/replica';
 import type { StoredExpiry } from './expiry.ts';
 import { decodeContent, encodeContent, type Item, type ItemContent } from './item.ts';
 import { inOneStep, type ItemChange, type ItemWrite } from './item-change.ts';
+import { type ItemHold, ItemMemory } from './item-memory.ts';
 import { KeyTurns } from './key-turns.ts';
 import { SharedLeases } from './shared-leases.ts';
 
@@ -28,6 +37,8 @@ export type ItemStoreOptions = {
   readonly member: Pick<Member, 'linearize' | 'clock' | 'leases' | 'readTurns'>;
   /** The methods of the API, by path. */
   readonly methods: ReadonlyMap<string, ApiMethod>;
+  /** The memory that clients share. A connection pays for the items that its commands hold. */
+  readonly memory: FairPool;
   /** Items have keys that begin with it. */
   readonly prefix: string;
   /** The longest time of a read in milliseconds. */
@@ -55,12 +66,14 @@ export class ItemStore {
   readonly #options: ItemStoreOptions;
   readonly #prefix: string;
   readonly #turns = new KeyTurns();
+  readonly #memory: ItemMemory;
   readonly #leases: SharedLeases;
   readonly #waiting = new Map<string, WaitingChanges<unknown>>();
 
   constructor(options: ItemStoreOptions) {
     this.#options = options;
     this.#prefix = Buffer.from(options.prefix).toString('latin1');
+    this.#memory = new ItemMemory(options.memory);
     this.#leases = new SharedLeases(options.member, options.timeoutMaxMs);
   }
 
@@ -145,10 +158,38 @@ export class ItemStore {
     change: ItemChange<Result>,
     call: IncomingCall,
   ): Promise<Changed<Result>> {
-    // What this member has is nearly always the latest, and otherwise the store refuses the write.
-    let found = await this.read(key, call);
+    using hold = this.#memory.hold(call.connection);
+    try {
+      // What this member has is nearly always the latest, and otherwise the store refuses the write.
+      let found = await this.#readOrMeasure(key, hold, call);
+      if (typeof found === 'number') {
+        await hold.awaitTurn(found);
+        found = await this.read(key, call);
+      }
+      return await this.#changeFound(key, found, change, hold, call);
+    } catch (error) {
+      if (toApiError(error)?.status === 'unavailable') this.#memory.refuseWaiting();
+      throw error;
+    }
+  }
+
+  /** Returns only the size of an item whose change must wait, so that the item is not in memory meanwhile. */
+  async #readOrMeasure(key: string, hold: ItemHold, call: IncomingCall): Promise<Item | null | number> {
+    const found = await this.read(key, call);
+    return found === null || hold.tryTurn(found.data.length) ? found : found.data.length;
+  }
+
+  async #changeFound<Result>(
+    key: string,
+    first: Item | null,
+    change: ItemChange<Result>,
+    hold: ItemHold,
+    call: IncomingCall,
+  ): Promise<Changed<Result>> {
+    let found = first;
     let isLatest = false;
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      hold.pay(found?.data.length ?? 0);
       const { result, write } = change(found);
       const attempted = write === null ? null : await this.#replace(key, found, write, call);
       if (attempted?.isWritten === true) return { result, item: attempted.item };
@@ -160,12 +201,18 @@ export class ItemStore {
     throw new ApiError('unavailable', 'quorate: too many others change this item', 'none');
   }
 
-  /** The seconds until an item expires, or null if it never does. */
-  async remainingSeconds({ lease }: Item, call: IncomingCall): Promise<number | null> {
+  /** The seconds until an item expires, or null if it never does. The connection pays for the item while it waits. */
+  async remainingSeconds({ lease, data }: Item, call: IncomingCall): Promise<number | null> {
     if (lease === 0n) return null;
     const request = LeaseTimeToLiveRequest.create({ ID: lease });
-    const { TTL } = await this.#call(leaseService.methods.leaseTimeToLive, request, call);
-    return Math.max(0, TTL);
+    const reservation = new Reservation(this.#options.memory, call.connection);
+    reservation.resize(data.length);
+    try {
+      const { TTL } = await this.#call(leaseService.methods.leaseTimeToLive, request, call);
+      return Math.max(0, TTL);
+    } finally {
+      reservation.resize(0);
+    }
   }
 
   /** Deletes all items, in steps. An item that is stored meanwhile may stay. */

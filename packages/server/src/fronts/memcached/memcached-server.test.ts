@@ -271,3 +271,34 @@ test('a client that goes on after the end of its connection holds it for ten sec
   await other.ask(''); // Meanwhile the server learns that the socket has closed.
   assert.match(await other.ask('stats\r\n'), /curr_connections 1\r/);
 });
+
+test('pipelined changes of large items take turns, and are refused together if the cluster fails', async () => {
+  await using cache = await TestCache.open(new ManualClock());
+  const { member, clients } = cache.frontend;
+  const [client, other] = [await cache.connect(), await cache.connect()];
+  const commands = ['append 0 0 0 1\r\nx', 'prepend 1 0 0 1\r\nx', 'ms 2 1 MA\r\nx', 'md 3 I'];
+  commands.push(...Array.from({ length: 8 }, (_, index) => `replace ${index + 4} 0 0 1\r\nx`));
+  for (const key of commands.keys()) {
+    await member.propose(
+      {
+        $case: 'put',
+        put: PutRequest.create({ key: Buffer.from(`memcached/${key}`), value: new Uint8Array(2 ** 20) }),
+      },
+      { deadlineMs: Infinity },
+    );
+  }
+  const gate = Promise.withResolvers<void>();
+  member.gate = gate.promise;
+  const proposals = member.proposals.length;
+  const replies = client.ask(`${commands.join('\r\n')}\r\n`);
+  while (member.proposals.length < proposals + 8) await other.ask('');
+  await other.ask('');
+  assert.equal(member.proposals.length, proposals + 8);
+  assert.equal(clients.api.memory.taken, 8 * 2 * 2 ** 20);
+
+  member.failure = new ReplicaError('timed-out', 'there is no majority');
+  gate.resolve();
+  assert.equal((await replies).match(/^SERVER_ERROR/gm)?.length, commands.length);
+  assert.equal(member.proposals.length, proposals + 8, 'no change waits for a timeout of its own');
+  assert.equal(clients.api.memory.taken, 0);
+});

@@ -24,7 +24,7 @@ export class MemcachedServer implements Front {
     const { member, api, clock, logger, connections, configuration, times } = context;
     const { methods, memory } = api;
     const statistics = new Statistics();
-    const items = new ItemStore({ member, methods, prefix: configuration.memcachedPrefix, ...times });
+    const items = new ItemStore({ member, methods, memory, prefix: configuration.memcachedPrefix, ...times });
     const valueMaxBytes = Math.max(0, context.requestMaxBytes - overheadBytes);
     this.#shares = connections;
     this.#service = {
