@@ -1,0 +1,52 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Cluster } from '@quorate/bench';
+import {
+  awaitLeader,
+  type FaultKind,
+  injectFault,
+  nowMs,
+  type Probe,
+  readLeaderChanges,
+  type Recovery,
+  recoveryOf,
+  Timeline,
+} from '@quorate/bench/internal';
+
+/** A client that puts every 20 ms and keeps a lease alive. */
+export type StartProbe = (endpoints: readonly string[]) => Promise<Pick<Probe, 'stop'> & AsyncDisposable>;
+
+export type Illness = Recovery & {
+  /** The longest time without an answer. */
+  readonly gapMs: number;
+  readonly leaderChanges: number;
+  readonly isLeaseKept: boolean;
+};
+
+/** Members and clients learn in this time what is normal. */
+const quietMs = 3_000;
+const faultLastsMs = 7_000;
+
+/** Makes the leader ill while a probe runs, and ends the fault. */
+export async function measureIllness(
+  cluster: Cluster,
+  fault: FaultKind,
+  start: StartProbe,
+): Promise<Illness> {
+  const never = new AbortController().signal;
+  await awaitLeader(cluster, never);
+  await using probe = await start(cluster.endpoints);
+  await sleep(quietMs);
+  const { leader } = await awaitLeader(cluster, never);
+  const witness = cluster.endpoints.at(leader - 1) ?? '';
+  const changesBefore = await readLeaderChanges(witness);
+  const endFault = await injectFault(cluster, leader, fault);
+  const faultMs = nowMs();
+  await sleep(faultLastsMs);
+  const endMs = nowMs();
+  const leaderChanges = (await readLeaderChanges(witness)) - changesBefore;
+  const [{ samples, isLeaseKept }] = await Promise.all([probe.stop(), endFault()]);
+  const answers = new Timeline(faultMs);
+  for (const { startMs, latencyMs } of samples) answers.record(startMs + latencyMs);
+  const gapMs = answers.longestGap(faultMs, endMs).lengthMs;
+  return { ...recoveryOf(samples, faultMs, endMs), gapMs, leaderChanges, isLeaseKept };
+}
