@@ -62,6 +62,13 @@ groups:
           summary: The leader of {{ $labels.job }} changes often.
           description: There were about {{ $value | humanize }} changes in 15 minutes. Writes wait during each of them.
           action: Look for a slow disk, a busy CPU or a bad network. A longer --election-timeout helps slow networks.
+      - alert: QuorateDiskHangs
+        expr: quorate_disk_hung_seconds{job=~".*quorate.*"} > 10
+        labels: { severity: critical }
+        annotations:
+          summary: The disk of {{ $labels.instance }} in {{ $labels.job }} hangs.
+          description: A write to the log has had no answer for {{ $value | humanizeDuration }}. The member does not count for a majority.
+          action: Check the volume of its data directory. If the disk is lost, replace the member.
 
   - name: quorate-speed
     rules:
@@ -76,6 +83,13 @@ groups:
           summary: The disk of {{ $labels.instance }} in {{ $labels.job }} is slow.
           description: One in a hundred flushes of the log takes longer than {{ $value | humanizeDuration }}.
           action: Give the member a disk of its own, preferably an SSD. "quorate doctor" measures it.
+      - alert: QuorateLeaderGaveWay
+        expr: increase(quorate_leader_handovers_total{job=~".*quorate.*", reason!="priority"}[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} gave up leadership: {{ $labels.reason }}."
+          description: It was far slower than the other members. As a follower it delays only its own clients.
+          action: Its log has the delay. Check its disk and its CPU; "quorate doctor" measures the disk.
       - alert: QuorateSlowWrites
         expr: |
           histogram_quantile(0.99, sum by (job, le) (

@@ -524,6 +524,25 @@ describe('the cluster and the member', () => {
     void api.api.drain();
     assert.deepEqual((await watched).at(-1), { status: 2 });
   });
+
+  test('a member does not serve while its disk hangs, and its status says why', async () => {
+    const api = new TestApi();
+    const { check, watch } = healthService.methods;
+    const watched = api.collect(watch, { service: '' });
+    await api.clock.advance(1_000);
+    api.member.health.diskHungMs = 3_000;
+    assert.deepEqual(await api.call(check, { service: '' }), { status: 2 });
+    const { errors } = await api.call(maintenanceService.methods.status, {});
+    assert.deepEqual(errors, ['the disk hangs: a write to the log has had no answer for 3.0 s']);
+    await api.clock.advance(3_000);
+    api.member.health.diskHungMs = 0;
+    await api.clock.advance(3_000);
+    void api.api.drain();
+    assert.deepEqual(
+      (await watched).map(({ status }) => status),
+      [1, 2, 1, 2],
+    );
+  });
 });
 
 test('a stream that still waits for the member to catch up says that the member has stopped', async () => {

@@ -52,3 +52,4 @@ export { doublings, fineDurationBounds, Histogram } from './metrics/histogram.ts
 export { AccessControl } from './pipeline/access-control.ts';
 export { ReadyGate } from './pipeline/ready-gate.ts';
 export { ClusterReports } from './reports/cluster-reports.ts';
+export { hungDiskProblem } from './reports/hung-disk.ts';

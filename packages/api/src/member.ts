@@ -23,7 +23,7 @@ export type Member = Pick<
     Replica['clusterVersion'],
     'current' | 'policy' | 'allows' | 'members' | 'raise'
   >;
-  readonly health: Pick<Replica['health'], 'isRefusing'>;
+  readonly health: Pick<Replica['health'], 'isRefusing' | 'diskHungMs'>;
   readonly fastWrites: Pick<FastWrites, 'isOffered' | 'record'>;
   readonly store: Pick<
     Store,

@@ -52,7 +52,14 @@ export function startSimulatedApi(
     authentication: { ...logins, tokens, attempts: new LoginAttempts(clock) },
     diagnosis: {
       version,
-      make: async () => ({ memberId, version, disk: undefined, peers: [], plaintextUrls: [] }),
+      make: async () => ({
+        memberId,
+        version,
+        disk: undefined,
+        peers: [],
+        plaintextUrls: [],
+        leaderPriority: 0,
+      }),
     },
     reports: {
       make: async () => {

@@ -6,6 +6,7 @@ import {
 } from '@quorate/protocol';
 import { isVoter, toMemberId } from '@quorate/raft';
 import { alarmName } from './alarm-name.ts';
+import { hungDiskProblem } from '../reports/hung-disk.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { unary, type Method } from '../method.ts';
 import { administers, describesMember, user, userAnytime } from '../rules.ts';
@@ -79,6 +80,7 @@ function describeAlarm({ memberID, alarm }: AlarmMember): string {
 function status(member: Member) {
   const { leader, commitIndex, term, appliedIndex, memberId, configuration } = member.status();
   const { store } = member;
+  const hungDisk = hungDiskProblem(member);
   return {
     header: headerAt(member, store.revision),
     version: etcdVersion,
@@ -90,6 +92,7 @@ function status(member: Member) {
     raftAppliedIndex: appliedIndex,
     errors: [
       ...(leader === null ? [replicaErrors['no-leader'].message] : []),
+      ...(hungDisk === null ? [] : [hungDisk]),
       ...store.alarms().map(describeAlarm),
     ],
     dbSizeInUse: store.sizeInUseBytes,

@@ -1,6 +1,7 @@
-import { once } from 'node:events';
 import { health, healthService } from '@quorate/protocol';
+import type { Clock } from '@quorate/replica';
 import { ApiError } from '../errors/api-error.ts';
+import type { Member } from '../member.ts';
 import { serverStream, unary, type Method } from '../method.ts';
 import { describesMember, anybody } from '../rules.ts';
 
@@ -8,6 +9,7 @@ type ServingStatus = health.HealthCheckResponse_ServingStatus;
 const { SERVING, NOT_SERVING, SERVICE_UNKNOWN } = health.HealthCheckResponse_ServingStatus;
 
 export type HealthParts = {
+  readonly member: Pick<Member, 'health' | 'clock'>;
   readonly serviceNames: ReadonlySet<string>;
   /** Aborted when the member begins to stop. */
   readonly stopping: AbortSignal;
@@ -15,7 +17,13 @@ export type HealthParts = {
 
 const { methods } = healthService;
 
-/** gRPC's standard health check. A member without a leader is healthy, because it still answers serializable reads. */
+/** How often a watch looks at the status, in milliseconds. */
+const watchIntervalMs = 1_000;
+
+/**
+ * gRPC's standard health check. A member without a leader is healthy, because it still answers serializable reads. One
+ * whose disk hangs is not.
+ */
 export const healthMethods: readonly Method<HealthParts>[] = [
   unary({
     rpc: methods.check,
@@ -35,18 +43,34 @@ export const healthMethods: readonly Method<HealthParts>[] = [
     pool: 'streams',
     routes: [],
     handle: async function* (parts, { service }, context) {
-      const status = statusOf(parts, service);
+      let status = statusOf(parts, service);
       yield { status };
       if (status === SERVICE_UNKNOWN) return;
       const end = AbortSignal.any([parts.stopping, context.signal]);
-      if (!end.aborted) await once(end, 'abort');
+      while (await nextLook(parts.member.clock, end)) {
+        const before: ServingStatus = status;
+        status = statusOf(parts, service);
+        if (status !== before) yield { status };
+      }
       if (!context.signal.aborted) yield { status: NOT_SERVING };
     },
   }),
 ];
 
 /** The empty name means all services. */
-function statusOf({ serviceNames, stopping }: HealthParts, service: string): ServingStatus {
+function statusOf({ member, serviceNames, stopping }: HealthParts, service: string): ServingStatus {
   if (service !== '' && !serviceNames.has(service)) return SERVICE_UNKNOWN;
-  return stopping.aborted ? NOT_SERVING : SERVING;
+  return stopping.aborted || member.health.diskHungMs > 0 ? NOT_SERVING : SERVING;
+}
+
+/** Resolves with true after the interval, or with false as soon as `end` is aborted. */
+async function nextLook(clock: Clock, end: AbortSignal): Promise<boolean> {
+  if (end.aborted) return false;
+  const { promise, resolve } = Promise.withResolvers<unknown>();
+  const timer = clock.setTimer(watchIntervalMs, () => resolve(null));
+  end.addEventListener('abort', resolve);
+  await promise;
+  timer.cancel();
+  end.removeEventListener('abort', resolve);
+  return !end.aborted;
 }

@@ -67,7 +67,7 @@ export class SoloMember implements Member {
   /** What every further proposal, read and transfer fails with. */
   failure: Error | null = null;
   isIsolated = false;
-  readonly health = { isRefusing: false };
+  readonly health = { isRefusing: false, diskHungMs: 0 };
   spaceQuotaBytes = 2 * 1024 * 1024 * 1024;
   /** Proposals and reads wait for it. */
   gate: Promise<void> = Promise.resolve();

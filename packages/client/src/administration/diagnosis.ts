@@ -17,6 +17,8 @@ export type MemberDiagnosis = {
   readonly peers: readonly PeerDiagnosis[];
   /** The URLs at which other hosts reach the member without TLS. */
   readonly plaintextUrls: readonly string[];
+  /** Its `--leader-priority`. Absent if that is 0. */
+  readonly leaderPriority?: number;
 };
 
 export type PeerDiagnosis = {
@@ -30,7 +32,7 @@ export type PeerDiagnosis = {
 };
 
 export function toMemberDiagnosis(response: diagnostics.DiagnoseResponse): MemberDiagnosis {
-  const { memberId, version, disk, peers, plaintextUrls } = response;
+  const { memberId, version, disk, peers, plaintextUrls, leaderPriority } = response;
   return {
     memberId,
     version,
@@ -49,5 +51,6 @@ export function toMemberDiagnosis(response: diagnostics.DiagnoseResponse): Membe
       version: peer.version,
     })),
     plaintextUrls,
+    ...(leaderPriority !== 0 && { leaderPriority }),
   };
 }

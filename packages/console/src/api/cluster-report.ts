@@ -42,6 +42,9 @@ export type MemberState = {
   readonly certificatesUntilMs: number | null;
   /** The URLs at which other hosts reach the member without TLS. */
   readonly plaintextUrls: readonly string[];
+  /** For how long a write to the log has had no answer. 0 unless the disk hangs. */
+  readonly diskHungMs: number;
+  readonly leaderPriority: number;
   readonly samples: readonly Sample[];
 };
 
@@ -88,6 +91,8 @@ type JsonState = Json<
   | 'disk_total_bytes'
   | 'memory_bytes'
   | 'certificates_until_ms'
+  | 'disk_hung_ms',
+  'leader_priority'
 > & { readonly samples?: readonly JsonSample[]; readonly plaintext_urls?: readonly string[] };
 type JsonSample = Json<'end_ms' | 'term' | 'leader', 'length_ms' | 'changes'> & {
   readonly writes?: JsonDurations;
@@ -142,6 +147,8 @@ function stateOf(json: JsonState): MemberState {
     certificatesUntilMs:
       json.certificates_until_ms === undefined ? null : numberOf(json.certificates_until_ms),
     plaintextUrls: json.plaintext_urls ?? [],
+    diskHungMs: numberOf(json.disk_hung_ms),
+    leaderPriority: json.leader_priority ?? 0,
     samples: (json.samples ?? []).map(sampleOf),
   };
 }

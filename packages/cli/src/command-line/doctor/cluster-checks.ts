@@ -38,7 +38,8 @@ function checkLeader(members: readonly ExaminedMember[]): Finding {
 function checkQuorum(members: readonly ExaminedMember[]): Finding {
   const check = new Check('quorum');
   const voters = members.filter(({ member }) => !member.isLearner);
-  const up = voters.filter(({ status }) => status !== null).length;
+  // A member whose disk hangs answers the doctor, but not its leader.
+  const up = voters.filter(({ status }) => status !== null && !status.errors.some(namesHungDisk)).length;
   const majority = Math.floor(voters.length / 2) + 1;
   const spare = up - majority;
   const answer = up === 1 ? 'answers' : 'answer';
@@ -62,6 +63,10 @@ function checkQuorum(members: readonly ExaminedMember[]): Finding {
     return check.found('warning', text, advice);
   }
   return check.ok(`${text}: ${counted(spare, 'more member')} may be lost`);
+}
+
+function namesHungDisk(error: string): boolean {
+  return error.startsWith('the disk hangs');
 }
 
 function checkSameCluster(members: readonly ExaminedMember[]): Finding {

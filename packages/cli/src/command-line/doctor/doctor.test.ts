@@ -86,6 +86,8 @@ test('the quorum check counts the voters that answer', () => {
   assert.deepEqual(quorum(...three, learner), []);
   assert.deepEqual(quorum(examined(1), examined(2), examined(3, down)), ['quorum warning']);
   assert.deepEqual(quorum(examined(1), examined(2, down), examined(3, down)), ['quorum failure']);
+  const hung = examined(3, { status: statusOf(3, { errors: ['the disk hangs: for long'] }) });
+  assert.deepEqual(quorum(examined(1), examined(2), hung), ['quorum warning']);
   assert.deepEqual(quorum(...three, examined(4)), ['quorum warning']);
   assert.deepEqual(quorum(examined(1)), ['quorum warning']);
   assert.deepEqual(quorum(...three, examined(4), examined(5)), []);
@@ -131,4 +133,12 @@ test('the member checks cover space, disk, peers and clock', () => {
   for (const [changes, expected] of cases) {
     assert.deepEqual(wrong(checkMember(examined(1, changes), nameOf)), expected, JSON.stringify(expected));
   }
+});
+
+test('a leader priority is shown if one is set', () => {
+  const shown = (leaderPriority: number): string[] =>
+    checkMember(examined(1, { diagnosis: diagnosisOf({ leaderPriority }) }), nameOf)
+      .filter(({ check }) => check === 'priority')
+      .map(({ text }) => text);
+  assert.deepEqual([2, 0, -1].map(shown), [['2: preferred as the leader'], [], ['-1: avoids leading']]);
 });

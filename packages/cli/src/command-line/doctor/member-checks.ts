@@ -30,7 +30,14 @@ export function checkMember(
     ...checkPeers(name, diagnosis, nameOf),
     checkClock(name, diagnosis, nameOf),
     ...checkPlaintext(name, diagnosis),
+    ...showPriority(name, diagnosis),
   ];
+}
+
+function showPriority(name: string, { leaderPriority = 0 }: MemberDiagnosis): readonly Finding[] {
+  if (leaderPriority === 0) return [];
+  const effect = leaderPriority > 0 ? 'preferred as the leader' : 'avoids leading';
+  return [new Check('priority', name).ok(`${leaderPriority}: ${effect}`)];
 }
 
 function checkPlaintext(name: string, { plaintextUrls }: MemberDiagnosis): readonly Finding[] {
@@ -62,7 +69,7 @@ function checkProgress(name: string, { appliedIndex, commitIndex }: MemberStatus
 function checkDisk(name: string, disk: MemberDiagnosis['disk']): readonly Finding[] {
   const { dataDirectory, freeBytes, totalBytes, flushMs, problem } = disk;
   if (problem !== null) {
-    const advice = `Repair access to ${dataDirectory} on the host of ${name}.`;
+    const advice = `Check the volume of ${dataDirectory} and access to it, on the host of ${name}. If the disk is lost, replace the member.`;
     return [new Check('disk', name).found('failure', problem, advice)];
   }
   const median = flushMs.toSorted((a, b) => a - b)[Math.floor(flushMs.length / 2)] ?? 0;

@@ -87,3 +87,13 @@ test('a remark names the URLs that other hosts reach without TLS', () => {
     ['Anyone on the network can read and change everything: there is no TLS on m2 (http://0.0.0.0:2379).'],
   );
 });
+
+test('a member whose disk hangs is named, and does not count for the quorum', () => {
+  const report = reportOf(memberOf(1), memberOf(2, { state: stateOf({ diskHungMs: 5_000 }) }), memberOf(3));
+  assert.deepEqual(healthOf(report), {
+    level: 'warning',
+    sentence: 'The cluster works, but the disk of m2 does not answer.',
+    explanation: 'One more failure stops writes. m1 leads.',
+  });
+  assert.match(remarksOn(report, 0)[0]?.text ?? '', /^The disk of m2 hangs: .* for 5 s\.$/);
+});

@@ -3,7 +3,16 @@ import { upgradeStage } from '../../advice/upgrade-stage.ts';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import type { Versions } from '../../api/versions.ts';
 import { counted, formatBytes, formatSpan } from '../../components/units.ts';
-import { hasStarted, isAnswering, leaderOf, nameOf, type Quorum, quorumOf, spareOf } from './quorum.ts';
+import {
+  hasHungDisk,
+  hasStarted,
+  isAnswering,
+  leaderOf,
+  nameOf,
+  type Quorum,
+  quorumOf,
+  spareOf,
+} from './quorum.ts';
 
 /** How the cluster is, in a sentence. */
 export type Health = {
@@ -54,15 +63,16 @@ function failureOf(quorum: Quorum, isLost: boolean): Health {
 
 function workingOf(quorum: Quorum, leader: MemberReport, members: readonly MemberReport[]): Health {
   const silent = members.filter((member) => hasStarted(member) && !isAnswering(member));
+  const hung = members.filter(hasHungDisk);
   const spare = spareOf(quorum);
   const leads = `${nameOf(leader)} leads.`;
   if (quorum.voters === 1) {
     const explanation = 'If it is lost, the data is lost. Three voters survive the loss of one.';
     return { level: 'warning', sentence: 'The cluster works, but has only one voter.', explanation };
   }
-  if (silent.length > 0) {
-    const names = listed(silent.map(nameOf));
-    const answers = silent.length === 1 ? 'does not answer' : 'do not answer';
+  if (silent.length + hung.length > 0) {
+    const names = listed([...silent.map(nameOf), ...hung.map((member) => `the disk of ${nameOf(member)}`)]);
+    const answers = silent.length + hung.length === 1 ? 'does not answer' : 'do not answer';
     const explanation =
       spare === 0
         ? 'One more failure stops writes.'
@@ -120,6 +130,11 @@ function remarksOnMember(member: MemberReport, nowMs: number): readonly Remark[]
   }
   if (state === null) return remarks;
   const { sizeInUseBytes, sizeMaxBytes, diskFreeBytes, diskTotalBytes, certificatesUntilMs } = state;
+  add(
+    hasHungDisk(member) ? 'failure' : 'ok',
+    `The disk of ${name} hangs: a write to the log has had no answer for ${formatSpan(state.diskHungMs)}.`,
+    'Check the volume of its data directory. If the disk is lost, remove the member and add another one.',
+  );
   // The alarm says it already.
   const isKnown = sizeMaxBytes === 0 || member.alarms.includes('NOSPACE');
   const used = isKnown ? 0 : sizeInUseBytes / sizeMaxBytes;

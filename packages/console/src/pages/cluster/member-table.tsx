@@ -5,7 +5,7 @@ import { type Column, Table } from '../../components/table.tsx';
 import { formatBytes, formatCount, formatSpan } from '../../components/units.ts';
 import type { Lag } from './metrics-history.ts';
 import { MemberActions } from './member-actions.tsx';
-import { hasStarted, isAnswering, leaderOf, nameOf } from './quorum.ts';
+import { hasHungDisk, hasStarted, isAnswering, leaderOf, nameOf } from './quorum.ts';
 import type { ClusterView } from './use-cluster.ts';
 
 type MemberTableProps = { readonly api: Api; readonly view: ClusterView };
@@ -36,6 +36,9 @@ function columnsFor(api: Api, { report, versions, metrics }: ClusterView): reado
           <>
             <Role member={member} isLeader={isLeader} />
             {member.state !== null && !isLeader && <Progress lag={metrics.lagOf(member.state)} />}
+            {member.state !== null && member.state.leaderPriority !== 0 && (
+              <small>priority {member.state.leaderPriority}</small>
+            )}
           </>
         );
       },
@@ -87,6 +90,7 @@ function columnsFor(api: Api, { report, versions, metrics }: ClusterView): reado
 function Role({ member, isLeader }: { readonly member: MemberReport; readonly isLeader: boolean }) {
   if (!hasStarted(member)) return <span class="role">not started</span>;
   if (!isAnswering(member)) return <span class="role silent">no answer</span>;
+  if (hasHungDisk(member)) return <span class="role silent">disk hangs</span>;
   if (isLeader) return <span class="role leader">leader</span>;
   return <span class="role">{member.isLearner ? 'learner' : 'follower'}</span>;
 }

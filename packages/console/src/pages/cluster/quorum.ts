@@ -7,7 +7,7 @@ export function quorumOf(members: readonly MemberReport[]): Quorum {
   const voters = members.filter(({ isLearner }) => !isLearner);
   return {
     voters: voters.length,
-    answering: voters.filter(isAnswering).length,
+    answering: voters.filter((voter) => isAnswering(voter) && !hasHungDisk(voter)).length,
     needed: Math.floor(voters.length / 2) + 1,
   };
 }
@@ -20,6 +20,11 @@ export function spareOf({ answering, needed }: Quorum): number {
 /** Members of an earlier release make no reports, but they answered. */
 export function isAnswering({ state, isOlderRelease }: MemberReport): boolean {
   return state !== null || isOlderRelease;
+}
+
+/** Such a member makes reports, but acknowledges no write. */
+export function hasHungDisk({ state }: MemberReport): boolean {
+  return state !== null && state.diskHungMs > 0;
 }
 
 /** A member publishes its name when it starts. */

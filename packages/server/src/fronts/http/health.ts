@@ -1,4 +1,10 @@
-import { alarmName, type HealthCounts, type Member, type ReadyGate } from '@quorate/api/internal';
+import {
+  alarmName,
+  type HealthCounts,
+  hungDiskProblem,
+  type Member,
+  type ReadyGate,
+} from '@quorate/api/internal';
 import { thisMember } from '@quorate/kv';
 import { AlarmType, RangeRequest } from '@quorate/protocol';
 import { isVoter } from '@quorate/raft';
@@ -20,14 +26,18 @@ const startingTimeoutMs = 250;
 /** Rejects with the problem. */
 type Check = (options: HealthOptions) => Promise<void>;
 
-/** etcd's probes with their checks. `/livez` checks whether the process works, `/readyz` whether it can serve. */
+/** etcd's probes with its checks, and `disk`. `/livez` checks whether the process works, `/readyz` whether it can serve. */
 export const probes: Readonly<Record<string, readonly (readonly [string, Check])[]>> = {
-  '/livez': [['serializable_read', serializableRead]],
+  '/livez': [
+    ['serializable_read', serializableRead],
+    ['disk', diskAnswers],
+  ],
   '/readyz': [
     ['data_corruption', noCorruption],
     ['serializable_read', serializableRead],
     ['linearizable_read', linearizableRead],
     ['non_learner', noLearner],
+    ['disk', diskAnswers],
   ],
 };
 
@@ -44,6 +54,8 @@ async function checkHealth(query: URLSearchParams, options: HealthOptions): Prom
   const standing = member.store.alarms().map(({ alarm }) => alarmName(alarm));
   const alarm = standing.find((name) => !excluded.includes(name));
   if (alarm !== undefined) return unhealthy(`ALARM ${alarm}`);
+  const hungDisk = hungDiskProblem(member);
+  if (hungDisk !== null) return unhealthy(hungDisk);
   const serializable = query.get('serializable') === 'true';
   if (!serializable && member.status().leader === null) return unhealthy('RAFT NO LEADER');
   try {
@@ -116,6 +128,11 @@ async function noLearner({ member }: HealthOptions): Promise<void> {
   const { configuration, memberId } = member.status();
   const isLearner = !isVoter(configuration, memberId);
   return isLearner ? Promise.reject(new Error('not supported for learner')) : Promise.resolve();
+}
+
+async function diskAnswers({ member }: HealthOptions): Promise<void> {
+  const problem = hungDiskProblem(member);
+  return problem === null ? Promise.resolve() : Promise.reject(new Error(problem));
 }
 
 function unhealthy(reason: string): Answer {

@@ -1,11 +1,12 @@
+import { hungDiskProblem } from '@quorate/api/internal';
 import type { diagnostics } from '@quorate/protocol';
 import type { MemberId } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
-import { probeDisk } from './disk-probe.ts';
+import { probeDisk, unexaminedDisk } from './disk-probe.ts';
 
 export type DiagnosisOptions = {
-  readonly member: Pick<Replica, 'status' | 'callPeer' | 'clock'>;
+  readonly member: Pick<Replica, 'status' | 'callPeer' | 'clock' | 'health'>;
   readonly version: string;
   readonly fileSystem: FileSystem;
   readonly dataDirectory: string;
@@ -15,6 +16,8 @@ export type DiagnosisOptions = {
 
 /** The time that a peer has to answer a ping, in milliseconds. */
 const pingMaxMs = 2_000;
+/** The time that the disk has for its probe. With that of the pings, it fits into the five seconds of `quorate doctor`. */
+const probeMaxMs = 2_500;
 
 /**
  * Examines the member's disk and its connections to peers. Concurrent callers share one examination, so that requests
@@ -23,6 +26,8 @@ const pingMaxMs = 2_000;
 export class Diagnosis {
   readonly #options: DiagnosisOptions;
   #running: Promise<diagnostics.DiagnoseResponse> | null = null;
+  /** A probe that hangs holds a thread of the pool, so no other begins until it has ended. */
+  #probing: Promise<diagnostics.Disk> | null = null;
 
   constructor(options: DiagnosisOptions) {
     this.#options = options;
@@ -42,12 +47,28 @@ export class Diagnosis {
   }
 
   async #examine(): Promise<diagnostics.DiagnoseResponse> {
-    const { member, version, fileSystem, dataDirectory } = this.#options;
+    const { member, version, plaintextUrls } = this.#options;
     const { memberId, configuration } = member.status();
     const others = configuration.addresses.map(({ id }) => id).filter((id) => id !== memberId);
     const peers = await Promise.all(others.map((id) => this.#ping(id)));
-    const disk = await probeDisk(fileSystem, dataDirectory);
-    return { memberId, version, disk, peers, plaintextUrls: [...this.#options.plaintextUrls] };
+    const disk = await this.#examineDisk();
+    const { leaderPriority } = member.health;
+    return { memberId, version, disk, peers, plaintextUrls: [...plaintextUrls], leaderPriority };
+  }
+
+  /** A member that has nothing to write does not know that its disk hangs, so the probe has a time limit too. */
+  async #examineDisk(): Promise<diagnostics.Disk> {
+    const { member, fileSystem, dataDirectory } = this.#options;
+    const hungDisk = hungDiskProblem(member);
+    if (hungDisk !== null) return unexaminedDisk(dataDirectory, hungDisk);
+    this.#probing ??= probeDisk(fileSystem, dataDirectory).finally(() => {
+      this.#probing = null;
+    });
+    const { promise, resolve, reject } = Promise.withResolvers<diagnostics.Disk>();
+    const problem = `the disk hangs: writing and flushing a small file took more than ${probeMaxMs / 1000} s`;
+    const timer = member.clock.setTimer(probeMaxMs, () => resolve(unexaminedDisk(dataDirectory, problem)));
+    this.#probing.then(resolve, reject);
+    return promise.finally(() => timer.cancel());
   }
 
   async #ping(id: MemberId): Promise<diagnostics.Peer> {

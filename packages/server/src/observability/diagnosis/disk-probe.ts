@@ -6,16 +6,17 @@ import { toSpace } from '../../platform/disk-space.ts';
 const probeName = 'flush-probe.tmp';
 const probeCount = 10;
 const probeBytes = 4096;
+/** A slow disk gets fewer flushes: none begins after this time, in milliseconds. */
+const flushingMaxMs = 500;
+
+/** The report on a disk that has not been measured. */
+export function unexaminedDisk(dataDirectory: string, problem: string): diagnostics.Disk {
+  return { dataDirectory, freeBytes: 0, totalBytes: 0, flushUs: [], problem };
+}
 
 /** Measures the flush times and the free space of a directory's disk. Never rejects. */
 export async function probeDisk(fileSystem: FileSystem, directory: string): Promise<diagnostics.Disk> {
-  const disk: diagnostics.Disk = {
-    dataDirectory: directory,
-    freeBytes: 0,
-    totalBytes: 0,
-    flushUs: [],
-    problem: '',
-  };
+  const disk = unexaminedDisk(directory, '');
   try {
     const { freeBytes, sizeBytes } = toSpace(await statfs(directory));
     disk.freeBytes = freeBytes;
@@ -34,7 +35,8 @@ async function flushSomeTimes(fileSystem: FileSystem, path: string): Promise<num
     await fileSystem.remove(path).catch(() => undefined);
     const file = await fileSystem.open(path, 'create');
     try {
-      for (let count = 0; count < probeCount; count += 1) {
+      const untilMs = performance.now() + flushingMaxMs;
+      for (let count = 0; count === 0 || (count < probeCount && performance.now() < untilMs); count += 1) {
         const startedMs = performance.now();
         await file.write(new Uint8Array(probeBytes).fill(count), count * probeBytes);
         await file.sync();

@@ -18,7 +18,7 @@ import type { Sample, SampledMetric } from './metric.ts';
 
 /** The sources of the values. Only counters exist for metrics alone. */
 export type MetricSources = {
-  readonly replica: Pick<Replica, 'status' | 'measures' | 'isIsolated' | 'spaceQuotaBytes'> & {
+  readonly replica: Pick<Replica, 'status' | 'measures' | 'isIsolated' | 'spaceQuotaBytes' | 'health'> & {
     readonly clusterVersion: Pick<Replica['clusterVersion'], 'current'>;
     readonly store: Pick<
       Store,
@@ -303,6 +303,24 @@ export const memberMetrics: readonly Metric[] = [
     'quorate_isolated',
     'Whether the member serves nothing, because its data is wrong: 1 or 0.',
     ({ replica }) => flag(replica.isIsolated),
+  ),
+  {
+    name: 'quorate_leader_handovers_total',
+    kind: 'counter',
+    labels: ['reason'],
+    help: 'How often the member began to give up leadership by itself: for `hung-disk`, `slow-disk`, `slow-event-loop` or `priority`.',
+    read: ({ replica }) =>
+      Object.entries(replica.health.handovers).map(([reason, value]) => ({ labels: { reason }, value })),
+  },
+  gauge(
+    'quorate_leader_priority',
+    "The member's `--leader-priority`.",
+    ({ replica }) => replica.health.leaderPriority,
+  ),
+  gauge(
+    'quorate_disk_hung_seconds',
+    'For how long a write to the log has had no answer. 0 unless that is two election timeouts or more.',
+    ({ replica }) => replica.health.diskHungMs / 1000,
   ),
   gauge(
     'quorate_index_keys',

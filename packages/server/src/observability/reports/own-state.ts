@@ -6,7 +6,7 @@ import type { Expiry } from '../../network/tls/credentials.ts';
 import type { MetricsHistory } from './metrics-history.ts';
 
 export type OwnStateOptions = {
-  readonly member: Pick<Replica, 'status' | 'clock' | 'spaceQuotaBytes'> & {
+  readonly member: Pick<Replica, 'status' | 'clock' | 'spaceQuotaBytes' | 'health'> & {
     readonly store: Pick<Store, 'revision' | 'sizeBytes' | 'sizeInUseBytes'>;
   };
   readonly history: Pick<MetricsHistory, 'latest'>;
@@ -53,6 +53,8 @@ export class OwnState implements ReportSource {
       samples: [...history.latest(samples)],
       certificatesUntilMs: expiries.length === 0 ? 0 : Math.min(...expiries),
       plaintextUrls: [...this.#options.plaintextUrls],
+      diskHungMs: member.health.diskHungMs,
+      leaderPriority: member.health.leaderPriority,
     };
   }
 }

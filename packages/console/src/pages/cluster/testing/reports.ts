@@ -20,6 +20,8 @@ export function stateOf(changes: Partial<MemberState> = {}): MemberState {
       diskTotalBytes: 100 * gib,
       certificatesUntilMs: null,
       plaintextUrls: [],
+      diskHungMs: 0,
+      leaderPriority: 0,
       samples: [],
     },
     ...changes,

@@ -103,6 +103,8 @@ export type DiagnoseResponse = {
   peers: Peer[];
   /** The URLs at which other hosts reach the member without TLS. */
   plaintextUrls: string[];
+  /** A leader hands over to a healthy member with a higher one. */
+  leaderPriority: number;
 };
 
 export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
@@ -112,12 +114,13 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
     if (message.disk !== undefined) Disk.encode(message.disk, writer.uint32(26).fork()).join();
     for (const each of message.peers) Peer.encode(each, writer.uint32(34).fork()).join();
     for (const each of message.plaintextUrls) writer.uint32(42).string(each);
+    if (message.leaderPriority !== 0) writer.uint32(48).int32(message.leaderPriority);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DiagnoseResponse = { memberId: 0n, version: '', disk: undefined, peers: [], plaintextUrls: [] };
+    const message: DiagnoseResponse = { memberId: 0n, version: '', disk: undefined, peers: [], plaintextUrls: [], leaderPriority: 0 };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -136,6 +139,9 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
         case 42:
           message.plaintextUrls.push(reader.string());
           break;
+        case 48:
+          message.leaderPriority = reader.int32();
+          break;
         default:
           reader.skip(tag);
       }
@@ -150,6 +156,7 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
       disk: ifPresent(base.disk, Disk.create),
       peers: base.peers?.map(Peer.create) ?? [],
       plaintextUrls: base.plaintextUrls?.slice() ?? [],
+      leaderPriority: base.leaderPriority ?? 0,
     };
   },
   fromPartial: (base) => DiagnoseResponse.create(base),
