@@ -151,3 +151,38 @@ test('the commands of the simulator, with one seed each', async () => {
   const guide = new Guide('packages/simulator/README.md');
   await guide.succeeds(guide.block('run simulate').replaceAll(/^(npm [^#\n]*).*$/gm, '$1 --seeds 1'));
 });
+
+test('two sites and a tie-breaker', async () => {
+  await using directory = await TemporaryDirectory.create();
+  const base = await freePortRange(6);
+  const written = [12379, 12380, 22379, 22380, 32379, 32380];
+  const ports = Object.fromEntries(written.map((port, position) => [port, base + position]));
+  const guide = new Guide('docs/two-sites.md', directory.path, ports);
+  const [shared, main, standby, tieBreaker, look] = guide.blocks(
+    'sites.yaml <<',
+    '--name main',
+    '--name standby',
+    '--name tie-breaker',
+    'quorate status',
+  );
+  await guide.succeeds(shared);
+  const leads = (port: number): Promise<void> =>
+    eventually(`the member at ${port} leads`, async () => {
+      const response = await fetch(`http://127.0.0.1:${ports[port]}/metrics`);
+      assert.match(await response.text(), /^etcd_server_is_leader 1$/m);
+    });
+  await using _tieBreaker = guide.start(tieBreaker);
+  await using _standby = guide.start(standby);
+  {
+    await using _main = guide.start(main);
+    await leads(12379);
+    await eventually('status and doctor show the leader and the priorities', async () => {
+      const { stdout } = await guide.run(look);
+      assert.match(stdout, /^main .* leader /m);
+      assert.match(stdout, /^priority +tie-breaker +ok +-1: avoids leading$/m);
+    });
+  }
+  await leads(22379);
+  await using _mainAgain = guide.start(main);
+  await leads(12379);
+});
