@@ -109,7 +109,7 @@ export const retryMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${client}/batching/put-batcher.ts`,
-        find: 'if (mayBeCausedByOnePut(failure)) this.#beginEach(batch);',
+        find: 'if (mayBeCausedByOnePut(failure) && !hasOpenCopy) this.#beginEach(batch);',
         replace: 'if (!failure.neverSent) this.#beginEach(batch);',
       },
     ],

@@ -109,7 +109,10 @@ export class FastWriter {
       };
       const giveUp = (): void => end('unknown');
       const { clock } = this.#settings;
-      const cancelTimer = clock.setTimer(Math.min(patienceMs, deadlineMs - clock.nowMs()), giveUp);
+      const cancelTimer = clock.setTimer(Math.min(patienceMs, deadlineMs - clock.nowMs()), () => {
+        if (clock.nowMs() < deadlineMs) for (const stream of ready) stream.noteLateWrite();
+        giveUp();
+      });
       signal?.addEventListener('abort', giveUp);
       for (const stream of ready) {
         void stream.record({ session, firstIncomplete, write }).then((answer) => {

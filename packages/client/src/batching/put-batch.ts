@@ -1,13 +1,17 @@
 import {
   BinaryWriter,
   kvService,
+  OperationMethod,
+  operationsService,
   PutManyRequest,
   PutRequest,
   type PutResponse,
 } from '@quorate/protocol/internal';
 import type { WriteId } from '../calls/client-session.ts';
-import { PreparedCall, type TimeLimit } from '../calls/prepared-call.ts';
+import { attemptTimeoutMs, PreparedCall, type Sendable, type TimeLimit } from '../calls/prepared-call.ts';
 import type { PutResult } from '../keys/operation.ts';
+import { answerMarginMs } from '../transport/answer-margin.ts';
+import type { UnaryAttempt } from '../transport/connection.ts';
 import { operationsMax, requestsMaxBytes } from '../transport/operation-message.ts';
 
 /** The tags of key and value in a PutManyRequest, and in a PutRequest. Their encodings differ in nothing else. */
@@ -38,7 +42,11 @@ export class BatchedPut implements TimeLimit {
  * Independent puts that travel as one operation, a PUT_MANY of the wire. Keys and values are encoded at once, so a caller
  * may fill its arrays again.
  */
-export class PutBatch {
+export class PutBatch implements Sendable {
+  readonly path = operationsService.methods.execute.path;
+  readonly kind = 'session-write';
+  readonly to = 'leader';
+  readonly signal = undefined;
   readonly puts: BatchedPut[] = [];
   /** The earliest of all puts. */
   deadlineMs = Infinity;
@@ -47,6 +55,24 @@ export class PutBatch {
 
   get isFull(): boolean {
     return this.puts.length >= operationsMax;
+  }
+
+  get retryMinMs(): number {
+    return 2 * answerMarginMs((this.puts[0] as BatchedPut).timeoutMs);
+  }
+
+  /** Each put has its id in the client session, and the batch has none. No put may be added afterwards. */
+  attempt(nowMs: number, endpoints: number): UnaryAttempt {
+    const { path, signal } = this;
+    const timeoutMs = attemptTimeoutMs(this.deadlineMs - nowMs, endpoints === 1);
+    return {
+      path,
+      body: this.finish(),
+      timeoutMs,
+      signal,
+      session: null,
+      operation: OperationMethod.PUT_MANY,
+    };
   }
 
   /** Whether a put fits, is of the same session, and has a similar deadline, because the server gives all the same time. */

@@ -1,19 +1,13 @@
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
-import {
-  OperationMethod,
-  operationsService,
-  PutManyResponse,
-  type PutRequest,
-  WireError,
-} from '@quorate/protocol/internal';
+import { PutManyResponse, type PutRequest, WireError } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller, HeldWrites } from '../calls/caller.ts';
 import type { Route } from '../calls/endpoint-set.ts';
-import { attemptTimeoutMs, PreparedCall, type TimeLimit, timeLimitOf } from '../calls/prepared-call.ts';
+import { PreparedCall, type TimeLimit, timeLimitOf } from '../calls/prepared-call.ts';
+import { Delivery } from '../calls/race.ts';
 import { defer } from '../clock.ts';
 import { type PutResult, toPutResult } from '../keys/operation.ts';
 import { rejected } from '../quorate-error.ts';
-import type { UnaryResult } from '../transport/connection.ts';
 import { refusalOf, toFailure, type TransportFailure } from '../transport/transport-failure.ts';
 import { BatchedPut, PutBatch, putCall } from './put-batch.ts';
 
@@ -21,14 +15,6 @@ import { BatchedPut, PutBatch, putCall } from './put-batch.ts';
 const putMaxBytes = 64 * 1024;
 /** The most bytes for the tags and the lengths of key and value. */
 const overheadMaxBytes = 12;
-
-/** Each put has its id in the client session, and the batch has none. */
-const batchAttempt = {
-  path: operationsService.methods.execute.path,
-  operation: OperationMethod.PUT_MANY,
-  session: null,
-  signal: undefined,
-};
 
 /**
  * Sends the puts of one turn of the event loop that set a value and do nothing else together, in as few batches as they
@@ -114,26 +100,26 @@ export class PutBatcher implements HeldWrites {
     batch.puts.forEach((put, index) => put.resolve(this.#caller.begin(batch.callAt(index), toPutResult)));
   }
 
-  async #attempt(batch: PutBatch, route: Route): Promise<void> {
-    const { endpoints, leader, settings } = this.#caller.sender;
-    const { puts, deadlineMs } = batch;
-    const { token } = settings.login;
-    const timeoutMs = attemptTimeoutMs(deadlineMs - settings.clock.nowMs(), endpoints.routes.length === 1);
-    let result: UnaryResult;
+  async #attempt(batch: PutBatch, first: Route): Promise<void> {
+    const { sender } = this.#caller;
+    const { endpoints, leader } = sender;
+    const { puts } = batch;
+    let delivery: Delivery;
     try {
-      result = await route.connection.unary({ ...batchAttempt, body: batch.finish(), timeoutMs });
+      delivery = await sender.send(batch, first);
     } catch (fault) {
       for (const put of puts) this.#end(put, rejected(fault));
       return;
     }
+    const { route, token, result, hasOpenCopy } = delivery;
     const continueAlone = (put: BatchedPut, index: number, failure: TransportFailure): void => {
       const call = batch.callAt(index);
-      const first = this.#caller.sender.judge(call, route, token, { ok: false, failure });
-      put.resolve(this.#caller.complete(call, first).then(toPutResult));
+      const ended = sender.judge(call, new Delivery(route, token, { ok: false, failure }, hasOpenCopy));
+      put.resolve(this.#caller.complete(call, ended).then(toPutResult));
     };
     if (!result.ok) {
       const { failure } = result;
-      if (mayBeCausedByOnePut(failure)) this.#beginEach(batch);
+      if (mayBeCausedByOnePut(failure) && !hasOpenCopy) this.#beginEach(batch);
       else puts.forEach((put, index) => continueAlone(put, index, failure));
       return;
     }

@@ -30,6 +30,7 @@ export class RecordStream {
   readonly #clock: Clock;
   #stream: MessageStream | null = null;
   #isClosed = false;
+  #isLate = false;
   #unsent: (SessionWrite & { readonly resolve: Waiting['resolve'] })[] = [];
   /** The messages without an answer, in their order. */
   #sent: (readonly Waiting[])[] = [];
@@ -42,7 +43,7 @@ export class RecordStream {
 
   /** Whether the voter can be asked at once. Otherwise this connects for the next time. */
   get isReady(): boolean {
-    if (this.#connection.isReady) return true;
+    if (this.#connection.isReady) return !this.#isLate;
     void this.#connection.connect(connectMs, undefined);
     return false;
   }
@@ -52,6 +53,11 @@ export class RecordStream {
       if (this.#unsent.length === 0) defer(this.#clock, () => this.#send());
       this.#unsent.push({ ...write, resolve });
     });
+  }
+
+  /** A write has waited in vain. If this voter owes an answer, it is not ready until it gives one. */
+  noteLateWrite(): void {
+    this.#isLate = this.#sent.length > 0;
   }
 
   /** Ends the stream. Writes without an answer get none. */
@@ -95,6 +101,7 @@ export class RecordStream {
     try {
       for await (const message of stream.messages()) {
         const { member, term, leads, acknowledged, mayHaveOthers } = RecordResponse.decode(message);
+        this.#isLate = false;
         const durable = new Set(acknowledged);
         for (const { sequence, resolve } of this.#sent.shift() ?? []) {
           const isDurable = durable.has(sequence);
@@ -107,6 +114,7 @@ export class RecordStream {
       stream.cancel();
     }
     this.#stream = null;
+    this.#isLate = false;
     const sent = this.#sent;
     this.#sent = [];
     for (const { resolve } of sent.flat()) resolve(null);

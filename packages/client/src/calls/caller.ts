@@ -104,13 +104,12 @@ export class Caller {
     if (!login.isReady || !route.connection.isReady) {
       return this.complete(call, attemptWithLogin(sender, call, route, false)).then(toResult);
     }
-    const { token } = login;
     return sender.send(call, route).then(
-      (result) => {
-        const first = sender.judge(call, route, token, result);
+      (delivery) => {
+        const first = sender.judge(call, delivery);
         if (first.failure !== null) return this.complete(call, first).then(toResult);
         this.end(call.writeId);
-        return toResult(sender.decode(call, first.answer, route));
+        return toResult(sender.decode(call, first.answer, first.route));
       },
       (error: unknown) => {
         this.end(call.writeId);
@@ -139,9 +138,10 @@ export class Caller {
 
   /** Closes all connections. Calls in flight and later calls reject with `client-closed`. */
   async close(): Promise<void> {
-    const { endpoints, leader, pauses } = this.sender;
+    const { endpoints, hedger, leader, pauses } = this.sender;
     this.heldWrites?.sendIndividually();
     pauses.isClosed = true;
+    hedger?.close();
     const settled = this.limiter.close();
     await this.sessions.close();
     this.settings.login.close();

@@ -51,6 +51,11 @@ export type QuorateClientOptions = {
   readonly responseMaxBytes?: number;
   /** Send writes and linearizable reads to the leader, which saves a hop between members. Default true. */
   readonly preferLeader?: boolean;
+  /**
+   * If a member is silent for much longer than recent answers took, send a copy of the request to another one, and avoid
+   * that member. Only requests that are safe to repeat are copied. Default true.
+   */
+  readonly hedging?: boolean;
   /** Opens the connection to an endpoint. Default: over the network. */
   readonly connect?: (endpoint: Endpoint, credentials: Credentials) => Connection;
   /** For tests. */
@@ -106,6 +111,7 @@ export const clientOptions = new OptionNames<QuorateClientOptions>(
     requestMaxBytes: true,
     responseMaxBytes: true,
     preferLeader: true,
+    hedging: true,
     connect: true,
     clock: true,
     random: true,
@@ -154,6 +160,7 @@ export type Settings = NetworkSettings & {
   readonly queuedCallsMax: number;
   readonly requestMaxBytes: number;
   readonly preferLeader: boolean;
+  readonly hedging: boolean;
   /** Null means connections over the network. */
   readonly connect: ((endpoint: Endpoint, credentials: Credentials) => Connection) | null;
   readonly clock: Clock;
@@ -183,6 +190,7 @@ export function toSettings(options: QuorateClientOptions): Settings {
     requestMaxBytes: integer('requestMaxBytes', options.requestMaxBytes ?? 2 * 1024 * 1024, 1),
     responseMaxBytes: integer('responseMaxBytes', options.responseMaxBytes ?? 64 * 1024 * 1024, 1),
     preferLeader: options.preferLeader ?? true,
+    hedging: options.hedging ?? true,
     connect: options.connect ?? null,
     clock,
     random: options.random ?? Math.random,

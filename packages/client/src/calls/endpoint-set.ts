@@ -5,6 +5,7 @@ import type { Connection } from '../transport/connection.ts';
 import type { Endpoint } from '../transport/endpoint.ts';
 import { NetworkConnection } from '../transport/network-connection.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { Silence } from './silence.ts';
 
 /** An endpoint with its connection and its state. */
 export type Route = {
@@ -16,6 +17,7 @@ export type Route = {
   failures: number;
   /** Other endpoints are preferred until this time. */
   avoidUntilMs: number;
+  readonly silence: Silence;
 };
 
 /** What a call has tried before its first attempt. */
@@ -44,6 +46,7 @@ export class EndpointSet {
       memberId: 0n,
       failures: 0,
       avoidUntilMs: 0,
+      silence: new Silence(),
     }));
     this.#current = Math.floor(settings.random() * this.routes.length);
     this.#turn = this.#current;
@@ -51,17 +54,19 @@ export class EndpointSet {
 
   /**
    * The endpoint for the next attempt: `preferred` or else the current one if it is healthy, else the next healthy one,
-   * else the one that will be healthy first. Endpoints in `tried` are chosen only if all were tried.
+   * else the one that fell silent last, else the one that will be healthy first. Endpoints in `tried` are chosen only if all were tried.
    */
   pick(preferred: Route | null, tried: ReadonlySet<Route>): Route {
     const first = preferred ?? (this.routes[this.#current] as Route);
-    if (first.failures === 0 && tried.size === 0) return first;
+    if (first.failures === 0 && first.silence.overdue === 0 && tried.size === 0) return first;
     const nowMs = this.#settings.clock.nowMs();
-    if (first.avoidUntilMs <= nowMs && !tried.has(first)) return first;
+    if (first.avoidUntilMs <= nowMs && first.silence.overdue === 0 && !tried.has(first)) return first;
     const rotated = [...this.routes.slice(this.#current), ...this.routes.slice(0, this.#current)];
     const untried = rotated.filter((route) => !tried.has(route));
     const candidates = untried.length > 0 ? untried : rotated;
-    return candidates.find((route) => route.avoidUntilMs <= nowMs) ?? soonest(candidates);
+    const usable = candidates.filter((route) => route.avoidUntilMs <= nowMs);
+    const healthy = usable.find((route) => route.silence.overdue === 0);
+    return healthy ?? lastToFallSilent(usable) ?? soonest(candidates);
   }
 
   /** The endpoints in turn, to spread reads that any member can answer. */
@@ -70,9 +75,10 @@ export class EndpointSet {
     return this.routes[this.#turn] as Route;
   }
 
-  /** Any open connection. */
+  /** Any open connection, preferably to a member that is not silent. */
   readyConnection(): Connection | null {
-    return this.routes.find(({ connection }) => connection.isReady)?.connection ?? null;
+    const ready = this.routes.filter(({ connection }) => connection.isReady);
+    return (ready.find(({ silence }) => silence.overdue === 0) ?? ready[0])?.connection ?? null;
   }
 
   succeeded(route: Route): void {
@@ -84,7 +90,18 @@ export class EndpointSet {
     const { clock, random } = this.#settings;
     route.failures += 1;
     route.avoidUntilMs = clock.nowMs() + backoffDelayMs(route.failures, avoidance, random);
-    if (this.routes[this.#current] === route) this.#current = (this.#current + 1) % this.routes.length;
+    this.#moveOn(route);
+  }
+
+  /** Takes calls and streams away from a member whose silence is proven. */
+  leave(route: Route): void {
+    this.#moveOn(route);
+    for (const listener of route.silence.listeners) listener();
+    route.silence.listeners.clear();
+  }
+
+  #moveOn(from: Route): void {
+    if (this.routes[this.#current] === from) this.#current = (this.#current + 1) % this.routes.length;
   }
 
   /** The error of a call whose time ended while it waited for another call. It names the cause, if that is known. */
@@ -97,6 +114,12 @@ export class EndpointSet {
   close(): void {
     for (const route of this.routes) route.connection.close();
   }
+}
+
+/** When a leader hangs, it falls silent first. The others only wait for it, and will answer after an election. */
+function lastToFallSilent(routes: readonly Route[]): Route | undefined {
+  const suspected = routes.filter(({ silence }) => !silence.isProven);
+  return suspected.sort((a, b) => b.silence.sinceTick - a.silence.sinceTick)[0];
 }
 
 function soonest(routes: readonly Route[]): Route {

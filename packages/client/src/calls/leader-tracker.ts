@@ -71,8 +71,8 @@ export class LeaderTracker {
   async #find(): Promise<void> {
     for (const route of this.#endpoints.routes) {
       if (this.#closed) return;
-      // Skip an endpoint that has just failed: it would cost time, and is hardly the leader's.
-      if (route.avoidUntilMs > this.#settings.clock.nowMs()) continue;
+      // Skip an endpoint that has just failed or is silent: it would cost time, and is hardly the leader's.
+      if (route.avoidUntilMs > this.#settings.clock.nowMs() || route.silence.overdue > 0) continue;
       const status = await this.#status(route);
       if (status === null || status.header === undefined) continue;
       this.observe(route, status);

@@ -31,6 +31,19 @@ export type UnaryCall<Request, Response> = {
   readonly to: 'leader' | 'any' | Route;
 };
 
+/** A request that can be sent to any endpoint, and more than once: a call, or a batch of puts. */
+export interface Sendable {
+  readonly path: string;
+  readonly kind: CallKind;
+  readonly to: 'leader' | 'any' | Route;
+  readonly deadlineMs: number;
+  /** No further attempt begins if less time than this is left. */
+  readonly retryMinMs: number;
+  readonly signal: AbortSignal | undefined;
+  /** The next attempt, if there are so many endpoints. */
+  attempt(nowMs: number, endpoints: number): UnaryAttempt;
+}
+
 /** When a call ends, by the client's clock, and how much time it had at first. */
 export type TimeLimit = { readonly deadlineMs: number; readonly timeoutMs: number };
 
@@ -55,10 +68,11 @@ const newerServices = [authService, versionsService].map(({ serviceName }) => `/
  * literal survive a collection, it creates all later ones in its old generation. There they keep the rest of their call
  * alive until the next full collection, which took a quarter of a busy client's time.
  */
-export class PreparedCall<Response extends object = object, Request extends object = object> {
+export class PreparedCall<Response extends object = object, Request extends object = object>
+  implements Sendable
+{
   readonly to: 'leader' | 'any' | Route;
   readonly deadlineMs: number;
-  /** No further attempt begins if less time than this is left. */
   readonly retryMinMs: number;
   readonly signal: AbortSignal | undefined;
   /** The id of a write in the client session. Null for other calls, and if the cluster has no sessions. */

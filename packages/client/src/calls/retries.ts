@@ -70,7 +70,9 @@ export async function attemptWithLogin(
 ): Promise<EndedAttempt> {
   const needsLogin = !sender.settings.login.isReady && (wasRefused || !sameForAllUsers.has(call.path));
   const refusal = needsLogin ? await logIn(sender, call.deadlineMs, call.signal) : null;
-  if (refusal === null) return sender.attempt(call, route);
+  // The login may have shown that the member is silent.
+  const isLeft = needsLogin && route.silence.overdue > 0;
+  if (refusal === null) return sender.attempt(call, isLeft ? sender.pick(call.to) : route);
   // Nobody knows yet what an earlier attempt did.
   const failure = { ...refusal, error: call.uncertain ?? refusal.error };
   return { route, token: null, answer: null, failure };

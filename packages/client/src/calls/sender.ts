@@ -4,10 +4,13 @@ import type { UnaryAnswer, UnaryResult } from '../transport/connection.ts';
 import { type CallFailure, type CallKind, judgeFailure } from './call-failure.ts';
 import type { Settings } from './client-options.ts';
 import { EndpointSet, noRoutes, type Route } from './endpoint-set.ts';
+import { promptMethods } from './hedged-methods.ts';
+import { Hedger, type LegSender } from './hedger.ts';
 import { LeaderTracker } from './leader-tracker.ts';
 import { Pauses } from './pauses.ts';
-import type { PreparedCall } from './prepared-call.ts';
-import type { TransportFailure } from '../transport/transport-failure.ts';
+import type { PreparedCall, Sendable } from './prepared-call.ts';
+import { Delivery, type Race } from './race.ts';
+import { type TransportFailure, unsent } from '../transport/transport-failure.ts';
 
 /** How an attempt at an endpoint has ended, and the token that it had. */
 export type EndedAttempt = { readonly route: Route; readonly token: string | null } & (
@@ -15,18 +18,26 @@ export type EndedAttempt = { readonly route: Route; readonly token: string | nul
   | { readonly answer: null; readonly failure: CallFailure }
 );
 
+const notConnected: UnaryResult = {
+  ok: false,
+  failure: unsent({ reason: 'no connection in time', code: 'unavailable' }),
+};
+
 /** Makes single attempts, and learns from their results which endpoints work and which one is the leader's. */
-export class Sender {
+export class Sender implements LegSender {
   readonly settings: Settings;
   readonly endpoints: EndpointSet;
   readonly leader: LeaderTracker;
   readonly pauses: Pauses;
+  /** Null if hedging is off, or there is no other endpoint. */
+  readonly hedger: Hedger | null;
 
   constructor(settings: Settings) {
     this.settings = settings;
     this.endpoints = new EndpointSet(settings);
     this.leader = new LeaderTracker(this.endpoints, settings);
     this.pauses = new Pauses(settings);
+    this.hedger = settings.hedging && settings.endpoints.length > 1 ? new Hedger(this) : null;
   }
 
   /** The endpoint for the next attempt, preferably a healthy one that is not in `tried`. */
@@ -37,16 +48,9 @@ export class Sender {
 
   /** Makes an attempt, and connects first if necessary. */
   async attempt(call: PreparedCall, route: Route): Promise<EndedAttempt> {
-    const { clock, connectTimeoutMs, login } = this.settings;
-    if (!route.connection.isReady) {
-      // For a call to one given endpoint, connect at once, although that may have failed just now: it may have started.
-      if (typeof call.to !== 'string') route.connection.forgetFailure();
-      const waitMs = Math.min(connectTimeoutMs, call.deadlineMs - clock.nowMs());
-      const failure = await this.connect(route, Math.max(1, waitMs), call.signal);
-      if (failure !== null) return { route, token: null, answer: null, failure };
-    }
-    const { token } = login;
-    return this.judge(call, route, token, await this.send(call, route));
+    // For a call to one given endpoint, connect at once, although that may have failed just now: it may have started.
+    if (typeof call.to !== 'string' && !route.connection.isReady) route.connection.forgetFailure();
+    return this.judge(call, await this.send(call, route));
   }
 
   /** Resolves to a failure if connecting takes too long. If it fails, the connection tells why when it is used. */
@@ -58,27 +62,56 @@ export class Sender {
     return { error: new QuorateError('unavailable', message, { endpoint }), advice: 'next-endpoint' };
   }
 
-  /** Never throws, because the call would keep its slot. Rejects only if the connection has a fault. */
-  send(call: PreparedCall, route: Route): Promise<UnaryResult> {
+  /**
+   * Sends a request, and copies of it to other members if this one is silent. Never throws, because the call would keep
+   * its slot. Rejects only if a connection has a fault.
+   */
+  send(request: Sendable, route: Route): Promise<Delivery> {
+    if (this.hedger !== null && typeof request.to === 'string' && promptMethods.has(request.path))
+      return this.hedger.send(request, route);
+    const { token } = this.settings.login;
+    return this.transmit(request, route, null).then((result) => new Delivery(route, token, result, false));
+  }
+
+  /** Sends a request to one endpoint, and connects first if necessary. Never throws. */
+  transmit(request: Sendable, route: Route, race: Race | null): Promise<UnaryResult> {
     try {
-      return route.connection.unary(call.attempt(this.settings.clock.nowMs(), this.endpoints.routes.length));
+      return route.connection.isReady ? this.#ask(request, route) : this.#connectAndAsk(request, route, race);
     } catch (error) {
       return rejected(error);
     }
   }
 
+  #ask(request: Sendable, { connection }: Route): Promise<UnaryResult> {
+    return connection.unary(request.attempt(this.settings.clock.nowMs(), this.endpoints.routes.length));
+  }
+
+  async #connectAndAsk(request: Sendable, route: Route, race: Race | null): Promise<UnaryResult> {
+    const { clock, connectTimeoutMs } = this.settings;
+    const waitMs = Math.max(1, Math.min(connectTimeoutMs, request.deadlineMs - clock.nowMs()));
+    const isLate = (await route.connection.connect(waitMs, request.signal)) === 'gave-up';
+    return isLate || race?.isOver === true ? notConnected : this.#ask(request, route);
+  }
+
   /** Notes whether the endpoint works, and translates a failure. */
-  judge(call: PreparedCall, route: Route, token: string | null, result: UnaryResult): EndedAttempt {
+  judge(call: PreparedCall, { route, token, result, hasOpenCopy }: Delivery): EndedAttempt {
     if (result.ok) {
       this.endpoints.succeeded(route);
       return { route, token, answer: result, failure: null };
     }
-    const { grpcCode } = result.failure;
+    this.noteFailure(route, result.failure);
+    if (hasOpenCopy) {
+      const message = 'a member did not answer a write, which may or may not have taken effect';
+      call.uncertain ??= new QuorateError('unknown-outcome', message);
+    }
+    const failure = this.explain(route, result.failure, call.kind, call.decodeRequest());
+    return { route, token, answer: null, failure };
+  }
+
+  noteFailure(route: Route, { grpcCode }: TransportFailure): void {
     // Any other status is an answer, so the endpoint works.
     if (grpcCode === grpcStatus.unavailable || grpcCode === grpcStatus.deadlineExceeded)
       this.noteUnavailable(route);
-    const failure = this.explain(route, result.failure, call.kind, call.decodeRequest());
-    return { route, token, answer: null, failure };
   }
 
   /** Translates a failure, with what the connection knows of its member. See `judgeFailure`. */

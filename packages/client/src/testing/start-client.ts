@@ -19,6 +19,8 @@ export async function startClient(
   const client = new QuorateClient({
     endpoints: cluster.endpoints,
     preferLeader: false,
+    // On this clock every attempt would be overdue at once.
+    hedging: false,
     clock,
     random: () => 0,
     ...options,

@@ -158,11 +158,15 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     if (opened.stream === null) return { ...opened.failure, wasServed: false };
     const stream = new WatchStream(this.#caller, opened, this);
     this.#stream = stream;
+    const { listeners } = opened.route.silence;
+    const leave = (): void => this.reopen();
+    listeners.add(leave);
     try {
       for (const watcher of this.#watchers) stream.add(watcher);
       const failure = signal.aborted ? null : await stream.run();
       return { ...this.#judge(opened, failure, stream), wasServed: stream.wasServed };
     } finally {
+      listeners.delete(leave);
       this.reopen();
     }
   }

@@ -1,0 +1,186 @@
+import { authService } from '@quorate/protocol/internal';
+import { rejected } from '../quorate-error.ts';
+import type { UnaryResult } from '../transport/connection.ts';
+import type { TransportFailure } from '../transport/transport-failure.ts';
+import { type CallFailure, type CallKind, saysNothingOfEarlierAttempts } from './call-failure.ts';
+import type { Settings } from './client-options.ts';
+import type { EndpointSet, Route } from './endpoint-set.ts';
+import { HedgeLimits, tickMs } from './hedge-limits.ts';
+import { discardSpare } from './hedged-methods.ts';
+import type { Sendable } from './prepared-call.ts';
+import { Delivery, Leg, LegList, Race } from './race.ts';
+
+/** What the hedger needs of the sender. */
+export interface LegSender {
+  readonly settings: Settings;
+  readonly endpoints: EndpointSet;
+  pick(to: 'leader', tried: ReadonlySet<Route>): Route;
+  transmit(request: Sendable, route: Route, race: Race): Promise<UnaryResult>;
+  explain(route: Route, failure: TransportFailure, kind: CallKind): CallFailure;
+  noteFailure(route: Route, failure: TransportFailure): void;
+}
+
+/**
+ * Sends a copy of an overdue request to another member, which is called hedging.
+ *
+ * A member that is late may be ill, or the whole cluster may be overloaded or without a leader. So only one of its overdue
+ * requests is copied at a time, as a trial, and a budget limits the trials. If the copy is answered while the member
+ * answers nothing, its silence is proven, and all its overdue requests are copied.
+ *
+ * The cluster executes one copy of a write in a client session. It answers another with the same result, and refuses it
+ * once the client has acknowledged that result, so a late copy cannot undo a later write.
+ */
+export class Hedger {
+  readonly #sender: LegSender;
+  readonly #limits = new HedgeLimits();
+  readonly #legs = new LegList();
+  #tick = 0;
+  /** The timer runs while there are legs, and for one tick longer. */
+  #cancelTimer: (() => void) | null = null;
+  #isClosed = false;
+
+  constructor(sender: LegSender) {
+    this.#sender = sender;
+  }
+
+  /** Rejects only if a connection has a fault. */
+  send(request: Sendable, route: Route): Promise<Delivery> {
+    return new Promise((resolve) => this.#start(new Race(request, resolve), route));
+  }
+
+  /** Sends no more copies. */
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelTimer?.();
+  }
+
+  #start(race: Race, route: Route): void {
+    const leg = new Leg(race, route, this.#sender.settings.login.token, this.#tick);
+    race.legs = race.legs.length === 0 ? [leg] : [...race.legs, leg];
+    this.#legs.add(leg);
+    if (this.#cancelTimer === null) this.#setTimer();
+    this.#sender.transmit(race.request, route, race).then(
+      (result) => this.#ended(leg, result),
+      (fault: unknown) => {
+        this.#remove(leg);
+        if (!race.isOver) race.resolve(rejected(fault));
+        race.isOver = true;
+      },
+    );
+  }
+
+  #remove(leg: Leg): void {
+    const { race, route } = leg;
+    this.#legs.remove(leg);
+    if (leg.overdueTick !== null) route.silence.overdue -= 1;
+    race.legs = race.legs.length === 1 ? noLegs : race.legs.filter((other) => other !== leg);
+  }
+
+  #ended(leg: Leg, result: UnaryResult): void {
+    const { race, route } = leg;
+    this.#remove(leg);
+    if (result.ok) {
+      this.#limits.answered(this.#tick - leg.sentTick);
+      route.silence.answeredTick = this.#tick;
+      route.silence.isProven = false;
+      if (race.isOver) void discardSpare(race.request, result.body, route.connection);
+      else this.#finish(leg, result, true);
+    } else if (race.isOver) {
+      this.#sender.noteFailure(route, result.failure);
+    } else if (race.legs.length === 0) {
+      this.#finish(leg, result, false);
+    } else {
+      const failure = this.#sender.explain(route, result.failure, race.request.kind);
+      if (decides(failure, race.request.kind)) return this.#finish(leg, result, true);
+      this.#sender.noteFailure(route, result.failure);
+      race.failedRoute = route;
+      if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
+      if (failure.advice === 'give-up') race.copiesLeft = 0;
+      for (const { route: waiting } of race.legs) {
+        if (waiting.silence.trial === race) waiting.silence.trial = null;
+      }
+    }
+  }
+
+  #finish({ race, route, token }: Leg, result: UnaryResult, isAnswer: boolean): void {
+    race.isOver = true;
+    const hasOpenCopy = (race.hasUnknownOutcome || race.legs.length > 0) && race.request.kind !== 'read';
+    race.resolve(new Delivery(route, token, result, hasOpenCopy));
+    if (!isAnswer) return;
+    for (const { overdueTick, route: beaten } of race.legs) {
+      if (overdueTick !== null && beaten.silence.answeredTick < overdueTick) beaten.silence.isProven = true;
+    }
+  }
+
+  #setTimer(): void {
+    if (this.#isClosed) return;
+    this.#cancelTimer = this.#sender.settings.clock.setTimer(tickMs, () => this.#onTick());
+  }
+
+  #onTick(): void {
+    this.#tick += 1;
+    this.#limits.endTick();
+    if (this.#legs.oldest === null) this.#cancelTimer = null;
+    else this.#setTimer();
+    const latestTick = this.#tick - this.#limits.overdueTicks;
+    // All are marked first, so that no copy goes to a member that is known to be late.
+    const overdue: Leg[] = [];
+    for (let leg = this.#legs.oldest; leg !== null && leg.sentTick <= latestTick; leg = leg.newer) {
+      if (leg.overdueTick === null) this.#markOverdue(leg);
+      overdue.push(leg);
+    }
+    for (const route of this.#sender.endpoints.routes) {
+      if (route.silence.isProven && route.silence.overdue > 0) this.#sender.endpoints.leave(route);
+    }
+    for (const leg of overdue) if (leg.race.copiedTick <= latestTick && this.#mayCopy(leg)) this.#copy(leg);
+  }
+
+  #markOverdue(leg: Leg): void {
+    const { silence } = leg.route;
+    leg.overdueTick = this.#tick;
+    if (silence.overdue === 0) silence.sinceTick = this.#tick;
+    silence.overdue += 1;
+  }
+
+  #mayCopy(leg: Leg): boolean {
+    const { race, route, token } = leg;
+    const { login } = this.#sender.settings;
+    if (race.isOver || race.copiesLeft === 0 || race.legs.at(-1) !== leg) return false;
+    if (!route.silence.isProven && route.silence.trial?.isOver === false) return false;
+    // Without the token, a member could take the copy for the request of another user.
+    if (!login.isReady && token !== login.token) return false;
+    // A password is costly to check, and clients that start together know nothing yet about the load that they cause.
+    const isLogin = race.request.path === authService.methods.authenticate.path;
+    return !isLogin || this.#limits.hasAnswers || !route.connection.isReady;
+  }
+
+  #copy(leg: Leg): void {
+    const { race, route } = leg;
+    const { deadlineMs, retryMinMs, signal } = race.request;
+    const nowMs = this.#sender.settings.clock.nowMs();
+    if (signal?.aborted === true || nowMs >= deadlineMs - retryMinMs) return;
+    const excluded = new Set(race.legs.map((each) => each.route));
+    if (race.failedRoute !== null && excluded.size + 1 < this.#sender.endpoints.routes.length)
+      excluded.add(race.failedRoute);
+    const target = this.#sender.pick('leader', excluded);
+    if (excluded.has(target) || target.avoidUntilMs > nowMs) return;
+    if (!route.silence.isProven) {
+      if (!this.#limits.spend(nowMs)) return;
+      route.silence.trial = race;
+    }
+    leg.overdueTick = race.copiedTick = this.#tick;
+    race.copiesLeft -= 1;
+    this.#start(race, target);
+  }
+}
+
+const noLegs: readonly Leg[] = [];
+
+/** Whether a failure is worth more than what another copy may still answer. */
+function decides({ error, advice }: CallFailure, kind: CallKind): boolean {
+  if (advice !== 'give-up') return advice === 'log-in';
+  if (kind === 'read') return error.code !== 'unimplemented';
+  // Only the copy that was executed has an answer that is too large for the client session to keep.
+  if (error.code === 'answer-lost') return false;
+  return error.outcome === 'none' && !saysNothingOfEarlierAttempts.has(error.code);
+}

@@ -1,0 +1,94 @@
+import { type Mutation, tests } from './mutation.ts';
+
+const client = 'packages/client/src';
+const hedger = `${client}/calls/hedger.ts`;
+
+function mutation(name: string, fault: string, file: string, find: string, replace: string): Mutation {
+  return {
+    name,
+    fault,
+    edits: [{ file, find, replace }],
+    detectors: [tests(`${client}/calls/hedger.test.ts`)],
+  };
+}
+
+/** Faults in what the client does about a silent member. */
+export const hedgingMutations: readonly Mutation[] = [
+  mutation(
+    'copy-without-session',
+    'the client copies a write that has no client session, so it takes effect twice',
+    `${client}/calls/race.ts`,
+    "request.kind === 'write' ? 0 : copiesMax",
+    'copiesMax',
+  ),
+  mutation(
+    'long-call-copied',
+    'the client copies calls that rightly take long',
+    `${client}/calls/sender.ts`,
+    ' && promptMethods.has(request.path)',
+    '',
+  ),
+  mutation(
+    'open-copy-forgotten',
+    'the client says that a write had no effect although a copy of it may have',
+    `${client}/calls/sender.ts`,
+    'if (hasOpenCopy) {',
+    'if (hasOpenCopy && call.signal === null) {',
+  ),
+  mutation(
+    'refused-copy-decides',
+    'the refusal of a copy ends a write that another member may still execute',
+    hedger,
+    "error.outcome === 'none' && !saysNothingOfEarlierAttempts.has(error.code)",
+    "error.outcome === 'none'",
+  ),
+  mutation(
+    'copies-without-budget',
+    'the client goes on sending copies that do not help',
+    `${client}/calls/hedge-limits.ts`,
+    'if (this.#budget < 1) return false;',
+    '',
+  ),
+  mutation(
+    'many-trials-at-once',
+    'the client copies several requests of a member before it knows that a copy helps',
+    hedger,
+    'route.silence.trial = race;',
+    '',
+  ),
+  mutation(
+    'answering-member-proven-silent',
+    'one quick copy moves all requests away from a member that is only busy',
+    hedger,
+    ' && beaten.silence.answeredTick < overdueTick',
+    '',
+  ),
+  mutation(
+    'delay-not-learnt',
+    'the client copies as early in a slow cluster as in a quick one',
+    `${client}/calls/hedge-limits.ts`,
+    'learningRate * (ticks - this.#usualTicks)',
+    '-learningRate * this.#usualTicks',
+  ),
+  mutation(
+    'silent-member-still-chosen',
+    'new calls go to a member whose answers are overdue',
+    `${client}/calls/endpoint-set.ts`,
+    'first.failures === 0 && first.silence.overdue === 0',
+    'first.failures === 0',
+  ),
+  mutation(
+    'recovered-member-avoided',
+    'the client never returns to a member that was silent',
+    hedger,
+    'if (leg.overdueTick !== null) route.silence.overdue -= 1;',
+    '',
+  ),
+  mutation(
+    'given-lease-discarded',
+    'the late answer of a copy makes the client revoke a lease that its program uses',
+    `${client}/calls/hedged-methods.ts`,
+    " && kind === 'read'",
+    '',
+  ),
+];
