@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { authenticationMutations } from './authentication-mutations.ts';
 import { checkpointMutations } from './checkpoint-mutations.ts';
 import { clientMutations } from './client-mutations.ts';
+import { hedgingMutations } from './hedging-mutations.ts';
 import { jobMutations } from './job-mutations.ts';
 import { leaseMutations } from './lease-mutations.ts';
 import { lockMutations } from './lock-mutations.ts';
@@ -38,6 +39,7 @@ export const mutations: readonly Mutation[] = [
   ...clientMutations,
   ...sessionMutations,
   ...retryMutations,
+  ...hedgingMutations,
   ...nilextMutations,
   ...authenticationMutations,
   ...tlsMutations,
