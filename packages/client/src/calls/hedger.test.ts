@@ -18,6 +18,8 @@ import type { Connection, MessageStream, UnaryAttempt, UnaryResult } from '../tr
 import { refusalOf } from '../transport/transport-failure.ts';
 import { tickMs } from './hedge-limits.ts';
 
+type Outcome = 'waits' | null | undefined | { readonly revision?: number; readonly code?: string };
+
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 function refusal(code: number, message: string, mayHaveEffect = false): UnaryResult {
@@ -165,9 +167,9 @@ function start(context: TestContext, options: Partial<QuorateClientOptions> = {}
     for (const member of [a, b, c]) member.seen = [];
   };
   /** The result of a call, or its error, or `waits`, after this time. */
-  const after = async (ms: number, call: Promise<unknown>): Promise<any> => {
-    let result: unknown = 'waits';
-    const take = (value: unknown): void => void (result = value);
+  const after = async (ms: number, call: Promise<unknown>): Promise<Outcome> => {
+    let result: Outcome = 'waits';
+    const take = (value: unknown): void => void (result = value as Outcome);
     call.then(take, take);
     await pass(ms);
     return result;
@@ -213,7 +215,15 @@ test('once one copy is answered, all calls that wait for the silent member move'
   const all = Promise.all([...reads, client.renewLease(1n), client.put('x', ''), client.put('y', '')]);
   await after(100, all);
   assert.equal(b.seen.length, 1);
-  assert.equal((await after(20, all)).at(-1).revision, 2);
+  assert.equal(
+    (
+      await after(
+        20,
+        all.then((results) => results.at(-1)),
+      )
+    ).revision,
+    2,
+  );
   assert.deepEqual(b.methods.slice(-2), ['LeaseKeepAlive', 'Execute']);
 });
 
