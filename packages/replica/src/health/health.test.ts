@@ -86,6 +86,19 @@ describe('a leader whose disk hangs', () => {
 });
 
 describe('a leader whose disk is slow', () => {
+  test('stays if the delay is small beside a long election timeout', async () => {
+    await using cluster = await start({ tickMs: 500 });
+    const leader = await cluster.awaitLeader();
+    slow(cluster, leader, 150);
+    await write(cluster, leader, 6000);
+    slow(cluster, leader, 1400);
+    const waiting = leader.propose(put, call(cluster));
+    await cluster.clock.advance(1400);
+    diskOf(cluster, leader).latency = null;
+    await cluster.clock.finish(waiting);
+    assert.deepEqual(reasonsOf(leader), []);
+  });
+
   test('hands over to the quick member with the highest priority', async () => {
     await using cluster = await start({ health: (member) => ({ leaderPriority: member }) });
     const ill = cluster.member(3);

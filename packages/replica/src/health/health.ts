@@ -134,13 +134,15 @@ export class Health implements Feature {
   }
 
   #illness(nowMs: MonotonicMs): Illness | null {
-    const { persister, options } = this.#driver;
+    const { persister, options, electionTimeoutMs } = this.#driver;
     const disk = persister.delay;
-    const hangMs = Math.max(hangMinMs, 2 * options.tickMs, hangFactor * disk.longestMs);
+    // Whoever sets a longer timeout than the default second expects longer delays too.
+    const patience = Math.max(1, electionTimeoutMs / 1000);
+    const hangMs = Math.max(patience * hangMinMs, 2 * options.tickMs, hangFactor * disk.longestMs);
     if (this.#writingMs >= hangMs || this.diskHungMs > 0)
       return { reason: 'hung-disk', delayMs: disk.writingMs(nowMs) };
     const [diskMs, loopMs] = [disk.lastingMs(nowMs), this.#loop.lastingMs];
-    if (Math.max(diskMs, loopMs) < slowMinMs) return null;
+    if (Math.max(diskMs, loopMs) < patience * slowMinMs) return null;
     return diskMs > loopMs
       ? { reason: 'slow-disk', delayMs: diskMs }
       : { reason: 'slow-event-loop', delayMs: loopMs };
