@@ -43,7 +43,11 @@ export const etcdFlags: readonly EtcdFlag[] = [
     'the default, also for 0, is 100000, and `snapshot-log-bytes` counts as well',
   ),
   differs('heartbeat-interval', '100', 'at least 10'),
-  differs('election-timeout', '1000', 'at least 50'),
+  differs(
+    'election-timeout',
+    '1000',
+    'at least 50; unless it is set, a silent leader may be replaced after 400 ms',
+  ),
   idle('initial-election-tick-advance', 'true', 'members elect a leader as soon as they reach each other'),
   differs('listen-peer-urls', 'http://localhost:2380', plaintext),
   differs('listen-client-urls', 'http://localhost:2379', plaintext),

@@ -218,7 +218,8 @@ export const options = {
     name: 'election-timeout',
     type: duration({ minMs: 50, maxMs: 50_000, plainUnit: 'ms' }),
     default: 1000,
-    summary: 'Sets how long a follower waits for its leader before it campaigns.',
+    summary:
+      'Sets how long a follower waits for a silent leader before it campaigns, unless `election-timeout-min` lets it act sooner.',
     reason:
       'A shorter time ends an outage sooner; a longer one tolerates slow networks and busy machines. Use at least five heartbeat intervals, and the same for all members.',
   }),
