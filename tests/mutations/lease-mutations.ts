@@ -18,7 +18,7 @@ export const leaseMutations: readonly Mutation[] = [
       {
         file: `${leases}/lease-service.ts`,
         find: 'if (isDeposed) this.#timekeeper.end();',
-        replace: 'if (isDeposed) this.#timekeeper.expiredLeases(0);',
+        replace: 'if (isDeposed) this.#timekeeper.takeExpired(0);',
       },
       {
         file: `${leases}/lease-service.ts`,
@@ -79,6 +79,34 @@ export const leaseMutations: readonly Mutation[] = [
     detectors: [tests(...kvTests), simulate(300)],
   },
   {
+    name: 'leases-ended-together-by-a-deposed-leader',
+    fault: 'the decision of a leader to end many leases counts in other terms, too',
+    edits: [
+      { file: `${kv}/apply/lease-commands.ts`, find: 'if (expiry.term !== term) return;', replace: '' },
+    ],
+    detectors: [tests(...kvTests)],
+  },
+  {
+    name: 'leases-ended-together-too-early',
+    fault: 'a leader ends many leases in one entry although a member may not understand that',
+    edits: [
+      { file: `${leases}/lease-expiry.ts`, find: 'canBatch ? entryMaxLeases : 1', replace: 'entryMaxLeases' },
+    ],
+    detectors: [tests(leaseTests)],
+  },
+  {
+    name: 'leases-in-one-lane',
+    fault: 'a lock that expires waits behind a mass of other leases',
+    edits: [
+      {
+        file: `${leases}/lease-timekeeper.ts`,
+        find: 'Math.floor(Math.log2(ttlSeconds)) * leaseUses.length + leaseUses.indexOf(use)',
+        replace: '0',
+      },
+    ],
+    detectors: [tests(leaseTests)],
+  },
+  {
     name: 'lease-renewed-without-confirmation',
     fault: 'a leader keeps a lease alive without confirming that it still leads (as in etcd 15247)',
     edits: [
@@ -132,9 +160,9 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/kv/src/apply/lease-commands.ts',
-        find: 'map.deleteKeys(keys);\n    map.leases.remove(id);',
+        find: 'map.deleteKeys(keys);\n  map.leases.remove(lease.id);',
         replace:
-          'map.deleteKeys(keys.slice(0, -1));\n    for (const key of lease.keys) map.leases.detach(key);\n    map.leases.remove(id);',
+          'map.deleteKeys(keys.slice(0, -1));\n    for (const key of lease.keys) map.leases.detach(key);\n  map.leases.remove(lease.id);',
       },
     ],
     detectors: [simulate(40), tests(...kvTests)],
@@ -157,7 +185,7 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/leases/lease-service.ts`,
-        find: "        if (response?.$case === 'putWithTtl') this.#timekeeper.granted(response.lease, nowMs);\n",
+        find: "        if (response?.$case === 'putWithTtl') this.#timekeeper.granted(response.lease, nowMs, 'put');\n",
         replace: '',
       },
     ],

@@ -6,9 +6,9 @@ export type StoreOptions = {
   /** The most comparisons of a transaction, and operations in each of its lists. Default 128. */
   readonly transactionMaxOperations?: number;
   /**
-   * Applied entries are committed to the engine in batches: when there are this many entries, or when their records
-   * have this many bytes. Before that they are only in memory, and a restart applies them again. Default 1,024 and 1
-   * MiB. The limits double while the engine finishes its upkeep.
+   * Applied entries are committed to the engine in batches: when there are this many entries or changed leases, or
+   * when their records have this many bytes. Before that they are only in memory, and a restart applies them again.
+   * Default 1,024 and 1 MiB. The limits double while the engine finishes its upkeep.
    */
   readonly commitMaxEntries?: number;
   readonly commitMaxBytes?: number;

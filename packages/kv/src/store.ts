@@ -549,7 +549,7 @@ export class Store {
     const { commitMaxEntries, commitMaxBytes } = this.#options;
     const factor = this.#engine.upkeep === 'finishing' ? upkeepFactor : 1;
     return (
-      this.#uncommittedEntries >= commitMaxEntries * factor ||
+      Math.max(this.#uncommittedEntries, this.#map.leases.uncommitted) >= commitMaxEntries * factor ||
       this.#map.pendingBytes >= commitMaxBytes * factor
     );
   }

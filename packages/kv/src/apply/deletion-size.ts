@@ -10,6 +10,10 @@ import type { VersionedMap } from '../mvcc/versioned-map.ts';
 export function deletionSize(map: VersionedMap, body: CommandBody | undefined, max: number): number {
   if (body?.$case === 'deleteRange') return sizeOfRange(map, body.deleteRange, max);
   if (body?.$case === 'leaseRevoke') return map.leases.get(body.leaseRevoke.id)?.keys.size ?? 0;
+  if (body?.$case === 'expireLeases') {
+    // A lease without keys is work, too.
+    return sum(body.expireLeases.ids, max, (id) => Math.max(1, map.leases.get(id)?.keys.size ?? 0));
+  }
   if (body?.$case === 'txn') {
     const sizeOf = (operation: RequestOp, left: number): number => sizeOfOperation(map, operation, left);
     return Math.max(sum(body.txn.success, max, sizeOf), sum(body.txn.failure, max, sizeOf));

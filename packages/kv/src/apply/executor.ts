@@ -19,7 +19,13 @@ import type {
   PutOutcome,
 } from '../commands/command.ts';
 import { CommandAnswer } from './command-answer.ts';
-import { executeLeaseCheckpoint, executeGrant, executePutWithTtl, executeRevoke } from './lease-commands.ts';
+import {
+  executeExpiry,
+  executeLeaseCheckpoint,
+  executeGrant,
+  executePutWithTtl,
+  executeRevoke,
+} from './lease-commands.ts';
 import type { MemberAttributesTable } from '../cluster/member-attributes.ts';
 import type { Reader } from '../reads/reader.ts';
 import { responseHeader } from '../response-header.ts';
@@ -58,6 +64,8 @@ export type Execution = {
 /** Executes the commands of the log. A command that is refused changes nothing but its client session. */
 export class Executor {
   readonly #tables: StoreTables;
+  /** The position of the first record of the revision that is being made. */
+  #firstRecord = 0;
 
   constructor(tables: StoreTables) {
     this.#tables = tables;
@@ -163,19 +171,13 @@ export class Executor {
     return outcome;
   }
 
-  *#attempt(
-    body: CommandBody,
-    { term, isAcknowledged, isLarge }: Execution,
-    answer: CommandAnswer,
-  ): SlicedRead<CommandOutcome> {
-    const { map, watches } = this.#tables;
-    const firstRecord = map.nextPosition;
+  *#attempt(body: CommandBody, execution: Execution, answer: CommandAnswer): SlicedRead<CommandOutcome> {
+    const { map } = this.#tables;
+    this.#firstRecord = map.nextPosition;
     try {
-      this.validate(body, isAcknowledged);
-      const response = yield* this.#run(body, term, answer);
-      map.endStep();
-      if (isLarge && map.nextPosition - firstRecord > map.sliceKeys) yield* watches.changedMany();
-      else watches.changed(firstRecord, map.nextPosition);
+      this.validate(body, execution.isAcknowledged);
+      const response = yield* this.#run(body, execution, answer);
+      yield* this.#endRevision(execution.isLarge);
       return answer.isLost
         ? { ok: false, error: new StoreError('answer-lost'), response }
         : { ok: true, response };
@@ -186,7 +188,16 @@ export class Executor {
     }
   }
 
-  *#run(body: CommandBody, term: number, answer: CommandAnswer): SlicedRead<CommandResponse> {
+  *#endRevision(isLarge: boolean): SlicedRead<void> {
+    const { map, watches } = this.#tables;
+    const firstRecord = this.#firstRecord;
+    map.endStep();
+    this.#firstRecord = map.nextPosition;
+    if (isLarge && map.nextPosition - firstRecord > map.sliceKeys) yield* watches.changedMany();
+    else watches.changed(firstRecord, map.nextPosition);
+  }
+
+  *#run(body: CommandBody, { term, isLarge }: Execution, answer: CommandAnswer): SlicedRead<CommandResponse> {
     const { map, members, alarms, sessions, auth, versions } = this.#tables;
     switch (body.$case) {
       case 'put':
@@ -209,6 +220,9 @@ export class Executor {
         return { $case: 'leaseGrant', leaseGrant: executeGrant(map, body.leaseGrant) };
       case 'leaseRevoke':
         return { $case: 'leaseRevoke', leaseRevoke: yield* executeRevoke(map, body.leaseRevoke, term) };
+      case 'expireLeases':
+        yield* executeExpiry(map, body.expireLeases, term, () => this.#endRevision(isLarge));
+        return { $case: 'expireLeases' };
       case 'leaseCheckpoint':
         executeLeaseCheckpoint(map, body.leaseCheckpoint, term);
         return { $case: 'leaseCheckpoint' };

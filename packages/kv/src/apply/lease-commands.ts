@@ -1,5 +1,6 @@
 import type {
   CheckpointLeases,
+  ExpireLeases,
   LeaseGrantRequest,
   LeaseGrantResponse,
   LeaseRevokeResponse,
@@ -8,6 +9,7 @@ import type {
   RevokeLease,
 } from '@quorate/protocol';
 import type { CommandAnswer } from './command-answer.ts';
+import type { Lease } from '../leases/lease-table.ts';
 import { sortInSlices } from '../reads/sliced-sort.ts';
 import { responseHeader } from '../response-header.ts';
 import type { SlicedRead } from '../sliced-read.ts';
@@ -37,11 +39,31 @@ export function* executeRevoke(
     if (lease === undefined) {
       throw new StoreError('lease-not-found');
     }
-    const keys = yield* sortInSlices([...lease.keys], (one, other) => (one < other ? -1 : 1));
-    yield* map.deleteKeys(keys);
-    map.leases.remove(id);
+    yield* endLease(map, lease);
   }
   return { header: responseHeader(map.revision) };
+}
+
+/** Ends leases like `executeRevoke`, and calls `endRevision` after each. Skips those that do not exist. */
+export function* executeExpiry(
+  map: VersionedMap,
+  expiry: ExpireLeases,
+  term: number,
+  endRevision: () => SlicedRead<void>,
+): SlicedRead<void> {
+  if (expiry.term !== term) return;
+  for (const id of expiry.ids) {
+    const lease = map.leases.get(id);
+    if (lease === undefined) continue;
+    yield* endLease(map, lease);
+    yield* endRevision();
+  }
+}
+
+function* endLease(map: VersionedMap, lease: Lease): SlicedRead<void> {
+  const keys = yield* sortInSlices([...lease.keys], (one, other) => (one < other ? -1 : 1));
+  yield* map.deleteKeys(keys);
+  map.leases.remove(lease.id);
 }
 
 /**

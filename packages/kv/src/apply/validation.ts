@@ -47,6 +47,7 @@ export function validateCommand(body: CommandBody): void {
     case 'publishMember':
     case 'leaseRevoke':
     case 'leaseCheckpoint':
+    case 'expireLeases':
     case 'openSession':
     case 'closeSession':
     case 'advanceSessionClock':
@@ -73,6 +74,7 @@ export function takesSpace(body: CommandBody): boolean {
     case 'publishMember':
     case 'leaseRevoke':
     case 'leaseCheckpoint':
+    case 'expireLeases':
     case 'openSession':
     case 'closeSession':
     case 'advanceSessionClock':

@@ -64,6 +64,7 @@ function permitsCommand(rights: Rights, leases: Leases, body: CommandBody): bool
     case 'authChange':
     case 'publishMember':
     case 'leaseCheckpoint':
+    case 'expireLeases':
     case 'advanceSessionClock':
     case 'raiseVersion':
       return rights.mayAdminister;

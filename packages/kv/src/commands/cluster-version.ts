@@ -34,6 +34,7 @@ export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
   authChange: 2,
   putMany: 2,
   raiseVersion: firstRaisedVersion,
+  expireLeases: 3,
 };
 
 /** What the version of a command depends on besides its body. */

@@ -29,6 +29,7 @@ export type CommandResponse =
   | { readonly $case: 'leaseGrant'; readonly leaseGrant: LeaseGrantResponse }
   | { readonly $case: 'leaseRevoke'; readonly leaseRevoke: LeaseRevokeResponse }
   | { readonly $case: 'leaseCheckpoint' }
+  | { readonly $case: 'expireLeases' }
   /** `lease` was granted for `ttl` seconds. */
   | {
       readonly $case: 'putWithTtl';

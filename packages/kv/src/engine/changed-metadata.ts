@@ -14,6 +14,10 @@ export class ChangedMetadata {
   /** By name; null for a metadata entry that was removed. */
   #changed = new Map<string, Uint8Array | null>();
 
+  get size(): number {
+    return this.#changed.size;
+  }
+
   set(name: string, content: Uint8Array): void {
     this.#changed.set(name, content);
   }

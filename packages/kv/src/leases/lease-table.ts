@@ -63,6 +63,11 @@ export class LeaseTable {
     return this.#leases.size;
   }
 
+  /** The number of leases whose changes the engine does not have. */
+  get uncommitted(): number {
+    return this.#changed.size;
+  }
+
   /** Whether any lease has a key. */
   get hasKeys(): boolean {
     return this.#attachedKeys > 0;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { RangeRequest } from '@quorate/protocol';
 import { type CommandBody, encodeCommand } from '../commands/command.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { Store } from '../store.ts';
@@ -100,6 +101,26 @@ describe('a decision that a leader makes by its clock', () => {
     assert.deepEqual(keysOf(driver, 7n), ['a']);
     driver.execute({ $case: 'leaseRevoke', leaseRevoke: { id: 7n, expiredInTerm: 1 } });
     assert.deepEqual([driver.store.lease(7n), driver.value('a')], [undefined, null]);
+  });
+
+  test('ends several leases, each in its own revision, and skips those that are gone', () => {
+    const driver = new StoreDriver();
+    for (const id of [7n, 8n, 9n]) driver.grant(id);
+    driver.put('a', '', { lease: 7n });
+    driver.put('b', '', { lease: 9n });
+    driver.put('c', '', { lease: 9n });
+    const ids = [9n, 404n, 8n, 7n, 9n];
+    driver.execute({ $case: 'expireLeases', expireLeases: { term: 2, ids } });
+    assert.equal([...driver.store.leases()].length, 3);
+    const { revision } = driver.store;
+    driver.execute({ $case: 'expireLeases', expireLeases: { term: 1, ids } });
+    assert.deepEqual([[...driver.store.leases()], driver.store.revision], [[], revision + 2]);
+    const between = RangeRequest.create({
+      key: Uint8Array.of(0),
+      rangeEnd: Uint8Array.of(0),
+      revision: revision + 1,
+    });
+    assert.equal(driver.store.range(between).count, 1);
   });
 
   test('is ignored after a change of the leader', () => {

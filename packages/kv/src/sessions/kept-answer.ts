@@ -64,6 +64,7 @@ function toWire(outcome: CommandOutcome): WireOutcome | undefined {
       return { $case: 'authChange', authChange: true };
     case 'publishMember':
     case 'leaseCheckpoint':
+    case 'expireLeases':
     case 'openSession':
     case 'closeSession':
     case 'advanceSessionClock':

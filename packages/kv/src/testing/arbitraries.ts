@@ -165,6 +165,12 @@ export const commandBody: fc.Arbitrary<CommandBody> = fc.oneof(
   {
     weight: 1,
     arbitrary: fc
+      .record({ term: decisionTerm, ids: fc.array(leaseId) })
+      .map((expireLeases) => ({ $case: 'expireLeases', expireLeases }) as const),
+  },
+  {
+    weight: 1,
+    arbitrary: fc
       .record({
         term: decisionTerm,
         leases: fc.array(fc.record({ id: leaseId, remainingMs: fc.constantFrom(0, 500, 1e13) })),
@@ -193,7 +199,7 @@ export const commandBody: fc.Arbitrary<CommandBody> = fc.oneof(
 /** Few ids and numbers, so that writes are often repeated, and sometimes belong to a session that does not exist. */
 const sessionId = fc.constantFrom(21n, 22n);
 const clientCommand = commandBody.filter(
-  ({ $case }) => $case !== 'publishMember' && $case !== 'leaseCheckpoint',
+  ({ $case }) => $case !== 'publishMember' && $case !== 'leaseCheckpoint' && $case !== 'expireLeases',
 );
 const sessionStamp = fc.record({
   session: sessionId,

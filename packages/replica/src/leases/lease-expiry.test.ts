@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CommandBody, encodeCommand, MemoryEngine, Store } from '@quorate/kv';
 import { toTerm } from '@quorate/raft';
+import { ReplicaError } from '../replica-error.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { silentLogger } from '../testing/silent-logger.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
@@ -10,7 +11,7 @@ import { LeaseTimekeeper } from './lease-timekeeper.ts';
 const term = toTerm(1);
 
 /** The leases 7 and 8 have expired, and the leader confirms that it leads before it ends them. */
-async function expiredLeases() {
+async function expiredLeases({ version = 2, refusals = 0 } = {}) {
   const clock = new ManualClock();
   const store = Store.open(new MemoryEngine());
   const apply = (body: CommandBody): void => {
@@ -19,24 +20,30 @@ async function expiredLeases() {
   };
   const confirmation = Promise.withResolvers<void>();
   const ended: bigint[] = [];
+  const kinds: string[] = [];
   const driver = {
+    store,
     clock,
     logger: silentLogger,
     electionTimeoutMs: 1_000,
     proposeOnce: async (body: CommandBody) => {
+      if (refusals-- > 0) throw new ReplicaError('overloaded', 'too many writes are waiting');
+      kinds.push(body.$case);
       if (body.$case === 'leaseRevoke') ended.push(body.leaseRevoke.id);
+      if (body.$case === 'expireLeases') ended.push(...body.expireLeases.ids);
       return { $case: 'leaseCheckpoint' } as const;
     },
     linearize: async () => confirmation.promise,
   };
   const timekeeper = new LeaseTimekeeper(store);
   const expiry = new LeaseExpiry(driver, timekeeper);
+  if (version === 3) apply({ $case: 'raiseVersion', raiseVersion: { version } });
   for (const ID of [7n, 8n]) apply({ $case: 'leaseGrant', leaseGrant: { ID, TTL: 1 } });
   timekeeper.begin(term, clock.monotonicMs());
   expiry.tick(term);
   await clock.advance(1_000);
   expiry.tick(term);
-  return { clock, store, apply, timekeeper, expiry, ended, confirm: confirmation.resolve };
+  return { clock, store, apply, timekeeper, expiry, ended, kinds, confirm: confirmation.resolve };
 }
 
 test('a new lease is kept when an expired one with the same id is being ended', async () => {
@@ -47,6 +54,28 @@ test('a new lease is kept when an expired one with the same id is being ended', 
   confirm();
   await expiry.close();
   assert.deepEqual(ended, [8n]);
+});
+
+test('leases end in one entry only if every member understands that', async () => {
+  for (const [version, expected] of [
+    [2, ['leaseRevoke', 'leaseRevoke']],
+    [3, ['expireLeases']],
+  ] as const) {
+    const { expiry, ended, kinds, confirm } = await expiredLeases({ version });
+    confirm();
+    await expiry.close();
+    assert.deepEqual([ended, kinds], [[7n, 8n], expected]);
+  }
+});
+
+test('an end that was refused is proposed again at the next tick', async () => {
+  const { expiry, ended, confirm } = await expiredLeases({ refusals: 1 });
+  confirm();
+  await expiry.close();
+  assert.deepEqual(ended, [8n]);
+  expiry.tick(term);
+  await expiry.close();
+  assert.deepEqual(ended, [8n, 7n]);
 });
 
 test('a state machine that fails while leadership is confirmed leaves no rejection behind', async () => {

@@ -1,20 +1,27 @@
-import { StoreError, thisMember } from '@quorate/kv';
-import type { MonotonicMs, Term } from '@quorate/raft';
+import { type CommandBody, StoreError, thisMember } from '@quorate/kv';
+import { versionOfKind } from '@quorate/kv/internal';
+import type { Term } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import { ReplicaError } from '../replica-error.ts';
-import type { LeaseTimekeeper } from './lease-timekeeper.ts';
+import type { ExpiredLease, LeaseTimekeeper } from './lease-timekeeper.ts';
 
-/** The most expired leases that a leader revokes in a second, as in etcd, so that other work continues. */
-const revokesPerSecondMax = 1000;
-/** The most leases in the log entry of one lease checkpoint. */
-const checkpointMaxLeases = 1000;
+/** The most leases in one round. Applying them takes some 10 ms. */
+const roundMaxLeases = 768;
+/** The most rounds at a time, so that they hide the round trips. Another write waits for no more than these. */
+const roundsMax = 4;
+/** The most leases that one entry ends. With more, the entries would save hardly anything more. */
+const entryMaxLeases = 32;
 
 /** The part of the driver that is used here. */
-type LeaseExpiryDriver = Pick<Driver, 'clock' | 'logger' | 'electionTimeoutMs' | 'linearize' | 'proposeOnce'>;
+type LeaseExpiryDriver = Pick<
+  Driver,
+  'store' | 'clock' | 'logger' | 'electionTimeoutMs' | 'linearize' | 'proposeOnce'
+>;
 
 /**
- * Ends expired leases and logs the remaining time of the others, while this member leads.
+ * Ends expired leases and logs the remaining time of the others, while this member leads. It works in rounds, and begins
+ * the next one when one is applied. So it is as quick as the cluster, and leaves room for other writes.
  *
  * It never relies on a clock alone. Before it ends leases, the member confirms that it still leads. Each decision is a
  * log entry that has an effect only in the leader's own term, so a decision of a deposed leader has none.
@@ -22,89 +29,103 @@ type LeaseExpiryDriver = Pick<Driver, 'clock' | 'logger' | 'electionTimeoutMs' |
 export class LeaseExpiry {
   readonly #driver: LeaseExpiryDriver;
   readonly #timekeeper: LeaseTimekeeper;
-  /** The number of leases that may be revoked now, and when it was computed. */
-  #allowance = 0;
-  #allowanceMs: MonotonicMs;
-  #revoking: Promise<void> | null = null;
-  readonly #checkpoints = new Set<Promise<void>>();
+  readonly #rounds = new Set<Promise<void>>();
 
   constructor(driver: LeaseExpiryDriver, timekeeper: LeaseTimekeeper) {
     this.#driver = driver;
     this.#timekeeper = timekeeper;
-    this.#allowanceMs = driver.clock.monotonicMs();
   }
 
   /** Called with every tick while this member is the leader. */
   tick(term: Term): void {
-    const nowMs = this.#driver.clock.monotonicMs();
-    const earned = ((nowMs - this.#allowanceMs) / 1000) * revokesPerSecondMax;
-    this.#allowance = Math.min(this.#allowance + earned, revokesPerSecondMax);
-    this.#allowanceMs = nowMs;
-    const { checkpoints } = this.#timekeeper.step(nowMs);
-    for (let first = 0; first < checkpoints.length; first += checkpointMaxLeases) {
-      this.#checkpoint(term, checkpoints.slice(first, first + checkpointMaxLeases));
-    }
-    const expired = this.#timekeeper.expiredLeases(Math.floor(this.#allowance));
-    if (expired.length > 0 && this.#revoking === null) {
-      this.#allowance -= expired.length;
-      this.#revoking = this.#revoke(term, expired).finally(() => {
-        this.#revoking = null;
-      });
+    this.#timekeeper.step(this.#driver.clock.monotonicMs());
+    while (this.#rounds.size < roundsMax) {
+      const round = this.#nextRound(term);
+      if (round === null) return;
+      const done = this.#continue(term, round).finally(() => this.#rounds.delete(done));
+      this.#rounds.add(done);
     }
   }
 
   /** Resolves when no work is left. The member must have stopped. */
   async close(): Promise<void> {
-    await this.#revoking;
-    await Promise.all(this.#checkpoints);
+    await Promise.all(this.#rounds);
   }
 
-  /** Revokes leases. The leader retries a failure at a later tick. */
-  async #revoke(term: Term, ids: readonly bigint[]): Promise<void> {
+  /** Runs one round after the other. After a failure, the rest waits for a later tick. */
+  async #continue(term: Term, first: Promise<unknown>): Promise<void> {
+    try {
+      for (let round: Promise<unknown> | null = first; round !== null; round = this.#nextRound(term)) {
+        await round;
+        if (this.#timekeeper.term !== term) return;
+        this.#timekeeper.step(this.#driver.clock.monotonicMs());
+      }
+    } catch (error) {
+      this.#driver.logger.debug({ err: error }, 'could not end leases or log their remaining time yet');
+    }
+  }
+
+  /** Begins a round, or returns null if nothing is due. Checkpoints get at least a quarter of it, if they need that. */
+  #nextRound(term: Term): Promise<unknown> | null {
+    const nowMs = this.#driver.clock.monotonicMs();
+    const leases = this.#timekeeper.takeCheckpoints(roundMaxLeases / 4, nowMs);
+    const expired = this.#timekeeper.takeExpired(roundMaxLeases - leases.length);
+    leases.push(...this.#timekeeper.takeCheckpoints(roundMaxLeases - leases.length - expired.length, nowMs));
+    const parts = expired.length > 0 ? [this.#end(term, expired)] : [];
+    // A checkpoint that fails is not retried. Without it, a new leader only gives these leases more time, never less.
+    if (leases.length > 0)
+      parts.push(this.#propose({ $case: 'leaseCheckpoint', leaseCheckpoint: { term, leases } }));
+    return parts.length > 0 ? allSucceeded(parts) : null;
+  }
+
+  async #end(term: Term, expired: readonly ExpiredLease[]): Promise<void> {
     try {
       await this.#driver.linearize(this.#call());
-      if (this.#timekeeper.term !== term) return;
-      // Meanwhile a lease may have ended, and another one may have its id.
-      const expired = ids.filter((id) => this.#timekeeper.isExpired(id));
-      await Promise.all(expired.map(async (id) => this.#revokeOne(term, id)));
     } catch (error) {
-      // Leadership was not confirmed, or the state machine failed meanwhile, which ends the member.
-      this.#tell(error, 'could not end expired leases yet');
+      this.#timekeeper.putBack(expired);
+      throw error;
     }
+    // Meanwhile this member may be deposed, or a lease may have ended, and another one may have its id.
+    const present = expired.filter((lease) => this.#timekeeper.isPresent(lease));
+    const canBatch = this.#driver.store.versions.clusterVersion >= versionOfKind.expireLeases;
+    const size = canBatch ? entryMaxLeases : 1;
+    const entries: Promise<void>[] = [];
+    for (let first = 0; first < present.length; first += size) {
+      entries.push(this.#endInOneEntry(term, present.slice(first, first + size)));
+    }
+    await allSucceeded(entries);
   }
 
-  async #revokeOne(term: Term, id: bigint): Promise<void> {
-    const leaseRevoke = { id, expiredInTerm: term };
+  async #endInOneEntry(term: Term, leases: readonly ExpiredLease[]): Promise<void> {
+    const ids = leases.map(({ id }) => id);
+    const [id] = ids;
     try {
-      await this.#driver.proposeOnce({ $case: 'leaseRevoke', leaseRevoke }, this.#call());
+      await this.#propose(
+        id !== undefined && ids.length === 1
+          ? { $case: 'leaseRevoke', leaseRevoke: { id, expiredInTerm: term } }
+          : { $case: 'expireLeases', expireLeases: { term, ids } },
+      );
     } catch (error) {
-      if (error instanceof ReplicaError && error.code === 'unknown-outcome') {
-        if (this.#timekeeper.term === term) this.#timekeeper.endProposed(id);
-      } else if (!(error instanceof StoreError && error.code === 'lease-not-found')) {
-        this.#tell(error, 'an expired lease could not be ended yet');
-      }
+      if (error instanceof StoreError && error.code === 'lease-not-found') return;
+      // An end that may be in this leader's log is not proposed again.
+      const mayBeLogged = error instanceof ReplicaError && error.code === 'unknown-outcome';
+      if (!mayBeLogged) this.#timekeeper.putBack(leases);
+      throw error;
     }
   }
 
-  #checkpoint(term: Term, leases: { id: bigint; remainingMs: number }[]): void {
-    const leaseCheckpoint = { term, leases };
-    const done = this.#driver
-      .proposeOnce({ $case: 'leaseCheckpoint', leaseCheckpoint }, this.#call())
-      .then(
-        () => undefined,
-        // A later checkpoint replaces it. Without it, a new leader only gives these leases more time, never less.
-        (error: unknown) => this.#tell(error, 'could not log the remaining time of leases'),
-      )
-      .finally(() => this.#checkpoints.delete(done));
-    this.#checkpoints.add(done);
+  async #propose(body: CommandBody): Promise<void> {
+    await this.#driver.proposeOnce(body, this.#call());
   }
 
   #call(): Call {
     const deadlineMs = this.#driver.clock.monotonicMs() + 2 * this.#driver.electionTimeoutMs;
     return { deadlineMs, author: thisMember };
   }
+}
 
-  #tell(error: unknown, message: string): void {
-    this.#driver.logger.debug({ err: error }, message);
-  }
+/** Like `Promise.all`, but waits for all of them before it rejects. */
+async function allSucceeded(parts: readonly Promise<void>[]): Promise<void> {
+  await Promise.allSettled(parts);
+  await Promise.all(parts);
 }

@@ -287,25 +287,24 @@ describe('a lease that has expired', () => {
     assert.deepEqual([before.role, leader.status().term], ['leader', before.term]);
   });
 
-  test('may end later if many leases expire at once', async () => {
-    await using cluster = await ReplicaCluster.start({ members: 1 });
+  test('ends at once, even if more expire than the leader proposes at a time', async () => {
+    const limits = { pendingProposalsMax: 1_000, requestMaxBytes: 10_000 };
+    await using cluster = await ReplicaCluster.start({ members: 1, limits });
     const leader = await cluster.awaitLeader();
-    const count = 2_500;
-    for (let next = 1; next <= count; next += 50) {
-      const grants = Array.from({ length: 50 }, async (_, index) =>
-        leader.leases.grant(BigInt(next + index), 5, call(cluster)),
+    await cluster.clock.finish(leader.clusterVersion.raise(call(cluster)));
+    for (let next = 1; next <= 4_000; next += 1_000) {
+      const grants = Array.from({ length: 1_000 }, async (_, index) =>
+        leader.leases.grant(BigInt(next + index), 1, call(cluster)),
       );
       await cluster.clock.finish(Promise.all(grants));
     }
-    await cluster.clock.advance(4_800);
-    const left: number[] = [];
-    while ([...leader.store.leases()].length > 0) {
-      left.push([...leader.store.leases()].length);
-      await cluster.clock.advance(1_000);
-      assert.ok(left.length < 20);
-    }
-    for (const [round, before] of left.entries()) {
-      assert.ok(before - (left[round + 1] ?? 0) <= 2_000, 'a burst, and what a second allows');
-    }
+    await cluster.clock.advance(800);
+    assert.ok(
+      [...leader.store.leases()].every(({ remainingMs }) => remainingMs <= 500),
+      'all have a checkpoint',
+    );
+    assert.equal([...leader.store.leases()].length, 4_000);
+    await cluster.clock.advance(400);
+    assert.equal([...leader.store.leases()].length, 0);
   });
 });

@@ -183,10 +183,11 @@ export class LeaseService implements Feature {
     if (core.role === 'leader' && core.term === last.term && this.#timekeeper.term !== core.term) {
       this.#timekeeper.begin(core.term, nowMs);
     } else if (this.#timekeeper.term !== null) {
-      for (const { outcome } of results) {
+      for (const { command, outcome } of results) {
         const { response } = outcome;
         if (response?.$case === 'leaseGrant') this.#timekeeper.granted(response.leaseGrant.ID, nowMs);
-        if (response?.$case === 'putWithTtl') this.#timekeeper.granted(response.lease, nowMs);
+        if (response?.$case === 'putWithTtl') this.#timekeeper.granted(response.lease, nowMs, 'put');
+        for (const id of leasesEndedBy(command.body)) this.#timekeeper.mayHaveEnded(id);
       }
     }
   }
@@ -324,6 +325,13 @@ export class LeaseService implements Feature {
     assert(answer.$case === body.$case, 'a command is answered in kind');
     return answer as ResponseOf<Case>;
   }
+}
+
+const noLeases: readonly bigint[] = [];
+
+function leasesEndedBy(body: CommandBody): readonly bigint[] {
+  if (body.$case === 'leaseRevoke') return [body.leaseRevoke.id];
+  return body.$case === 'expireLeases' ? body.expireLeases.ids : noLeases;
 }
 
 function notLeader(): ReplicaError {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryEngine, Store, encodeCommand, type CommandBody, type Lease } from '@quorate/kv';
 import { toTerm } from '@quorate/raft';
-import { LeaseTimekeeper } from './lease-timekeeper.ts';
+import { type LeaseCheckpoint, LeaseTimekeeper } from './lease-timekeeper.ts';
 
 const term = toTerm(1);
 
@@ -15,7 +15,10 @@ function begun(grants: readonly (readonly [bigint, number])[]) {
     ]);
   };
   const grant = (ID: bigint, TTL: number): void => apply({ $case: 'leaseGrant', leaseGrant: { ID, TTL } });
-  const revoke = (id: bigint): void => apply({ $case: 'leaseRevoke', leaseRevoke: { id, expiredInTerm: 0 } });
+  const revoke = (id: bigint): void => {
+    apply({ $case: 'leaseRevoke', leaseRevoke: { id, expiredInTerm: 0 } });
+    timekeeper.mayHaveEnded(id);
+  };
   const checkpoint = (leases: readonly { readonly id: bigint; readonly remainingMs: number }[]): void =>
     apply({ $case: 'leaseCheckpoint', leaseCheckpoint: { term, leases: [...leases] } });
   for (const [id, ttl] of grants) grant(id, ttl);
@@ -25,13 +28,22 @@ function begun(grants: readonly (readonly [bigint, number])[]) {
   return { store, timekeeper, grant, revoke, checkpoint, lease };
 }
 
+function expiredIds(timekeeper: LeaseTimekeeper, max: number): readonly bigint[] {
+  return timekeeper.takeExpired(max).flatMap((lease) => (timekeeper.isPresent(lease) ? [lease.id] : []));
+}
+
+function checkpointsAt(timekeeper: LeaseTimekeeper, nowMs: number): readonly LeaseCheckpoint[] {
+  timekeeper.step(nowMs);
+  return timekeeper.takeCheckpoints(9, nowMs);
+}
+
 test('a lease expires when its TTL has passed since the member leads, and stays expired', () => {
   const { timekeeper, lease } = begun([[7n, 10]]);
   timekeeper.step(9_999);
-  assert.deepEqual(timekeeper.expiredLeases(9), []);
+  assert.deepEqual(expiredIds(timekeeper, 9), []);
   assert.equal(timekeeper.remainingMs(lease(7n), 9_999), 1);
   timekeeper.step(10_000);
-  assert.deepEqual(timekeeper.expiredLeases(9), [7n]);
+  assert.deepEqual(expiredIds(timekeeper, 9), [7n]);
   assert.equal(timekeeper.hasExpired(lease(7n), 10_000), true);
   assert.throws(() => timekeeper.renew(lease(7n), 10_000), /whole lease/);
 });
@@ -39,16 +51,16 @@ test('a lease expires when its TTL has passed since the member leads, and stays 
 test('a renewal detects that the lease has expired', () => {
   const { timekeeper, lease } = begun([[7n, 10]]);
   assert.equal(timekeeper.hasExpired(lease(7n), 10_000), true);
-  assert.deepEqual(timekeeper.expiredLeases(9), [7n]);
+  assert.deepEqual(expiredIds(timekeeper, 9), [7n]);
 });
 
 test('a lease that is renewed every third of its TTL neither expires nor is checkpointed', () => {
   const { timekeeper, lease } = begun([[7n, 9]]);
   for (let nowMs = 0; nowMs < 100_000; nowMs += 100) {
     if (nowMs % 3_000 === 0) timekeeper.renew(lease(7n), nowMs);
-    assert.deepEqual(timekeeper.step(nowMs).checkpoints, []);
+    assert.deepEqual(checkpointsAt(timekeeper, nowMs), []);
   }
-  assert.deepEqual(timekeeper.expiredLeases(9), []);
+  assert.deepEqual(expiredIds(timekeeper, 9), []);
 });
 
 test('a lease is checkpointed half a TTL after its renewal, or after five minutes', () => {
@@ -57,16 +69,16 @@ test('a lease is checkpointed half a TTL after its renewal, or after five minute
     [8n, 3600],
   ]);
   timekeeper.renew(lease(7n), 1_000);
-  assert.deepEqual(timekeeper.step(5_900).checkpoints, []);
-  assert.deepEqual(timekeeper.step(6_000).checkpoints, [{ id: 7n, remainingMs: 5_000 }]);
-  assert.deepEqual(timekeeper.step(299_900).checkpoints, []);
-  assert.deepEqual(timekeeper.step(300_000).checkpoints, [{ id: 8n, remainingMs: 3_300_000 }]);
+  assert.deepEqual(checkpointsAt(timekeeper, 5_900), []);
+  assert.deepEqual(checkpointsAt(timekeeper, 6_000), [{ id: 7n, remainingMs: 5_000 }]);
+  assert.deepEqual(checkpointsAt(timekeeper, 299_900), []);
+  assert.deepEqual(checkpointsAt(timekeeper, 300_000), [{ id: 8n, remainingMs: 3_300_000 }]);
 });
 
 test('a lease is whole while no logged or proposed checkpoint has less than its TTL', () => {
   const { timekeeper, lease, checkpoint } = begun([[7n, 10]]);
   assert.equal(timekeeper.hasWholeTtl(lease(7n)), true);
-  const { checkpoints } = timekeeper.step(5_000);
+  const checkpoints = checkpointsAt(timekeeper, 5_000);
   assert.equal(timekeeper.hasWholeTtl(lease(7n)), false, 'on its way');
   const applied = timekeeper.proposesWholeTtl(lease(7n));
   assert.equal(timekeeper.hasWholeTtl(lease(7n)), false, 'the next leader may have the first one only');
@@ -83,7 +95,7 @@ test('a new leader gives a lease the remaining time from its last checkpoint', (
   timekeeper.begin(toTerm(2), 20_000);
   assert.equal(timekeeper.remainingMs(lease(7n), 21_000), 3_000);
   timekeeper.step(24_000);
-  assert.deepEqual(timekeeper.expiredLeases(9), [7n]);
+  assert.deepEqual(expiredIds(timekeeper, 9), [7n]);
 });
 
 test('a revoked lease is forgotten, and a new one with the same id has its whole TTL', () => {
@@ -93,22 +105,25 @@ test('a revoked lease is forgotten, and a new one with the same id has its whole
   grant(7n, 60);
   timekeeper.granted(7n, 10_000);
   timekeeper.step(10_100);
-  assert.deepEqual(timekeeper.expiredLeases(9), []);
+  assert.deepEqual(expiredIds(timekeeper, 9), []);
   assert.equal(timekeeper.hasExpired(lease(7n), 69_999), false);
   revoke(7n);
   for (let nowMs = 10_000; nowMs <= 100_000; nowMs += 1_000) timekeeper.step(nowMs);
-  assert.deepEqual(timekeeper.expiredLeases(9), []);
+  assert.deepEqual(expiredIds(timekeeper, 9), []);
 });
 
 test('a new lease with the id of an expired one is not expired', () => {
   const { timekeeper, grant, revoke } = begun([[7n, 10]]);
   timekeeper.step(10_000);
-  assert.equal(timekeeper.isExpired(7n), true);
+  const [expired = assert.fail('it has expired')] = timekeeper.takeExpired(9);
+  assert.equal(timekeeper.isPresent(expired), true);
   revoke(7n);
-  assert.equal(timekeeper.isExpired(7n), false);
+  assert.equal(timekeeper.isPresent(expired), false);
   grant(7n, 60);
   timekeeper.granted(7n, 10_000);
-  assert.equal(timekeeper.isExpired(7n), false);
+  assert.equal(timekeeper.isPresent(expired), false);
+  timekeeper.putBack([expired]);
+  assert.deepEqual(timekeeper.takeExpired(9), []);
 });
 
 test('older leases are checked gradually, and their time starts when the member becomes the leader', () => {
@@ -118,9 +133,7 @@ test('older leases are checked gradually, and their time starts when the member 
   const found: number[] = [];
   for (let nowMs = 10_000; nowMs <= 10_500; nowMs += 100) {
     timekeeper.step(nowMs);
-    const expired = timekeeper.expiredLeases(100_000);
-    expired.forEach((id) => timekeeper.endProposed(id));
-    found.push(expired.length);
+    found.push(expiredIds(timekeeper, 100_000).length);
   }
   assert.ok(found.every((count) => count <= 10_000));
   assert.equal(
@@ -129,10 +142,34 @@ test('older leases are checked gradually, and their time starts when the member 
   );
 });
 
+test('a lease that is renewed while it waits for its checkpoint gets none', () => {
+  const { timekeeper, lease } = begun([[7n, 10]]);
+  timekeeper.step(5_000);
+  timekeeper.renew(lease(7n), 5_100);
+  assert.deepEqual(checkpointsAt(timekeeper, 5_200), []);
+  assert.deepEqual(checkpointsAt(timekeeper, 10_100), [{ id: 7n, remainingMs: 5_000 }]);
+});
+
+test('a lease does not wait behind a mass of leases with another use or TTL, nor the mass behind it', () => {
+  const { timekeeper, grant, lease } = begun([]);
+  const granted = (id: bigint, ttl: number, nowMs: number, use: 'put' | 'granted'): void => {
+    grant(id, ttl);
+    timekeeper.granted(id, nowMs, use);
+  };
+  for (let id = 100n; id > 0n; id--) granted(id, 10, 0, 'put');
+  granted(101n, 10, 100, 'granted');
+  granted(102n, 10, 100, 'put');
+  timekeeper.renew(lease(102n), 200);
+  granted(103n, 2, 9_000, 'put');
+  timekeeper.step(11_000);
+  assert.deepEqual(new Set(expiredIds(timekeeper, 6)), new Set([1n, 2n, 3n, 101n, 102n, 103n]));
+  assert.equal(expiredIds(timekeeper, 1_000).length, 97);
+});
+
 test('a member that does not lead ends no leases', () => {
   const { timekeeper, lease } = begun([[7n, 10]]);
   timekeeper.end();
   assert.equal(timekeeper.term, null);
   assert.throws(() => timekeeper.hasExpired(lease(7n), 1), /only a leader/);
-  assert.deepEqual(timekeeper.expiredLeases(9), []);
+  assert.deepEqual(expiredIds(timekeeper, 9), []);
 });

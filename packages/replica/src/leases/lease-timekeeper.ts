@@ -1,5 +1,6 @@
 import type { Lease, Store } from '@quorate/kv';
 import { assert, type MonotonicMs, type Term } from '@quorate/raft';
+import { LeaseQueue } from './lease-queue.ts';
 import { TimingWheel } from './timing-wheel.ts';
 
 /** The precision of deadlines in milliseconds. A lease never expires early, and at most this much late. */
@@ -9,11 +10,19 @@ const stepMax = 10_000;
 /** The longest time between two checkpoints of a lease without renewal, in milliseconds. */
 const checkpointMaxMs = 5 * 60 * 1000;
 
+/** How a lease is used, as far as this leader knows: it came with a put, it was granted alone, or it was renewed. */
+const leaseUses = ['put', 'granted', 'renewed'] as const;
+type LeaseUse = (typeof leaseUses)[number];
+
 type TimedLease = {
   readonly id: bigint;
+  readonly ttlSeconds: number;
+  use: LeaseUse;
   deadlineMs: MonotonicMs;
   /** When to log the remaining time. A renewal postpones it. */
   checkpointMs: MonotonicMs;
+  /** Whether it is in the queue of checkpoints. `cancelled` if it is, and was renewed since. */
+  checkpoint: 'none' | 'queued' | 'cancelled';
   /**
    * The number of checkpoints with less than the whole TTL that this leader has proposed. The log has them in this
    * order.
@@ -24,11 +33,13 @@ type TimedLease = {
   isExpired: boolean;
 };
 
-/** The result of a step. */
-export type LeaseStep = {
-  /** The leases to checkpoint, with their remaining time in milliseconds. */
-  readonly checkpoints: readonly { readonly id: bigint; readonly remainingMs: number }[];
-};
+/** The leases with the same use whose TTLs are between the same powers of two. */
+type Lane = { readonly wheel: TimingWheel<TimedLease>; readonly expired: LeaseQueue<TimedLease> };
+
+/** A lease that has expired. Its identity tells it from other leases with the same id. */
+export type ExpiredLease = { readonly id: bigint };
+
+export type LeaseCheckpoint = { readonly id: bigint; readonly remainingMs: number };
 
 /**
  * Knows when leases end. Only the leader needs this, so it is active from the time when this member has applied an
@@ -37,15 +48,18 @@ export type LeaseStep = {
  *
  * The cost does not depend on the number of leases. A lease is checked when it may have expired, and when half of its
  * TTL has passed without a renewal. A renewal only sets the deadline.
+ *
+ * Leases that fall due in masses are alike, so similar leases share a lane, and the lanes get equal shares of the work.
+ * Then a lock does not wait for the keys of a cache, and no lane starves.
  */
 export class LeaseTimekeeper {
   readonly #store: Pick<Store, 'lease' | 'leases'>;
   #leadership: { readonly term: Term; readonly sinceMs: MonotonicMs } | null = null;
   #timed = new Map<bigint, TimedLease>();
-  #wheel = new TimingWheel<TimedLease>(slotMs, 0);
+  #lanes = new Map<number, Lane>();
   /** The leases that were not checked since this member became the leader. Null when all were. */
   #unchecked: Iterator<Lease> | null = null;
-  #expired = new Set<bigint>();
+  #checkpoints = new LeaseQueue<TimedLease>();
 
   constructor(store: Pick<Store, 'lease' | 'leases'>) {
     this.#store = store;
@@ -60,7 +74,6 @@ export class LeaseTimekeeper {
   begin(term: Term, nowMs: MonotonicMs): void {
     this.end();
     this.#leadership = { term, sinceMs: nowMs };
-    this.#wheel = new TimingWheel(slotMs, nowMs);
     this.#unchecked = this.#store.leases()[Symbol.iterator]();
   }
 
@@ -68,14 +81,15 @@ export class LeaseTimekeeper {
     this.#leadership = null;
     this.#timed = new Map();
     this.#unchecked = null;
-    this.#expired = new Set();
+    this.#lanes = new Map();
+    this.#checkpoints = new LeaseQueue();
   }
 
   /** Called when the grant of a lease is applied. */
-  granted(id: bigint, nowMs: MonotonicMs): void {
+  granted(id: bigint, nowMs: MonotonicMs, use: LeaseUse = 'granted'): void {
     const lease = this.#store.lease(id);
     if (this.#leadership !== null && lease !== undefined) {
-      this.#time(lease, nowMs);
+      this.#time(lease, nowMs, use);
     }
   }
 
@@ -86,12 +100,7 @@ export class LeaseTimekeeper {
 
   /** Whether the lease has expired. An expired lease cannot be renewed any more. */
   hasExpired(lease: Lease, nowMs: MonotonicMs): boolean {
-    const timed = this.#timedLease(lease);
-    if (timed.deadlineMs <= nowMs && !timed.isExpired) {
-      timed.isExpired = true;
-      this.#expired.add(timed.id);
-    }
-    return timed.isExpired;
+    return this.#hasExpired(this.#timedLease(lease), nowMs);
   }
 
   /**
@@ -124,56 +133,111 @@ export class LeaseTimekeeper {
     const timed = this.#timedLease(lease);
     timed.deadlineMs = nowMs + lease.ttlSeconds * 1000;
     timed.checkpointMs = nowMs + checkpointAfterMs(lease);
+    timed.use = 'renewed';
+    if (timed.checkpoint === 'queued') timed.checkpoint = 'cancelled';
   }
 
   /** Advances to `nowMs`, and checks at most `stepMax` leases. */
-  step(nowMs: MonotonicMs): LeaseStep {
+  step(nowMs: MonotonicMs): void {
     this.#checkOlderLeases();
-    const checkpoints: { id: bigint; remainingMs: number }[] = [];
-    for (const timed of this.#wheel.take(nowMs, stepMax)) {
-      const lease = this.#store.lease(timed.id);
-      if (lease === undefined) {
-        this.#ended(timed.id);
-        continue;
-      }
-      if (this.#timed.get(timed.id) !== timed || this.hasExpired(lease, nowMs)) {
-        continue;
-      }
-      if (timed.checkpointMs <= nowMs) {
-        const remainingMs = Math.ceil(timed.deadlineMs - nowMs);
-        checkpoints.push({ id: timed.id, remainingMs });
-        timed.lessProposed += 1;
-        timed.checkpointMs = nowMs + checkpointAfterMs(lease);
-      }
-      this.#wheel.add(timed, Math.min(timed.deadlineMs, timed.checkpointMs));
+    this.#shareAmongLanes(stepMax, ({ wheel }, max) => {
+      const due = wheel.take(nowMs, max);
+      for (const timed of due) this.#check(timed, nowMs);
+      return due.length;
+    });
+  }
+
+  /** Takes at most `max` leases to checkpoint. They must be proposed at once, before any renewal. */
+  takeCheckpoints(max: number, nowMs: MonotonicMs): LeaseCheckpoint[] {
+    const checkpoints: LeaseCheckpoint[] = [];
+    while (checkpoints.length < max) {
+      const timed = this.#checkpoints.take();
+      if (timed === undefined) break;
+      const isNeeded = timed.checkpoint === 'queued' && timed.deadlineMs > nowMs && this.isPresent(timed);
+      timed.checkpoint = 'none';
+      if (!isNeeded) continue;
+      timed.lessProposed += 1;
+      checkpoints.push({ id: timed.id, remainingMs: Math.ceil(timed.deadlineMs - nowMs) });
     }
-    return { checkpoints };
+    return checkpoints;
   }
 
-  /** At most `max` expired leases that still exist, in the order in which they were found. */
-  expiredLeases(max: number): readonly bigint[] {
-    const found: bigint[] = [];
-    for (const id of this.#expired) {
-      if (found.length >= max) break;
-      if (this.#store.lease(id) === undefined) this.#ended(id);
-      else found.push(id);
+  /** Takes at most `max` expired leases, an equal share from each lane. Some of them may have ended meanwhile. */
+  takeExpired(max: number): readonly ExpiredLease[] {
+    const taken: ExpiredLease[] = [];
+    this.#shareAmongLanes(max, ({ expired }, share) => {
+      for (let count = 0; count < share; count++) {
+        const timed = expired.take();
+        if (timed === undefined) return count;
+        taken.push(timed);
+      }
+      return share;
+    });
+    return taken;
+  }
+
+  /** Called for leases that were taken, if their end is certainly in no log. */
+  putBack(leases: readonly ExpiredLease[]): void {
+    for (const lease of leases) {
+      const timed = this.#timed.get(lease.id);
+      if (timed === lease) this.#laneOf(timed).expired.add(timed);
     }
-    return found;
   }
 
-  /** Whether the present lease with this id has expired. An earlier one with the same id does not count. */
-  isExpired(id: bigint): boolean {
-    return this.#expired.has(id) && this.#store.lease(id) !== undefined;
+  /** Whether this very lease still exists, in the term in which it was taken. A later one with its id does not count. */
+  isPresent(lease: ExpiredLease): boolean {
+    return this.#timed.get(lease.id) === lease && this.#store.lease(lease.id) !== undefined;
   }
 
-  /** Called when the end of an expired lease may be in this leader's log, so that it is not proposed again. */
-  endProposed(id: bigint): void {
-    this.#expired.delete(id);
+  /** Called when a command that may have ended this lease is applied. */
+  mayHaveEnded(id: bigint): void {
+    if (this.#store.lease(id) === undefined) this.#timed.delete(id);
   }
 
-  #ended(id: bigint): void {
-    this.#expired.delete(id);
-    this.#timed.delete(id);
+  #check(timed: TimedLease, nowMs: MonotonicMs): void {
+    if (!this.isPresent(timed) || this.#hasExpired(timed, nowMs)) return;
+    if (timed.checkpointMs <= nowMs) {
+      if (timed.checkpoint === 'none') this.#checkpoints.add(timed);
+      timed.checkpoint = 'queued';
+      timed.checkpointMs = nowMs + checkpointAfterMs(timed);
+    }
+    this.#schedule(timed);
+  }
+
+  #hasExpired(timed: TimedLease, nowMs: MonotonicMs): boolean {
+    if (timed.deadlineMs <= nowMs && !timed.isExpired) {
+      timed.isExpired = true;
+      this.#laneOf(timed).expired.add(timed);
+    }
+    return timed.isExpired;
+  }
+
+  #schedule(timed: TimedLease): void {
+    this.#laneOf(timed).wheel.add(timed, Math.min(timed.deadlineMs, timed.checkpointMs));
+  }
+
+  #laneOf({ use, ttlSeconds }: TimedLease): Lane {
+    assert(this.#leadership !== null, 'only a leader has lanes');
+    const key = Math.floor(Math.log2(ttlSeconds)) * leaseUses.length + leaseUses.indexOf(use);
+    let lane = this.#lanes.get(key);
+    if (lane === undefined) {
+      lane = { wheel: new TimingWheel(slotMs, this.#leadership.sinceMs), expired: new LeaseQueue() };
+      this.#lanes.set(key, lane);
+    }
+    return lane;
+  }
+
+  /** Divides `total` equally among the lanes. `use` returns how much of a share it has used, and others get the rest. */
+  #shareAmongLanes(total: number, use: (lane: Lane, share: number) => number): void {
+    let left = total;
+    for (let lanes = [...this.#lanes.values()]; lanes.length > 0 && left > 0; ) {
+      const equal = Math.ceil(left / lanes.length);
+      lanes = lanes.filter((lane) => {
+        const used = use(lane, Math.min(equal, left));
+        left -= used;
+        return used === equal;
+      });
+    }
   }
 
   /** A lease may be requested before it was checked for the first time. */
@@ -194,23 +258,25 @@ export class LeaseTimekeeper {
     }
   }
 
-  #time(lease: Lease, sinceMs: MonotonicMs): TimedLease {
+  #time(lease: Lease, sinceMs: MonotonicMs, use: LeaseUse = 'granted'): TimedLease {
     const timed: TimedLease = {
       id: lease.id,
+      ttlSeconds: lease.ttlSeconds,
+      use,
       deadlineMs: sinceMs + lease.remainingMs,
       checkpointMs: sinceMs + checkpointAfterMs(lease),
+      checkpoint: 'none',
       lessProposed: 0,
       lessUndone: 0,
       isExpired: false,
     };
-    this.#expired.delete(lease.id); // An earlier lease may have had the same id.
     this.#timed.set(lease.id, timed);
-    this.#wheel.add(timed, Math.min(timed.deadlineMs, timed.checkpointMs));
+    this.#schedule(timed);
     return timed;
   }
 }
 
 /** Half of the TTL. Clients renew more often, so their leases need no checkpoints. */
-function checkpointAfterMs({ ttlSeconds }: Lease): number {
+function checkpointAfterMs({ ttlSeconds }: Pick<Lease, 'ttlSeconds'>): number {
   return Math.min((ttlSeconds * 1000) / 2, checkpointMaxMs);
 }

@@ -83,6 +83,13 @@ export class ClusterVersions implements RunObserver {
       if (!this.isRaised && this.#versionOf(entry) === 2 && this.#plan.old === 1) {
         this.#violated(`entry ${entry.index} of ${member.identity.name} needs version 2 before the raise`);
       }
+      if (
+        !this.isRaised &&
+        entry.kind === 'command' &&
+        Command.decode(entry.data).body?.$case === 'expireLeases'
+      ) {
+        this.#violated(`entry ${entry.index} of ${member.identity.name} needs version 3 before the raise`);
+      }
       this.#checkUnderstands(member, entry, 'writes');
     }
     const raise = output.entriesToApply.find((entry) => this.#versionOf(entry) === raisedVersion);

@@ -22,13 +22,18 @@ export class LeaseEnds implements RunObserver {
     for (const entry of output.entriesToApply) {
       if (entry.kind !== 'command') continue;
       const { body } = decodeCommand(entry.data);
-      if (body.$case !== 'leaseRevoke') continue;
-      const { id, expiredInTerm } = body.leaseRevoke;
-      const counts = expiredInTerm === 0 || expiredInTerm === entry.term;
-      // Each id is used for one lease only, so the first end counts.
-      if (counts && !this.#ends.has(id)) {
-        this.#ends.set(id, { kind: expiredInTerm === 0 ? 'revoked' : 'expired', atUs: this.#nowUs() });
+      if (body.$case === 'leaseRevoke') {
+        const { id, expiredInTerm } = body.leaseRevoke;
+        if (expiredInTerm === 0) this.#ended(id, 'revoked');
+        else if (expiredInTerm === entry.term) this.#ended(id, 'expired');
+      } else if (body.$case === 'expireLeases' && body.expireLeases.term === entry.term) {
+        for (const id of body.expireLeases.ids) this.#ended(id, 'expired');
       }
     }
+  }
+
+  /** Each id is used for one lease only, so the first end counts. */
+  #ended(id: bigint, kind: LeaseEnd['kind']): void {
+    if (!this.#ends.has(id)) this.#ends.set(id, { kind, atUs: this.#nowUs() });
   }
 }

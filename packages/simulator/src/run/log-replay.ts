@@ -160,6 +160,12 @@ type SingleCommand = DecodedCommand & {
 /** The writes of a batch as commands of their own, or the command itself. */
 function singleCommands(command: DecodedCommand): readonly SingleCommand[] {
   const { requestId, body } = command;
+  if (body.$case === 'expireLeases') {
+    return body.expireLeases.ids.map((id) => {
+      const leaseRevoke = { id, expiredInTerm: body.expireLeases.term };
+      return { ...command, body: { $case: 'leaseRevoke', leaseRevoke }, isAcknowledged: false };
+    });
+  }
   if (body.$case !== 'writeBatch' && body.$case !== 'putMany') return [{ ...command, isAcknowledged: false }];
   const { writes, isAcknowledged } =
     body.$case === 'writeBatch'

@@ -46,6 +46,7 @@ export function unrecordedOperation(
     case 'compaction':
     case 'leaseGrant':
     case 'leaseCheckpoint':
+    case 'expireLeases':
     case 'publishMember':
     case 'openSession':
     case 'closeSession':

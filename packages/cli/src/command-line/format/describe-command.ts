@@ -34,6 +34,8 @@ export function describeCommand(command: Command | null): string {
       const { id, expiredInTerm } = body.leaseRevoke;
       return `${expiredInTerm === 0 ? 'revoke' : 'expire'} lease ${formatId(id)}`;
     }
+    case 'expireLeases':
+      return `expire leases ${body.expireLeases.ids.map((id) => formatId(id)).join(', ')}`;
     case 'leaseCheckpoint':
       return `checkpoint of ${body.leaseCheckpoint.leases.length} leases`;
     case 'putWithTtl': {

@@ -184,6 +184,7 @@ export class ModelAuth {
 const rootCommands: ReadonlySet<string> = new Set([
   'publishMember',
   'leaseCheckpoint',
+  'expireLeases',
   'advanceSessionClock',
   'compaction',
   'alarm',
@@ -228,6 +229,7 @@ function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]
     case 'publishMember':
     case 'leaseGrant':
     case 'leaseCheckpoint':
+    case 'expireLeases':
     case 'openSession':
     case 'closeSession':
     case 'advanceSessionClock':

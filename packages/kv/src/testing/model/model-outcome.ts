@@ -35,6 +35,7 @@ function toModelReply(response: CommandResponse): ModelReply {
     case 'leaseGrant':
     case 'leaseRevoke':
     case 'leaseCheckpoint':
+    case 'expireLeases':
     case 'openSession':
     case 'closeSession':
     case 'advanceSessionClock':

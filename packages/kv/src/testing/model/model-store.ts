@@ -103,6 +103,11 @@ export class ModelStore {
         if (expiredInTerm === 0 || expiredInTerm === term) this.#revoke(id);
         return { $case: 'leaseRevoke', leaseRevoke: { header: this.#header() } };
       }
+      case 'expireLeases':
+        for (const id of body.expireLeases.ids) {
+          if (body.expireLeases.term === term && this.leases.has(id)) this.#revoke(id);
+        }
+        return { $case: 'expireLeases' };
       case 'leaseCheckpoint':
         for (const { id, remainingMs } of body.leaseCheckpoint.leases) {
           const lease = this.leases.get(id);

@@ -30,6 +30,7 @@ export type Command = {
     /** Means the same as a WriteBatch of these puts, each with the author of the command. */
     | { $case: 'putMany'; putMany: PutManyRequest }
     | { $case: 'raiseVersion'; raiseVersion: RaiseVersion }
+    | { $case: 'expireLeases'; expireLeases: ExpireLeases }
     | { $case: 'alarm'; alarm: AlarmRequest }
     | undefined;
   /** Absent if the client has no session. Never set for a batch or `put_many`, whose writes have their own. */
@@ -91,6 +92,9 @@ export const Command: MessageCodec<Command> = {
         break;
       case 'raiseVersion':
         RaiseVersion.encode(message.body.raiseVersion, writer.uint32(138).fork()).join();
+        break;
+      case 'expireLeases':
+        ExpireLeases.encode(message.body.expireLeases, writer.uint32(146).fork()).join();
         break;
       case 'alarm':
         AlarmRequest.encode(message.body.alarm, writer.uint32(162).fork()).join();
@@ -159,6 +163,9 @@ export const Command: MessageCodec<Command> = {
         case 138:
           message.body = { $case: 'raiseVersion', raiseVersion: RaiseVersion.decode(reader, reader.uint32()) };
           break;
+        case 146:
+          message.body = { $case: 'expireLeases', expireLeases: ExpireLeases.decode(reader, reader.uint32()) };
+          break;
         case 162:
           message.body = { $case: 'alarm', alarm: AlarmRequest.decode(reader, reader.uint32()) };
           break;
@@ -181,7 +188,7 @@ export const Command: MessageCodec<Command> = {
   create(base = {}) {
     return {
       requestId: ifPresent(base.requestId, RequestId.create),
-      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, alarm: AlarmRequest.create }),
+      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, expireLeases: ExpireLeases.create, alarm: AlarmRequest.create }),
       session: ifPresent(base.session, SessionStamp.create),
       author: ifPresent(base.author, Author.create),
       byMember: base.byMember ?? false,
@@ -518,6 +525,55 @@ export const RevokeLease: MessageCodec<RevokeLease> = {
     };
   },
   fromPartial: (base) => RevokeLease.create(base),
+};
+
+/** Ends leases in this order, each in a revision of its own like a RevokeLease. Skips those that do not exist. */
+export type ExpireLeases = {
+  /** The term of the leader that found them expired. The command has no effect if the entry has another term. */
+  term: number;
+  ids: bigint[];
+};
+
+export const ExpireLeases: MessageCodec<ExpireLeases> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.term !== 0) writer.uint32(8).uint64(message.term);
+    if (message.ids.length > 0) {
+      writer.uint32(18).fork();
+      for (const each of message.ids) writer.int64(each);
+      writer.join();
+    }
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: ExpireLeases = { term: 0, ids: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.term = reader.uint64Number();
+          break;
+        case 16:
+          message.ids.push(reader.int64());
+          break;
+        case 18:
+          for (const last = reader.packedEnd(); reader.pos < last; ) message.ids.push(reader.int64());
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      term: base.term ?? 0,
+      ids: base.ids?.map(BigInt) ?? [],
+    };
+  },
+  fromPartial: (base) => ExpireLeases.create(base),
 };
 
 /** The remaining times of leases, so that a new leader need not give them their full TTL. */
