@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { nowMs } from '../clock/now.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { readLeaderChanges } from '../cluster/usage.ts';
-import type { Load } from '../load/load.ts';
+import type { Load, LoadResult } from '../load/load.ts';
 import { type FaultKind, injectFault } from './fault.ts';
 import { Probe, type ProbeResult } from './probe.ts';
 import { recoveryOf } from './recovery.ts';
@@ -34,15 +34,19 @@ export async function measureOutage(parts: {
   let faultMs = 0;
   let endFault = async (): Promise<void> => undefined;
   let seen: Promise<[ProbeResult, number]> | undefined;
-  const { latencies, errors } = await load
-    .during(async () => {
+  let figures: LoadResult;
+  try {
+    figures = await load.during(async () => {
       await wait(quietMs);
       endFault = await injectFault(cluster, member, fault);
       faultMs = nowMs();
       await wait(durationMs);
       seen = Promise.all([probe.stop(), readChanges()]);
-    })
-    .finally(() => endFault());
+    });
+  } finally {
+    await endFault();
+  }
+  const { latencies, errors } = figures;
   assert(seen !== undefined);
   const [{ samples, isLeaseKept }, changesAfter] = await seen;
   const endMs = faultMs + durationMs;
