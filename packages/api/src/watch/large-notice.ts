@@ -15,7 +15,7 @@ const eventOverheadBytes = 128;
 export async function encodeInSlices(
   events: readonly Event[],
   fragmentBytes: number,
-  clock: Clock,
+  clock: Pick<Clock, 'defer'>,
 ): Promise<readonly Uint8Array[]> {
   const maxBytes = Math.min(partMaxBytes, fragmentBytes / 2);
   const empty = WatchResponse.create();
