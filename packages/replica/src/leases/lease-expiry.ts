@@ -3,6 +3,7 @@ import { versionOfKind } from '@quorate/kv/internal';
 import type { Term } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
+import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { ExpiredLease, LeaseTimekeeper } from './lease-timekeeper.ts';
 
@@ -29,16 +30,22 @@ type LeaseExpiryDriver = Pick<
 export class LeaseExpiry {
   readonly #driver: LeaseExpiryDriver;
   readonly #timekeeper: LeaseTimekeeper;
+  readonly #leaseClock: Pick<Clock, 'monotonicMs'>;
   readonly #rounds = new Set<Promise<void>>();
 
-  constructor(driver: LeaseExpiryDriver, timekeeper: LeaseTimekeeper) {
+  constructor(
+    driver: LeaseExpiryDriver,
+    timekeeper: LeaseTimekeeper,
+    leaseClock: Pick<Clock, 'monotonicMs'> = driver.clock,
+  ) {
+    this.#leaseClock = leaseClock;
     this.#driver = driver;
     this.#timekeeper = timekeeper;
   }
 
   /** Called with every tick while this member is the leader. */
   tick(term: Term): void {
-    this.#timekeeper.step(this.#driver.clock.monotonicMs());
+    this.#timekeeper.step(this.#leaseClock.monotonicMs());
     while (this.#rounds.size < roundsMax) {
       const round = this.#nextRound(term);
       if (round === null) return;
@@ -58,7 +65,7 @@ export class LeaseExpiry {
       for (let round: Promise<unknown> | null = first; round !== null; round = this.#nextRound(term)) {
         await round;
         if (this.#timekeeper.term !== term) return;
-        this.#timekeeper.step(this.#driver.clock.monotonicMs());
+        this.#timekeeper.step(this.#leaseClock.monotonicMs());
       }
     } catch (error) {
       this.#driver.logger.debug({ err: error }, 'could not end leases or log their remaining time yet');
@@ -67,7 +74,7 @@ export class LeaseExpiry {
 
   /** Begins a round, or returns null if nothing is due. Checkpoints get at least a quarter of it, if they need that. */
   #nextRound(term: Term): Promise<unknown> | null {
-    const nowMs = this.#driver.clock.monotonicMs();
+    const nowMs = this.#leaseClock.monotonicMs();
     const leases = this.#timekeeper.takeCheckpoints(roundMaxLeases / 4, nowMs);
     const expired = this.#timekeeper.takeExpired(roundMaxLeases - leases.length);
     leases.push(...this.#timekeeper.takeCheckpoints(roundMaxLeases - leases.length - expired.length, nowMs));

@@ -10,6 +10,7 @@ import { type LeaseQuestion, type LeaseTime, PeerCallError } from '../peers/peer
 import { randomId } from '../random-id.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { LeaderWaits } from './leader-waits.ts';
+import { LeaseClock } from './lease-clock.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
 import { leaseTimes } from './lease-times.ts';
 import { LeaseTimekeeper } from './lease-timekeeper.ts';
@@ -60,6 +61,7 @@ export class LeaseService implements Feature {
     }),
   };
   readonly #driver: LeaseDriver;
+  readonly #clock: LeaseClock;
   readonly #timekeeper: LeaseTimekeeper;
   readonly #expiry: LeaseExpiry;
   readonly #pauses: Pauses;
@@ -69,7 +71,8 @@ export class LeaseService implements Feature {
   constructor(driver: LeaseDriver) {
     this.#driver = driver;
     this.#timekeeper = new LeaseTimekeeper(driver.store);
-    this.#expiry = new LeaseExpiry(driver, this.#timekeeper);
+    this.#clock = new LeaseClock(driver.clock, driver.store);
+    this.#expiry = new LeaseExpiry(driver, this.#timekeeper, this.#clock);
     this.#pauses = new Pauses(driver.clock);
     // Like in etcd, a lease must last long enough for its client to find a new leader.
     this.#ttlMinSeconds = Math.ceil((1.5 * driver.electionTimeoutMs) / 1000);
@@ -130,7 +133,7 @@ export class LeaseService implements Feature {
       if (failure !== null) throw failure;
       return ttls;
     }
-    const nowMs = this.#driver.clock.monotonicMs();
+    const nowMs = this.#clock.monotonicMs();
     for (const id of ids) {
       const ttlSeconds = this.#renewNow(id, term, nowMs);
       if (ttlSeconds === null) break;
@@ -147,7 +150,9 @@ export class LeaseService implements Feature {
       async (leader, attempt) =>
         (await this.#driver.callPeer(leader, { type: 'lease-remaining', id }, attempt)).remainingMs,
     );
-    await this.#driver.linearize(call);
+    // A large deletion that has begun meanwhile may have taken only some keys of the lease.
+    do await this.#driver.linearize(call);
+    while (this.#driver.store.isWithinEntry);
     const lease = this.#driver.store.lease(id);
     return remainingMs === null || lease === undefined ? null : { lease, remainingMs };
   }
@@ -177,8 +182,8 @@ export class LeaseService implements Feature {
   }
 
   applied({ results, last }: AppliedBatch): void {
-    const { clock, core } = this.#driver;
-    const nowMs = clock.monotonicMs();
+    const { core } = this.#driver;
+    const nowMs = this.#clock.monotonicMs();
     // A leader has applied all earlier grants when it has applied an entry of its own term (Raft, section 5.4.2).
     if (core.role === 'leader' && core.term === last.term && this.#timekeeper.term !== core.term) {
       this.#timekeeper.begin(core.term, nowMs);
@@ -255,7 +260,7 @@ export class LeaseService implements Feature {
     // Another member may be the leader and have ended the lease (dissertation, section 6.4).
     await this.#driver.linearize(call);
     while (this.#timekeeper.term === term) {
-      const nowMs = this.#driver.clock.monotonicMs();
+      const nowMs = this.#clock.monotonicMs();
       const ttlSeconds = this.#renewNow(id, term, nowMs);
       if (ttlSeconds !== null) return ttlSeconds;
       const lease = this.#driver.store.lease(id);
@@ -296,15 +301,15 @@ export class LeaseService implements Feature {
     const lease = this.#driver.store.lease(id);
     return lease === undefined
       ? null
-      : Math.max(0, this.#timekeeper.remainingMs(lease, this.#driver.clock.monotonicMs()));
+      : Math.max(0, this.#timekeeper.remainingMs(lease, this.#clock.monotonicMs()));
   }
 
   async #timesHere(question: LeaseQuestion, term: Term, call: Call): Promise<readonly LeaseTime[]> {
-    const { readTurns, store, clock } = this.#driver;
+    const { readTurns, store } = this.#driver;
     await this.#driver.linearize(call);
     const remainingMs = (lease: Lease): number => {
       if (this.#timekeeper.term !== term) throw notLeader();
-      return Math.ceil(Math.max(0, this.#timekeeper.remainingMs(lease, clock.monotonicMs())));
+      return Math.ceil(Math.max(0, this.#timekeeper.remainingMs(lease, this.#clock.monotonicMs())));
     };
     return readTurns.run(leaseTimes(store, question, remainingMs), call);
   }
