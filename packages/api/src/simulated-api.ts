@@ -52,14 +52,7 @@ export function startSimulatedApi(
     authentication: { ...logins, tokens, attempts: new LoginAttempts(clock) },
     diagnosis: {
       version,
-      make: async () => ({
-        memberId,
-        version,
-        disk: undefined,
-        peers: [],
-        plaintextUrls: [],
-        leaderPriority: 0,
-      }),
+      make: async () => ({ memberId, version, disk: undefined, peers: [], plaintextUrls: [] }),
     },
     reports: {
       make: async () => {

@@ -32,7 +32,7 @@ export type PeerDiagnosis = {
 };
 
 export function toMemberDiagnosis(response: diagnostics.DiagnoseResponse): MemberDiagnosis {
-  const { memberId, version, disk, peers, plaintextUrls, leaderPriority } = response;
+  const { memberId, version, disk, peers, plaintextUrls, leaderPriority = 0 } = response;
   return {
     memberId,
     version,

@@ -481,8 +481,8 @@ export const messageShapes: MessageShapes = {
     {"name":"samples","property":"samples","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.Sample"},
     {"name":"certificates_until_ms","property":"certificatesUntilMs","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
     {"name":"plaintext_urls","property":"plaintextUrls","isRepeated":true,"oneof":null,"type":"string"},
-    {"name":"disk_hung_ms","property":"diskHungMs","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
-    {"name":"leader_priority","property":"leaderPriority","isRepeated":false,"oneof":null,"type":"int32"},
+    {"name":"disk_hung_ms","property":"diskHungMs","isRepeated":false,"oneof":"DiskHungMs","type":"uint64","js":"number"},
+    {"name":"leader_priority","property":"leaderPriority","isRepeated":false,"oneof":"LeaderPriority","type":"int32"},
   ],
   "quorate.v1.Sample": [
     {"name":"end_ms","property":"endMs","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},

@@ -207,9 +207,9 @@ export type MemberState = {
   /** The URLs at which other hosts reach the member without TLS. */
   plaintextUrls: string[];
   /** For how long a write to the log has had no answer. 0 unless that is two election timeouts or more. */
-  diskHungMs: number;
+  diskHungMs?: number | undefined;
   /** A leader hands over to a healthy member with a higher one. */
-  leaderPriority: number;
+  leaderPriority?: number | undefined;
 };
 
 export const MemberState: MessageCodec<MemberState> = {
@@ -230,14 +230,14 @@ export const MemberState: MessageCodec<MemberState> = {
     for (const each of message.samples) Sample.encode(each, writer.uint32(114).fork()).join();
     if (message.certificatesUntilMs !== 0) writer.uint32(120).uint64(message.certificatesUntilMs);
     for (const each of message.plaintextUrls) writer.uint32(130).string(each);
-    if (message.diskHungMs !== 0) writer.uint32(136).uint64(message.diskHungMs);
-    if (message.leaderPriority !== 0) writer.uint32(144).int32(message.leaderPriority);
+    if (message.diskHungMs !== undefined) writer.uint32(136).uint64(message.diskHungMs);
+    if (message.leaderPriority !== undefined) writer.uint32(144).int32(message.leaderPriority);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [], diskHungMs: 0, leaderPriority: 0 };
+    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [], diskHungMs: undefined, leaderPriority: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -320,8 +320,8 @@ export const MemberState: MessageCodec<MemberState> = {
       samples: base.samples?.map(Sample.create) ?? [],
       certificatesUntilMs: base.certificatesUntilMs ?? 0,
       plaintextUrls: base.plaintextUrls?.slice() ?? [],
-      diskHungMs: base.diskHungMs ?? 0,
-      leaderPriority: base.leaderPriority ?? 0,
+      diskHungMs: base.diskHungMs ?? undefined,
+      leaderPriority: base.leaderPriority ?? undefined,
     };
   },
   fromPartial: (base) => MemberState.create(base),

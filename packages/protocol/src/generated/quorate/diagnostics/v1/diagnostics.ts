@@ -104,7 +104,7 @@ export type DiagnoseResponse = {
   /** The URLs at which other hosts reach the member without TLS. */
   plaintextUrls: string[];
   /** A leader hands over to a healthy member with a higher one. */
-  leaderPriority: number;
+  leaderPriority?: number | undefined;
 };
 
 export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
@@ -114,13 +114,13 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
     if (message.disk !== undefined) Disk.encode(message.disk, writer.uint32(26).fork()).join();
     for (const each of message.peers) Peer.encode(each, writer.uint32(34).fork()).join();
     for (const each of message.plaintextUrls) writer.uint32(42).string(each);
-    if (message.leaderPriority !== 0) writer.uint32(48).int32(message.leaderPriority);
+    if (message.leaderPriority !== undefined) writer.uint32(48).int32(message.leaderPriority);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DiagnoseResponse = { memberId: 0n, version: '', disk: undefined, peers: [], plaintextUrls: [], leaderPriority: 0 };
+    const message: DiagnoseResponse = { memberId: 0n, version: '', disk: undefined, peers: [], plaintextUrls: [], leaderPriority: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -156,7 +156,7 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
       disk: ifPresent(base.disk, Disk.create),
       peers: base.peers?.map(Peer.create) ?? [],
       plaintextUrls: base.plaintextUrls?.slice() ?? [],
-      leaderPriority: base.leaderPriority ?? 0,
+      leaderPriority: base.leaderPriority ?? undefined,
     };
   },
   fromPartial: (base) => DiagnoseResponse.create(base),
