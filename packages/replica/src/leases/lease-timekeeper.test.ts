@@ -142,6 +142,15 @@ test('older leases are checked gradually, and their time starts when the member 
   );
 });
 
+test('a new lease does not get the checkpoint of an earlier one with the same id', () => {
+  const { timekeeper, grant, revoke } = begun([[7n, 10]]);
+  timekeeper.step(5_000);
+  revoke(7n);
+  grant(7n, 60);
+  timekeeper.granted(7n, 5_000);
+  assert.deepEqual(checkpointsAt(timekeeper, 5_100), []);
+});
+
 test('a lease that is renewed while it waits for its checkpoint gets none', () => {
   const { timekeeper, lease } = begun([[7n, 10]]);
   timekeeper.step(5_000);

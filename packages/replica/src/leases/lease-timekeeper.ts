@@ -31,6 +31,8 @@ type TimedLease = {
   /** The number of these that precede an applied checkpoint with the whole TTL. */
   lessUndone: number;
   isExpired: boolean;
+  /** The wheel and the queues may still have a lease that has ended. */
+  hasEnded: boolean;
 };
 
 /** The leases with the same use whose TTLs are between the same powers of two. */
@@ -153,7 +155,7 @@ export class LeaseTimekeeper {
     while (checkpoints.length < max) {
       const timed = this.#checkpoints.take();
       if (timed === undefined) break;
-      const isNeeded = timed.checkpoint === 'queued' && timed.deadlineMs > nowMs && this.isPresent(timed);
+      const isNeeded = timed.checkpoint === 'queued' && timed.deadlineMs > nowMs && !timed.hasEnded;
       timed.checkpoint = 'none';
       if (!isNeeded) continue;
       timed.lessProposed += 1;
@@ -191,11 +193,18 @@ export class LeaseTimekeeper {
 
   /** Called when a command that may have ended this lease is applied. */
   mayHaveEnded(id: bigint): void {
-    if (this.#store.lease(id) === undefined) this.#timed.delete(id);
+    if (this.#store.lease(id) === undefined) this.#forget(id);
+  }
+
+  #forget(id: bigint): void {
+    const timed = this.#timed.get(id);
+    if (timed === undefined) return;
+    timed.hasEnded = true;
+    this.#timed.delete(id);
   }
 
   #check(timed: TimedLease, nowMs: MonotonicMs): void {
-    if (!this.isPresent(timed) || this.#hasExpired(timed, nowMs)) return;
+    if (timed.hasEnded || this.#hasExpired(timed, nowMs)) return;
     if (timed.checkpointMs <= nowMs) {
       if (timed.checkpoint === 'none') this.#checkpoints.add(timed);
       timed.checkpoint = 'queued';
@@ -232,11 +241,13 @@ export class LeaseTimekeeper {
     let left = total;
     for (let lanes = [...this.#lanes.values()]; lanes.length > 0 && left > 0; ) {
       const equal = Math.ceil(left / lanes.length);
-      lanes = lanes.filter((lane) => {
+      const busy: Lane[] = [];
+      for (const lane of lanes) {
         const used = use(lane, Math.min(equal, left));
         left -= used;
-        return used === equal;
-      });
+        if (used === equal) busy.push(lane);
+      }
+      lanes = busy;
     }
   }
 
@@ -269,7 +280,9 @@ export class LeaseTimekeeper {
       lessProposed: 0,
       lessUndone: 0,
       isExpired: false,
+      hasEnded: false,
     };
+    this.#forget(lease.id); // An earlier lease may have had the same id.
     this.#timed.set(lease.id, timed);
     this.#schedule(timed);
     return timed;
