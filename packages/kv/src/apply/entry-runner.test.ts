@@ -20,7 +20,7 @@ import { asSource, noPause } from '../testing/snapshot-source.ts';
 import { bytes, deleteRequest, operation, putRequest, StoreDriver, text } from '../testing/store-driver.ts';
 import type { WatchStream } from '../watch/watch-stream.ts';
 
-const keys = [...'abcdefg'].map((letter) => `k/${letter}`);
+const keys = ['k/a', 'k/b', 'k/c', 'k/d', 'k/e', 'k/f', 'k/g'];
 const range = { key: bytes('k/'), rangeEnd: bytes('k0') };
 const options = { deletionSliceKeys: 2, watch: { slice: { maxChanges: 2, maxBytes: 1000 } } };
 const deleteRange = deleteRequest('k/', 'k0', { prevKv: true });
