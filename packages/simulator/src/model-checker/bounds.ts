@@ -50,6 +50,8 @@ export type Bounds = {
    * again.
    */
   readonly changes: number;
+  /** How often a follower is told that its leader is silent, rightly or not. */
+  readonly silences: number;
   /** How often a leader learns that a peer is unreachable. */
   readonly losses: number;
   /** How often delivered messages may be delivered again, in total, or without a limit. */
@@ -72,6 +74,7 @@ const defaults: Bounds = {
   transfers: 0,
   time: 0,
   changes: 0,
+  silences: 0,
   losses: 0,
   duplicates: 'unlimited',
   slowDisk: true,
@@ -129,6 +132,25 @@ export const boundsPresets = {
     transfers: 1,
     time: 5,
     slowDisk: false,
+  }),
+  /** Reads by lease, while followers take their leader for silent. */
+  silence: bounds({
+    start: 'elected',
+    termMax: 3,
+    heartbeats: 1,
+    time: 4,
+    silences: 2,
+    duplicates: 0,
+    slowDisk: false,
+  }),
+  /** A leadership transfer in `vanilla`, during which entries leave before they are on the leader's disk. */
+  abdication: bounds({
+    start: 'elected',
+    termMax: 3,
+    commands: 1,
+    crashes: 1,
+    transfers: 1,
+    replication: 'vanilla',
   }),
   /** Changes of membership, one vote at a time and through joint configurations, while leaders change. */
   membership: bounds({
@@ -218,6 +240,7 @@ function parseBound(name: string, value: string): Partial<Bounds> {
     case 'transfers':
     case 'time':
     case 'changes':
+    case 'silences':
     case 'losses':
       return { [name]: parseCount(name, value) };
     default:
@@ -242,6 +265,7 @@ function checkBounds(checked: Bounds): Bounds {
     transfers: 7,
     time: 7,
     changes: 7,
+    silences: 7,
     losses: 7,
   };
   for (const [name, max] of Object.entries(limits)) {

@@ -244,6 +244,7 @@ export class ClusterModel {
     }
     if (role.kind !== 'leader' && term < bounds.termMax) yield { event: { type: 'campaign' }, uses: null };
     const isLed = followsLeader(member);
+    if (isLed) yield { event: { type: 'leader-silent' }, uses: 'silences' };
     if (role.kind === 'leader' || (isLed && bounds.forwarding)) {
       yield { event: { type: 'propose', command }, uses: 'commands' };
     }

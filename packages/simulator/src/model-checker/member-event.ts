@@ -16,6 +16,8 @@ export type MemberEvent =
   | { readonly type: 'crash'; readonly kept: number; readonly applied: LogIndex }
   /** The member campaigns, because of the election timeout or for another reason. */
   | { readonly type: 'campaign' }
+  /** A follower is told that its leader has been silent for unusually long. */
+  | { readonly type: 'leader-silent' }
   | { readonly type: 'heartbeat' }
   /** A leader checks whether a quorum still answers. */
   | { readonly type: 'check-quorum' }
@@ -42,6 +44,8 @@ export function describeEvent(member: MemberId, event: MemberEvent): string {
       return `${name} crashes and restarts: ${event.kept} of its pending writes reached the disk, its state machine is at ${event.applied}`;
     case 'campaign':
       return `${name}'s election timeout runs out`;
+    case 'leader-silent':
+      return `${name} takes its leader for silent`;
     case 'heartbeat':
       return `${name} sends heartbeats`;
     case 'check-quorum':

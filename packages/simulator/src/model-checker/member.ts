@@ -198,6 +198,8 @@ class MemberRun {
         return this.#persistOldest();
       case 'campaign':
         return this.#input({ type: 'campaign' });
+      case 'leader-silent':
+        return this.#input({ type: 'leader-silent' });
       case 'heartbeat':
         assert(core.role.kind === 'leader');
         return this.#input({ type: 'tick' });

@@ -11,6 +11,7 @@ export const boundedKinds = [
   'losses',
   'duplicates',
   'changes',
+  'silences',
 ] as const;
 
 export type BoundedKind = (typeof boundedKinds)[number];
