@@ -37,6 +37,8 @@ export type ClientProcessOptions = {
   /** A member pauses a stream while so many of its bytes are unread. Default 64 KiB. */
   readonly windowBytes?: number;
   readonly clockRate?: number;
+  /** Whether the client has a host of its own, which reaches all members. Default: by chance. */
+  readonly hasOwnHost?: true;
   /** Comes between the client and each of its connections. */
   readonly intercept?: Interceptor;
 };
@@ -74,7 +76,7 @@ export class ClientProcess {
       cluster,
       life,
       windowBytes,
-      host: random.chance(0.3) ? random.pick(everywhere) : null,
+      host: options.hasOwnHost !== true && random.chance(0.3) ? random.pick(everywhere) : null,
       // A client that is much nearer to the members than they are to each other sees their shortest-lived states.
       delayFactor: random.pick([0.02, 0.02, 1]),
       // TCP retransmits most of what is lost.

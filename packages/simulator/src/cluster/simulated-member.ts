@@ -313,6 +313,7 @@ export class SimulatedMember {
         pendingReadsMax: plan.limits.pendingReadsMax,
       },
       nilext: plan.mode === 'nilext',
+      health: this.release === 'old' ? {} : healthOf(plan, this.identity.host),
       tickMs: plan.tickMs,
       compaction: plan.compaction,
       transfer: plan.transfer,
@@ -423,6 +424,14 @@ function versionPolicyOf({ versions }: ClusterPlan, release: Release): VersionPo
   if (versions === undefined) return defaultVersionPolicy;
   const max = release === 'old' ? versions.old : defaultVersionPolicy.max;
   return { max, isHeld: release === 'held', delayMs: versions.delayMs };
+}
+
+function healthOf({ health }: ClusterPlan, host: number): NonNullable<MemberOptions['health']> {
+  const silenceMinMs = health?.silenceMinMs ?? null;
+  return {
+    ...(silenceMinMs === null ? {} : { silenceMinMs }),
+    leaderPriority: health?.leaderPriorities[host] ?? 0,
+  };
 }
 
 /** So small that short runs have many checkpoints. */

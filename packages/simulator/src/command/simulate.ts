@@ -125,10 +125,12 @@ function storyOf({ plan, trace, figures }: RunResult): string {
     ...(plan.versions === undefined
       ? []
       : [`  founded with version ${plan.versions.old}, delay of the raise ${plan.versions.delayMs} ms`]),
+    `  health ${JSON.stringify(plan.health)}`,
     `  network ${JSON.stringify(network)}`,
     `  disk ${JSON.stringify(disk)}, clock rates ${plan.clockRates.map((rate) => rate.toFixed(3)).join(' ')}`,
     ...plan.faults.map((fault) => `  at ${(fault.atMs / 1000).toFixed(3)} s: ${faultText(fault)}`),
     ...trace,
+    ...(figures.progress === null ? [] : [`  during the faults ${JSON.stringify(figures.progress)}`]),
     `  ${figures.events} events, ${JSON.stringify(figures.operations)} operations, ${JSON.stringify(figures.messages)} messages`,
   ].join('\n');
 }

@@ -17,6 +17,8 @@ export type DiskSpeed = { readonly accessMeanUs: number; readonly syncMeanUs: nu
 export type DiskTrouble = {
   /** Until then no operation ends. */
   stalledUntilUs: number;
+  /** Each sync takes this much longer. */
+  syncExtraUs: number;
   /** How many of the next syncs fail. */
   failingSyncs: number;
   /** How many of the next writes fail. */
@@ -40,6 +42,7 @@ export class SimulatedDisk extends MemoryDisk {
   readonly #speed: DiskSpeed;
   readonly trouble: DiskTrouble = {
     stalledUntilUs: 0,
+    syncExtraUs: 0,
     failingSyncs: 0,
     failingWrites: 0,
     misdirectsNextRead: false,
@@ -60,10 +63,12 @@ export class SimulatedDisk extends MemoryDisk {
     return new MemoryFileSystem(this, ({ kind, path }) => {
       if (life.alive) reached(kind);
       const { accessMeanUs, syncMeanUs } = this.#speed;
-      const meanUs = kind === 'sync' || kind === 'sync-directory' ? syncMeanUs : accessMeanUs;
+      const isSync = kind === 'sync' || kind === 'sync-directory';
+      const meanUs = isSync ? syncMeanUs : accessMeanUs;
+      const extraUs = isSync ? this.trouble.syncExtraUs : 0;
       const stallUs = Math.max(0, this.trouble.stalledUntilUs - kernel.nowUs);
       const { promise, resolve } = Promise.withResolvers<void>();
-      life.after(stallUs + this.random.exponential(meanUs), () => {
+      life.after(stallUs + extraUs + this.random.exponential(meanUs), () => {
         trace.detail(who, () => `disk: ${kind} ${path}`);
         resolve();
       });

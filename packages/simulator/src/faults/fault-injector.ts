@@ -138,6 +138,7 @@ export class FaultInjector {
     for (const member of this.#cluster.members) {
       const { trouble } = member.disk;
       trouble.stalledUntilUs = 0;
+      trouble.syncExtraUs = 0;
       member.disk.capacityBytes = Infinity;
       trouble.failingSyncs = 0;
       trouble.failingWrites = 0;
@@ -167,6 +168,10 @@ export class FaultInjector {
         return this.#restart(0, fault.downMs, fault.gapMs);
       case 'pause':
         return this.#pause(this.#memberOf(fault.target), fault.forMs);
+      case 'stutter':
+        return this.#stutter(this.#memberOf(fault.target), fault, fault.forMs);
+      case 'leader-link':
+        return this.#cutLeaderLink(fault.forMs);
       case 'partition':
       case 'one-way':
       case 'broken-link':
@@ -174,6 +179,7 @@ export class FaultInjector {
       case 'reset':
         return this.#disturbNetwork(fault);
       case 'disk-stall':
+      case 'slow-disk':
       case 'disk-full':
       case 'sync-failure':
       case 'write-failure':
@@ -260,6 +266,17 @@ export class FaultInjector {
         member.resume();
       }
     });
+  }
+
+  #stutter(member: SimulatedMember, fault: Extract<Fault, { kind: 'stutter' }>, leftMs: number): void {
+    if (leftMs <= 0) return;
+    this.#pause(member, fault.stopMs);
+    this.#after(fault.everyMs, () => this.#stutter(member, fault, leftMs - fault.everyMs));
+  }
+
+  #cutLeaderLink(forMs: number): void {
+    const [one, other] = this.#random.pick(this.#directions(this.#memberOf('leader'), 'out'));
+    this.#block([...pairs([one], [other]), ...pairs([other], [one])], forMs);
   }
 
   #disturbNetwork(
@@ -353,6 +370,7 @@ export class FaultInjector {
       {
         kind:
           | 'disk-stall'
+          | 'slow-disk'
           | 'disk-full'
           | 'sync-failure'
           | 'write-failure'
@@ -370,6 +388,11 @@ export class FaultInjector {
       case 'disk-stall':
         trouble.stalledUntilUs = this.#kernel.nowUs + fault.forMs * 1000;
         return;
+      case 'slow-disk':
+        trouble.syncExtraUs += fault.syncMs * 1000;
+        return this.#after(fault.forMs, () => {
+          trouble.syncExtraUs -= fault.syncMs * 1000;
+        });
       case 'disk-full':
         member.disk.capacityBytes = 0;
         injected.diskErrors = true;

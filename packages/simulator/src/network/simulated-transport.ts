@@ -18,6 +18,12 @@ import type { Connection } from './connection.ts';
 import type { VersionTalk } from './version-talk.ts';
 import type { AnswerParcel, CallParcel, Side, Endpoint } from './wire.ts';
 
+/** What the server's transport answers to a call of a later release. */
+const unknownCall = {
+  code: 'unsupported-request',
+  message: 'this release does not know this kind of request',
+};
+
 /** The methods of the network that a process uses. */
 export type NetworkSide = {
   readonly open: (to: Peer) => Connection;
@@ -44,6 +50,8 @@ export class SimulatedTransport implements PeerTransport, Side {
     this.#calls = new PeerCalls({
       clock: endpoint.clock,
       send: (to, id, request) => {
+        // An old member is today's code, which may try a call that its release never makes.
+        if (talk?.knows(request) === false) return 'not-connected';
         const sent = this.#connections.get(to)?.send([{ type: 'call', to, id, request }]);
         return sent === true ? 'sent' : 'not-connected';
       },
@@ -127,9 +135,11 @@ export class SimulatedTransport implements PeerTransport, Side {
 
   /** Answers a call, on the connection from this process to the caller. */
   receiveCall({ id, request }: CallParcel, caller: Endpoint): void {
-    this.#calls.asked(caller.id, request, (answer) => {
+    const reply = (answer: AnswerParcel['answer']): void => {
       this.#connections.get(caller.id)?.send([{ type: 'answer', to: caller.id, id, answer, caller }]);
-    });
+    };
+    if (this.#talk?.knows(request) === false) reply({ ok: false, refusal: unknownCall });
+    else this.#calls.asked(caller.id, request, reply);
   }
 
   receiveAnswer({ id, answer }: AnswerParcel, from: MemberId): void {

@@ -57,6 +57,9 @@ const rarity: Readonly<Record<ScheduledFaultKind, number>> = {
   'slow-link': 1,
   reset: 0.5,
   'disk-stall': 1,
+  'slow-disk': 2,
+  stutter: 2,
+  'leader-link': 1,
   'disk-full': 2,
   'sync-failure': 1.5,
   'write-failure': 2,
@@ -108,6 +111,15 @@ class FaultDrawer {
       case 'pause':
       case 'disk-stall':
         return { atMs, kind, target: this.#target(), forMs: this.#lengthMs() };
+      case 'slow-disk':
+        return { atMs, kind, target: this.#target(), syncMs: this.#hitchMs(), forMs: this.#illnessMs() };
+      case 'stutter': {
+        const stopMs = this.#hitchMs();
+        const everyMs = Math.ceil(stopMs * random.pick([1.25, 2, 4]));
+        return { atMs, kind, target: this.#target(), stopMs, everyMs, forMs: this.#illnessMs() };
+      }
+      case 'leader-link':
+        return members < 2 ? null : { atMs, kind, forMs: this.#lengthMs() };
       case 'reset':
       case 'sync-failure':
       case 'write-failure':
@@ -216,6 +228,16 @@ class FaultDrawer {
   #momentMs(): number {
     const { hopMs } = this.#setting;
     return Math.ceil(this.#random.exponential(hopMs * this.#random.pick([0.3, 1, 3, 10])) * 1000) / 1000;
+  }
+
+  /** A delay that is too short for an election timeout. */
+  #hitchMs(): number {
+    return Math.ceil(this.#setting.electionTimeoutMs * this.#random.pick([0.1, 0.3, 0.4, 0.8]));
+  }
+
+  /** Long enough for a leader to notice that it is slow. */
+  #illnessMs(): number {
+    return this.#setting.electionTimeoutMs * this.#random.between(2, 10);
   }
 
   /** A time between less than the duration of an election and much more. */

@@ -2,8 +2,15 @@ import type { ReplicationPresetName } from '@quorate/raft';
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import type { NetworkProfile } from '../network/paths.ts';
 import { drawFaults } from './draw-faults.ts';
+import { drawHealth, drawLastingFault } from './draw-health.ts';
 import { drawUpgrades, drawVersions, type VersionChoice } from './draw-versions.ts';
-import { faultKinds, type FaultKind, scheduledFaultKinds } from './fault.ts';
+import {
+  constantFaultKinds,
+  faultKinds,
+  type FaultKind,
+  illnessKinds,
+  scheduledFaultKinds,
+} from './fault.ts';
 import {
   type CompactionPolicy,
   defaultTransferLimits,
@@ -65,6 +72,13 @@ export type PlanChoices = {
  * cluster that crashes every second never shows the effects of a slow disk.
  */
 export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
+  const plan = drawSwarmPlan(seed, choices);
+  const { faults, allFaults, drop, durationMs } = choices;
+  const areFaultsFree = [faults, allFaults, drop, durationMs].every((choice) => choice === undefined);
+  return areFaultsFree ? drawLastingFault(seededRandom(seed, 'plan.lasting'), plan) : plan;
+}
+
+function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
   const drawn = drawShape(seededRandom(seed, 'plan'));
   const shape = { ...drawn, ...definedOf(choices) };
   const { members, reads, durationMs } = shape;
@@ -117,7 +131,13 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
     access: versions?.hasUsers === false ? { ...access, users: 0 } : access,
     jobs,
     versions,
-    faults: scheduledFaultKinds
+    health: drawHealth(
+      seededRandom(seed, 'plan.health'),
+      drawn.tickMs * drawn.heartbeatTicks,
+      members + spares,
+      kinds.size > 0,
+    ),
+    faults: [...scheduledFaultKinds, ...illnessKinds]
       .filter((kind) => kinds.has(kind) && isPromised(kind, reads, leases, kinds))
       .flatMap((kind) => drawFaults(kind, setting, seededRandom(seed, `plan.faults.${kind}`)))
       .concat(
@@ -261,12 +281,16 @@ type Swarm = { readonly kinds: ReadonlySet<FaultKind>; readonly intensity: numbe
 function drawSwarm(seed: number, choices: PlanChoices, isMixed: boolean): Swarm {
   const random = seededRandom(seed, 'plan.swarm');
   const density = random.pick([0, 0.15, 0.3, 0.3, 0.5, 0.8]);
-  const broad = faultKinds.filter(() => random.fraction() < density);
+  const usual = [...scheduledFaultKinds, ...constantFaultKinds];
+  const broad = usual.filter(() => random.fraction() < density);
   const allowed = choices.faults ?? faultKinds;
   const isFocused = random.chance(0.3) && allowed.length > 0;
-  const focused = random.shuffled(allowed).slice(0, random.between(1, 3));
+  const focused = random.shuffled(choices.faults ?? usual).slice(0, random.between(1, 3));
   const drawn = isFocused ? focused : broad.filter((kind) => allowed.includes(kind));
-  const chosen = choices.allFaults === true ? allowed : drawn;
+  // A leader shows that it is ill only while it stays, so these kinds are as frequent in calm runs as in wild ones.
+  const ill = seededRandom(seed, 'plan.illnesses');
+  const illnesses = illnessKinds.filter((kind) => ill.chance(0.2) && allowed.includes(kind));
+  const chosen = choices.allFaults === true ? allowed : [...drawn, ...illnesses];
   const kinds = new Set(chosen.filter((kind) => choices.calm?.includes(kind) !== true));
   const intensity = isFocused && choices.allFaults !== true ? random.pick([1, 2, 4]) : 1;
   if (isMixed && allowed.includes('membership') && random.chance(0.4)) kinds.add('membership');

@@ -50,6 +50,18 @@ type FaultBody =
   /** All connections of a host break. */
   | { readonly kind: 'reset'; readonly target: Target }
   | { readonly kind: 'disk-stall'; readonly target: Target; readonly forMs: number }
+  /** Each flush takes `syncMs` longer. */
+  | { readonly kind: 'slow-disk'; readonly target: Target; readonly syncMs: number; readonly forMs: number }
+  /** The process is paused for `stopMs` of every `everyMs`, as by a CPU quota. */
+  | {
+      readonly kind: 'stutter';
+      readonly target: Target;
+      readonly stopMs: number;
+      readonly everyMs: number;
+      readonly forMs: number;
+    }
+  /** Messages between the leader and one of its followers are blocked. */
+  | { readonly kind: 'leader-link'; readonly forMs: number }
   | { readonly kind: 'disk-full'; readonly target: Target; readonly forMs: number }
   | { readonly kind: 'sync-failure'; readonly target: Target }
   | { readonly kind: 'write-failure'; readonly target: Target }
@@ -186,6 +198,13 @@ export const scheduledFaultKinds = [
   'accusation',
 ] as const satisfies readonly Fault['kind'][];
 
+/** Faults that also happen at single times. They leave a member ill, but at work. */
+export const illnessKinds = [
+  'slow-disk',
+  'stutter',
+  'leader-link',
+] as const satisfies readonly Fault['kind'][];
+
 /** Faults that are on during the whole run. `clock-drift`: the hosts' clocks run at different rates. */
 export const constantFaultKinds = [
   'loss',
@@ -196,10 +215,10 @@ export const constantFaultKinds = [
   'clock-drift',
 ] as const;
 
-export const faultKinds = [...scheduledFaultKinds, ...constantFaultKinds] as const;
+export const faultKinds = [...scheduledFaultKinds, ...illnessKinds, ...constantFaultKinds] as const;
 
 export type FaultKind = (typeof faultKinds)[number];
-export type ScheduledFaultKind = (typeof scheduledFaultKinds)[number];
+export type ScheduledFaultKind = (typeof scheduledFaultKinds | typeof illnessKinds)[number];
 
 /** A fault in one line, for the story of a run. */
 export function faultText(fault: Fault): string {

@@ -132,6 +132,31 @@ export type VersionPlan = {
   readonly joining: readonly Release[];
 };
 
+/** What the members do about an ill leader. See `ReplicaOptions.health`. Earlier releases do nothing. */
+export type HealthPlan = {
+  /** Null: followers wait for the whole election timeout. */
+  readonly silenceMinMs: number | null;
+  /** By host. Default 0. */
+  readonly leaderPriorities: readonly number[];
+};
+
+/**
+ * What a run must achieve while its faults last, from `fromMs` until `durationMs`. Meanwhile a client that knows all
+ * members puts keys and renews a lease, and a key is due to expire. No put may fail, and the lease must last.
+ */
+export type ProgressPlan = {
+  readonly fromMs: number;
+  readonly putEveryMs: number;
+  /** The longest time that a put may take. */
+  readonly waitMaxMs: number;
+  /** So long after `fromMs`, the median of the puts is as it was before. Null if it need not be. */
+  readonly medianBackMs: number | null;
+  /** How often a leader may be elected. */
+  readonly electionsMax: number;
+  /** Who may lead: at each of these times, one of these hosts. */
+  readonly leaders?: readonly { readonly atMs: number; readonly hosts: readonly number[] }[];
+};
+
 /** The parameters of the members, their hosts and the network between them. */
 export type ClusterPlan = {
   readonly seed: number;
@@ -163,6 +188,8 @@ export type ClusterPlan = {
   /** The rate of each host's clock. */
   readonly clockRates: readonly number[];
   readonly watch: WatchLimits;
+  /** Default: the defaults of a replica. */
+  readonly health?: HealthPlan;
   /** Default: no users. */
   readonly access?: Pick<AccessPlan, 'users'>;
   /** Default: all members run this release. */
@@ -180,6 +207,8 @@ export type RunPlan = ClusterPlan & {
   readonly locks: LockPlan;
   readonly access: AccessPlan;
   readonly jobs: JobPlan;
+  /** Default: progress is demanded only after the faults. */
+  readonly progress?: ProgressPlan | undefined;
   /** In the order of time. */
   readonly faults: readonly Fault[];
 };

@@ -17,6 +17,7 @@ import { HistoryRecorder } from '../workload/history-recorder.ts';
 import { KeyValueClient } from '../workload/key-value-client.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import { checkFastWrites } from '../checkers/fast-writes.ts';
+import type { ProgressFigures } from '../checkers/progress.ts';
 import { LeaseEnds } from '../checkers/lease-ends.ts';
 import { type AccessFigures, AccessWorkload } from './access-workload.ts';
 import { Checkers } from './checkers.ts';
@@ -27,6 +28,7 @@ import { LeaseWorkload } from './lease-workload.ts';
 import { type LockFigures, LockWorkload } from './lock-workload.ts';
 import { LogReplay } from './log-replay.ts';
 import { judgeProcessEnd } from './process-ends.ts';
+import { ProgressWorkload } from './progress-workload.ts';
 import { Recovery } from './recovery.ts';
 import { SnapshotCounts, type SnapshotFigures } from './snapshot-counts.ts';
 import { WatchWorkload } from './watch-workload.ts';
@@ -59,6 +61,8 @@ export type RunFigures = {
   /** The one-round-trip writes that were complete without the leader's answer. */
   readonly fastWrites: number;
   readonly versions: UpgradeDriver['figures'];
+  /** Null unless the plan demands progress while its faults last. */
+  readonly progress: ProgressFigures | null;
 };
 
 /** Runs a plan to its end or to the first violation. The result depends only on the plan. */
@@ -92,6 +96,7 @@ class Run {
   readonly #locks: LockWorkload;
   readonly #access: AccessWorkload;
   readonly #jobs: JobWorkload;
+  readonly #progress: ProgressWorkload | null;
   #recovery: Recovery | null = null;
   #violation: Violation | null = null;
   readonly #snapshotCounts = new SnapshotCounts();
@@ -147,12 +152,14 @@ class Run {
     this.#locks = new LockWorkload(plan.locks, parts);
     this.#access = new AccessWorkload(plan.access, parts, this.#checkers.stateMachineSafety);
     this.#jobs = new JobWorkload(plan.jobs, parts);
+    this.#progress = plan.progress === undefined ? null : new ProgressWorkload(plan.progress, parts, report);
     this.#workloads = [
       new WatchWorkload(plan, parts),
       new LeaseWorkload(plan.leases, parts, leaseEnds),
       this.#locks,
       this.#access,
       this.#jobs,
+      ...(this.#progress === null ? [] : [this.#progress]),
     ];
   }
 
@@ -198,6 +205,7 @@ class Run {
         jobRuns: this.#jobs.starts.length,
         fastWrites: this.#recorder.completeWrites.length,
         versions: this.#upgrades.figures,
+        progress: this.#progress?.figures ?? null,
       },
     };
   }
@@ -323,6 +331,7 @@ class Run {
     if (role === 'leader' && term > this.#latestLeaderTerm && member !== undefined) {
       this.#latestLeaderTerm = term;
       this.#injector.leaderElected(member);
+      this.#progress?.leaderElected(host);
     }
   }
 

@@ -4,15 +4,18 @@ import { damagedState } from './damaged-state.ts';
 import { followerAfterCompaction } from './follower-after-compaction.ts';
 import { fullQuota } from './full-quota.ts';
 import { halfWrittenSnapshot } from './half-written-snapshot.ts';
+import { illLeaderScenarios } from './ill-leader.ts';
 import { interruptedInstall } from './interrupted-install.ts';
 import { laggingFollower } from './lagging-follower.ts';
 import { largeState } from './large-state.ts';
+import { illFavourite, leaderPriority } from './leader-priority.ts';
 import { leaderChangeDuringTransfer } from './leader-change-during-transfer.ts';
 import { misdirectedRepair } from './misdirected-repair.ts';
 import { pausedLeader } from './paused-leader.ts';
 import { powerLossAfterRename } from './power-loss-after-rename.ts';
 import { revisionAfterPowerLoss } from './revision-after-power-loss.ts';
 import type { Scenario } from './scenario.ts';
+import { steadyLeaderScenarios } from './steady-leader.ts';
 import { tombstoneCompaction } from './tombstone-compaction.ts';
 import { tornTail } from './torn-tail.ts';
 import { watchedTombstone } from './watched-tombstone.ts';
@@ -40,6 +43,10 @@ export const scenarios: readonly Scenario[] = [
   halfWrittenSnapshot,
   largeState,
   fullQuota,
+  ...illLeaderScenarios,
+  ...steadyLeaderScenarios,
+  leaderPriority,
+  illFavourite,
 ];
 
 /** Throws a RangeError for an unknown name. */

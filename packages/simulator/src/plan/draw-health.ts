@@ -1,0 +1,58 @@
+import type { RandomStream } from '@quorate/raft/testing';
+import type { Fault } from './fault.ts';
+import type { HealthPlan, RunPlan } from './plan.ts';
+
+/** The share of seeds with one lasting fault, of those whose cluster can mask it. */
+const lastingChance = 0.1;
+const onsetMs = 5000;
+const lastsMs = 9000;
+
+/** Some followers are so nervous that a late heartbeat alarms them. Priorities cause handovers, so only with faults. */
+export function drawHealth(
+  random: RandomStream,
+  heartbeatMs: number,
+  hosts: number,
+  hasFaults: boolean,
+): HealthPlan {
+  const heartbeats = random.pick([null, 1.5, 3, 3]);
+  const hasPriorities = random.chance(0.3) && hasFaults;
+  return {
+    silenceMinMs: heartbeats === null ? null : heartbeats * heartbeatMs,
+    leaderPriorities: Array.from({ length: hasPriorities ? hosts : 0 }, () => random.pick([-1, 0, 0, 1, 2])),
+  };
+}
+
+/**
+ * By chance, replaces the faults of a plan by one that hits one member and lasts, and demands progress meanwhile. Other
+ * runs cannot demand that, because their faults overlap and may take the majority. The bounds are wide, since the
+ * settings and the load are drawn. The scenarios have tight ones.
+ */
+export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
+  const { members, preVote, checkQuorum, versions, network, limits } = plan;
+  const canMask = members >= 3 && preVote && checkQuorum && versions === undefined;
+  if (!random.chance(lastingChance) || !canMask) return plan;
+  const on = {
+    atMs: onsetMs,
+    forMs: lastsMs,
+    target: random.chance(0.7) ? 'leader' : random.integer(members),
+  } as const;
+  const fault = random.pick<Fault>([
+    { ...on, kind: 'pause' },
+    { ...on, kind: 'disk-stall' },
+    { ...on, kind: 'disk-stall' },
+    { ...on, kind: 'slow-disk', syncMs: 300 },
+    { ...on, kind: 'stutter', stopMs: 400, everyMs: 500 },
+    { ...on, kind: 'one-way', direction: random.pick(['in', 'out']) },
+    { atMs: onsetMs, forMs: lastsMs, kind: 'leader-link' },
+  ]);
+  return {
+    ...plan,
+    durationMs: onsetMs + lastsMs,
+    // The cluster must not be overloaded, nor lose messages, without the fault.
+    network: { ...network, delayMeanUs: Math.min(network.delayMeanUs, 1000), lossChance: 0, resetChance: 0 },
+    limits: { ...limits, uncommittedMaxBytes: 1_048_576, pendingReadsMax: 1024, pendingProposalsMax: 1024 },
+    quotaBytes: undefined,
+    progress: { fromMs: onsetMs, putEveryMs: 100, waitMaxMs: 4500, medianBackMs: null, electionsMax: 5 },
+    faults: [fault],
+  };
+}
