@@ -3,6 +3,7 @@ import { authenticationMutations } from './authentication-mutations.ts';
 import { checkpointMutations } from './checkpoint-mutations.ts';
 import { clientMutations } from './client-mutations.ts';
 import { hedgingMutations } from './hedging-mutations.ts';
+import { healthMutations } from './health-mutations.ts';
 import { jobMutations } from './job-mutations.ts';
 import { leaseMutations } from './lease-mutations.ts';
 import { lockMutations } from './lock-mutations.ts';
@@ -34,6 +35,7 @@ export const mutations: readonly Mutation[] = [
   ...jobMutations,
   ...permissionMutations,
   ...replicaMutations,
+  ...healthMutations,
   ...snapshotMutations,
   ...operationsMutations,
   ...clientMutations,
