@@ -3,7 +3,7 @@ import { type Detector, modelCheck, type Mutation, simulate, tests } from './mut
 const election = 'packages/raft/src/election.ts';
 const health = 'packages/replica/src/health/health.ts';
 const rules = 'packages/replica/src/health/handover-rules.ts';
-const delays = 'packages/replica/src/health/delays.ts';
+const delays = 'packages/replica/src/driver/delays.ts';
 const silence = 'packages/replica/src/health/leader-silence.ts';
 const hungDiskTests = tests('packages/simulator/src/cluster/hung-disk.test.ts');
 

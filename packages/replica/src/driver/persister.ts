@@ -1,6 +1,6 @@
 import type { Message, Persist } from '@quorate/raft';
 import type { WriteAheadLog } from '@quorate/storage';
-import { DiskDelay } from '../health/delays.ts';
+import { DiskDelay } from './delays.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
 

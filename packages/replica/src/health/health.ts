@@ -10,7 +10,7 @@ import type { Driver } from '../driver/driver.ts';
 import type { Feature, PeerAnswers } from '../driver/feature.ts';
 import { type Condition, PeerCallError } from '../peers/peer-call.ts';
 import { ReplicaError } from '../replica-error.ts';
-import { LoopDelay } from './delays.ts';
+import { LoopDelay } from '../driver/delays.ts';
 import {
   type Conditions,
   type HandoverReason,

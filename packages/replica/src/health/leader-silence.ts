@@ -1,7 +1,7 @@
 import type { Input, MemberId, MonotonicMs, Term } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
-import { Peak } from './peak.ts';
+import { Peak } from '../driver/peak.ts';
 
 /** A leader is silent after this many times the longest pause between its messages. */
 const pauseFactor = 2.5;
