@@ -20,7 +20,7 @@ import (
 
 const (
 	interval       = 20 * time.Millisecond
-	attemptTimeout = 250 * time.Millisecond
+	attemptTimeout = 500 * time.Millisecond // Longer than a slow flush, or no put could succeed.
 	retryPause     = 10 * time.Millisecond
 	putTimeout     = 10 * time.Second
 	leaseSeconds   = 3
