@@ -62,7 +62,7 @@ export const healthMutations: readonly Mutation[] = [
         replace: 'election.elapsedTicks + 1',
       },
     ],
-    detectors: [scenario('hung-leader')],
+    detectors: [tests('packages/raft/src/election.test.ts')],
   },
   {
     name: 'transfer-waits-for-disk',

@@ -28,7 +28,7 @@ export function drawHealth(
  * settings and the load are drawn. The scenarios have tight ones.
  */
 export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
-  const { members, preVote, checkQuorum, versions, network, limits } = plan;
+  const { members, preVote, checkQuorum, versions, network, limits, disk, workload, mode } = plan;
   const canMask = members >= 3 && preVote && checkQuorum && versions === undefined;
   if (!random.chance(lastingChance) || !canMask) return plan;
   const on = {
@@ -51,6 +51,9 @@ export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
     // The cluster must not be overloaded, nor lose messages, without the fault.
     network: { ...network, delayMeanUs: Math.min(network.delayMeanUs, 1000), lossChance: 0, resetChance: 0 },
     limits: { ...limits, uncommittedMaxBytes: 1_048_576, pendingReadsMax: 1024, pendingProposalsMax: 1024 },
+    disk: { ...disk, syncMeanUs: Math.min(disk.syncMeanUs, 400) },
+    // A transfer in `vanilla` must send the whole backlog, one entry for each round trip.
+    workload: mode === 'vanilla' ? { ...workload, thinkMeanMs: 100 } : workload,
     quotaBytes: undefined,
     progress: { fromMs: onsetMs, putEveryMs: 100, waitMaxMs: 4500, medianBackMs: null, electionsMax: 5 },
     faults: [fault],
