@@ -14,7 +14,13 @@ export const storeMutations: readonly Mutation[] = [
   {
     name: 'deletion-survives-in-part',
     fault: 'a restart keeps the records of a deletion that was not complete',
-    edits: [{ file: `${kv}/store.ts`, find: '    discardUnfinishedEntry(engine);', replace: '' }],
+    edits: [{ file: `${kv}/store.ts`, find: 'readAtOnce(discardUnfinishedEntry(engine));', replace: '' }],
+    detectors: [tests(`${kv}/apply/entry-runner.test.ts`)],
+  },
+  {
+    name: 'stop-within-deletion-bars-downgrade',
+    fault: 'a clean stop during a large deletion leaves a store that earlier releases refuse',
+    edits: [{ file: `${kv}/store.ts`, find: 'of discardUnfinishedEntry(this.#engine))', replace: 'of [])' }],
     detectors: [tests(`${kv}/apply/entry-runner.test.ts`)],
   },
   {

@@ -97,7 +97,7 @@ export class Store {
    */
   static open(engine: Engine, options: StoreOptions = {}): Store {
     discardPartlyInstalled(engine);
-    discardUnfinishedEntry(engine);
+    readAtOnce(discardUnfinishedEntry(engine));
     const view = engine.openView();
     try {
       const store = new Store(engine, options);
@@ -516,14 +516,16 @@ export class Store {
   }
 
   /**
-   * Commits everything, completes the index file if the next start would need it, and closes the engine. After a failure
-   * it only closes the engine. It awaits `pause` between slices of a few milliseconds.
+   * Commits all whole entries and undoes an unfinished one, completes the index file if the next start would need it, and
+   * closes the engine. After a failure it only closes the engine. It awaits `pause` between slices of a few milliseconds.
    */
   async close(pause: () => Promise<void> = async () => {}): Promise<void> {
     try {
       if (this.#guard.failure === null && this.#guard.phase === 'serving') {
         this.#commit();
-        if (!this.isWithinEntry && this.#checkpointer.isDue(this.#map, 0)) {
+        if (this.isWithinEntry) {
+          for (const _ of discardUnfinishedEntry(this.#engine)) await pause();
+        } else if (this.#checkpointer.isDue(this.#map, 0)) {
           while (!this.#stepIndexCheckpoint()) await pause();
         }
       }
@@ -558,12 +560,8 @@ export class Store {
   #commit(): void {
     if (!this.isWithinEntry) this.#commitState();
     else if (this.#map.pendingRecords > 0) {
-      this.#engine.commit({
-        records: this.#map.takeRecords(),
-        removedPositions: [],
-        facts: [],
-        removedFacts: [],
-      });
+      const records = this.#map.takeRecords();
+      this.#engine.commit({ records, removedPositions: [], facts: [], removedFacts: [] });
     }
   }
 

@@ -11,6 +11,7 @@ import {
 import { type CommandBody, encodeCommand } from '../commands/command.ts';
 import type { StoreEntry } from '../commands/store-entry.ts';
 import type { Engine } from '../engine/engine.ts';
+import { LmdbEngine } from '../engine/lmdb-engine.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { SqliteEngine } from '../engine/sqlite-engine.ts';
 import { readAtOnce } from '../sliced-read.ts';
@@ -128,29 +129,41 @@ for (const [name, body] of Object.entries(deletions)) {
   });
 }
 
-test('a store that is closed within an entry claims the newest format until it is opened again', async () => {
-  await withDirectory(async (directory) => {
-    const open = (): Engine => SqliteEngine.open({ directory: path.join(directory, 'engine') });
-    const formatOf = (engine: Engine): number | undefined => {
-      const view = engine.openView();
-      const state = view.facts().find(({ name }) => name === 'state');
-      view.close();
-      return state?.content[0];
-    };
-    const { store } = filled(open());
-    const entries = entriesAfter(store, { $case: 'deleteRange', deleteRange });
-    for (let slice = 0; slice < 3; slice += 1) store.applySlice(entries);
-    assert.equal(await store.sync(), keys.length + 1);
-    await store.close();
-    const engine = open();
-    assert.ok((formatOf(engine) ?? 0) >= 3);
-    const again = new StoreDriver(Store.open(engine, options));
-    assert.equal(formatOf(engine), 1);
-    assert.deepEqual(again.keys('k/', 'k0'), keys);
-    assert.equal(again.delete('k/', 'k0').deleted, keys.length);
-    await again.store.close();
-  });
+function formatOf(engine: Engine): number | undefined {
+  const view = engine.openView();
+  const state = view.facts().find(({ name }) => name === 'state');
+  view.close();
+  return state?.content[0];
+}
+
+test('a store that crashes within an entry claims the newest format until it is opened again', () => {
+  const engine = new MemoryEngine();
+  const { store } = filled(engine);
+  store.applySlice(entriesAfter(store, { $case: 'deleteRange', deleteRange }));
+  assert.ok((formatOf(engine) ?? 0) >= 3);
+  Store.open(engine, options);
+  assert.equal(formatOf(engine), 1);
 });
+
+for (const kind of [SqliteEngine, LmdbEngine]) {
+  test(`a store that is closed within an entry leaves none of it, so earlier releases open it: ${kind.name}`, async () => {
+    await withDirectory(async (directory) => {
+      const open = (): Engine => kind.open({ directory: path.join(directory, 'engine') });
+      const { store } = filled(open());
+      const entries = entriesAfter(store, { $case: 'deleteRange', deleteRange });
+      for (let slice = 0; slice < 3; slice += 1) store.applySlice(entries);
+      assert.equal(await store.sync(), keys.length + 1);
+      await store.close();
+      const engine = open();
+      const left = { format: formatOf(engine), records: engine.readFrom(1, 100).length };
+      const again = new StoreDriver(Store.open(engine, options));
+      assert.deepEqual(again.keys('k/', 'k0'), keys);
+      assert.equal(again.delete('k/', 'k0').deleted, keys.length);
+      await again.store.close();
+      assert.deepEqual(left, { format: 1, records: keys.length });
+    });
+  });
+}
 
 test('watchers that begin between any two slices get the revision whole, before a compaction follows', () => {
   const { store } = filled();

@@ -1,14 +1,15 @@
 import type { Engine } from '../engine/engine.ts';
+import type { SlicedRead } from '../sliced-read.ts';
 import { decodeState, encodeState, isUnfinished } from '../store-state.ts';
 
 /** The number of records that one commit removes. */
 const removalMaxRecords = 4096;
 
 /**
- * Removes the records of an entry that was being applied in slices when the process ended. The engine then has the state
+ * Removes the records of an entry that was being applied in slices when the member stopped. The engine then has the state
  * before that entry, and the log supplies it again. A crash in between does no harm, because the mark is removed last.
  */
-export function discardUnfinishedEntry(engine: Engine): void {
+export function* discardUnfinishedEntry(engine: Engine): SlicedRead<void> {
   const view = engine.openView();
   let facts;
   try {
@@ -24,6 +25,7 @@ export function discardUnfinishedEntry(engine: Engine): void {
       .map(({ position }) => position);
     if (removedPositions.length === 0) break;
     engine.commit({ records: [], removedPositions, facts: [], removedFacts: [] });
+    yield;
   }
   engine.commit({ records: [], removedPositions: [], facts: [encodeState(state)], removedFacts: [] });
 }
