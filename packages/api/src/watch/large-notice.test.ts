@@ -5,6 +5,7 @@ import {
   DeleteRangeRequest,
   Event,
   PutRequest,
+  ResponseHeader,
   WatchCreateRequest,
   WatchRequest,
   WatchResponse,
@@ -13,26 +14,31 @@ import {
 import { ManualClock } from '@quorate/replica/testing';
 import { soloApi } from '../testing/solo-api.ts';
 import { SoloMember } from '../testing/solo-member.ts';
-import { encodeInSlices, sliceEvents } from './large-notice.ts';
+import { sliceEvents } from './large-notice.ts';
+import { WatchResponses } from './watch-responses.ts';
 
-test('many events are encoded with pauses, in their order, in parts that fit into fragments', async () => {
-  const events = Array.from({ length: 2 * sliceEvents + 100 }, (_, index) =>
-    Event.create({ kv: { modRevision: index + 1, value: new Uint8Array(index === 7 ? 5000 : 0) } }),
-  );
-  let pauses = 0;
-  const defer = (resume: () => void): void => {
-    pauses += 1;
-    resume();
-  };
-  const parts = await encodeInSlices(events, 4000, { defer });
-  const decoded = parts.map((part) => WatchResponse.decode(part).events);
-  assert.equal(pauses, 2);
-  assert.ok(parts.every((part, index) => part.length < 2000 || decoded[index]?.length === 1));
-  assert.deepEqual(
-    decoded.flat().map(({ kv }) => kv?.modRevision),
-    events.map(({ kv }) => kv?.modRevision),
-  );
-});
+for (const allowsFragments of [false, true]) {
+  test(`a response with many events grows by little between two pauses; fragments: ${allowsFragments}`, () => {
+    const events = Array.from({ length: 2 * sliceEvents + 100 }, (_, index) =>
+      Event.create({ kv: { modRevision: index + 1, value: new Uint8Array(index === 7 ? 5000 : 0) } }),
+    );
+    const responses = new WatchResponses((revision) => ResponseHeader.create({ revision }), 4000);
+    const notice = { type: 'events', watcher: { id: 3n, allowsFragments }, events, revision: 9 };
+    const sizes = [0, ...responses.addInSlices(notice).map(() => responses.bytes), responses.bytes];
+    assert.ok(sizes.every((bytes, index) => bytes - (sizes[index - 1] ?? 0) < 6000));
+    const messages = [...responses.finish()];
+    const decoded = messages.map((message) => WatchResponse.decode(message));
+    assert.equal(decoded.length > 1, allowsFragments);
+    for (const [index, { watchId, fragment, events: own }] of decoded.entries()) {
+      assert.deepEqual([watchId, fragment], [3n, index < decoded.length - 1]);
+      assert.ok(!allowsFragments || own.length === 1 || (messages[index]?.length ?? 0) < 4000);
+    }
+    assert.deepEqual(
+      decoded.flatMap((response) => response.events).map(({ kv }) => kv?.modRevision),
+      events.map(({ kv }) => kv?.modRevision),
+    );
+  });
+}
 
 test('a watcher gets a large deletion in one response, between the revisions before and after it', async () => {
   const clock = new ManualClock();

@@ -1,7 +1,6 @@
 import { type Event, WatchResponse } from '@quorate/protocol';
-import type { Clock } from '@quorate/replica';
 
-/** A notice with more events is encoded in slices of so many, which take a few milliseconds each. */
+/** A notice with more events is encoded with pauses. */
 export const sliceEvents = 2048;
 /** A part ends before the event with which it may have this size, unless fragments are smaller. */
 const partMaxBytes = 64 * 1024;
@@ -9,28 +8,19 @@ const partMaxBytes = 64 * 1024;
 const eventOverheadBytes = 128;
 
 /**
- * Encodes many events as parts of a WatchResponse, with pauses for other work. A part with several events has less than half
+ * Encodes many events as parts of a WatchResponse, each when it is asked for. A part with several events has less than half
  * of `fragmentBytes`, so that it fits into a fragment.
  */
-export async function encodeInSlices(
-  events: readonly Event[],
-  fragmentBytes: number,
-  clock: Pick<Clock, 'defer'>,
-): Promise<readonly Uint8Array[]> {
+export function* encodeInParts(events: readonly Event[], fragmentBytes: number): Iterable<Uint8Array> {
   const maxBytes = Math.min(partMaxBytes, fragmentBytes / 2);
   const empty = WatchResponse.create();
-  const parts: Uint8Array[] = [];
-  for (let start = 0, pausedAt = 0; start < events.length; ) {
+  for (let start = 0; start < events.length; ) {
     let end = start + 1;
     let bytes = sizeOf(events[start]);
     while (end < events.length && (bytes += sizeOf(events[end])) < maxBytes) end += 1;
-    parts.push(WatchResponse.encode({ ...empty, events: events.slice(start, end) }).finish());
+    yield WatchResponse.encode({ ...empty, events: events.slice(start, end) }).finish();
     start = end;
-    if (start - pausedAt < sliceEvents) continue;
-    pausedAt = start;
-    await new Promise<void>((resolve) => clock.defer(resolve));
   }
-  return parts;
 }
 
 function sizeOf(event: Event | undefined): number {

@@ -12,7 +12,7 @@ import type { Member } from '../member.ts';
 import type { MemberParts } from '../method.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { Wakeup } from '../calls/wakeup.ts';
-import { encodeInSlices, sliceEvents } from './large-notice.ts';
+import { sliceEvents } from './large-notice.ts';
 import { type EventsNotice, type MakeHeader, WatchResponses } from './watch-responses.ts';
 
 export type WatchParts = MemberParts & {
@@ -110,13 +110,12 @@ export class WatchResponder {
 
   async #encodeLarge(notice: EventsNotice): Promise<JoinedMessages> {
     this.#large = null;
-    const parts = await encodeInSlices(notice.events, this.#parts.messageMaxBytes, this.#member.clock);
+    const responses = this.#newResponses();
+    for (const _ of responses.addInSlices(notice)) {
+      await new Promise<void>((resolve) => this.#member.clock.defer(resolve));
+    }
     if (this.#stream.hasRoom) this.#receiver.wake();
-    return this.#parts.answers.run(() => {
-      const responses = this.#newResponses();
-      responses.addEncoded(notice, parts);
-      return responses.finish();
-    }, sizeOf);
+    return this.#parts.answers.run(() => responses.finish(), sizeOf);
   }
 
   #newResponses(): WatchResponses {

@@ -1,4 +1,4 @@
-import type { WatchNotice, WatchRefusal } from '@quorate/kv';
+import type { SlicedRead, WatchNotice, WatchRefusal } from '@quorate/kv';
 import {
   BinaryWriter,
   type Event,
@@ -7,6 +7,7 @@ import {
   WatchResponse,
 } from '@quorate/protocol';
 import { storeErrors } from '../errors/error-table.ts';
+import { encodeInParts } from './large-notice.ts';
 
 /** Makes the header of a response for a revision. */
 export type MakeHeader = (revision: number) => ResponseHeader;
@@ -61,9 +62,20 @@ export class WatchResponses {
     this.#count += 1;
   }
 
-  /** Adds a notice whose events are encoded already, as `parts`. */
-  addEncoded(notice: EventsNotice, parts: readonly Uint8Array[]): void {
-    this.#addEvents(notice, parts);
+  /** Adds a notice with many events. It pauses after each part of a response, or after each fragment. */
+  *addInSlices({ watcher, events, revision }: EventsNotice): SlicedRead<void> {
+    const header = encodePart({ header: this.#makeHeader(revision) });
+    const parts = encodeInParts(events, this.#fragmentBytes);
+    if (watcher.allowsFragments) {
+      yield* this.#addFragments(header, watcher.id, parts);
+      return;
+    }
+    const writer = this.#beginResponse(header, watcher.id, false);
+    for (const part of parts) {
+      writer.encoded(part);
+      yield;
+    }
+    writer.endMessage();
   }
 
   /** Returns all responses. Nothing can be added any more. */
@@ -71,29 +83,44 @@ export class WatchResponses {
     return new JoinedMessages(this.#writer.finish(), this.#count);
   }
 
-  #addEvents({ watcher, events, revision }: EventsNotice, encoded?: readonly Uint8Array[]): void {
+  #addEvents({ watcher, events, revision }: EventsNotice): void {
     if (this.#shared?.events !== events || this.#shared.revision !== revision) {
       const header = encodePart({ header: this.#makeHeader(revision) });
-      this.#shared = { events, revision, header, parts: encoded ?? events.map(eventPart) };
+      this.#shared = { events, revision, header, parts: events.map(eventPart) };
     }
     const { header, parts } = this.#shared;
-    if (!watcher.allowsFragments) {
-      this.#addResponse(header, watcher.id, parts, false);
-      return;
+    if (watcher.allowsFragments) Array.from(this.#addFragments(header, watcher.id, parts));
+    else this.#addResponse(header, watcher.id, parts, false);
+  }
+
+  /** Pauses between fragments. A part that is larger than a fragment gets one of its own. */
+  *#addFragments(header: Uint8Array, watchId: bigint, parts: Iterable<Uint8Array>): SlicedRead<void> {
+    const maxBytes = this.#fragmentBytes - header.length - ownMaxBytes;
+    let fragment: Uint8Array[] = [];
+    let bytes = 0;
+    for (const part of parts) {
+      if (fragment.length > 0 && bytes + part.length >= maxBytes) {
+        this.#addResponse(header, watchId, fragment, true);
+        fragment = [];
+        bytes = 0;
+        yield;
+      }
+      fragment.push(part);
+      bytes += part.length;
     }
-    const fragments = split(parts, this.#fragmentBytes - header.length - ownMaxBytes);
-    const last = fragments.length - 1;
-    for (const [index, fragment] of fragments.entries()) {
-      this.#addResponse(header, watcher.id, fragment, index < last);
-    }
+    this.#addResponse(header, watchId, fragment, false);
   }
 
   #addResponse(header: Uint8Array, watchId: bigint, events: readonly Uint8Array[], fragment: boolean): void {
-    const writer = this.#writer.beginMessage().encoded(header);
-    WatchResponse.encode({ ...emptyResponse, watchId, fragment }, writer);
+    const writer = this.#beginResponse(header, watchId, fragment);
     for (const event of events) writer.encoded(event);
     writer.endMessage();
+  }
+
+  #beginResponse(header: Uint8Array, watchId: bigint, fragment: boolean): BinaryWriter {
     this.#count += 1;
+    const writer = this.#writer.beginMessage().encoded(header);
+    return WatchResponse.encode({ ...emptyResponse, watchId, fragment }, writer);
   }
 }
 
@@ -102,7 +129,6 @@ type SharedParts = {
   readonly events: readonly Event[];
   readonly revision: number;
   readonly header: Uint8Array;
-  /** Each has one or more events. */
   readonly parts: readonly Uint8Array[];
 };
 
@@ -161,21 +187,3 @@ function response(header: ResponseHeader, fields: Partial<WatchResponse>): Watch
 }
 
 const emptyResponse = WatchResponse.create();
-
-/** Splits events into parts of less than `maxBytes`. A larger event gets a part of its own. */
-function split(events: readonly Uint8Array[], maxBytes: number): readonly Uint8Array[][] {
-  const parts: Uint8Array[][] = [];
-  let part: Uint8Array[] = [];
-  let partBytes = 0;
-  for (const bytes of events) {
-    if (part.length > 0 && partBytes + bytes.length >= maxBytes) {
-      parts.push(part);
-      part = [];
-      partBytes = 0;
-    }
-    part.push(bytes);
-    partBytes += bytes.length;
-  }
-  parts.push(part);
-  return parts;
-}

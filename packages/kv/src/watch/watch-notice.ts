@@ -44,15 +44,19 @@ export type WatchRefusal = 'negative-revision' | 'empty-range' | 'duplicate-id' 
 /** The approximate memory for a notice, and for each of its events, without keys and values. */
 const noticeBytes = 128;
 const eventBytes = 256;
+/** To look at a million events would block the member, so only a sample of about so many counts. */
+const sampleEvents = 4096;
 
 /** The approximate memory for a notice, in bytes. */
 export function sizeOf(notice: WatchNotice): number {
   if (notice.type !== 'events') return noticeBytes;
-  let bytes = noticeBytes;
-  for (const { kv, prevKv } of notice.events) {
-    bytes += eventBytes;
+  const { events } = notice;
+  const stride = Math.ceil(events.length / sampleEvents);
+  let bytes = 0;
+  for (let index = 0; index < events.length; index += stride) {
+    const { kv, prevKv } = events[index] as Event;
     if (kv !== undefined) bytes += kv.key.length + kv.value.length;
     if (prevKv !== undefined) bytes += prevKv.key.length + prevKv.value.length;
   }
-  return bytes;
+  return noticeBytes + events.length * eventBytes + stride * bytes;
 }
