@@ -11,6 +11,9 @@ test('the size of a notice with many events is estimated from few of them', () =
       return kv;
     },
   };
-  assert.equal(sizeOf({ type: 'events', events: new Array(100_000).fill(event) }), 128 + 100_000 * 300);
+  assert.equal(
+    sizeOf({ type: 'events', events: Array.from({ length: 100_000 }, () => event) }),
+    128 + 100_000 * 300,
+  );
   assert.ok(looks <= 4096);
 });
