@@ -117,7 +117,10 @@ test('progress is reported at intervals to watchers that request it, unless they
   assert.deepEqual(await watch.next(2), ['0@2', '1@2']);
   const pending = clock.pendingTimers;
   watch.stream.cancel();
-  await until('the timer of the stream is gone', () => clock.pendingTimers === pending - 1);
+  await until(
+    'the timers for progress and for a hung disk are gone',
+    () => clock.pendingTimers === pending - 2,
+  );
 });
 
 test('large responses are split for watchers that allow it, but a single event never is', async () => {
