@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Cluster } from '@quorate/bench';
+import { Cluster, type System } from '@quorate/bench';
+import { buildCheckout } from './comparison/built-checkout.ts';
 import { comparisonUsage, parseComparisonOptions } from './comparison/comparison-options.ts';
 import { formatComparison, formatComparisonJson } from './comparison/comparison-report.ts';
 import { runComparison } from './comparison/comparison-run.ts';
@@ -27,17 +28,25 @@ async function main(): Promise<void> {
   process.once('SIGTERM', stop);
   const directory = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
   const progress = new Progress(process.stderr);
-  const clusters = new Map<string, Cluster>();
+  const clusters = new Map<System, Cluster>();
   try {
-    const systems = chooseSystems(options, [`--quota-backend-bytes=${quotaBytes}`]);
+    progress.show('building');
+    const [own, against] = await Promise.all([
+      buildCheckout(join(import.meta.dirname, '../..'), join(directory, 'own')),
+      options.against === undefined ? null : buildCheckout(options.against, join(directory, 'against')),
+    ]);
+    const systems = chooseSystems({ ...options, own, ...(against !== null && { against }) }, [
+      `--quota-backend-bytes=${quotaBytes}`,
+    ]);
     for (const system of systems) {
       const { members } = options;
       const { name } = system;
-      clusters.set(name, await Cluster.start({ directory: join(directory, name), members, system }));
+      clusters.set(system, await Cluster.start({ directory: join(directory, name), members, system }));
     }
     const comparison = await runComparison({
       options,
       clusters,
+      directory,
       program,
       progress,
       signal: interrupt.signal,

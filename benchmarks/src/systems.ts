@@ -6,6 +6,8 @@ type Choice = {
   readonly engine: Engine;
   readonly etcd: boolean;
   readonly replication?: string;
+  /** The directory with `bin/quorate.js`. Default: this checkout. */
+  readonly own?: string;
   readonly against?: string;
 };
 
@@ -24,7 +26,7 @@ export function chooseSystems(options: Choice, flags: readonly string[] = []): S
       engine: options.engine,
       flags,
     });
-  const quorate = systemOf(join(import.meta.dirname, '../..'));
+  const quorate = systemOf(options.own ?? join(import.meta.dirname, '../..'));
   if (options.against !== undefined)
     return [quorate, { ...systemOf(options.against), name: 'quorate, other checkout' }];
   const etcd = options.etcd ? findEtcd(flags) : null;

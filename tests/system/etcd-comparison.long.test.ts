@@ -1,15 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { rowNames } from '../../benchmarks/src/comparison/loads.ts';
 import { missingCommand, runCommand } from './harness/command.ts';
 
 /** Go builds etcd at the first run, which takes a slow machine very long. */
 const timeoutMs = 1_800_000;
+/** `idle` only waits, and may find no CPU time in one second. */
+const rows = rowNames.filter((row) => row !== 'idle');
 
 test('npm run bench compares with etcd', { skip: missingCommand('go', 'golang') }, async () => {
   const options = '--duration=1 --rounds=1 --connections=4 --in-flight=8 --keys=10 --members=1 --json';
   const { code, stdout, stderr } = await runCommand(
     process.execPath,
-    ['--conditions=quorate-source', 'benchmarks/src/comparison.ts', ...options.split(' ')],
+    [
+      '--conditions=quorate-source',
+      'benchmarks/src/comparison.ts',
+      ...options.split(' '),
+      `--only=${rows.join()}`,
+    ],
     { timeoutMs },
   );
   assert.equal(code, 0, stderr);

@@ -27,6 +27,7 @@ type Options struct {
 	Operation   string
 	Connections int
 	InFlight    int
+	Rate        int
 	Duration    time.Duration
 	ValueSize   int
 	Keys        int
@@ -55,6 +56,7 @@ func parseOptions(arguments []string) (Options, error) {
 	flags.StringVar(&options.Operation, "operation", "put", strings.Join(operations, ", ")+"; get is linearizable")
 	flags.IntVar(&options.Connections, "connections", 1, "connections, and with keep-alive one stream on each")
 	flags.IntVar(&options.InFlight, "in-flight", 1, "requests that are under way at a time, on all connections together")
+	flags.IntVar(&options.Rate, "rate", 0, "puts or gets a second, which begin on schedule instead of -in-flight")
 	flags.DurationVar(&options.Duration, "duration", 10*time.Second, "how long requests are sent")
 	flags.IntVar(&options.ValueSize, "value-size", 256, "bytes of each value")
 	flags.IntVar(&options.Keys, "keys", 1000, "how many keys are written and read; gets need all of them")

@@ -49,5 +49,8 @@ func openConnection(ctx context.Context, options Options, index int) ([]sender, 
 		return []sender{stream}, err
 	}
 	request := newRequest(client, options)
+	if options.Rate > 0 {
+		return []sender{pacer{request, time.Duration(options.Connections) * time.Second / time.Duration(options.Rate)}}, nil
+	}
 	return slices.Repeat([]sender{caller{request}}, inFlight), nil
 }

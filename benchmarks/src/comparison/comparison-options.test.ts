@@ -20,6 +20,7 @@ test('an error names the wrong option', () => {
     [['--members', '2'], '--members'],
     [['--replication', 'quick'], '--replication'],
     [['--engine', 'tape'], '--engine'],
+    [['--only', 'idle,busy'], '--only'],
     [['--sped', '3'], '--sped'],
     [['extra'], 'extra'],
   ] as const) {

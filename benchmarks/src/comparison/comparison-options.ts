@@ -1,9 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { choice, type Engine, integer, readFlags, type ReplicationMode, UsageError } from '../options.ts';
+import { type RowName, rowNames } from './loads.ts';
 
 /** The options of a run. */
 export type ComparisonOptions = {
+  readonly only: readonly RowName[];
   readonly connections: number;
   /** Requests under way at a time, on all connections together. */
   readonly inFlight: number;
@@ -24,8 +26,15 @@ export const comparisonUsage = `Usage: npm run bench -- [options]
 
 Compares Quorate with the current etcd on this machine, through etcd's own client. A cluster of each runs all the time,
 and each load is sent first to one and then to the other, in several rounds. Needs Go, which builds etcd and the load
-at the first run.
+at the first run. Quorate's members run from a build, as users install it.
 
+  --only ROWS          measure only these, separated by commas (default all):
+                         start       200 puts a second at a new cluster
+                         idle        CPU and memory without requests
+                         lone        puts of one client, one after the other
+                         steady      200 puts a second
+                         puts, spread-puts, own-client, gets, serializable-gets, keep-alives
+                                     the loads with many clients
   --connections N      connections of the loads with many clients (default 100)
   --in-flight N        requests that they keep under way at a time (default 1000)
   --value-size BYTES   size of each value (default 256)
@@ -43,6 +52,7 @@ at the first run.
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
 const flags = {
+  only: text,
   connections: text,
   'in-flight': text,
   'value-size': text,
@@ -64,6 +74,7 @@ export function parseComparisonOptions(args: readonly string[]): ComparisonOptio
   if (values.help === true) return null;
   const connections = integer('connections', values.connections ?? '100', 1, 10_000);
   return {
+    only: values.only?.split(',').map((row) => choice('only', row, rowNames)) ?? rowNames,
     connections,
     inFlight: integer('in-flight', values['in-flight'] ?? '1000', connections, 100_000),
     valueSizeBytes: integer('value-size', values['value-size'] ?? '256', 0, 1_048_576),

@@ -39,7 +39,7 @@ export function formatComparison(options: ComparisonOptions, comparison: Compari
 
 function formatValue(value: number | null): string {
   if (value === null) return 'unknown';
-  return value.toLocaleString('en', { maximumFractionDigits: value < 100 ? 1 : 0 });
+  return value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 2 : Number(value < 100) });
 }
 
 function formatRatio(ratio: number | null): string {

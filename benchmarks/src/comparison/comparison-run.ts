@@ -1,85 +1,118 @@
-import { type Cluster, writeAllKeys } from '@quorate/bench';
-import { readProcessUsage } from '../process-usage.ts';
+import { join } from 'node:path';
+import { Cluster, type System, writeAllKeys } from '@quorate/bench';
 import type { Progress } from '../progress.ts';
 import { findLeader } from '../recovery/member-waits.ts';
+import { compareMemory, measureIdle } from './cluster-usage.ts';
 import type { ComparisonOptions } from './comparison-options.ts';
 import type { Comparison } from './comparison-report.ts';
-import { compare, compareLoad } from './figures.ts';
-import { type Load, planLoads } from './loads.ts';
+import { compareLoad } from './figures.ts';
+import { type Load, planLoads, startLoad } from './loads.ts';
 import { type Measurement, measureLoad } from './measurement.ts';
 import { measureOwnClient } from './own-client.ts';
 
 type Plan = {
   readonly options: ComparisonOptions;
-  /** The running clusters by the names of their systems. */
-  readonly clusters: ReadonlyMap<string, Cluster>;
+  /** A running cluster of each system. */
+  readonly clusters: ReadonlyMap<System, Cluster>;
+  /** Where more clusters can have their data. */
+  readonly directory: string;
   /** The program that makes the load. */
   readonly program: string;
   readonly progress: Progress;
   readonly signal: AbortSignal;
 };
 
+/** What each system has shown in each round. */
+type Measured = { readonly load: Load; readonly rounds: Measurement[][] };
+
 /** Measures all systems in turn, so that a change of the machine's speed meets them alike. */
 export async function runComparison(plan: Plan): Promise<Comparison> {
-  const { options, clusters, progress, signal } = plan;
-  const idle: (number | null)[] = [];
-  for (const [system, cluster] of clusters) {
-    progress.show(`${system}: waiting for a leader`);
-    await findLeader(cluster.plans);
-    idle.push(memoryMiB(cluster, 'residentBytes'));
+  const { options, progress, signal } = plan;
+  const clusters = [...plan.clusters.values()];
+  progress.show('waiting for leaders');
+  for (const { plans } of clusters) await findLeader(plans);
+  const startedMs = performance.now();
+  const started = options.only.includes('start') ? [await measureStarts(plan)] : [];
+  progress.show('no requests');
+  const idle = options.only.includes('idle')
+    ? await measureIdle(clusters, startedMs, options.rounds * options.durationSeconds, signal)
+    : [];
+  const warm = await measureWarm(plan);
+  const measured = [...started, ...warm];
+  return {
+    systems: [...plan.clusters.keys()].map(({ name }) => name),
+    figures: [
+      ...idle,
+      ...measured.flatMap(({ load, rounds }) => compareLoad(load, rounds)),
+      ...(warm.length === 0
+        ? []
+        : [compareMemory('highest under these loads', 'residentPeakBytes', clusters)]),
+    ],
+    rounds: Object.fromEntries(measured.map(({ load, rounds }) => [load.name, rounds])),
+  };
+}
+
+/** Each round has new clusters. */
+async function measureStarts(plan: Plan): Promise<Measured> {
+  const { members } = plan.options;
+  const rounds: Measurement[][] = [];
+  for (let round = 1; round <= plan.options.rounds; round += 1) {
+    rounds.push(
+      await inTurns(round, startLoad, plan, async (system) => {
+        const directory = join(plan.directory, `${system.name} ${round}`);
+        await using cluster = await Cluster.start({ directory, members, system });
+        return await measure(startLoad, system, cluster, plan);
+      }),
+    );
   }
+  return { load: startLoad, rounds };
+}
+
+async function measureWarm(plan: Plan): Promise<Measured[]> {
+  const { options, clusters, signal } = plan;
+  const loads = planLoads(options).filter(({ row }) => options.only.includes(row));
+  if (loads.length === 0) return [];
   for (const { endpoints } of clusters.values()) {
     const { keys, valueSizeBytes } = options;
     await writeAllKeys({ endpoints, keys, valueSizeBytes }, () => undefined, signal);
   }
-  const loads = planLoads(options);
-  const rounds: Measurement[][][] = [];
+  const measured = loads.map((load): Measured => ({ load, rounds: [] }));
   for (let round = 0; round <= options.rounds; round += 1) {
-    rounds.push(await measureRound(round, loads, plan));
+    for (const { load, rounds } of measured) {
+      const systems = await inTurns(round, load, plan, (system, cluster) =>
+        measure(load, system, cluster, plan),
+      );
+      if (round > 0) rounds.push(systems); // The first one warms up.
+    }
   }
-  rounds.shift(); // The first one has warmed up.
-  const byLoad = loads.map(({ name }, index) => ({
-    name,
-    rounds: rounds.map((round) => round[index] ?? []),
-  }));
-  const highest = [...clusters.values()].map((cluster) => memoryMiB(cluster, 'residentPeakBytes'));
-  return {
-    systems: [...clusters.keys()],
-    figures: [
-      ...byLoad.flatMap((load) => compareLoad(load.name, load.rounds)),
-      compare('memory of all members', 'highest MiB', [highest]),
-      compare('memory of all members', 'idle MiB', [idle]),
-    ],
-    rounds: Object.fromEntries(byLoad.map((load) => [load.name, load.rounds])),
-  };
+  return measured;
 }
 
-/** Resolves to what each system has shown, by load. Every other round begins with the last system. */
-async function measureRound(round: number, loads: readonly Load[], plan: Plan): Promise<Measurement[][]> {
-  const { options, clusters, program, progress, signal } = plan;
-  const inOrder = [...clusters].map(([system, cluster], index) => ({ system, cluster, index }));
-  const turns = round % 2 === 0 ? inOrder : inOrder.toReversed();
+/** Resolves to what each system has shown. Every other round begins with the last system. */
+async function inTurns(
+  round: number,
+  load: Load,
+  { options, clusters, progress }: Plan,
+  turn: (system: System, cluster: Cluster) => Promise<Measurement>,
+): Promise<Measurement[]> {
+  const inOrder = [...[...clusters].entries()];
   const title = round === 0 ? 'warming up' : `round ${round} of ${options.rounds}`;
-  const results: Measurement[][] = [];
-  for (const load of loads) {
-    const systems: Measurement[] = [];
-    for (const { system, cluster, index } of turns) {
-      progress.show(`${title}: ${load.name}, ${system}`);
-      const leader = await findLeader(cluster.plans);
-      const endpoints = load.to === 'all' ? cluster.endpoints : cluster.endpoints.slice(leader, leader + 1);
-      systems[index] =
-        load.isOwnClient === true && system.startsWith('quorate')
-          ? await measureOwnClient(cluster, options)
-          : await measureLoad(program, load, cluster, endpoints, options, signal);
-      cluster.assertRunning();
-    }
-    results.push(systems);
+  const results: Measurement[] = [];
+  for (const [index, [system, cluster]] of round % 2 === 0 ? inOrder : inOrder.toReversed()) {
+    progress.show(`${title}: ${load.name}, ${system.name}`);
+    results[index] = await turn(system, cluster);
   }
   return results;
 }
 
-function memoryMiB(cluster: Cluster, kind: 'residentBytes' | 'residentPeakBytes'): number | null {
-  const usages = cluster.pids.map(readProcessUsage).filter((usage) => usage !== null);
-  const bytes = usages.reduce((sum, usage) => sum + usage[kind], 0);
-  return usages.length === cluster.pids.length ? bytes / 2 ** 20 : null;
+async function measure(load: Load, system: System, cluster: Cluster, plan: Plan): Promise<Measurement> {
+  const { options, program, signal } = plan;
+  const leader = await findLeader(cluster.plans);
+  const endpoints = load.to === 'all' ? cluster.endpoints : cluster.endpoints.slice(leader, leader + 1);
+  const measurement =
+    load.isOwnClient === true && system.name.startsWith('quorate')
+      ? await measureOwnClient(cluster, options)
+      : await measureLoad(program, load, cluster, endpoints, options, signal);
+  cluster.assertRunning();
+  return measurement;
 }

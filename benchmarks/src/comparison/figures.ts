@@ -1,3 +1,4 @@
+import type { Load } from './loads.ts';
 import type { Measurement } from './measurement.ts';
 
 /** One line of the comparison. */
@@ -14,15 +15,17 @@ export type Figure = {
 };
 
 /** `rounds` has what each system has shown in each round. */
-export function compareLoad(subject: string, rounds: readonly (readonly Measurement[])[]): Figure[] {
+export function compareLoad(load: Load, rounds: readonly (readonly Measurement[])[]): Figure[] {
   const figure = (unit: string, value: (measurement: Measurement) => number | null): Figure =>
     compare(
-      subject,
+      load.name,
       unit,
       rounds.map((systems) => systems.map(value)),
     );
   return [
-    figure('requests/s', ({ requestsPerSecond }) => requestsPerSecond),
+    load.rate === undefined
+      ? figure('requests/s', ({ requestsPerSecond }) => requestsPerSecond)
+      : figure('median ms', ({ p50Us }) => p50Us / 1000),
     figure('p99 ms', ({ p99Us }) => p99Us / 1000),
     figure('CPU us/request', ({ cpuUsPerRequest }) => cpuUsPerRequest),
   ];

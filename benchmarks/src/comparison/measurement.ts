@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import type { Cluster } from '@quorate/bench';
-import { readProcessUsage } from '../process-usage.ts';
+import { cpuMsOf } from './cluster-usage.ts';
 import type { ComparisonOptions } from './comparison-options.ts';
 import type { Load } from './loads.ts';
 
@@ -43,6 +43,7 @@ export async function measureLoad(
       `-operation=${load.operation}`,
       `-connections=${load.connections}`,
       `-in-flight=${load.inFlight}`,
+      `-rate=${load.rate ?? 0}`,
       `-duration=${options.durationSeconds}s`,
       `-value-size=${options.valueSizeBytes}`,
       `-keys=${options.keys}`,
@@ -58,11 +59,11 @@ export async function measureLoad(
     throw new Error(`${load.name}: ${message.trim()}`);
   }
   const { seconds, requests, ...latencies }: LoadResult = JSON.parse(end.line);
-  const cpuMs = start.cpuMs === null || end.cpuMs === null ? null : end.cpuMs - start.cpuMs;
+  const cpuMs = end.cpuMs - start.cpuMs;
   return {
     requestsPerSecond: requests / seconds,
     ...latencies,
-    cpuUsPerRequest: cpuMs === null || requests === 0 ? null : (cpuMs * 1000) / requests,
+    cpuUsPerRequest: Number.isNaN(cpuMs) || requests === 0 ? null : (cpuMs * 1000) / requests,
   };
 }
 
@@ -70,12 +71,10 @@ export async function measureLoad(
 async function readLines(
   input: NodeJS.ReadableStream,
   cluster: Cluster,
-): Promise<{ readonly line: string; readonly cpuMs: number | null }[]> {
-  const lines: { line: string; cpuMs: number | null }[] = [];
+): Promise<{ readonly line: string; readonly cpuMs: number }[]> {
+  const lines: { line: string; cpuMs: number }[] = [];
   for await (const line of createInterface({ input })) {
-    const usages = cluster.pids.map(readProcessUsage).filter((usage) => usage !== null);
-    const cpuMs = usages.reduce((sum, usage) => sum + usage.cpuMs, 0);
-    lines.push({ line, cpuMs: usages.length === cluster.pids.length ? cpuMs : null });
+    lines.push({ line, cpuMs: cpuMsOf(cluster) });
   }
   return lines;
 }

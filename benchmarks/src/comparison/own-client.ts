@@ -1,7 +1,7 @@
 import { createHistogram } from 'node:perf_hooks';
 import { type Cluster, keyName, recordLatency, summarizeLatencies, valueOf } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
-import { readProcessUsage } from '../process-usage.ts';
+import { cpuMsOf } from './cluster-usage.ts';
 import type { ComparisonOptions } from './comparison-options.ts';
 import type { Measurement } from './measurement.ts';
 
@@ -53,9 +53,4 @@ async function putFor(
     ...failures,
     cpuUsPerRequest: Number.isNaN(usedMs) || count === 0 ? null : (usedMs * 1000) / count,
   };
-}
-
-/** The CPU time of all members, or NaN if the operating system does not tell. */
-function cpuMsOf({ pids }: Cluster): number {
-  return pids.reduce((sum, pid) => sum + (readProcessUsage(pid)?.cpuMs ?? Number.NaN), 0);
 }

@@ -1,0 +1,31 @@
+package main
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// A pacer begins a request at each interval, whether or not the earlier ones are answered.
+type pacer struct {
+	request  func(ctx context.Context) error
+	interval time.Duration
+}
+
+func (p pacer) sendUntil(ctx context.Context, end time.Time, measurement *Measurement) {
+	var running sync.WaitGroup
+	var recording sync.Mutex
+	for due := time.Now(); ctx.Err() == nil && due.Before(end); due = due.Add(p.interval) {
+		time.Sleep(time.Until(due))
+		running.Go(func() {
+			withTimeout, cancel := context.WithTimeout(ctx, requestTimeout)
+			defer cancel()
+			sent := time.Now()
+			err := p.request(withTimeout)
+			recording.Lock()
+			defer recording.Unlock()
+			measurement.record(sent, err)
+		})
+	}
+	running.Wait()
+}
