@@ -67,8 +67,8 @@ export class Health implements Feature {
   /** Priorities change only with a restart, so a leader asks only until it knows that no voter has a higher one. */
   #mayBeOutranked = false;
   #isHangLogged = false;
-  /** The disk hangs, and a quorum of the others is well. */
-  #isRefusing = false;
+  /** What the peers have said since the disk hangs. */
+  #areOthersWell = false;
 
   constructor(driver: Driver) {
     this.#driver = driver;
@@ -86,11 +86,11 @@ export class Health implements Feature {
 
   /** Whether clients should use another member. */
   get isRefusing(): boolean {
-    return this.#isRefusing;
+    return this.#areOthersWell && this.diskHungMs > 0;
   }
 
   admit(): void {
-    if (this.#isRefusing) throw new ReplicaError('disk-hung', refusal);
+    if (this.isRefusing) throw new ReplicaError('disk-hung', refusal);
   }
 
   settles(): null {
@@ -184,8 +184,8 @@ export class Health implements Feature {
     const nowMs = clock.monotonicMs();
     const status = core.status();
     const { diskHungMs } = this;
-    this.#isRefusing = diskHungMs > 0 && isFarBehindQuorum(status.configuration, diskHungMs, conditions);
-    if (this.#isRefusing) this.#driver.failRequests('disk-hung', refusal);
+    this.#areOthersWell = diskHungMs > 0 && isFarBehindQuorum(status.configuration, diskHungMs, conditions);
+    if (this.isRefusing) this.#driver.failRequests('disk-hung', refusal);
     const illness = this.#illness(nowMs);
     if (!this.#mayHandOver(illness, nowMs)) return;
     const healthy = illness === null ? null : healthySuccessor(status, illness, conditions);
@@ -195,8 +195,8 @@ export class Health implements Feature {
 
   /** Asks the other voters. Those that do not answer soon are missing, and so are those of earlier releases. */
   async #ask(): Promise<Conditions> {
-    const { core, clock, memberId, electionTimeoutMs } = this.#driver;
-    const call = { deadlineMs: clock.monotonicMs() + electionTimeoutMs / 2 };
+    const { core, clock, memberId, options, electionTimeoutMs } = this.#driver;
+    const call = { deadlineMs: clock.monotonicMs() + Math.max(2 * options.tickMs, electionTimeoutMs / 5) };
     const conditions = new Map<MemberId, Condition>();
     const ask = async (id: MemberId): Promise<void> => {
       try {
@@ -248,7 +248,7 @@ export class Health implements Feature {
       const message = `the disk has not answered a write to the log for ${diskHungMs} ms; check the volume of the data directory`;
       this.#driver.logger.error({ diskHungMs }, message);
     } else {
-      this.#isRefusing = false;
+      this.#areOthersWell = false;
       this.#driver.logger.info({}, 'the disk answers again');
     }
   }
