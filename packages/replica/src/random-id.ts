@@ -4,3 +4,14 @@ import type { Random } from './ports.ts';
 export function randomId(random: Random): bigint {
   return (BigInt(random.integer(2 ** 31)) << 32n) | BigInt(random.integer(2 ** 32 - 1) + 1);
 }
+
+const idMax = 2n ** 63n - 1n;
+
+/**
+ * A new id for a lease, a random step above the last one. Leases that begin together mostly end together, and are then
+ * neighbours in the engine and in memory.
+ */
+export function idAfter(last: bigint | null, random: Random): bigint {
+  const next = last === null ? null : last + BigInt(random.integer(2 ** 24) + 1);
+  return next === null || next > idMax ? randomId(random) : next;
+}

@@ -7,7 +7,7 @@ import type { AppliedBatch, Feature, PeerAnswers } from '../driver/feature.ts';
 import type { ReplicaOptions } from '../options/replica-options.ts';
 import { Pauses } from '../pauses.ts';
 import { type LeaseQuestion, type LeaseTime, PeerCallError } from '../peers/peer-call.ts';
-import { randomId } from '../random-id.ts';
+import { idAfter } from '../random-id.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { LeaderWaits } from './leader-waits.ts';
 import { LeaseClock } from './lease-clock.ts';
@@ -67,6 +67,7 @@ export class LeaseService implements Feature {
   readonly #pauses: Pauses;
   readonly #waits = new LeaderWaits();
   readonly #ttlMinSeconds: number;
+  #lastId: bigint | null = null;
 
   constructor(driver: LeaseDriver) {
     this.#driver = driver;
@@ -315,7 +316,9 @@ export class LeaseService implements Feature {
   }
 
   #chosenId(id: bigint): bigint {
-    return id === 0n ? randomId(this.#driver.random) : id;
+    if (id !== 0n) return id;
+    this.#lastId = idAfter(this.#lastId, this.#driver.random);
+    return this.#lastId;
   }
 
   #allowedTtl(seconds: number): number {
