@@ -31,8 +31,8 @@ export const messageHeadBytes = 5;
 
 /**
  * Writes frames. Those of one turn of the event loop leave together, in one system call: they are written one behind
- * the other into a slab of memory, so that a frame costs no buffer of its own. After a long message they leave
- * earlier.
+ * the other into a slab of memory, so that a frame costs no buffer of its own. After a long message, or the last
+ * answer that the peer waits for, they leave earlier.
  */
 export class FrameWriter {
   readonly #stream: Duplex;
@@ -97,7 +97,7 @@ export class FrameWriter {
     }
     this.#head(frameType.data, flags, streamId, length).set(part, this.#end);
     this.#end += length;
-    if (bytes.length >= promptMinBytes) this.#flushPromptly();
+    if (bytes.length >= promptMinBytes) this.flushPromptly();
   }
 
   /** Runs `work`, and gives the parts that it does not copy to the network together. */
@@ -117,7 +117,7 @@ export class FrameWriter {
     writeMessageHead(slab, this.#end, message.length, isCompressed);
     slab.set(message, this.#end + messageHeadBytes);
     this.#end += bytes;
-    if (bytes >= promptMinBytes) this.#flushPromptly();
+    if (bytes >= promptMinBytes) this.flushPromptly();
   }
 
   settings(settings: readonly (readonly [id: number, value: number])[]): void {
@@ -220,7 +220,7 @@ export class FrameWriter {
   };
 
   /** Flushes when the present callback and its promises have ended. */
-  #flushPromptly(): void {
+  flushPromptly(): void {
     if (this.#isPrompt) return;
     this.#isPrompt = true;
     process.nextTick(() => {
