@@ -13,7 +13,7 @@ export const replicaMutations: readonly Mutation[] = [
         file: `${replica}/driver/persister.ts`,
         find: '      await this.#log.append(persists);',
         replace:
-          '      const done = this.#log.append(persists);\n      this.#events.durable(null, writes.flatMap(({ messages }) => messages));\n      await done;',
+          '      const done = this.#log.append(persists);\n      this.#events.durable(null, messages);\n      await done;',
       },
     ],
     detectors: [simulate(100), tests(replicaTests)],
@@ -29,6 +29,30 @@ export const replicaMutations: readonly Mutation[] = [
       },
     ],
     detectors: [simulate(200), tests(replicaTests)],
+  },
+  {
+    name: 'commit-notice-never-sent',
+    fault: 'a delayed notice of the commit index waits for the next heartbeat',
+    edits: [
+      {
+        file: `${replica}/driver/commit-notices.ts`,
+        find: '() => this.release());',
+        replace: '() => undefined);',
+      },
+    ],
+    detectors: [tests(`${replica}/driver/commit-notices.test.ts`)],
+  },
+  {
+    name: 'commit-notice-delayed-for-clients',
+    fault: 'a follower at which a client waits learns the commit index late',
+    edits: [
+      {
+        file: `${replica}/driver/driver.ts`,
+        find: 'this.#hasClients ? messages : messages.map(withPatience)',
+        replace: 'messages.map(withPatience)',
+      },
+    ],
+    detectors: [tests(`${replica}/driver/commit-notices.test.ts`)],
   },
   {
     name: 'read-before-applied',

@@ -71,6 +71,8 @@ export type AppendResponse = Envelope & {
         readonly hintIndex: LogIndex;
         readonly hintTerm: Term;
       };
+  /** No client waits at the sender, so it need not learn the commit index at once. The core neither sets nor reads it. */
+  readonly commitMayWait?: boolean;
 };
 
 /** An empty AppendEntries. It has a type of its own because its answer does not wait for the disk. */

@@ -17,6 +17,7 @@ import { ReadTurns } from '../reads/read-turns.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { Applier } from './applier.ts';
 import { ClientRequests } from './client-requests.ts';
+import { CommitNotices, withPatience } from './commit-notices.ts';
 import { logEvent } from './event-log.ts';
 import type { Feature, ReadKeys } from './feature.ts';
 import { LogReader } from './log-reader.ts';
@@ -28,6 +29,8 @@ import { CorruptionGate } from './corruption-gate.ts';
 
 /** In how many turns after a tick the store is tidied, if there is so much to do. Each takes a few milliseconds. */
 const tidyTurnsMax = 4;
+
+type FrequentHook = Exclude<keyof Feature, 'answers' | 'refused' | 'ticked' | 'stop' | 'close'>;
 
 /**
  * Drives the core, the log, the state machine and the peers of one member.
@@ -58,15 +61,21 @@ export class Driver {
   readonly failed: Promise<Error>;
 
   readonly #features: Feature[] = [];
-  /** Those that may have to settle something before a read. */
-  readonly #settling: Feature[] = [];
-  /** Those that may have to prepare something before a write. */
-  readonly #preparing: Feature[] = [];
-  /** Those that may hold a write. */
-  readonly #holding: Feature[] = [];
+  /** The features that have a hook, for the hooks that every request passes. To ask the others takes time, too. */
+  readonly #with: Record<FrequentHook, Feature[]> = {
+    prepares: [],
+    admit: [],
+    holds: [],
+    delays: [],
+    settles: [],
+    stepped: [],
+    turn: [],
+    applied: [],
+  };
   readonly #requests: ClientRequests;
   readonly #logReader: LogReader;
   readonly #messageCheck: MessageCheck;
+  readonly #notices: CommitNotices;
   readonly #stopping = new AbortController();
   readonly #failing = Promise.withResolvers<Error>();
   #failure: Error | null = null;
@@ -106,6 +115,7 @@ export class Driver {
       read: (read, entries) => this.enqueue({ type: 'log-read', read, entries }),
       failed: (error) => this.fail(error),
     });
+    this.#notices = new CommitNotices(clock, { send: (messages) => this.#transport?.send(messages) ?? [] });
     const { decoded } = this.applier;
     this.#messageCheck = new MessageCheck({
       core,
@@ -139,9 +149,9 @@ export class Driver {
   /** Adds a feature. Its hooks are called after those of earlier features. */
   add(feature: Feature): void {
     this.#features.push(feature);
-    if (feature.settles !== undefined) this.#settling.push(feature);
-    if (feature.prepares !== undefined) this.#preparing.push(feature);
-    if (feature.holds !== undefined) this.#holding.push(feature);
+    for (const [hook, features] of Object.entries(this.#with)) {
+      if (hook in feature) features.push(feature);
+    }
   }
 
   /** Connects the member with its peers, and starts the ticks. `membership` learns what peers know about this member. */
@@ -166,6 +176,7 @@ export class Driver {
 
   /** Sets the peers. */
   setPeers(peers: readonly Peer[]): void {
+    this.#notices.release(); // A removed member learns of its removal from the last one.
     this.#transport?.setPeers(peers, this.core.committedConfiguration);
   }
 
@@ -199,7 +210,7 @@ export class Driver {
     try {
       this.checkCall(call);
       this.corruptionGate.check();
-      const settled = this.#settling.flatMap((feature) => feature.settles?.(keys, call) ?? []);
+      const settled = this.#with.settles.flatMap((feature) => feature.settles?.(keys, call) ?? []);
       return settled.length === 0 ? this.#read(call) : Promise.all(settled).then(() => this.#read(call));
     } catch (error) {
       return rejected(error);
@@ -246,12 +257,12 @@ export class Driver {
    * append an entry.
    */
   isDelayed(input: Input): boolean {
-    return this.#features.some((feature) => feature.delays?.(input) === true);
+    return this.#with.delays.some((feature) => feature.delays?.(input) === true);
   }
 
   /** Whether a feature would hold a write of this size. */
   isHeld(body: CommandBody, bytes: number): boolean {
-    for (const feature of this.#holding) if (feature.holds?.(body, bytes) === true) return true;
+    for (const feature of this.#with.holds) if (feature.holds?.(body, bytes) === true) return true;
     return false;
   }
 
@@ -265,7 +276,7 @@ export class Driver {
     for (const read of output.logReads) this.#logReader.read(read);
     this.#requests.stepped(output);
     for (const event of output.events) this.#observe(event);
-    for (const feature of this.#features) feature.stepped?.(input, output);
+    for (const feature of this.#with.stepped) feature.stepped?.(input, output);
     return output;
   }
 
@@ -338,7 +349,7 @@ export class Driver {
     isUpToDate = false,
   ): Promise<CommandResponse> {
     try {
-      for (const feature of this.#preparing) {
+      for (const feature of this.#with.prepares) {
         const prepared = feature.prepares?.(body, call) ?? null;
         if (prepared !== null) return prepared.then(() => this.#submit(body, call, repeats, isUpToDate));
       }
@@ -378,7 +389,7 @@ export class Driver {
       this.applier.checkLag(this.core.commit);
     }
     const request = this.#requests.encode(body, call);
-    for (const feature of this.#features) feature.admit?.(body, request.data.length);
+    for (const feature of this.#with.admit) feature.admit?.(body, request.data.length);
     const isHeld = this.isHeld(body, request.data.length);
     const answer = this.#requests.write(request, call, repeats, answerBytes);
     if (isHeld) this.#requests.writes.hold(request.sequence, body);
@@ -393,6 +404,7 @@ export class Driver {
     // The disk cannot keep up with the leader. The leader will probe again.
     const isTooMuch = this.persister.backlogBytes > raft.uncommittedMaxBytes;
     if (isTooMuch && message.type === 'append-request') return;
+    if (!this.isStopped) this.#notices.heard(message);
     this.enqueue({ type: 'message', message });
   }
 
@@ -437,7 +449,7 @@ export class Driver {
       }
       const isDelayed = (input: Input): boolean => this.isDelayed(input);
       for (const input of this.#requests.inputs(this.core, isDelayed)) this.step(input);
-      for (const feature of this.#features) feature.turn?.();
+      for (const feature of this.#with.turn) feature.turn?.();
       this.#flush();
       this.#applyNext();
       // Old events are read in slices, one each turn, so that watchers with an old start revision do not delay other
@@ -457,7 +469,7 @@ export class Driver {
     if (this.#outbox.length > 0) {
       const messages = this.#outbox;
       this.#outbox = [];
-      this.#requests.dropped(this.#transport?.send(messages) ?? []);
+      this.#requests.dropped(this.#notices.send(messages));
     }
     this.persister.flush();
   }
@@ -485,6 +497,7 @@ export class Driver {
     logEvent(this.logger, event, (id) => this.nameOf(id));
     if (event.type !== 'leader-changed') return;
     if (event.leader !== null) this.#leaderChanges += 1;
+    this.#notices.release();
     this.#requests.leaderChanged();
   }
 
@@ -493,18 +506,29 @@ export class Driver {
     const applied = this.applier.applyNext();
     if (this.applier.hasMore) this.wake();
     if (applied === null) return;
-    for (const feature of this.#features) feature.applied?.(applied);
-    this.enqueue({ type: 'applied', index: applied.last.index });
+    for (const feature of this.#with.applied) feature.applied?.(applied);
+    const { index } = applied.last;
+    // A follower applies one entry while it writes the next. The end of that write starts a turn anyway.
+    const mayWait = index === this.core.commit && this.persister.isWriting && !this.isStopped;
+    if (mayWait) this.#inputs.push({ type: 'applied', index });
+    else this.enqueue({ type: 'applied', index });
   }
 
   #persisted(batch: number | null, messages: readonly Message[]): void {
     if (this.isStopped) return;
-    this.#transport?.send(messages);
+    if (messages.length > 0) this.#transport?.send(this.#hasClients ? messages : messages.map(withPatience));
     if (batch !== null) this.enqueue({ type: 'persisted', batch });
+  }
+
+  /** Whether a client of this member waits for committed entries. */
+  get #hasClients(): boolean {
+    const { writes, reads } = this.#requests;
+    return writes.size > 0 || reads.size > 0 || this.store.sizes.watchers > 0;
   }
 
   #stop(): void {
     this.#stopping.abort();
+    this.#notices.release();
     this.#tickTimer?.cancel();
     this.#inputs = [];
     this.#delayed = [];

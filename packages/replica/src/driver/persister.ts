@@ -12,14 +12,20 @@ export type PersisterEvents = {
   failed(error: unknown): void;
 };
 
-type Write = { readonly persist: Persist | null; readonly messages: readonly Message[] };
+/** The writes of successive outputs, and the messages that depend on them. */
+type Group = {
+  readonly kind: 'group';
+  readonly persists: Persist[];
+  readonly messages: Message[];
+  bytes: number;
+};
 
 /** An operation on the log between two writes. */
-type Task = { readonly run: () => Promise<void>; readonly settle: (error: unknown) => void };
-
-type Item =
-  | { readonly kind: 'write'; readonly write: Write }
-  | { readonly kind: 'task'; readonly task: Task };
+type Task = {
+  readonly kind: 'task';
+  readonly run: () => Promise<void>;
+  readonly settle: (error: unknown) => void;
+};
 
 /**
  * Makes the outputs of the core durable in their order, and holds back the messages that depend on them (Raft, figure
@@ -32,7 +38,7 @@ export class Persister {
   readonly #log: WriteAheadLog;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #events: PersisterEvents;
-  #queue: Item[] = [];
+  #queue: (Group | Task)[] = [];
   #queuedBytes = 0;
   #running: Promise<void> | null = null;
   #stopped = false;
@@ -49,13 +55,27 @@ export class Persister {
     return this.#queuedBytes;
   }
 
+  /** Whether entries are on their way to the disk, so that `durable` will be called. */
+  get isWriting(): boolean {
+    return this.#queuedBytes > 0;
+  }
+
   /** Queues the writes of one output and the messages that depend on them. `flush` starts the write. */
   add(persist: Persist | null, messages: readonly Message[]): void {
     if (persist === null && messages.length === 0) {
       return;
     }
-    this.#queue.push({ kind: 'write', write: { persist, messages } });
-    this.#queuedBytes += persist === null ? 0 : bytesOf(persist);
+    let group = this.#queue.at(-1);
+    if (group?.kind !== 'group') {
+      group = { kind: 'group', persists: [], messages: [], bytes: 0 };
+      this.#queue.push(group);
+    }
+    for (const message of messages) group.messages.push(message);
+    if (persist === null) return;
+    const bytes = bytesOf(persist);
+    group.persists.push(persist);
+    group.bytes += bytes;
+    this.#queuedBytes += bytes;
   }
 
   /**
@@ -68,18 +88,20 @@ export class Persister {
     }
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const settle = (error: unknown): void => (error === null ? resolve() : reject(error));
-    this.#queue.push({ kind: 'task', task: { run: task, settle } });
+    this.#queue.push({ kind: 'task', run: task, settle });
     this.#running ??= this.#run();
     return promise;
   }
 
   /** Starts to write the queue, unless a write is running, which will write the queue when it ends. */
   flush(): void {
-    if (this.#stopped || this.#running !== null || this.#queue.length === 0) {
+    const first = this.#queue[0];
+    if (this.#stopped || this.#running !== null || first === undefined) {
       return;
     }
-    if (this.#queue.every((item) => item.kind === 'write' && item.write.persist === null)) {
-      this.#release(null, this.#takeWrites());
+    if (this.#queue.length === 1 && first.kind === 'group' && first.persists.length === 0) {
+      this.#queue = [];
+      this.#events.durable(null, first.messages);
       return;
     }
     this.#running = this.#run();
@@ -93,15 +115,13 @@ export class Persister {
 
   async #run(): Promise<void> {
     try {
-      while (this.#queue.length > 0 && !this.#stopped) {
-        const [first] = this.#queue;
-        if (first?.kind === 'task') {
-          this.#queue.shift();
+      for (let next = this.#queue.shift(); next !== undefined && !this.#stopped; next = this.#queue.shift()) {
+        if (next.kind === 'task') {
           this.delay.began(this.#clock.monotonicMs());
-          await runTask(first.task);
+          await runTask(next);
           this.delay.ended(this.#clock.monotonicMs(), false);
         } else {
-          await this.#write(this.#takeWrites());
+          await this.#write(next);
         }
       }
     } catch (error) {
@@ -112,34 +132,17 @@ export class Persister {
     }
   }
 
-  async #write(writes: readonly Write[]): Promise<void> {
-    const persists = writes.flatMap(({ persist }) => (persist === null ? [] : [persist]));
+  async #write({ persists, messages, bytes }: Group): Promise<void> {
     if (persists.length > 0) {
       const flushes = persists.some(({ sync }) => sync);
       this.delay.began(this.#clock.monotonicMs());
       await this.#log.append(persists);
       this.delay.ended(this.#clock.monotonicMs(), flushes);
     }
-    for (const persist of persists) {
-      this.#queuedBytes -= bytesOf(persist);
-    }
+    this.#queuedBytes -= bytes;
     if (!this.#stopped) {
-      this.#release(persists.at(-1)?.batch ?? null, writes);
+      this.#events.durable(persists.at(-1)?.batch ?? null, messages);
     }
-  }
-
-  #release(batch: number | null, writes: readonly Write[]): void {
-    this.#events.durable(
-      batch,
-      writes.flatMap(({ messages }) => messages),
-    );
-  }
-
-  /** Takes the writes before the next task. */
-  #takeWrites(): readonly Write[] {
-    const end = this.#queue.findIndex(({ kind }) => kind === 'task');
-    const items = this.#queue.splice(0, end < 0 ? this.#queue.length : end);
-    return items.flatMap((item) => (item.kind === 'write' ? [item.write] : []));
   }
 
   #stop(): void {
@@ -148,7 +151,7 @@ export class Persister {
     this.#queue = [];
     for (const item of dropped) {
       if (item.kind === 'task') {
-        item.task.settle(stoppedError());
+        item.settle(stoppedError());
       }
     }
   }

@@ -107,7 +107,7 @@ test('a follower that was away for a while needs no snapshot', async () => {
   assert.ok(leader.status().firstIndex <= before.lastIndex + 1, 'the tail reaches back to what it needs');
   const back = await cluster.open(away);
   await cluster.clock.until(() => back.status().appliedIndex === leader.status().appliedIndex);
-  assert.equal(back.status().firstIndex, before.firstIndex);
+  assert.ok(!cluster.asked.some(({ request }) => request.type.startsWith('snapshot')));
 });
 
 test('a transfer goes on where it was when the member that receives it is started again', async () => {

@@ -96,6 +96,7 @@ const anyMessage = fc.oneof(
   message('vote-request', { lastIndex: index, lastTerm: term, leadershipTransfer: fc.boolean() }),
   message('vote-response', { granted: fc.boolean() }),
   message('append-response', {
+    commitMayWait: fc.boolean(),
     result: fc.oneof(
       plain({ kind: fc.constant('matched' as const), matchIndex: index }),
       plain({

@@ -49,8 +49,10 @@ function bodyToWire(message: Message): wire.Message['body'] {
       const entries = message.entries.map(entryToWire);
       return { $case: 'appendRequest', appendRequest: { previousIndex, previousTerm, entries, commit } };
     }
-    case 'append-response':
-      return { $case: 'appendResponse', appendResponse: { result: resultToWire(message.result) } };
+    case 'append-response': {
+      const { result, commitMayWait = false } = message;
+      return { $case: 'appendResponse', appendResponse: { result: resultToWire(result), commitMayWait } };
+    }
     case 'heartbeat-request':
       return {
         $case: 'heartbeatRequest',
@@ -117,8 +119,10 @@ function fromWire(message: wire.Message, from: MemberId, to: MemberId): Message 
         commit: toLogIndex(request.commit),
       };
     }
-    case 'appendResponse':
-      return { ...envelope, type: 'append-response', result: resultFromWire(body.appendResponse.result) };
+    case 'appendResponse': {
+      const { result, commitMayWait } = body.appendResponse;
+      return { ...envelope, type: 'append-response', result: resultFromWire(result), commitMayWait };
+    }
     case 'heartbeatRequest': {
       const { commit, round } = body.heartbeatRequest;
       return { ...envelope, type: 'heartbeat-request', commit: toLogIndex(commit), round };

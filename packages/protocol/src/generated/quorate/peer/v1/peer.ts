@@ -2348,6 +2348,8 @@ export type AppendResponse = {
     | { $case: 'matched'; matched: AppendResponse_Matched }
     | { $case: 'rejected'; rejected: AppendResponse_Rejected }
     | undefined;
+  /** No client waits at the sender, so the leader may delay an append that carries only the commit index. */
+  commitMayWait: boolean;
 };
 
 export const AppendResponse: MessageCodec<AppendResponse> = {
@@ -2360,12 +2362,13 @@ export const AppendResponse: MessageCodec<AppendResponse> = {
         AppendResponse_Rejected.encode(message.result.rejected, writer.uint32(18).fork()).join();
         break;
     }
+    if (message.commitMayWait) writer.uint32(24).bool(message.commitMayWait);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: AppendResponse = { result: undefined };
+    const message: AppendResponse = { result: undefined, commitMayWait: false };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -2374,6 +2377,9 @@ export const AppendResponse: MessageCodec<AppendResponse> = {
           break;
         case 18:
           message.result = { $case: 'rejected', rejected: AppendResponse_Rejected.decode(reader, reader.uint32()) };
+          break;
+        case 24:
+          message.commitMayWait = reader.bool();
           break;
         default:
           reader.skip(tag);
@@ -2385,6 +2391,7 @@ export const AppendResponse: MessageCodec<AppendResponse> = {
   create(base = {}) {
     return {
       result: createCase(base.result, { matched: AppendResponse_Matched.create, rejected: AppendResponse_Rejected.create }),
+      commitMayWait: base.commitMayWait ?? false,
     };
   },
   fromPartial: (base) => AppendResponse.create(base),
