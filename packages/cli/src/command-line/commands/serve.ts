@@ -18,7 +18,7 @@ import { clientVariables } from '../connection/client-variables.ts';
 import type { Context } from '../context.ts';
 import { type ExitCode, exitCodes } from '../exit-code.ts';
 import type { Invocation } from '../invocation.ts';
-import { letHeapGrow, tuneHeapForRequests } from '../serve/heap-tuning.ts';
+import { letHeapGrow, optimizeEarly, tuneHeapForRequests } from '../serve/heap-tuning.ts';
 import { LoggedWarnings } from '../serve/logged-warnings.ts';
 import { SelfAdmission, type SelfAdmissionOptions } from '../../self-admission/self-admission.ts';
 import { StatefulSet } from '../../self-admission/stateful-set.ts';
@@ -88,6 +88,7 @@ OS/Arch: ${platform}/${arch}
 
 async function serve(flags: readonly string[], given: ServeOptions, cli: Invocation): Promise<void> {
   tuneHeapForRequests();
+  optimizeEarly();
   const { context } = cli;
   const isSupervised = given['supervised'] === true;
   const { configuration, warnings } = configure(flags, context);

@@ -22,6 +22,16 @@ export function tuneHeapForRequests(): void {
 }
 
 /**
+ * V8 optimizes a function after some thousand calls, and starts to count again whenever the function meets a new shape of
+ * object. Until then a write takes three times the CPU time, which at few requests lasts for minutes. A member runs
+ * the same code all its life, so that code is optimized early. Call this before the member starts.
+ */
+export function optimizeEarly(): void {
+  setFlagsFromString('--invocation-count-for-maglev=40');
+  setFlagsFromString('--minimum-invocations-after-ic-update=30');
+}
+
+/**
  * V8 begins a full collection when its old generation has less room than the young one has size. A busy member has a large
  * young and a small old one, and would collect again and again. So the old one may grow to three times what has survived,
  * unless memory is short.
