@@ -1,4 +1,4 @@
-import { type Mutation, simulate } from './mutation.ts';
+import { type Mutation, simulate, tests } from './mutation.ts';
 
 const client = 'packages/client/src';
 /** Only the clients that read and write keys. */
@@ -120,9 +120,9 @@ export const retryMutations: readonly Mutation[] = [
     fault: 'the client takes a one-round-trip write for complete when any voter has it',
     edits: [
       {
-        file: `${client}/batching/fast-writer.ts`,
-        find: 'acknowledgements.add(answer.member, answer.term, answer.leads)',
-        replace: 'acknowledgements !== null',
+        file: `${client}/batching/record-batch.ts`,
+        find: 'acknowledgements.add(member, term, leads)',
+        replace: 'acknowledgements.add(member, term, leads) || true',
       },
     ],
     detectors: [nilext],
@@ -132,11 +132,84 @@ export const retryMutations: readonly Mutation[] = [
     fault: 'the client says that a write had no effect although some voters have it',
     edits: [
       {
-        file: `${client}/batching/fast-writer.ts`,
-        find: "if (outcome === 'unknown') {",
-        replace: "if (outcome === 'unknown' && call.signal === null) {",
+        file: `${client}/batching/record-batch.ts`,
+        find: 'if (mayHaveEffect) {',
+        replace: 'if (mayHaveEffect && write.call.signal === null) {',
       },
     ],
     detectors: [nilext],
+  },
+  {
+    name: 'fast-batch-complete-by-one-write',
+    fault: 'all writes of a batch count as acknowledged when one is',
+    edits: [
+      {
+        file: `${client}/batching/record-batch.ts`,
+        find: 'acknowledged.length === this.#size',
+        replace: 'acknowledged.length > 0',
+      },
+    ],
+    detectors: [tests(`${client}/batching/record-batch.test.ts`)],
+  },
+  {
+    name: 'fast-write-renumbered',
+    fault: 'a write that the voters did not complete goes to the leader with another sequence number',
+    edits: [
+      {
+        file: `${client}/batching/record-batch.ts`,
+        find: '    this.#tracker.refresh();\n',
+        replace:
+          '    this.#tracker.refresh();\n    write.call.writeId?.release();\n    write.call.writeId = null;\n',
+      },
+    ],
+    detectors: [tests(`${client}/batching/record-batch.test.ts`)],
+  },
+  {
+    name: 'write-overtakes-on-other-path',
+    fault: 'a write takes another path than the one on its key that is under way',
+    edits: [
+      {
+        file: `${client}/batching/fast-writer.ts`,
+        find: 'open.writes > 0 ? open.path : chosen',
+        replace: 'chosen',
+      },
+    ],
+    detectors: [tests(`${client}/batching/record-batch.test.ts`)],
+  },
+  {
+    name: 'late-voters-not-measured',
+    fault: 'the client learns nothing from late acknowledgements, so its patience stays too short',
+    edits: [
+      {
+        file: `${client}/batching/record-batch.ts`,
+        find: 'if (this.#isComplete) return;',
+        replace: 'if (this.#open.size === 0) return;',
+      },
+    ],
+    detectors: [tests(`${client}/batching/record-batch.test.ts`)],
+  },
+  {
+    name: 'path-flaps',
+    fault: 'the client changes its path whenever the other was a little quicker',
+    edits: [
+      {
+        file: `${client}/batching/path-choice.ts`,
+        find: 'const returnRatio = 0.8;',
+        replace: 'const returnRatio = 0.95;',
+      },
+    ],
+    detectors: [tests(`${client}/batching/path-choice.test.ts`)],
+  },
+  {
+    name: 'trials-at-own-times',
+    fault: 'each client tries the paths at its own times, and does not see what they cost when all take them',
+    edits: [
+      {
+        file: `${client}/batching/path-choice.ts`,
+        find: ' - (this.#clock.dateMs() % intervalMs)',
+        replace: '',
+      },
+    ],
+    detectors: [tests(`${client}/batching/path-choice.test.ts`)],
   },
 ];

@@ -104,7 +104,7 @@ export class QuorateClient implements AsyncDisposable {
     clientOptions.check('QuorateClient', options, arguments[1]);
     this.#caller = new Caller(toSettings(options));
     this.#puts = new PutBatcher(this.#caller);
-    this.#fastWriter = new FastWriter(this.#caller);
+    this.#fastWriter = new FastWriter(this.#caller, this.#puts);
     this.#watches = new WatchPool(this.#caller);
     this.users = new Users(this.#caller);
     this.roles = new Roles(this.#caller);
@@ -145,11 +145,16 @@ export class QuorateClient implements AsyncDisposable {
 
   /**
    * Sets the value of a key, and tells nothing about it. In a cluster with the replication mode `nilext` this takes one
-   * round trip to the members instead of two; elsewhere it is like `put`.
+   * round trip to the members instead of two, while the client measures that this is quicker; otherwise it is like `put`.
    */
-  async set(key: Bytes, value: Bytes, options: CallOptions = {}): Promise<void> {
-    optionsOf.set.check('set', options, arguments[3]);
-    await this.#fastWriter.write({ $case: 'put', put: toPutRequest(key, value, {}) }, options);
+  set(key: Bytes, value: Bytes, options: CallOptions = {}): Promise<void> {
+    // Not async: see `Caller.callFor`.
+    try {
+      optionsOf.set.check('set', options, arguments[3]);
+      return this.#fastWriter.write({ $case: 'put', put: toPutRequest(key, value, {}) }, options);
+    } catch (error) {
+      return rejected(error);
+    }
   }
 
   /** Deletes a key if it exists, and tells nothing about it: see `set`. */

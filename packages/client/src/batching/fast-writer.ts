@@ -1,196 +1,134 @@
-import { Acknowledgements, type FastWrite, fastWritesService, kvService } from '@quorate/protocol/internal';
+import { type FastWrite, kvService } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import type { WriteId } from '../calls/client-session.ts';
-import { askOnce, type PreparedCall } from '../calls/prepared-call.ts';
-import { tryUntilDone } from '../calls/retries.ts';
-import { QuorateError } from '../quorate-error.ts';
-import type { Settings } from '../calls/client-options.ts';
-import type { Connection } from '../transport/connection.ts';
-import { parseEndpoint } from '../transport/endpoint.ts';
-import type { EndpointSet } from '../calls/endpoint-set.ts';
-import { NetworkConnection } from '../transport/network-connection.ts';
-import { RecordStream } from './record-stream.ts';
+import type { PreparedCall, UnaryCall } from '../calls/prepared-call.ts';
+import { defer } from '../clock.ts';
+import { type Path, PathChoice, Sample } from './path-choice.ts';
+import { putCall } from './put-batch.ts';
+import type { PutBatcher } from './put-batcher.ts';
+import { RecordBatch } from './record-batch.ts';
+import { VoterTracker } from './voter-tracker.ts';
 
-/** How long to wait for acknowledgements before the leader is asked. */
-const patienceMs = 200;
-/** The shortest interval between two questions about the voters. */
-const describeIntervalMs = 1_000;
-
-/** The voters, and how many of them must acknowledge a write. */
-type Voters = {
-  /** Tells whether they have changed. */
-  readonly description: string;
-  readonly streams: readonly RecordStream[];
-  readonly needed: number;
-  /** The token with which the streams are opened. They need others after another login. */
-  readonly token: string | null;
-};
-
-/**
- * - `complete`: the write is durable, and everybody who asks from now on sees it.
- * - `refused`: nobody has it.
- * - `unknown`: some voters may have it. The leader must be asked, with the same id.
- */
-type FastOutcome = 'complete' | 'refused' | 'unknown';
+/** The voters refuse a larger write. */
+const writeMaxBytes = 256 * 1024;
 
 type FastOperation = NonNullable<FastWrite['operation']>;
 
-/** Sends writes to all voters at once, if the cluster takes writes that are durable after one round trip. */
+/** The writes on one key that are under way, and the path of the last. A class: see `PreparedCall`. */
+class OpenKey {
+  path: Path = 'leader';
+  writes = 0;
+}
+
+/**
+ * Makes writes whose response nobody needs. They go to all voters at once while the cluster offers that and it is quicker,
+ * and otherwise to the leader, like puts and deletions.
+ */
 export class FastWriter {
   readonly #caller: Caller;
-  readonly #settings: Settings;
-  readonly #endpoints: EndpointSet;
-  /** Connections to voters that are not among the client's endpoints, by address. */
-  readonly #connections = new Map<string, Connection>();
-  #voters: Voters | null = null;
-  #describing: Promise<void> | null = null;
-  #nextDescriptionMs = Number.NEGATIVE_INFINITY;
+  readonly #puts: PutBatcher;
+  readonly #voters: VoterTracker;
+  readonly #choice: PathChoice;
+  /** A write follows those on its key that are under way, because it could overtake them on the other path. By `hashOf`. */
+  readonly #openKeys = new Map<number, OpenKey>();
+  #batch: RecordBatch | null = null;
   #lastTimestamp = 0;
 
-  constructor(caller: Caller) {
+  constructor(caller: Caller, puts: PutBatcher) {
     this.#caller = caller;
-    this.#settings = caller.settings;
-    this.#endpoints = caller.sender.endpoints;
+    this.#puts = puts;
+    this.#voters = new VoterTracker(caller);
+    this.#choice = new PathChoice(caller.settings.clock);
   }
 
-  /** Makes a write whose response nobody needs. It goes to the leader unless the voters complete it. */
-  async write(operation: FastOperation, options: CallOptions): Promise<void> {
-    const caller = this.#caller;
-    const { put, deleteRange } = kvService.methods;
-    const write = { kind: 'session-write', to: 'leader' } as const;
-    const call: PreparedCall =
-      operation.$case === 'put'
-        ? caller.prepare({ method: put, request: operation.put, ...write }, options)
-        : caller.prepare({ method: deleteRange, request: operation.deleteRange, ...write }, options);
-    const wait = caller.limiter.acquire(call.deadlineMs, call.signal);
-    if (wait !== null) await wait;
-    try {
-      caller.heldWrites?.sendIndividually();
-      if ((call.writeId = caller.sessions.next()) === null) await caller.sessions.assign(call);
-      const recording = call.writeId && this.#record(call.writeId, operation, call);
-      const outcome = recording === null ? 'refused' : await recording;
-      if (outcome === 'complete') return;
-      if (outcome === 'unknown') {
-        const message = 'some members did not answer a write, which may or may not have taken effect';
-        call.uncertain = new QuorateError('unknown-outcome', message);
-      }
-      await tryUntilDone(caller.sender, call, null, caller.sessions);
-    } finally {
-      caller.end(call.writeId);
-    }
-  }
-
-  /** Ends at the deadline or when the signal is aborted, at the latest. Returns null if it sends nothing. */
-  #record(id: WriteId, operation: FastOperation, call: PreparedCall): Promise<FastOutcome> | null {
-    const { deadlineMs, signal } = call;
-    if (this.#voters !== null && this.#voters.token !== this.#settings.login.token) this.#forgetVoters();
-    const voters = this.#voters;
-    // With fewer voters than needed the leader is asked at once.
-    const ready = voters?.streams.filter(({ isReady }) => isReady) ?? [];
-    if (voters === null || ready.length < voters.needed) {
-      this.#describe();
-      return null;
-    }
-    const { session, sequence, firstIncomplete, nonce } = id.stamp();
-    const write = { sequence, nonce, timestamp: this.#nextTimestamp(), operation };
-    return new Promise((resolve) => {
-      const acknowledgements = new Acknowledgements(voters.needed);
-      let open = ready.length;
-      let mayHaveEffect = false;
-      let isOver = false;
-      const end = (outcome: FastOutcome): void => {
-        if (isOver) return;
-        isOver = true;
-        cancelTimer();
-        signal?.removeEventListener('abort', giveUp);
-        if (outcome !== 'complete') this.#describe();
-        resolve(outcome);
-      };
-      const giveUp = (): void => end('unknown');
-      const { clock } = this.#settings;
-      const cancelTimer = clock.setTimer(Math.min(patienceMs, deadlineMs - clock.nowMs()), () => {
-        if (clock.nowMs() < deadlineMs) for (const stream of ready) stream.noteLateWrite();
-        giveUp();
-      });
-      signal?.addEventListener('abort', giveUp);
-      for (const stream of ready) {
-        void stream.record({ session, firstIncomplete, write }).then((answer) => {
-          open -= 1;
-          mayHaveEffect ||= answer === null || answer.mayHaveEffect;
-          if (answer?.isDurable === true && acknowledgements.add(answer.member, answer.term, answer.leads))
-            end('complete');
-          else if (open === 0) end(mayHaveEffect ? 'unknown' : 'refused');
-        });
-      }
+  /** Throws `invalid-argument`, `cancelled` or `request-too-large`, or rejects with them. */
+  write(operation: FastOperation, options: CallOptions): Promise<void> {
+    const { clock } = this.#caller.settings;
+    const { key } = operation.$case === 'put' ? operation.put : operation.deleteRange;
+    const hash = hashOf(key);
+    const open = this.#openKeys.get(hash) ?? new OpenKey();
+    const choice = this.#voters.isOffered ? this.#choice.next() : 'voters';
+    const chosen = choice instanceof Sample ? choice.path : choice;
+    const path = this.#possiblePath(open.writes > 0 ? open.path : chosen, operation);
+    const written =
+      path === 'voters' ? this.#toVoters(operation, options) : this.#toLeader(operation, options);
+    open.path = path;
+    open.writes += 1;
+    this.#openKeys.set(hash, open);
+    const sample = choice instanceof Sample && path === chosen ? choice : null;
+    const beganMs = sample === null ? 0 : clock.nowMs();
+    sample?.begin();
+    const end = (): void => {
+      open.writes -= 1;
+      if (open.writes === 0) this.#openKeys.delete(hash);
+      sample?.end(clock.nowMs() - beganMs);
+    };
+    return written.then(end, (error: unknown) => {
+      end();
+      throw error;
     });
   }
 
   close(): void {
-    this.#forgetVoters();
-    for (const connection of this.#connections.values()) connection.close();
+    this.#voters.close();
   }
 
-  /** A client with a `connect` of its own reaches only its endpoints, unless its connections say otherwise. */
-  get #reachesVoters(): boolean {
-    const connection = this.#endpoints.routes[0]?.connection ?? {};
-    return this.#settings.connect === null || 'reachesAllMembers' in connection;
+  #possiblePath(wanted: Path, operation: FastOperation): Path {
+    if (wanted === 'leader') return wanted;
+    if (operation.$case === 'put' && operation.put.value.length > writeMaxBytes) return 'leader';
+    return this.#batch !== null || this.#voters.ready() !== null ? 'voters' : 'leader';
   }
 
-  /** Asks for the voters in the background. */
-  #describe(): void {
-    const nowMs = this.#settings.clock.nowMs();
-    if (!this.#reachesVoters || this.#describing !== null || nowMs < this.#nextDescriptionMs) return;
-    this.#nextDescriptionMs = nowMs + describeIntervalMs;
-    this.#describing = this.#learnVoters()
-      // Without voters that can be understood and reached, the leader is asked for everything.
-      .catch(() => this.#forgetVoters())
-      .finally(() => {
-        this.#describing = null;
-      });
+  #toLeader(operation: FastOperation, options: CallOptions): Promise<unknown> {
+    return operation.$case === 'put'
+      ? this.#puts.put(operation.put, options)
+      : this.#caller.call(callOf(operation), options);
   }
 
-  /** A client that was told to use TLS ignores URLs without it: it would send them its password and its data. */
-  async #learnVoters(): Promise<void> {
-    const { token } = this.#settings.login;
-    const connection = this.#endpoints.readyConnection();
-    const { describe } = fastWritesService.methods;
-    const answer = connection && (await askOnce(connection, describe, {}, describeIntervalMs));
-    if (answer === null || this.#caller.isClosed) return;
-    const { isOffered, voters, acknowledgements: needed } = answer;
-    const usable = this.#settings.endpoints.every(({ isSecure }) => isSecure) ? /^https:/ : /^https?:/;
-    const addresses = voters.map(({ clientUrls }) => clientUrls.find((url) => usable.test(url)) ?? '');
-    const description = voters.map(({ id }, position) => `${id} ${addresses[position]}`).join();
-    if (isOffered && this.#voters?.description === description) return;
-    this.#forgetVoters();
-    if (!isOffered) return;
-    const ids = voters.map(({ id }) => id);
-    const { clock } = this.#settings;
-    const streams = addresses.map((address) => new RecordStream(this.#connectionTo(address), ids, clock));
-    this.#voters = { description, streams, needed, token };
+  #toVoters(operation: FastOperation, options: CallOptions): Promise<void> {
+    const call = this.#caller.prepare(callOf(operation), options);
+    const wait = this.#caller.limiter.acquire(call.deadlineMs, call.signal);
+    return wait === null ? this.#add(call) : wait.then(() => this.#add(call));
   }
 
-  #forgetVoters(): void {
-    for (const stream of this.#voters?.streams ?? []) stream.close();
-    this.#voters = null;
+  /** Adds a write that has its slot to the batch of this turn. An ordinary call knows how to open a session. */
+  #add(call: PreparedCall): Promise<void> {
+    const caller = this.#caller;
+    caller.heldWrites?.sendIndividually();
+    const id = (call.writeId = caller.sessions.next());
+    if (id === null) return caller.begin(call, () => undefined);
+    if (this.#batch?.takes(call, id) === false) this.#send();
+    if (this.#batch === null) {
+      const voters = this.#voters.ready();
+      if (voters === null) return caller.begin(call, () => undefined);
+      this.#batch = new RecordBatch(caller, this.#voters, voters, id.session);
+      defer(caller.settings.clock, () => this.#send());
+    }
+    return this.#batch.add(call, id, this.#nextTimestamp());
   }
 
-  #connectionTo(url: string): Connection {
-    const endpoint = parseEndpoint(url);
-    const { address } = endpoint;
-    const route = this.#endpoints.routes.find((each) => each.endpoint.address === address);
-    if (route !== undefined) return route.connection;
-    const known =
-      this.#connections.get(address) ??
-      this.#settings.connect?.(endpoint, this.#settings.login) ??
-      new NetworkConnection(endpoint, this.#settings);
-    this.#connections.set(address, known);
-    return known;
+  #send(): void {
+    const batch = this.#batch;
+    this.#batch = null;
+    batch?.send();
   }
 
   /** Microseconds since 1970, and more than the last time. */
   #nextTimestamp(): number {
-    this.#lastTimestamp = Math.max(Math.floor(this.#settings.clock.dateMs() * 1000), this.#lastTimestamp + 1);
-    return this.#lastTimestamp;
+    const nowUs = Math.floor(this.#caller.settings.clock.dateMs() * 1000);
+    return (this.#lastTimestamp = Math.max(nowUs, this.#lastTimestamp + 1));
   }
+}
+
+function callOf(operation: FastOperation): UnaryCall<object, object> {
+  if (operation.$case === 'put') return putCall(operation.put);
+  const method = kvService.methods.deleteRange;
+  return { method, request: operation.deleteRange, kind: 'session-write', to: 'leader' };
+}
+
+/** FNV-1a, cut to a number for which V8 needs no object. Keys with the same hash only share a path. */
+function hashOf(key: Uint8Array): number {
+  let hash = 0x811c9dc5;
+  for (const byte of key) hash = Math.imul(hash ^ byte, 0x01000193);
+  return hash >> 2;
 }

@@ -1,44 +1,22 @@
-import { type FastWrite, fastWritesService, RecordRequest, RecordResponse } from '@quorate/protocol/internal';
-import { type Clock, defer } from '../clock.ts';
+import { fastWritesService, RecordResponse } from '@quorate/protocol/internal';
 import type { Connection, MessageStream } from '../transport/connection.ts';
 
-/** A write in the client session. */
-export type SessionWrite = {
-  readonly session: bigint;
-  readonly firstIncomplete: number;
-  readonly write: FastWrite;
-};
+const connectMs = 1_000;
 
-/** What a voter said of a write: nothing if it could not be asked, or did not answer. */
-export type Acknowledgement = {
-  readonly member: bigint;
-  readonly term: number;
-  readonly leads: boolean;
-  readonly isDurable: boolean;
-  /** Whether the voter may have the write, and it may take effect. */
-  readonly mayHaveEffect: boolean;
-} | null;
+/** Gets a voter's answer to one message, or null if the stream ended without it. */
+export type RecordListener = { answered(response: RecordResponse | null): void };
 
-type Waiting = { readonly sequence: number; readonly resolve: (acknowledgement: Acknowledgement) => void };
-
-const writesMax = 1024;
-
-/** Sends writes to the durability log of one voter. Those of one turn of the event loop leave in one message. */
+/** Sends messages with writes to the durability log of one voter. */
 export class RecordStream {
   readonly #connection: Connection;
-  readonly #voters: readonly bigint[];
-  readonly #clock: Clock;
   #stream: MessageStream | null = null;
   #isClosed = false;
   #isLate = false;
-  #unsent: (SessionWrite & { readonly resolve: Waiting['resolve'] })[] = [];
-  /** The messages without an answer, in their order. */
-  #sent: (readonly Waiting[])[] = [];
+  /** For the messages without an answer, in their order. */
+  #listeners: RecordListener[] = [];
 
-  constructor(connection: Connection, voters: readonly bigint[], clock: Clock) {
+  constructor(connection: Connection) {
     this.#connection = connection;
-    this.#voters = voters;
-    this.#clock = clock;
   }
 
   /** Whether the voter can be asked at once. Otherwise this connects for the next time. */
@@ -48,44 +26,22 @@ export class RecordStream {
     return false;
   }
 
-  record(write: SessionWrite): Promise<Acknowledgement> {
-    return new Promise((resolve) => {
-      if (this.#unsent.length === 0) defer(this.#clock, () => this.#send());
-      this.#unsent.push({ ...write, resolve });
-    });
+  /** Sends an encoded RecordRequest. */
+  send(request: Uint8Array, listener: RecordListener): void {
+    if (this.#isClosed) return listener.answered(null);
+    this.#listeners.push(listener);
+    this.#openStream().send(request);
   }
 
-  /** A write has waited in vain. If this voter owes an answer, it is not ready until it gives one. */
-  noteLateWrite(): void {
-    this.#isLate = this.#sent.length > 0;
+  /** A listener has waited in vain. If this voter owes it an answer, the voter is not ready until it gives one. */
+  noteLate(listener: RecordListener): void {
+    this.#isLate ||= this.#listeners.includes(listener);
   }
 
-  /** Ends the stream. Writes without an answer get none. */
+  /** Ends the stream. Messages without an answer get none. */
   close(): void {
     this.#isClosed = true;
     this.#stream?.cancel();
-  }
-
-  #send(): void {
-    const unsent = this.#unsent;
-    this.#unsent = [];
-    if (this.#isClosed) {
-      for (const { resolve } of unsent) resolve(null);
-      return;
-    }
-    const stream = this.#openStream();
-    for (let start = 0; start < unsent.length; ) {
-      const { session, firstIncomplete } = unsent[start] as SessionWrite;
-      let end = start;
-      while (end < unsent.length && end - start < writesMax && unsent[end]?.session === session) end += 1;
-      const part = unsent.slice(start, end);
-      start = end;
-      this.#sent.push(part.map(({ write, resolve }) => ({ sequence: write.sequence, resolve })));
-      const writes = part.map(({ write }) => write);
-      stream.send(
-        RecordRequest.encode({ voters: [...this.#voters], session, firstIncomplete, writes }).finish(),
-      );
-    }
   }
 
   #openStream(): MessageStream {
@@ -100,14 +56,10 @@ export class RecordStream {
   async #receive(stream: MessageStream): Promise<void> {
     try {
       for await (const message of stream.messages()) {
-        const { member, term, leads, acknowledged, mayHaveOthers } = RecordResponse.decode(message);
+        const response = RecordResponse.decode(message);
         this.#isLate = false;
-        const durable = new Set(acknowledged);
-        for (const { sequence, resolve } of this.#sent.shift() ?? []) {
-          const isDurable = durable.has(sequence);
-          resolve({ member, term, leads, isDurable, mayHaveEffect: isDurable || mayHaveOthers });
-        }
-        if (this.#sent.length === 0) stream.setIdle(true);
+        this.#listeners.shift()?.answered(response);
+        if (this.#listeners.length === 0) stream.setIdle(true);
       }
     } catch {
       // A malformed answer says nothing. The writes go to the leader.
@@ -115,10 +67,8 @@ export class RecordStream {
     }
     this.#stream = null;
     this.#isLate = false;
-    const sent = this.#sent;
-    this.#sent = [];
-    for (const { resolve } of sent.flat()) resolve(null);
+    const listeners = this.#listeners;
+    this.#listeners = [];
+    for (const listener of listeners) listener.answered(null);
   }
 }
-
-const connectMs = 1_000;

@@ -1,0 +1,115 @@
+import type { Clock } from '../clock.ts';
+
+/** The two ways of a write without a result: to all voters in one round trip, or to the leader like any other write. */
+export type Path = 'voters' | 'leader';
+
+/** A trial takes each path for at least this long, and for at least so many writes. */
+const sampleMs = 80;
+const sampleWrites = 4;
+/** The time and the writes before the first trial. Both grow by `growth` with each trial, up to `spacingMax` times these. */
+const intervalMinMs = 250;
+const intervalMinWrites = 8;
+const growth = 4;
+const spacingMax = 16;
+/**
+ * The voters' path costs the cluster more, so it is left when its writes take nearly as long as the leader's. It is taken
+ * again only when they are clearly quicker, or the noise of the trials would change the path all the time.
+ */
+const leaveRatio = 0.95;
+const returnRatio = 0.8;
+/** A pause of a process or an election distorts a trial, so none counts for more than this factor. */
+const ratioMax = 2;
+
+/** The durations of the writes that a trial sends on one path. */
+export class Sample {
+  readonly path: Path;
+  readonly #endMs: number;
+  #begun = 0;
+  #ended = 0;
+  #totalMs = 0;
+
+  constructor(path: Path, endMs: number) {
+    this.path = path;
+    this.#endMs = endMs;
+  }
+
+  get hasOpenWrites(): boolean {
+    return this.#ended < this.#begun;
+  }
+
+  get meanMs(): number {
+    return this.#totalMs / this.#ended;
+  }
+
+  needsWrites(nowMs: number): boolean {
+    return nowMs < this.#endMs || this.#begun < sampleWrites;
+  }
+
+  begin(): void {
+    this.#begun += 1;
+  }
+
+  /** Call it once for each `begin`. */
+  end(durationMs: number): void {
+    this.#ended += 1;
+    this.#totalMs += durationMs;
+  }
+}
+
+/**
+ * Chooses the quicker path. Now and then a trial sends all writes to the leader for a moment, and then all to the voters.
+ *
+ * Trials begin at round times of day, so that all clients of a cluster make them together. If the processors are the limit,
+ * a client that tried the voters alone would overtake the others and find that path quicker, although all are slower when
+ * all take it. A wrong clock can only make the choice worse.
+ */
+export class PathChoice {
+  readonly #clock: Clock;
+  #chosen: Path = 'voters';
+  /** The duration of a write to the voters, divided by that of a write to the leader. The last trial counts half. */
+  #ratio: number | null = null;
+  #spacing = 1;
+  #writesSinceTrial = 0;
+  #trialAtMs = Infinity;
+  #trial: { readonly leader: Sample; readonly voters: Sample } | null = null;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** The path for the next write. If it is a sample, the write should take its path and be counted in it. */
+  next(): Path | Sample {
+    const nowMs = this.#clock.nowMs();
+    if (this.#trial === null && !this.#isTrialDue(nowMs)) return this.#chosen;
+    const { leader, voters } = (this.#trial ??= {
+      leader: new Sample('leader', this.#trialAtMs + sampleMs),
+      voters: new Sample('voters', this.#trialAtMs + 2 * sampleMs),
+    });
+    if (leader.needsWrites(nowMs)) return leader;
+    if (voters.needsWrites(nowMs)) return voters;
+    if (!leader.hasOpenWrites && !voters.hasOpenWrites) this.#endTrial(voters.meanMs, leader.meanMs);
+    return this.#chosen;
+  }
+
+  #isTrialDue(nowMs: number): boolean {
+    this.#writesSinceTrial += 1;
+    if (this.#writesSinceTrial === intervalMinWrites * this.#spacing) {
+      const intervalMs = intervalMinMs * this.#spacing;
+      this.#trialAtMs = nowMs + intervalMs - (this.#clock.dateMs() % intervalMs);
+    }
+    return nowMs >= this.#trialAtMs;
+  }
+
+  #endTrial(votersMs: number, leaderMs: number): void {
+    // Both are 0 on a clock that stands still.
+    const measured = votersMs === leaderMs ? 1 : votersMs / leaderMs;
+    const bounded = Math.min(Math.max(measured, 1 / ratioMax), ratioMax);
+    this.#ratio = Math.sqrt(bounded * (this.#ratio ?? bounded));
+    if (this.#ratio > leaveRatio) this.#chosen = 'leader';
+    if (this.#ratio < returnRatio) this.#chosen = 'voters';
+    this.#spacing = Math.min(this.#spacing * growth, spacingMax);
+    this.#writesSinceTrial = 0;
+    this.#trialAtMs = Infinity;
+    this.#trial = null;
+  }
+}

@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import type { TestContext } from 'node:test';
+import test from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { QuorateClient } from '../quorate-client.ts';
+import { ManualClock } from '../testing/manual-clock.ts';
+import { ScriptedVoters } from '../testing/scripted-voters.ts';
+
+/** Lets the client do all that needs no time. */
+async function settle(): Promise<void> {
+  for (let turn = 0; turn < 4; turn += 1) await nextTurn();
+}
+
+/** A client that has its session and knows the voters. */
+async function start(context: TestContext, isOffered = true) {
+  const clock = new ManualClock();
+  const voters = new ScriptedVoters();
+  voters.isOffered = isOffered;
+  const client = new QuorateClient({
+    endpoints: voters.endpoints,
+    connect: ({ address }) => voters.connect(address),
+    preferLeader: false,
+    hedging: false,
+    timeoutMs: 60_000,
+    clock,
+  });
+  context.after(() => client.close());
+  await client.set('first', '');
+  await settle();
+  voters.atLeader.length = 0;
+  return { client, clock, voters };
+}
+
+test('the writes of one turn are one message for all voters, and have one timer', async (context) => {
+  const { client, clock, voters } = await start(context);
+  const release = voters.hold();
+  const writes = Promise.all([client.set('a', '1'), client.remove('b'), client.set('c', '3')]);
+  await settle();
+  assert.equal(clock.pending, 1);
+  release();
+  await writes;
+  assert.deepEqual(voters.recorded, ['a@2 b@3 c@4', 'a@2 b@3 c@4', 'a@2 b@3 c@4']);
+  assert.deepEqual([voters.atLeader, clock.pending], [[], 0]);
+});
+
+test('only the writes that a voter refuses go to the leader, with their ids', async (context) => {
+  const { client, voters } = await start(context);
+  voters.refuses = (key, member) => key === 'b' && member === 3n;
+  await Promise.all(['a', 'b', 'c'].map((key) => client.set(key, '')));
+  assert.deepEqual(voters.atLeader, ['b@3']);
+});
+
+test('a round trip that is longer than the patience makes it longer', async (context) => {
+  const { client, clock, voters } = await start(context);
+  for (const key of ['a', 'b']) {
+    const release = voters.hold();
+    const write = client.set(key, '');
+    await settle();
+    clock.advance(300);
+    release();
+    await Promise.all([write, settle()]);
+  }
+  assert.deepEqual(voters.atLeader, ['a@2']);
+});
+
+test('a write that is cancelled leaves its batch, and may take effect', async (context) => {
+  const { client, voters } = await start(context);
+  const release = voters.hold();
+  const controller = new AbortController();
+  const [cancelled, other] = [client.set('a', '', { signal: controller.signal }), client.set('b', '')];
+  await settle();
+  controller.abort();
+  await assert.rejects(cancelled, { code: 'cancelled', outcome: 'unknown' });
+  release();
+  await other;
+  assert.deepEqual(voters.atLeader, []);
+});
+
+test('at a change of path, a write follows the one on its key that is under way', async (context) => {
+  const { client, clock, voters } = await start(context);
+  for (let count = 0; count < 8; count += 1) await client.set('a', '');
+  clock.advance(249);
+  const earlier = client.set('a', '');
+  // A trial begins, with the leader.
+  clock.advance(1);
+  await Promise.all([earlier, client.set('a', ''), client.set('b', ''), client.set('c', '')]);
+  assert.equal(voters.recorded.at(-1), 'a@10 a@11');
+  await client.set('a', '');
+  assert.deepEqual(voters.atLeader, ['b@12 c@13', 'a@14']);
+});
+
+test('a client notices within a second that the cluster has begun or ceased to offer the path', async (context) => {
+  const { client, clock, voters } = await start(context, false);
+  const writeTwice = async (): Promise<void> => {
+    for (const key of ['a', 'b']) await Promise.all([client.set(key, ''), settle()]);
+  };
+  voters.isOffered = true;
+  await writeTwice();
+  clock.advance(1_000);
+  await writeTwice();
+  assert.deepEqual(voters.atLeader, ['a@2', 'b@3', 'a@4']);
+  voters.isOffered = false;
+  clock.advance(1_000);
+  await writeTwice();
+  assert.deepEqual([...new Set(voters.recorded)], ['b@5', 'a@6']);
+  assert.equal(voters.descriptions, 3);
+});

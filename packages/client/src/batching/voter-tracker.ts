@@ -1,0 +1,125 @@
+import { fastWritesService } from '@quorate/protocol/internal';
+import type { Caller } from '../calls/caller.ts';
+import type { Settings } from '../calls/client-options.ts';
+import type { EndpointSet } from '../calls/endpoint-set.ts';
+import { askOnce } from '../calls/prepared-call.ts';
+import type { Connection } from '../transport/connection.ts';
+import { parseEndpoint } from '../transport/endpoint.ts';
+import { NetworkConnection } from '../transport/network-connection.ts';
+import { Patience } from './patience.ts';
+import { RecordStream } from './record-stream.ts';
+
+/** The shortest interval between two questions about the voters. */
+const describeIntervalMs = 1_000;
+
+/** The voters, and how many of them must acknowledge a write. */
+export type Voters = {
+  /** Tells whether they have changed. */
+  readonly description: string;
+  readonly ids: readonly bigint[];
+  readonly streams: readonly RecordStream[];
+  readonly needed: number;
+  /** The token with which the streams are opened. They need others after another login. */
+  readonly token: string | null;
+};
+
+/**
+ * Knows whether the cluster takes one-round-trip writes, and who its voters are. It asks only when a write could not use
+ * them, so an idle client asks nothing.
+ */
+export class VoterTracker {
+  readonly patience = new Patience();
+  readonly #caller: Caller;
+  readonly #settings: Settings;
+  readonly #endpoints: EndpointSet;
+  /** Connections to voters that are not among the client's endpoints, by address. */
+  readonly #connections = new Map<string, Connection>();
+  #voters: Voters | null = null;
+  #describing: Promise<void> | null = null;
+  #nextDescriptionMs = Number.NEGATIVE_INFINITY;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+    this.#settings = caller.settings;
+    this.#endpoints = caller.sender.endpoints;
+  }
+
+  /** Whether the cluster took such writes when it was last asked. */
+  get isOffered(): boolean {
+    return this.#voters !== null;
+  }
+
+  /** The voters, if enough of them can be asked at once. */
+  ready(): Voters | null {
+    if (this.#voters !== null && this.#voters.token !== this.#settings.login.token) this.#forgetVoters();
+    const voters = this.#voters;
+    if (voters !== null && voters.streams.filter(({ isReady }) => isReady).length >= voters.needed)
+      return voters;
+    this.refresh();
+    return null;
+  }
+
+  close(): void {
+    this.#forgetVoters();
+    for (const connection of this.#connections.values()) connection.close();
+  }
+
+  /** A client with a `connect` of its own reaches only its endpoints, unless its connections say otherwise. */
+  get #reachesVoters(): boolean {
+    const connection = this.#endpoints.routes[0]?.connection ?? {};
+    return this.#settings.connect === null || 'reachesAllMembers' in connection;
+  }
+
+  /** Asks for the voters in the background, unless that was done just now. */
+  refresh(): void {
+    const nowMs = this.#settings.clock.nowMs();
+    if (nowMs < this.#nextDescriptionMs || this.#describing !== null || !this.#reachesVoters) return;
+    const connection = this.#endpoints.readyConnection();
+    if (connection === null) return;
+    this.#nextDescriptionMs = nowMs + describeIntervalMs;
+    this.#describing = this.#learnVoters(connection)
+      // Without voters that can be understood and reached, the leader is asked for everything.
+      .catch(() => this.#forgetVoters())
+      .finally(() => {
+        this.#describing = null;
+      });
+  }
+
+  /** A client that was told to use TLS ignores URLs without it: it would send them its password and its data. */
+  async #learnVoters(connection: Connection): Promise<void> {
+    const { token } = this.#settings.login;
+    const { describe } = fastWritesService.methods;
+    const answer = await askOnce(connection, describe, {}, describeIntervalMs);
+    if (answer === null || this.#caller.isClosed) return;
+    const { isOffered, voters, acknowledgements: needed } = answer;
+    const usable = this.#settings.endpoints.every(({ isSecure }) => isSecure) ? /^https:/ : /^https?:/;
+    const addresses = voters.map(({ clientUrls }) => clientUrls.find((url) => usable.test(url)) ?? '');
+    const description = voters.map(({ id }, position) => `${id} ${addresses[position]}`).join();
+    if (isOffered && this.#voters?.description === description) return;
+    this.#forgetVoters();
+    if (!isOffered) return;
+    const ids = voters.map(({ id }) => id);
+    const streams = addresses.map((address) => new RecordStream(this.#connectionTo(address)));
+    this.#voters = { description, ids, streams, needed, token };
+    // This connects, so that the next write can use them.
+    this.ready();
+  }
+
+  #forgetVoters(): void {
+    for (const stream of this.#voters?.streams ?? []) stream.close();
+    this.#voters = null;
+  }
+
+  #connectionTo(url: string): Connection {
+    const endpoint = parseEndpoint(url);
+    const { address } = endpoint;
+    const route = this.#endpoints.routes.find((each) => each.endpoint.address === address);
+    if (route !== undefined) return route.connection;
+    const known =
+      this.#connections.get(address) ??
+      this.#settings.connect?.(endpoint, this.#settings.login) ??
+      new NetworkConnection(endpoint, this.#settings);
+    this.#connections.set(address, known);
+    return known;
+  }
+}
