@@ -1,11 +1,12 @@
-import { type Mutation, tests } from './mutation.ts';
+import { type Mutation, simulate, tests } from './mutation.ts';
 
 const nilext = 'packages/replica/src/nilext';
 const search = 'packages/simulator/src/write-order';
 const searchTests = tests(`${search}/search.test.ts`);
+const modeTests = tests(`${nilext}/nilext-mode.test.ts`);
 const longSearchTests = tests(`${search}/search.long.test.ts`);
 
-/** Faults in the rules of one-round-trip writes. The search must notice them without the unit tests. */
+/** Faults in the rules of one-round-trip writes. The search must notice those of the order without the unit tests. */
 export const nilextMutations: readonly Mutation[] = [
   {
     name: 'fast-quorum-too-small',
@@ -150,5 +151,102 @@ export const nilextMutations: readonly Mutation[] = [
       },
     ],
     detectors: [tests('packages/protocol/src/acknowledgements.test.ts')],
+  },
+  {
+    name: 'recovery-by-the-own-option',
+    fault: 'a leader without the option recovers nothing, although the mode is on',
+    edits: [
+      {
+        file: `${nilext}/fast-writes.ts`,
+        find: '    if (this.#mode.isOn) {\n',
+        replace: '    if (this.isOffered) {\n',
+      },
+    ],
+    detectors: [modeTests, simulate(300, '--mode', 'nilext', '--members', '5')],
+  },
+  {
+    name: 'mode-of-the-applied-log',
+    fault: 'a new leader judges the mode by what it has applied, and not by its whole log',
+    edits: [
+      {
+        file: `${nilext}/fast-writes.ts`,
+        find: 'if (store.appliedIndex < decidingIndex) return;',
+        replace: 'if (store.appliedIndex < Math.min(decidingIndex, 0)) return;',
+      },
+    ],
+    detectors: [modeTests],
+  },
+  {
+    name: 'mode-of-the-cached-log',
+    fault: 'a new leader overlooks a change of the mode that is only on its disk',
+    edits: [
+      {
+        file: `${nilext}/nilext-mode.ts`,
+        find: '?? lastIndex - cache.length;',
+        replace: '?? Math.min(lastIndex, 0);',
+      },
+    ],
+    detectors: [modeTests],
+  },
+  {
+    name: 'switch-is-overlooked',
+    fault: 'a new leader looks for the raise in its log, but not for a switch',
+    edits: [
+      {
+        file: 'packages/kv/src/commands/command.ts',
+        find: 'tag === raiseVersionTag || tag === switchNilextTag',
+        replace: 'tag === raiseVersionTag',
+      },
+    ],
+    detectors: [modeTests],
+  },
+  {
+    name: 'switch-before-recovery',
+    fault: 'a leader turns the mode off before it has recovered',
+    edits: [
+      {
+        file: `${nilext}/fast-writes.ts`,
+        find: '    if (!this.#isRecovered) return;\n    this.#mode.followOption();\n',
+        replace:
+          "    if (this.#driver.core.role === 'leader') this.#mode.followOption();\n    if (!this.#isRecovered) return;\n",
+      },
+    ],
+    detectors: [modeTests],
+  },
+  {
+    name: 'fast-writes-by-the-own-option',
+    fault: 'a member with the option takes writes while the mode is off',
+    edits: [
+      {
+        file: `${nilext}/fast-writes.ts`,
+        find: 'return this.#mode.isWanted && this.#mode.isOn;',
+        replace: 'return this.#mode.isWanted;',
+      },
+    ],
+    detectors: [modeTests],
+  },
+  {
+    name: 'raise-forgets-the-mode',
+    fault: 'the raise of the cluster version turns the mode off',
+    edits: [
+      {
+        file: 'packages/replica/src/version/version-raiser.ts',
+        find: 'isNilext: options.nilext === true',
+        replace: 'isNilext: options.nilext === null',
+      },
+    ],
+    detectors: [modeTests],
+  },
+  {
+    name: 'mode-is-not-restored',
+    fault: 'a restart or a snapshot turns the mode off',
+    edits: [
+      {
+        file: 'packages/kv/src/cluster/version-table.ts',
+        find: 'name === nilextFact.name',
+        replace: "name === ''",
+      },
+    ],
+    detectors: [tests('packages/kv/src/cluster/version-table.test.ts')],
   },
 ];

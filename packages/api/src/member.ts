@@ -24,7 +24,7 @@ export type Member = Pick<
     'current' | 'policy' | 'allows' | 'members' | 'raise'
   >;
   readonly health: Pick<Replica['health'], 'isRefusing' | 'diskHungMs'>;
-  readonly fastWrites: Pick<FastWrites, 'isOffered' | 'record'>;
+  readonly fastWrites: Pick<FastWrites, 'isOffered' | 'record'> & Partial<Pick<FastWrites, 'isOn'>>;
   readonly store: Pick<
     Store,
     | 'range'

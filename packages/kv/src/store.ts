@@ -326,7 +326,7 @@ export class Store {
   }
 
   /** The cluster version, and the format that follows from it. */
-  get versions(): Pick<VersionTable, 'clusterVersion' | 'formatVersion'> {
+  get versions(): Pick<VersionTable, 'clusterVersion' | 'formatVersion' | 'isNilext'> {
     return this.#versions;
   }
 
@@ -510,7 +510,7 @@ export class Store {
       this.#map,
       this.#members.all,
       this.#alarmTable.all,
-      this.#sessionTable.facts(),
+      [...this.#sessionTable.facts(), ...this.#versions.facts()],
       this.#authTable,
     );
   }
@@ -576,7 +576,14 @@ export class Store {
       nextPosition: this.#map.nextPosition,
     });
     this.#checkpointer.removingDeletion(this.#compactor.lastRemovedDeletion);
-    const tables = [this.#members, this.#alarmTable, this.#map.leases, this.#sessionTable, this.#authTable];
+    const tables = [
+      this.#members,
+      this.#alarmTable,
+      this.#map.leases,
+      this.#sessionTable,
+      this.#authTable,
+      this.#versions,
+    ];
     const changes = tables.map((table) => table.takeMetadata());
     changes.push(this.#checkpointer.takeMetadata(this.#map, this.#runner.applied.index));
     this.#engine.commit({

@@ -263,7 +263,7 @@ function stateDirectory(path: string): string {
   return `${path}/state`;
 }
 
-/** Fast writes that have no place in the log yet. Only members in the mode `nilext` have it. */
+/** Fast writes that have no place in the log yet. Only members that have run in the mode `nilext` have it. */
 function durabilityDirectory(path: string): string {
   return `${path}/durability`;
 }

@@ -17,7 +17,12 @@ export const versionMethods: readonly Method[] = [
       if (linearizable) await member.linearize(context, () => []);
       const members = await askMembers(member, context);
       const { current, policy } = member.clusterVersion;
-      return { clusterVersion: current, members, delayMs: policy.delayMs };
+      return {
+        clusterVersion: current,
+        members,
+        delayMs: policy.delayMs,
+        isNilext: member.fastWrites.isOn === true,
+      };
     },
   }),
   unary({

@@ -11,6 +11,8 @@ export type ClusterVersion = {
   readonly members: readonly MemberVersion[];
   /** How long after the upgrade of the last member the version rises by itself, by the options of the member that answered. */
   readonly delayMs: number;
+  /** Whether the cluster takes one-round-trip writes. */
+  readonly isNilext: boolean;
 };
 
 export type MemberVersion = {
@@ -37,7 +39,12 @@ export async function readRelease(caller: Caller, to: Route, options: CallOption
   }
 }
 
-export function toClusterVersion({ clusterVersion, members, delayMs }: GetVersionsResponse): ClusterVersion {
+export function toClusterVersion({
+  clusterVersion,
+  members,
+  delayMs,
+  isNilext,
+}: GetVersionsResponse): ClusterVersion {
   return {
     version: clusterVersion,
     members: members.map(({ id, name, release, versionMax, isHolding }) => ({
@@ -48,5 +55,6 @@ export function toClusterVersion({ clusterVersion, members, delayMs }: GetVersio
       isHolding,
     })),
     delayMs,
+    isNilext,
   };
 }

@@ -245,8 +245,11 @@ export class Executor {
         if (body.authChange.change !== undefined) executeAuthChange(auth, body.authChange.change);
         return { $case: 'authChange' };
       case 'raiseVersion':
-        versions.raise(body.raiseVersion.version);
+        versions.raise(body.raiseVersion);
         return { $case: 'raiseVersion' };
+      case 'switchNilext':
+        versions.switchNilext(body.switchNilext.isOn);
+        return { $case: 'switchNilext' };
       case 'writeBatch':
       case 'putMany':
         throw new RangeError('a batch contains no other batch');

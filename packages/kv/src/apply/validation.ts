@@ -53,6 +53,7 @@ export function validateCommand(body: CommandBody): void {
     case 'advanceSessionClock':
     case 'authChange':
     case 'raiseVersion':
+    case 'switchNilext':
     // The writes of a batch are refused one by one.
     case 'writeBatch':
       return;
@@ -80,6 +81,7 @@ export function takesSpace(body: CommandBody): boolean {
     case 'advanceSessionClock':
     case 'authChange':
     case 'raiseVersion':
+    case 'switchNilext':
     case 'writeBatch':
     case 'alarm':
       return false;

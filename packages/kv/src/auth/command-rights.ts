@@ -67,6 +67,7 @@ function permitsCommand(rights: Rights, leases: Leases, body: CommandBody): bool
     case 'expireLeases':
     case 'advanceSessionClock':
     case 'raiseVersion':
+    case 'switchNilext':
       return rights.mayAdminister;
     // Every user may have leases and client sessions. The writes of a batch are checked one by one.
     case 'leaseGrant':

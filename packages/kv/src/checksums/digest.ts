@@ -12,7 +12,7 @@ export function stateDigest(
   map: VersionedMap,
   members: ReadonlyMap<bigint, MemberAttributes>,
   alarms: readonly AlarmMember[],
-  sessions: readonly Fact[],
+  facts: readonly Fact[],
   auth: AuthTable,
 ): string {
   const hash = createHash('sha256');
@@ -36,7 +36,7 @@ export function stateDigest(
     hash.update(`lease ${id},${ttlSeconds},${remainingMs};`);
   }
   hash.update(JSON.stringify(alarms.map(({ memberID, alarm }) => [memberID.toString(16), alarm])));
-  for (const { name, content } of sessions) hash.update(`${name},${content.length};`).update(content);
+  for (const { name, content } of facts) hash.update(`${name},${content.length};`).update(content);
   hash.update(auth.description());
   return hash.digest('hex');
 }

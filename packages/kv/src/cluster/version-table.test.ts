@@ -8,7 +8,11 @@ import { restoredContent, summarizeSnapshot } from '../snapshot/snapshot-restora
 import { Store } from '../store.ts';
 import { StoreDriver } from '../testing/store-driver.ts';
 
-const raise = (version: number): CommandBody => ({ $case: 'raiseVersion', raiseVersion: { version } });
+const raise = (version: number, isNilext = false): CommandBody => ({
+  $case: 'raiseVersion',
+  raiseVersion: { version, isNilext },
+});
+const turn = (isOn: boolean): CommandBody => ({ $case: 'switchNilext', switchNilext: { isOn } });
 const openSession: CommandBody = { $case: 'openSession', openSession: { id: 1n, idleMs: 60_000 } };
 const roleAdd = AuthRoleAddRequest.create({ name: 'reader' });
 const addRole: CommandBody = { $case: 'authChange', authChange: { change: { $case: 'roleAdd', roleAdd } } };
@@ -25,21 +29,28 @@ async function* streamOf(chunks: Uint8Array[]) {
 }
 
 function versionsOf({ versions }: Store) {
-  return [versions.clusterVersion, versions.formatVersion];
+  return [versions.clusterVersion, versions.formatVersion, versions.isNilext];
 }
 
 for (const [what, commands, expected] of [
-  ['keys', [], [1, 1]],
-  ['a session', [openSession], [2, 1]],
-  ['a role', [addRole], [2, 1]],
-  ['a raise', [raise(3)], [3, 3]],
-  ['a raise, and then a lower one', [raise(3), raise(2), openSession], [3, 3]],
+  ['keys', [], [1, 1, null]],
+  ['a session', [openSession], [2, 1, null]],
+  ['a role', [addRole], [2, 1, null]],
+  ['a raise', [raise(3)], [3, 3, false]],
+  ['a raise, and then a lower one', [raise(3), raise(2), openSession], [3, 3, false]],
+  ['a raise in the mode nilext, and another', [raise(3, true), raise(3)], [3, 3, true]],
+  ['nilext turned on', [raise(3), turn(true)], [3, 3, true]],
+  ['nilext turned off', [raise(3, true), turn(false)], [3, 3, false]],
 ] as const) {
   test(`a store with ${what} has the same version after a restart, in a snapshot and in a restored backup`, async () => {
     const engine = new MemoryEngine();
     const driver = new StoreDriver(Store.open(engine));
     driver.put('key', 'value');
-    for (const command of commands) driver.apply(command);
+    for (const command of commands) {
+      driver.apply(command);
+      // A snapshot commits, so that the engine has each state.
+      chunksOf(driver.store);
+    }
     assert.deepEqual(versionsOf(driver.store), expected);
 
     const chunks = chunksOf(driver.store);

@@ -35,6 +35,7 @@ export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
   putMany: 2,
   raiseVersion: firstRaisedVersion,
   expireLeases: 3,
+  switchNilext: 3,
 };
 
 /** What the version of a command depends on besides its body. */

@@ -42,6 +42,7 @@ export type CommandResponse =
   | { readonly $case: 'advanceSessionClock' }
   | { readonly $case: 'authChange' }
   | { readonly $case: 'raiseVersion' }
+  | { readonly $case: 'switchNilext' }
   /** The outcomes of the writes, in their order. */
   | { readonly $case: 'writeBatch'; readonly outcomes: readonly CommandOutcome[] }
   | { readonly $case: 'putMany'; readonly outcomes: readonly PutOutcome[] }
@@ -74,16 +75,26 @@ export function encodeCommand(command: {
 
 const requestIdTag = 10;
 const authChangeTag = 122;
+const raiseVersionTag = (17 << 3) | 2;
+const switchNilextTag = (19 << 3) | 2;
 
 /** Whether an encoded command changes users, roles or permissions. That is told by its first fields. */
 export function isAuthChange(data: Uint8Array): boolean {
+  return tagOfBody(data) === authChangeTag;
+}
+
+/** Whether an encoded command may turn nilext writes on or off. It reads only the first bytes. */
+export function maySwitchNilext(data: Uint8Array): boolean {
+  const tag = tagOfBody(data);
+  return tag === raiseVersionTag || tag === switchNilextTag;
+}
+
+function tagOfBody(data: Uint8Array): number {
   const reader = new BinaryReader(data);
-  let tag = reader.uint32();
-  if (tag === requestIdTag) {
-    reader.skip(tag);
-    tag = reader.uint32();
-  }
-  return tag === authChangeTag;
+  const tag = reader.uint32();
+  if (tag !== requestIdTag) return tag;
+  reader.skip(tag);
+  return reader.uint32();
 }
 
 /** A command from the log. Its byte fields are views of `data`. */

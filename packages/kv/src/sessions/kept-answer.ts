@@ -69,6 +69,7 @@ function toWire(outcome: CommandOutcome): WireOutcome | undefined {
     case 'closeSession':
     case 'advanceSessionClock':
     case 'raiseVersion':
+    case 'switchNilext':
     case 'writeBatch':
     case 'putMany':
       return undefined;

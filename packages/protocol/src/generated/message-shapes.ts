@@ -623,6 +623,7 @@ export const messageShapes: MessageShapes = {
     {"name":"cluster_version","property":"clusterVersion","isRepeated":false,"oneof":null,"type":"uint32"},
     {"name":"members","property":"members","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.MemberVersions"},
     {"name":"delay_ms","property":"delayMs","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"is_nilext","property":"isNilext","isRepeated":false,"oneof":null,"type":"bool"},
   ],
   "quorate.v1.MemberVersions": [
     {"name":"id","property":"id","isRepeated":false,"oneof":null,"type":"uint64","js":"bigint"},

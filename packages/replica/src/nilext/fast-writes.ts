@@ -12,6 +12,7 @@ import { stepMaxMs } from '../sessions/session-service.ts';
 import type { DurabilityLog } from './durability-log.ts';
 import { firstOf, type HeldWrite, HeldWrites, keyOf, type Settlement, sizeOf } from './held-writes.ts';
 import { LogCollection } from './log-collection.ts';
+import { NilextMode } from './nilext-mode.ts';
 import { compareOperations, recoverOperations } from './recover-operations.ts';
 
 /** A leader orders the writes that it holds after this time, or when there are so many. */
@@ -52,7 +53,8 @@ type WaitingRead = {
  * when enough of them have it in their durability logs. The leader appends it to the Raft log later, before
  * anything can observe it. docs/one-round-trip-writes.md explains why that is safe.
  *
- * - A leader first recovers the writes that were complete before its term, and until they are applied it serves nothing.
+ * - If the mode is on at the end of its log, a leader first recovers the writes that were complete before its term. Until
+ *   they are applied it serves nothing, and does not change the mode.
  * - Before it appends anything else to the log, it appends the writes that it holds.
  * - Before it answers a linearizable read, the writes on the keys of the read are applied.
  */
@@ -65,10 +67,13 @@ export class FastWrites implements Feature {
     },
   };
   readonly #driver: Driver;
-  /** Null if the member runs in another mode. */
+  readonly #mode: NilextMode;
+  /** Null if the member takes no writes, and has none from earlier. */
   readonly #log: DurabilityLog | null;
   readonly #held = new HeldWrites();
-  /** The logs that this leader collects. Null if it does not lead. */
+  /** What this leader must apply before it knows whether to recover. Null once it knows, and if it does not lead. */
+  #decidingIndex: number | null = null;
+  /** The logs that this leader collects. Null if it does not lead, or has nothing to recover. */
   #collection: LogCollection | null = null;
   /** The entry with the recovered writes, once it is appended. */
   #recoveryIndex: LogIndex | null = null;
@@ -86,6 +91,7 @@ export class FastWrites implements Feature {
 
   constructor(driver: Driver, log: DurabilityLog | null) {
     this.#driver = driver;
+    this.#mode = new NilextMode(driver);
     this.#log = log;
     const nowMs = driver.clock.monotonicMs();
     for (const write of log?.recovered ?? []) {
@@ -94,9 +100,14 @@ export class FastWrites implements Feature {
     }
   }
 
-  /** Whether clients can use `record`. */
+  /** Whether the mode is in force in the cluster, as far as this member has applied the log. */
+  get isOn(): boolean {
+    return this.#mode.isOn;
+  }
+
+  /** Whether clients can use `record`: the mode is in force, and this member has the option. */
   get isOffered(): boolean {
-    return this.#log !== null;
+    return this.#mode.isWanted && this.#mode.isOn;
   }
 
   /**
@@ -109,6 +120,7 @@ export class FastWrites implements Feature {
     if (this.#driver.isStopped) throw new ReplicaError('stopped', 'the member is stopping');
     const { term } = core;
     const nothing = { term, leads: false, acknowledged: [], mayHaveOthers: false };
+    if (!this.isOffered) return nothing;
     if (this.#log === null || !this.#isNormal || !this.#areVoters(voters) || this.#isTooNew) return nothing;
     const acknowledged: number[] = [];
     const durable: Promise<void>[] = [];
@@ -164,7 +176,7 @@ export class FastWrites implements Feature {
   }
 
   delays(input: Input): boolean {
-    if (this.#log === null || this.#driver.core.role !== 'leader') return false;
+    if ((this.#log === null && this.#isRecovered) || this.#driver.core.role !== 'leader') return false;
     const kind = input.type === 'message' ? input.message.type : input.type;
     if (appendingInputs.has(kind)) return !this.#isRecovered || !this.#order();
     // A read of this member has waited for the writes on its keys already.
@@ -173,9 +185,10 @@ export class FastWrites implements Feature {
   }
 
   stepped(input: Input, { events, persist }: Output): void {
-    if (this.#log === null) return;
-    for (const entry of persist?.entries ?? []) {
-      if (entry.kind === 'command' && isAuthChange(entry.data)) this.#authChangeIndex = entry.index;
+    if (this.#mode.isWanted) {
+      for (const entry of persist?.entries ?? []) {
+        if (entry.kind === 'command' && isAuthChange(entry.data)) this.#authChangeIndex = entry.index;
+      }
     }
     if (input.type === 'snapshot-installed') this.#removeSettled();
     for (const event of events) {
@@ -186,10 +199,12 @@ export class FastWrites implements Feature {
   }
 
   turn(): void {
-    if (this.#collection === null) return;
-    if (this.#recoveryIndex === null) this.#recover(this.#collection);
+    if (this.#decidingIndex !== null) this.#decide(this.#decidingIndex);
+    if (this.#collection !== null && this.#recoveryIndex === null) this.#recover(this.#collection);
+    if (!this.#isRecovered) return;
+    this.#mode.followOption();
     const [oldest] = this.#unordered;
-    if (!this.#isRecovered || oldest === undefined) return;
+    if (oldest === undefined) return;
     const waitedMs = this.#driver.clock.monotonicMs() - oldest.sinceMs;
     const isDue = waitedMs >= orderingDelayMs || this.#unordered.length >= orderingMinWrites;
     if (this.#mustOrder || isDue) this.#mustOrder = !this.#order();
@@ -302,12 +317,26 @@ export class FastWrites implements Feature {
 
   #beginTerm(): void {
     this.#endTerm();
-    const { configuration } = this.#driver.core.status();
-    this.#collection = new LogCollection(this.#driver, configuration.voters);
+    this.#decidingIndex = this.#mode.decidingIndex();
+    this.#decide(this.#decidingIndex);
+  }
+
+  /** Begins the recovery if the mode is on at the end of the log. If it is off, the log has every complete write. */
+  #decide(decidingIndex: number): void {
+    const { core, store } = this.#driver;
+    if (store.appliedIndex < decidingIndex) return;
+    this.#decidingIndex = null;
+    if (this.#mode.isOn) {
+      this.#collection = new LogCollection(this.#driver, core.status().configuration.voters);
+    } else {
+      this.#isRecovered = true;
+      this.#unordered = [...this.#held.all()];
+    }
     this.#driver.wake();
   }
 
   #endTerm(): void {
+    this.#decidingIndex = null;
     this.#collection?.stop();
     this.#collection = null;
     this.#recoveryIndex = null;

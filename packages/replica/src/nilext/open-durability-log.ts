@@ -1,11 +1,13 @@
+import { firstRaisedVersion } from '@quorate/kv/internal';
 import { assert } from '@quorate/raft';
 import { StorageError, toStorageError } from '@quorate/storage';
 import type { ReplicaOptions } from '../options/replica-options.ts';
 import { DurabilityLog } from './durability-log.ts';
 
 /**
- * Opens the durability log of a member in the mode `nilext`. Returns null for a member in another mode. Rejects with
- * `not-empty` if that member was in the mode `nilext` before, and has writes that the cluster has not ordered yet.
+ * Opens the durability log of a member that has the option `nilext`, or had it before. Returns null for any other. Below
+ * the cluster version 3, leaders without the option recover nothing. Then it rejects with `not-empty` if the option is gone
+ * and the log has writes that the cluster has not ordered yet.
  */
 export async function openDurabilityLog(
   options: Pick<ReplicaOptions, 'data' | 'fileSystem' | 'random' | 'nilext'>,
@@ -29,7 +31,8 @@ export async function openDurabilityLog(
     throw toStorageError(error, 'creating', directory);
   }
   const log = await DurabilityLog.open({ fileSystem, directory, random });
-  if (nilext) return log;
+  const formatVersion = Math.max(data.directory.formatVersion, data.store.versions.formatVersion);
+  if (nilext || formatVersion >= firstRaisedVersion) return log;
   const unordered = log.recovered.filter(({ write }) => {
     const { session = 0n, sequence = 0 } = write?.session ?? {};
     return !data.store.sessions.isFinished(session, sequence);
@@ -38,7 +41,7 @@ export async function openDurabilityLog(
   if (unordered.length === 0) return null;
   throw new StorageError(
     'not-empty',
-    `${directory} has ${unordered.length} writes that may have no place in the log yet: start this member with --replication nilext once more, and stop all members before you change the mode`,
+    `${directory} has ${unordered.length} writes that may have no place in the log yet: start this member with --replication nilext once more, and change the mode when the cluster has version ${firstRaisedVersion}`,
     { file: directory },
   );
 }

@@ -29,7 +29,10 @@ export type ReplicaOptions = {
   readonly log: WriteAheadLog;
   /** The mode `nilext` needs it, and `data`. */
   readonly fileSystem?: FileSystem;
-  /** Whether the member takes one-round-trip writes. It must be the same for all members. Default false. */
+  /**
+   * Whether the member takes one-round-trip writes, and turns them on or off when it leads. Below the cluster version 3 it
+   * must be the same for all members. Default false.
+   */
   readonly nilext?: boolean;
   /**
    * The first configuration of a new cluster, which must be equal on all founding members. Ignored if the log is not

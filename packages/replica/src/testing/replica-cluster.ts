@@ -45,6 +45,7 @@ export type ReplicaClusterOptions = {
   readonly transfer?: Partial<TransferLimits>;
   /** By the number of the member. Read at each start. */
   readonly health?: (member: number) => HealthOptions;
+  readonly nilext?: (member: number) => boolean;
   readonly versionPolicy?: (member: number) => Partial<VersionPolicy>;
 };
 
@@ -118,7 +119,7 @@ export class ReplicaCluster implements AsyncDisposable {
       version: 'test',
       versionPolicy: { ...defaultVersionPolicy, ...this.#options.versionPolicy?.(Number(id)) },
       raft: { ...defaults, replication: replicationPreset(replication), ...raft },
-      nilext: replication === 'nilext',
+      nilext: this.#options.nilext?.(Number(id)) ?? replication === 'nilext',
       tickMs: this.#options.tickMs ?? tickMs,
       health: this.#options.health?.(Number(id)) ?? {},
       founding: async () => foundingConfiguration(this.ids),

@@ -139,8 +139,11 @@ export class VersionRaiser {
 
   /** Appends the command at once. `Driver.propose` might forward it to a later leader, whose members nobody has asked. */
   #propose(version: number, term: Term): void {
-    const { core } = this.#driver;
-    const body = { $case: 'raiseVersion', raiseVersion: { version } } as const;
+    const { core, options } = this.#driver;
+    const body = {
+      $case: 'raiseVersion',
+      raiseVersion: { version, isNilext: options.nilext === true },
+    } as const;
     const data = encodeCommand({ requestId: undefined, body, author: thisMember });
     const { lastIndex } = core.status();
     this.#driver.stepNow({ type: 'propose', proposals: [{ id: this.#driver.nextProposalId(), data }] });

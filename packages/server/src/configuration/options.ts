@@ -197,7 +197,7 @@ export const options = {
     summary:
       'Sends entries to followers in batches (`pipelined`) or one at a time (`vanilla`); `nilext` adds writes that take one round trip.',
     reason:
-      '`vanilla` is Raft as in figure 2 of the paper, for comparison: the leader writes an entry to its disk before it sends it. `nilext` helps where members are far apart: see [one-round-trip writes](one-round-trip-writes.md). Use the same for all members, and stop all of them before you change it.',
+      '`vanilla` is Raft as in figure 2 of the paper, for comparison: the leader writes an entry to its disk before it sends it. `nilext` helps where members are far apart: see [one-round-trip writes](one-round-trip-writes.md). Use the same for all members. To change it, restart one member after the other.',
   }),
   reads: option({
     name: 'reads',

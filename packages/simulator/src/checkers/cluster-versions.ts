@@ -110,7 +110,10 @@ export class ClusterVersions implements RunObserver {
     if (obstacles.length === 0 && !this.#possibleSinceMs.has(core.term)) {
       this.#possibleSinceMs.set(core.term, nowMs);
     }
-    if (input.type !== 'propose' || !input.proposals.some(({ data }) => versionOf(data) === raisedVersion))
+    if (
+      input.type !== 'propose' ||
+      !input.proposals.some(({ data }) => Command.decode(data).body?.$case === 'raiseVersion')
+    )
       return;
     const { justAnnounced = new Map<MemberId, boolean>(), isRequested = false } = leader.talk ?? {};
     const raises = `${leader.identity.name} raises the version`;
@@ -176,6 +179,6 @@ export class ClusterVersions implements RunObserver {
 /** The field `by_member` does not count: version 1 skips it, and it means nothing without users. */
 function versionOf(data: Uint8Array): number {
   const { body, session, author } = Command.decode(data);
-  if (body?.$case === 'raiseVersion') return raisedVersion;
+  if (body?.$case === 'raiseVersion' || body?.$case === 'switchNilext') return raisedVersion;
   return kindsOfVersion1.has(body?.$case) && session === undefined && author === undefined ? 1 : 2;
 }

@@ -52,6 +52,7 @@ export function unrecordedOperation(
     case 'closeSession':
     case 'advanceSessionClock':
     case 'raiseVersion':
+    case 'switchNilext':
     case 'authChange':
     case 'writeBatch':
     case 'putMany':

@@ -33,7 +33,7 @@ type Report = {
 
 const description = `Shows the role, the log position and the data size of every member.
 
-The command gets the list of members from the given endpoints, and then asks each member. VERSION is the member's release of Quorate, and a line below the table has the cluster version. With --json, "clusterVersion" has that version, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 4 if no member leads.`;
+The command gets the list of members from the given endpoints, and then asks each member. VERSION is the member's release of Quorate, and a line below the table has the cluster version. Another says so if nilext writes are on. With --json, "clusterVersion" has that version, "nilext" is true or false, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 4 if no member leads.`;
 
 /** `quorate status` */
 export function addStatus(program: Command, cli: Invocation): void {
@@ -55,7 +55,7 @@ export function addStatus(program: Command, cli: Invocation): void {
     const clusterVersion = version.found?.version ?? null;
     await cli.print(
       options,
-      { members: reports.map(toJson), clusterVersion },
+      { members: reports.map(toJson), clusterVersion, nilext: version.found?.isNilext ?? null },
       toTable(reports, cli.context) + versionLine(version),
     );
     if (reports.some((report) => report.status?.isLeader === true)) return;
@@ -134,7 +134,7 @@ function toTable(reports: readonly Report[], { stdout }: Context): string {
 function versionLine({ found, problem }: ReadVersion): string {
   if (found === null) return problem === null ? '' : `cluster version unknown: ${problem}\n`;
   const { stage, text } = stageOf(found);
-  return `cluster version ${stage === 'complete' ? found.version : text}\n`;
+  return `cluster version ${stage === 'complete' ? found.version : text}\n${found.isNilext ? 'nilext writes are on\n' : ''}`;
 }
 
 function toJson({ id, name, endpoint, status, release, problem }: Report): Record<string, unknown> {

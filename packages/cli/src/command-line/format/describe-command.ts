@@ -55,7 +55,9 @@ export function describeCommand(command: Command | null): string {
     case 'putMany':
       return `${body.putMany.keys.length} writes: ${describeWrites(batchedWritesOf(body.putMany))}`;
     case 'raiseVersion':
-      return `raise the cluster version to ${body.raiseVersion.version}`;
+      return `raise the cluster version to ${body.raiseVersion.version}${body.raiseVersion.isNilext ? ', with nilext writes' : ''}`;
+    case 'switchNilext':
+      return `turn nilext writes ${body.switchNilext.isOn ? 'on' : 'off'}`;
     case 'alarm':
       return describeAlarm(body.alarm);
     case undefined:

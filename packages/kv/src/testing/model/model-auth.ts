@@ -190,6 +190,7 @@ const rootCommands: ReadonlySet<string> = new Set([
   'alarm',
   'authChange',
   'raiseVersion',
+  'switchNilext',
 ]);
 
 function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]): readonly Need[] {
@@ -234,6 +235,7 @@ function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]
     case 'closeSession':
     case 'advanceSessionClock':
     case 'raiseVersion':
+    case 'switchNilext':
     case 'authChange':
     case 'writeBatch':
     case 'putMany':

@@ -40,6 +40,7 @@ function toModelReply(response: CommandResponse): ModelReply {
     case 'closeSession':
     case 'advanceSessionClock':
     case 'raiseVersion':
+    case 'switchNilext':
     case 'authChange':
     case 'alarm':
       return response;

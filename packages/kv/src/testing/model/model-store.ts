@@ -134,7 +134,8 @@ export class ModelStore {
         if (body.authChange.change !== undefined) this.auth.change(body.authChange.change);
         return { $case: 'authChange' };
       case 'raiseVersion':
-        return { $case: 'raiseVersion' };
+      case 'switchNilext':
+        return { $case: body.$case };
       case 'writeBatch':
       case 'putMany':
         throw new RangeError('a batch contains no other batch');

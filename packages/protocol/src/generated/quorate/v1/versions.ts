@@ -44,6 +44,8 @@ export type GetVersionsResponse = {
   members: MemberVersions[];
   /** The option cluster-version-delay of the called member. That of the leader counts. */
   delayMs: number;
+  /** Whether the mode nilext is in force. Below the cluster version 3, whether the called member has that option. */
+  isNilext: boolean;
 };
 
 export const GetVersionsResponse: MessageCodec<GetVersionsResponse> = {
@@ -51,12 +53,13 @@ export const GetVersionsResponse: MessageCodec<GetVersionsResponse> = {
     if (message.clusterVersion !== 0) writer.uint32(8).uint32(message.clusterVersion);
     for (const each of message.members) MemberVersions.encode(each, writer.uint32(18).fork()).join();
     if (message.delayMs !== 0) writer.uint32(24).uint64(message.delayMs);
+    if (message.isNilext) writer.uint32(32).bool(message.isNilext);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: GetVersionsResponse = { clusterVersion: 0, members: [], delayMs: 0 };
+    const message: GetVersionsResponse = { clusterVersion: 0, members: [], delayMs: 0, isNilext: false };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -68,6 +71,9 @@ export const GetVersionsResponse: MessageCodec<GetVersionsResponse> = {
           break;
         case 24:
           message.delayMs = reader.uint64Number();
+          break;
+        case 32:
+          message.isNilext = reader.bool();
           break;
         default:
           reader.skip(tag);
@@ -81,6 +87,7 @@ export const GetVersionsResponse: MessageCodec<GetVersionsResponse> = {
       clusterVersion: base.clusterVersion ?? 0,
       members: base.members?.map(MemberVersions.create) ?? [],
       delayMs: base.delayMs ?? 0,
+      isNilext: base.isNilext ?? false,
     };
   },
   fromPartial: (base) => GetVersionsResponse.create(base),

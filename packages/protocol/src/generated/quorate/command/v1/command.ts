@@ -31,6 +31,7 @@ export type Command = {
     | { $case: 'putMany'; putMany: PutManyRequest }
     | { $case: 'raiseVersion'; raiseVersion: RaiseVersion }
     | { $case: 'expireLeases'; expireLeases: ExpireLeases }
+    | { $case: 'switchNilext'; switchNilext: SwitchNilext }
     | { $case: 'alarm'; alarm: AlarmRequest }
     | undefined;
   /** Absent if the client has no session. Never set for a batch or `put_many`, whose writes have their own. */
@@ -95,6 +96,9 @@ export const Command: MessageCodec<Command> = {
         break;
       case 'expireLeases':
         ExpireLeases.encode(message.body.expireLeases, writer.uint32(146).fork()).join();
+        break;
+      case 'switchNilext':
+        SwitchNilext.encode(message.body.switchNilext, writer.uint32(154).fork()).join();
         break;
       case 'alarm':
         AlarmRequest.encode(message.body.alarm, writer.uint32(162).fork()).join();
@@ -166,6 +170,9 @@ export const Command: MessageCodec<Command> = {
         case 146:
           message.body = { $case: 'expireLeases', expireLeases: ExpireLeases.decode(reader, reader.uint32()) };
           break;
+        case 154:
+          message.body = { $case: 'switchNilext', switchNilext: SwitchNilext.decode(reader, reader.uint32()) };
+          break;
         case 162:
           message.body = { $case: 'alarm', alarm: AlarmRequest.decode(reader, reader.uint32()) };
           break;
@@ -188,7 +195,7 @@ export const Command: MessageCodec<Command> = {
   create(base = {}) {
     return {
       requestId: ifPresent(base.requestId, RequestId.create),
-      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, expireLeases: ExpireLeases.create, alarm: AlarmRequest.create }),
+      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, expireLeases: ExpireLeases.create, switchNilext: SwitchNilext.create, alarm: AlarmRequest.create }),
       session: ifPresent(base.session, SessionStamp.create),
       author: ifPresent(base.author, Author.create),
       byMember: base.byMember ?? false,
@@ -450,22 +457,28 @@ export const PublishMember: MessageCodec<PublishMember> = {
 /** Raises the cluster version. The leader proposes it when every member understands that version. */
 export type RaiseVersion = {
   version: number;
+  /** Whether the cluster takes nilext writes. It counts only in the first raise, before which each member's option says so. */
+  isNilext: boolean;
 };
 
 export const RaiseVersion: MessageCodec<RaiseVersion> = {
   encode(message, writer = new BinaryWriter()) {
     if (message.version !== 0) writer.uint32(8).uint32(message.version);
+    if (message.isNilext) writer.uint32(16).bool(message.isNilext);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: RaiseVersion = { version: 0 };
+    const message: RaiseVersion = { version: 0, isNilext: false };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
         case 8:
           message.version = reader.uint32();
+          break;
+        case 16:
+          message.isNilext = reader.bool();
           break;
         default:
           reader.skip(tag);
@@ -477,9 +490,45 @@ export const RaiseVersion: MessageCodec<RaiseVersion> = {
   create(base = {}) {
     return {
       version: base.version ?? 0,
+      isNilext: base.isNilext ?? false,
     };
   },
   fromPartial: (base) => RaiseVersion.create(base),
+};
+
+/** Turns nilext writes on or off. Only a leader appends it, after the writes that it has recovered. */
+export type SwitchNilext = {
+  isOn: boolean;
+};
+
+export const SwitchNilext: MessageCodec<SwitchNilext> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.isOn) writer.uint32(8).bool(message.isOn);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: SwitchNilext = { isOn: false };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.isOn = reader.bool();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      isOn: base.isOn ?? false,
+    };
+  },
+  fromPartial: (base) => SwitchNilext.create(base),
 };
 
 /** Ends a lease and deletes its keys, in one revision. */
