@@ -100,6 +100,8 @@ export class SimulatedMember {
   readonly skew: ClockSkew;
   /** Change it only while no process runs. */
   release: Release;
+  /** Whether its next process has the option for nilext writes. */
+  isNilext: boolean;
   readonly #parts: MemberParts;
   #process: Process | null = null;
   #starts = 0;
@@ -111,6 +113,7 @@ export class SimulatedMember {
     this.engines = parts.engines;
     this.skew = parts.skew;
     this.release = parts.release;
+    this.isNilext = parts.plan.mode === 'nilext';
   }
 
   /** The replica, or null while no process has completed its start. */
@@ -312,7 +315,7 @@ export class SimulatedMember {
         uncommittedMaxBytes: plan.limits.uncommittedMaxBytes,
         pendingReadsMax: plan.limits.pendingReadsMax,
       },
-      nilext: plan.mode === 'nilext',
+      nilext: this.isNilext,
       health: this.release === 'old' ? {} : healthOf(plan, this.identity.host),
       tickMs: plan.tickMs,
       compaction: plan.compaction,

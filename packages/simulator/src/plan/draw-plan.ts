@@ -3,6 +3,7 @@ import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import type { NetworkProfile } from '../network/paths.ts';
 import { drawFaults } from './draw-faults.ts';
 import { drawHealth, drawLastingFault } from './draw-health.ts';
+import { drawModeChanges } from './draw-modes.ts';
 import { drawUpgrades, drawVersions, type VersionChoice } from './draw-versions.ts';
 import {
   constantFaultKinds,
@@ -100,6 +101,7 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
     reads,
     intensity: swarm.intensity,
   };
+  const changesMode = shape.mode === 'nilext' && choices.faults === undefined;
   return {
     seed,
     members,
@@ -143,6 +145,7 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
       .concat(
         versions === undefined ? [] : drawUpgrades(setting, spares, seededRandom(seed, 'plan.upgrades')),
       )
+      .concat(changesMode ? drawModeChanges(setting, seededRandom(seed, 'plan.modes')) : [])
       .sort((one, other) => one.atMs - other.atMs)
       .filter((_, position) => choices.drop?.includes(position) !== true),
   };

@@ -133,6 +133,8 @@ type FaultBody =
       readonly downMs: number;
       readonly afterAnswer: boolean;
     }
+  /** Not a fault: an operator kills a member that has the cluster version 3, and starts it with or without the mode nilext. */
+  | { readonly kind: 'mode'; readonly target: Target; readonly isNilext: boolean; readonly downMs: number }
   /** Not a fault: an operator asks for the raise of the cluster version. */
   | { readonly kind: 'raise' };
 
