@@ -91,7 +91,7 @@ export class KeySpace {
 
   async put({ name, value, ttlMs }: Item): Promise<void> {
     const key = this.#prefix + name;
-    if (ttlMs === undefined) await this.#client.put(key, value);
+    if (ttlMs === undefined) await this.#client.set(key, value);
     else await this.#leases.attach(ttlMs, 1, async (lease) => this.#client.put(key, value, { lease }));
   }
 
@@ -148,9 +148,8 @@ export class KeySpace {
     }
   }
 
-  /** Whether there was such an item. */
-  async delete(name: string): Promise<boolean> {
-    return (await this.#client.delete(this.#prefix + name)).deleted > 0;
+  async delete(name: string): Promise<void> {
+    await this.#client.remove(this.#prefix + name);
   }
 
   /** Deletes in several steps if there are many. Returns the names that existed. */
