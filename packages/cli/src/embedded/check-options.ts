@@ -1,3 +1,4 @@
+import { QuorateClient, QuorateError, type TlsOptions } from '@quorate/client';
 import { type NameList, OptionNames } from '@quorate/client/internal';
 import { ConfigurationError, type ConfigurationProblem } from '@quorate/server/configuration';
 import type { OpenMemberOptions } from './member-options.ts';
@@ -30,6 +31,7 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
     (value) =>
       isRecord(value) && isText(value['name']) && ['string', 'function'].includes(typeof value['password']),
   ),
+  clientTls: tlsProblem,
   settings: must("an object, such as { 'snapshot-count': 5000 }", isRecord),
   logger: must('console, or another logger with the methods info, warn and error', (value) =>
     ['info', 'warn', 'error'].every((level) => typeof Reflect.get(Object(value), level) === 'function'),
@@ -132,6 +134,18 @@ function membersProblem(members: unknown): string | null {
   const [name, address] = wrong;
   const got = isText(address) ? `"${address}"` : kindOf(address);
   return `the address of ${name} must be host:port without a scheme, such as '127.0.0.1:7001'; got ${got}`;
+}
+
+function tlsProblem(tls: unknown): string | null {
+  if (!isRecord(tls)) return `must be { ca, cert, key }; got ${kindOf(tls)}`;
+  try {
+    // A client checks the names and reads the files, and connects to nothing before its first call.
+    void new QuorateClient({ endpoints: 'this-process:1', tls: tls as TlsOptions }).close();
+    return null;
+  } catch (error) {
+    if (error instanceof QuorateError) return error.message;
+    throw error;
+  }
 }
 
 function settingProblem(flag: string, value: unknown): string | null {

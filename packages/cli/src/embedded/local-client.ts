@@ -28,6 +28,8 @@ export interface LocalMember {
 export class LocalConnection implements Connection, OperationConnection {
   /** A response of any size is welcome, because it is in this process already. */
   readonly responseMaxBytes = 0;
+  /** The client may send one-round-trip writes to the other members, at their client URLs. */
+  readonly reachesAllMembers = true;
   readonly #member: LocalMember;
   readonly #credentials: Credentials;
   /** Identifies this client to the member, whose limits count requests by connection. */

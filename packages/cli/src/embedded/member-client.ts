@@ -1,18 +1,48 @@
-import { type Leader, QuorateClient, QuorateError, type UserOptions, type Watch } from '@quorate/client';
+import {
+  type Leader,
+  QuorateClient,
+  QuorateError,
+  type Watch,
+  networkConnector,
+  parseEndpoint,
+} from '@quorate/client';
 import { LocalConnection, type LocalMember } from './local-client.ts';
+import type { OpenMemberOptions } from './member-options.ts';
+
+const localAddress = 'this-process:1';
+
+export type MemberClientOptions = Pick<OpenMemberOptions, 'user' | 'clientTls'> & {
+  /** The URLs that the member announces to clients, and to its peers. */
+  readonly clientUrls: readonly string[];
+  readonly peerUrls: readonly string[];
+};
 
 /**
  * The client of a member in the same process. It calls the member's API directly, without a socket, and has to log in like
- * others. Its errors say why the member cannot serve, and its loops end without an error when it is closed.
+ * others. Only one-round-trip writes also go to the other members. Its errors say why the member cannot serve, and its loops end without an error when it is closed.
  */
 export class MemberClient extends QuorateClient {
   #isClosed = false;
 
-  constructor(member: LocalMember, user: UserOptions | undefined) {
-    super({
-      endpoints: 'this-process:1',
-      connect: (_endpoint, credentials) => new LocalConnection(member, credentials),
+  constructor(member: LocalMember, { user, clientTls, clientUrls, peerUrls }: MemberClientOptions) {
+    // A client whose endpoint has TLS ignores members without it, so it never sends in the clear what the member protects.
+    const isSecure =
+      clientTls !== undefined || [...clientUrls, ...peerUrls].some((url) => url.startsWith('https:'));
+    const options = {
+      endpoints: `${isSecure ? 'https' : 'http'}://${localAddress}`,
+      ...(clientTls === undefined ? {} : { tls: clientTls }),
       ...(user === undefined ? {} : { user }),
+    };
+    const overNetwork = networkConnector(options);
+    const isLocal = (address: string): boolean =>
+      address === localAddress ||
+      clientUrls.some((url) => /^https?:/.test(url) && parseEndpoint(url).address === address);
+    super({
+      ...options,
+      connect: (endpoint, credentials) =>
+        isLocal(endpoint.address)
+          ? new LocalConnection(member, credentials)
+          : overNetwork(endpoint, credentials),
     });
   }
 

@@ -1,4 +1,4 @@
-import type { UserOptions } from '@quorate/client';
+import type { TlsOptions, UserOptions } from '@quorate/client';
 import type { Logger } from '@quorate/server';
 
 /** A logger whose methods take the message first, such as `console`. */
@@ -26,7 +26,10 @@ export type OpenMemberOptions = {
   readonly listenClientUrls?: readonly string[];
   /** Default `sqlite`. `lmdb` needs the package lmdb. */
   readonly engine?: 'sqlite' | 'lmdb' | 'memory';
-  /** Default `pipelined`. */
+  /**
+   * With `nilext`, `client.set` and `client.remove` can take one round trip, if every voter has `listenClientUrls`. Default
+   * `pipelined`.
+   */
   readonly replication?: 'pipelined' | 'vanilla' | 'nilext';
   /** The interval of a leader's heartbeats in milliseconds. Default 100. */
   readonly heartbeatIntervalMs?: number;
@@ -47,6 +50,11 @@ export type OpenMemberOptions = {
   readonly memoryBudgetBytes?: number;
   /** The user for whom `client` makes its calls, if the cluster wants logins. */
   readonly user?: UserOptions;
+  /**
+   * How `client` connects to the `https` client URLs of the other members, which it does only for one-round-trip writes.
+   * Default: it trusts the CAs that Node.js knows, and has no certificate.
+   */
+  readonly clientTls?: TlsOptions;
   /** Other options of `quorate serve` by name, such as `{ 'snapshot-count': 5_000 }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /**

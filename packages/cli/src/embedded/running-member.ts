@@ -40,7 +40,7 @@ export async function startMember(given: OpenMemberOptions, surplus: unknown): P
 function embed(
   server: RunningServer,
   configuration: ServerConfiguration,
-  { user }: OpenMemberOptions,
+  options: OpenMemberOptions,
   words: OptionWords,
 ): EmbeddedMember {
   const { name } = configuration;
@@ -55,7 +55,14 @@ function embed(
     return failure;
   });
   const trouble = () => (failure === null ? findTrouble(server, configuration, words) : stopped(failure));
-  const client = new MemberClient({ api: server, name, trouble }, user);
+  const client = new MemberClient(
+    { api: server, name, trouble },
+    {
+      ...options,
+      clientUrls: configuration.advertiseClientUrls ?? server.clientUrls,
+      peerUrls: configuration.initialAdvertisePeerUrls,
+    },
+  );
   const close = async (): Promise<void> => {
     const reason = trouble()?.cause;
     const message = `member ${name} was closed before it was ready${reason === undefined ? '' : `: it ${reason}`}`;
