@@ -119,10 +119,8 @@ function fromWire(message: wire.Message, from: MemberId, to: MemberId): Message 
         commit: toLogIndex(request.commit),
       };
     }
-    case 'appendResponse': {
-      const { result, commitMayWait } = body.appendResponse;
-      return { ...envelope, type: 'append-response', result: resultFromWire(result), commitMayWait };
-    }
+    case 'appendResponse':
+      return { ...envelope, type: 'append-response', ...responseFromWire(body.appendResponse) };
     case 'heartbeatRequest': {
       const { commit, round } = body.heartbeatRequest;
       return { ...envelope, type: 'heartbeat-request', commit: toLogIndex(commit), round };
@@ -207,6 +205,10 @@ function resultToWire(result: AppendResult): wire.AppendResponse['result'] {
       return { $case: 'rejected', rejected: { previousIndex, hintIndex, hintTerm } };
     }
   }
+}
+
+function responseFromWire(response: wire.AppendResponse): { result: AppendResult; commitMayWait: boolean } {
+  return { result: resultFromWire(response.result), commitMayWait: response.commitMayWait };
 }
 
 function resultFromWire(result: wire.AppendResponse['result']): AppendResult {
