@@ -194,7 +194,7 @@ export const retryMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${client}/batching/path-choice.ts`,
-        find: 'const returnRatio = 0.8;',
+        find: 'const returnRatio = 0.85;',
         replace: 'const returnRatio = 0.95;',
       },
     ],

@@ -3,7 +3,7 @@ import test from 'node:test';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { type Path, PathChoice, Sample } from './path-choice.ts';
 
-type Write = { readonly atMs: number; readonly path: Path; readonly isTrial: boolean };
+type Write = { readonly atMs: number; readonly path: Path };
 
 /** A program that writes one value after the other. */
 class Program {
@@ -16,7 +16,7 @@ class Program {
       const next = this.#choice.next();
       const sample = next instanceof Sample ? next : null;
       const path = next instanceof Sample ? next.path : next;
-      writes.push({ atMs: this.clock.nowMs(), path, isTrial: sample !== null });
+      writes.push({ atMs: this.clock.nowMs(), path });
       const ms = durationMs(path);
       sample?.begin();
       sample?.end(ms);
@@ -29,8 +29,9 @@ class Program {
 const taking = (voters: number, leader: number) => (path: Path) => ({ voters, leader })[path];
 const shareOf = (path: Path, writes: Write[]) =>
   writes.filter((each) => each.path === path).length / writes.length;
+/** The paths outside of trials, which begin every four seconds. */
 const chosenIn = (writes: Write[]) => [
-  ...new Set(writes.flatMap(({ path, isTrial }) => (isTrial ? [] : path))),
+  ...new Set(writes.flatMap(({ path, atMs }) => (atMs % 4_000 < 300 ? [] : path))),
 ];
 
 test('a client takes the quicker path, tries the other rarely, and follows when they change places', () => {
@@ -42,7 +43,7 @@ test('a client takes the quicker path, tries the other rarely, and follows when 
   ] as const) {
     program.run(9_000, durations);
     const share = shareOf(quicker, program.run(20_000, durations));
-    assert.ok(share > 0.98 && share < 1, `${share} of the writes go to the ${quicker}`);
+    assert.ok(share > 0.97 && share < 1, `${share} of the writes go to the ${quicker}`);
   }
 });
 
@@ -54,13 +55,25 @@ test('a client that writes rarely tries the slower path with few of its writes',
 test('a client stays on its path while both are about equally quick', () => {
   for (const [path, before] of [
     ['voters', taking(8, 10)],
-    ['leader', taking(10, 10)],
+    ['leader', taking(11, 10)],
   ] as const) {
     const program = new Program();
     program.run(6_000, before);
-    const writes = [7.8, 9.7, 7.8, 9.7, 7.8, 9.7].flatMap((ms) => program.run(4_000, taking(ms, 10)));
+    const writes = [8.3, 9.7, 8.3, 9.7, 8.3, 9.7].flatMap((ms) => program.run(4_000, taking(ms, 10)));
     assert.deepEqual(chosenIn(writes), [path]);
   }
+});
+
+test('a trial does not blame a path for the work that the other has left', () => {
+  const program = new Program();
+  let lastToVotersMs = 0;
+  const durationMs = (path: Path): number => {
+    if (path === 'leader') return program.clock.nowMs() - lastToVotersMs < 40 ? 40 : 10;
+    lastToVotersMs = program.clock.nowMs();
+    return 11;
+  };
+  program.run(6_000, durationMs);
+  assert.deepEqual(chosenIn(program.run(8_000, durationMs)), ['leader']);
 });
 
 test('clients that began at different times make their trials together', () => {
@@ -71,6 +84,6 @@ test('clients that began at different times make their trials together', () => {
     const writes = program.run(12_000, taking(10, 20));
     return writes.flatMap(({ atMs, path }) => (path === 'leader' ? atMs : []));
   };
-  assert.equal(trialsOf(0).length, 12);
+  assert.equal(trialsOf(0).length, 18);
   assert.deepEqual(trialsOf(1_370), trialsOf(0));
 });

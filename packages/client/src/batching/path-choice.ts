@@ -4,8 +4,10 @@ import type { Clock } from '../clock.ts';
 export type Path = 'voters' | 'leader';
 
 /** A trial takes each path for at least this long, and for at least so many writes. */
-const sampleMs = 80;
+const sampleMs = 120;
 const sampleWrites = 4;
+/** The writes of the first part of that time do not count: the cluster still works on those of the other path. */
+const settlingMs = 40;
 /** The time and the writes before the first trial. Both grow by `growth` with each trial, up to `spacingMax` times these. */
 const intervalMinMs = 250;
 const intervalMinWrites = 8;
@@ -16,21 +18,21 @@ const spacingMax = 16;
  * again only when they are clearly quicker, or the noise of the trials would change the path all the time.
  */
 const leaveRatio = 0.95;
-const returnRatio = 0.8;
+const returnRatio = 0.85;
 /** A pause of a process or an election distorts a trial, so none counts for more than this factor. */
 const ratioMax = 2;
 
 /** The durations of the writes that a trial sends on one path. */
 export class Sample {
   readonly path: Path;
-  readonly #endMs: number;
+  readonly #beginMs: number;
   #begun = 0;
   #ended = 0;
   #totalMs = 0;
 
-  constructor(path: Path, endMs: number) {
+  constructor(path: Path, beginMs: number) {
     this.path = path;
-    this.#endMs = endMs;
+    this.#beginMs = beginMs;
   }
 
   get hasOpenWrites(): boolean {
@@ -42,7 +44,11 @@ export class Sample {
   }
 
   needsWrites(nowMs: number): boolean {
-    return nowMs < this.#endMs || this.#begun < sampleWrites;
+    return nowMs < this.#beginMs + sampleMs || this.#begun < sampleWrites;
+  }
+
+  isSettling(nowMs: number): boolean {
+    return nowMs < this.#beginMs + settlingMs;
   }
 
   begin(): void {
@@ -82,11 +88,11 @@ export class PathChoice {
     const nowMs = this.#clock.nowMs();
     if (this.#trial === null && !this.#isTrialDue(nowMs)) return this.#chosen;
     const { leader, voters } = (this.#trial ??= {
-      leader: new Sample('leader', this.#trialAtMs + sampleMs),
-      voters: new Sample('voters', this.#trialAtMs + 2 * sampleMs),
+      leader: new Sample('leader', this.#trialAtMs),
+      voters: new Sample('voters', this.#trialAtMs + sampleMs),
     });
-    if (leader.needsWrites(nowMs)) return leader;
-    if (voters.needsWrites(nowMs)) return voters;
+    const sample = leader.needsWrites(nowMs) ? leader : voters;
+    if (sample.needsWrites(nowMs)) return sample.isSettling(nowMs) ? sample.path : sample;
     if (!leader.hasOpenWrites && !voters.hasOpenWrites) this.#endTrial(voters.meanMs, leader.meanMs);
     return this.#chosen;
   }
