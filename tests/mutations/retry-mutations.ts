@@ -5,6 +5,7 @@ const client = 'packages/client/src';
 const keysOnly = ['--watchers', '0', '--lessors', '0', '--users', '0', '--workers', '0'];
 const anyMode = simulate(60, ...keysOnly);
 const nilext = simulate(100, '--mode', 'nilext', ...keysOnly);
+const recordTests = tests(`${client}/batching/record-batch.test.ts`);
 
 /** Faults in the retries, the sessions and the batches of the client library. */
 export const retryMutations: readonly Mutation[] = [
@@ -125,7 +126,7 @@ export const retryMutations: readonly Mutation[] = [
         replace: 'acknowledgements.add(member, term, leads) || true',
       },
     ],
-    detectors: [nilext],
+    detectors: [recordTests, nilext],
   },
   {
     name: 'incomplete-fast-write-forgotten',
@@ -137,7 +138,7 @@ export const retryMutations: readonly Mutation[] = [
         replace: 'if (mayHaveEffect && write.call.signal === null) {',
       },
     ],
-    detectors: [nilext],
+    detectors: [recordTests, nilext],
   },
   {
     name: 'fast-batch-complete-by-one-write',
@@ -149,7 +150,7 @@ export const retryMutations: readonly Mutation[] = [
         replace: 'acknowledged.length > 0',
       },
     ],
-    detectors: [tests(`${client}/batching/record-batch.test.ts`)],
+    detectors: [recordTests],
   },
   {
     name: 'fast-write-renumbered',
@@ -162,7 +163,7 @@ export const retryMutations: readonly Mutation[] = [
           '    this.#tracker.refresh();\n    write.call.writeId?.release();\n    write.call.writeId = null;\n',
       },
     ],
-    detectors: [tests(`${client}/batching/record-batch.test.ts`)],
+    detectors: [recordTests],
   },
   {
     name: 'write-overtakes-on-other-path',
@@ -174,7 +175,7 @@ export const retryMutations: readonly Mutation[] = [
         replace: 'chosen',
       },
     ],
-    detectors: [tests(`${client}/batching/record-batch.test.ts`)],
+    detectors: [recordTests],
   },
   {
     name: 'late-voters-not-measured',
@@ -186,7 +187,7 @@ export const retryMutations: readonly Mutation[] = [
         replace: 'if (this.#open.size === 0) return;',
       },
     ],
-    detectors: [tests(`${client}/batching/record-batch.test.ts`)],
+    detectors: [recordTests],
   },
   {
     name: 'path-flaps',
