@@ -39,3 +39,8 @@ export function cpuMsOf(stat: string): number {
 export function bytesOf(field: string, status: string): number {
   return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1]) * 1024;
 }
+
+/** The CPU time of several processes, or NaN if the operating system does not tell. */
+export function totalCpuMs({ pids }: { readonly pids: readonly number[] }): number {
+  return pids.reduce((sum, pid) => sum + (readProcessUsage(pid)?.cpuMs ?? Number.NaN), 0);
+}

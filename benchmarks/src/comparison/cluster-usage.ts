@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@quorate/bench';
-import { readProcessUsage } from '../process-usage.ts';
+import { readProcessUsage, totalCpuMs } from '../process-usage.ts';
 import { compare, type Figure } from './figures.ts';
 
 /** A runtime gives back what it needed for the start only after some seconds. */
@@ -17,9 +17,11 @@ export async function measureIdle(
   signal: AbortSignal,
 ): Promise<Figure[]> {
   await sleep(Math.max(0, startedMs + settledAfterMs - performance.now()), undefined, { signal });
-  const before = clusters.map(cpuMsOf);
+  const before = clusters.map(totalCpuMs);
   await sleep(seconds * 1000, undefined, { signal });
-  const cpu = clusters.map((cluster, index) => (cpuMsOf(cluster) - (before[index] ?? Number.NaN)) / seconds);
+  const cpu = clusters.map(
+    (cluster, index) => (totalCpuMs(cluster) - (before[index] ?? Number.NaN)) / seconds,
+  );
   return [
     compare('no requests', 'CPU ms/s', [cpu.map(knownOrNull)]),
     compareMemory('no requests', 'residentBytes', clusters),
@@ -36,11 +38,6 @@ export function compareMemory(
     Math.max(...pids.map((pid) => readProcessUsage(pid)?.[kind] ?? Number.NaN)),
   );
   return compare(subject, 'MiB of a member', [largest.map((bytes) => knownOrNull(bytes / 2 ** 20))]);
-}
-
-/** The CPU time of all members, or NaN if the operating system does not tell. */
-export function cpuMsOf({ pids }: Cluster): number {
-  return pids.reduce((sum, pid) => sum + (readProcessUsage(pid)?.cpuMs ?? Number.NaN), 0);
 }
 
 function knownOrNull(value: number): number | null {

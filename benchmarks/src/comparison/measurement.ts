@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import type { Cluster } from '@quorate/bench';
-import { cpuMsOf } from './cluster-usage.ts';
+import { totalCpuMs } from '../process-usage.ts';
 import type { ComparisonOptions } from './comparison-options.ts';
 import type { Load } from './loads.ts';
 
@@ -74,7 +74,7 @@ async function readLines(
 ): Promise<{ readonly line: string; readonly cpuMs: number }[]> {
   const lines: { line: string; cpuMs: number }[] = [];
   for await (const line of createInterface({ input })) {
-    lines.push({ line, cpuMs: cpuMsOf(cluster) });
+    lines.push({ line, cpuMs: totalCpuMs(cluster) });
   }
   return lines;
 }

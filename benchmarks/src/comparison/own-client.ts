@@ -1,7 +1,7 @@
 import { createHistogram } from 'node:perf_hooks';
 import { type Cluster, keyName, recordLatency, summarizeLatencies, valueOf } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
-import { cpuMsOf } from './cluster-usage.ts';
+import { totalCpuMs } from '../process-usage.ts';
 import type { ComparisonOptions } from './comparison-options.ts';
 import type { Measurement } from './measurement.ts';
 
@@ -27,7 +27,7 @@ async function putFor(
   const value = valueOf(valueSizeBytes);
   const latencies = createHistogram();
   const failures = { errors: 0, error: '' };
-  const cpuMs = cpuMsOf(cluster);
+  const cpuMs = totalCpuMs(cluster);
   const startMs = performance.now();
   const putAgainAndAgain = async (): Promise<void> => {
     for (let sentMs = startMs; sentMs < startMs + durationMs; sentMs = performance.now()) {
@@ -42,7 +42,7 @@ async function putFor(
   };
   await Promise.all(Array.from({ length: inFlight }, putAgainAndAgain));
   const seconds = (performance.now() - startMs) / 1000;
-  const usedMs = cpuMsOf(cluster) - cpuMs;
+  const usedMs = totalCpuMs(cluster) - cpuMs;
   const { count, p50, p99, p999, max } = summarizeLatencies(latencies);
   return {
     requestsPerSecond: count / seconds,
