@@ -20,7 +20,7 @@ import { asArrays, SqliteView } from './sqlite-view.ts';
 export type SqliteEngineOptions = {
   /** The directory of the files, which is created if it does not exist. */
   readonly directory: string;
-  /** The size of SQLite's page cache. Default 16 MiB. */
+  /** The size of SQLite's page cache. Default 4 MiB. */
   readonly cacheBytes?: number;
   /** The largest size of the data. Beyond it commits fail with `disk-full`. No limit by default. */
   readonly maxBytes?: number;
@@ -31,7 +31,8 @@ export type SqliteEngineOptions = {
 };
 
 const fileName = 'store.sqlite';
-const defaultCacheBytes = 16 * 1024 * 1024;
+/** Every write fills the cache, and the operating system keeps the same pages. It is mostly for the inner pages. */
+const defaultCacheBytes = 4 * 1024 * 1024;
 const pageBytes = 8192;
 /**
  * The length of SQLite's log, in pages, at which a commit itself copies it into the file. That blocks everything else,
@@ -86,6 +87,8 @@ export class SqliteEngine implements Engine {
    * lock and unlock the file for each read, which takes longer than the read.
    */
   #isReading = false;
+  /** Kept until the next write, because a member asks at every tick. */
+  #size: ReturnType<Engine['size']> | null = null;
   /** Whether the file was created with `auto_vacuum`, so that it can shrink. */
   readonly #canShrink: boolean;
 
@@ -244,10 +247,12 @@ export class SqliteEngine implements Engine {
   }
 
   size(): { totalBytes: number; inUseBytes: number } {
+    if (this.#size !== null) return this.#size;
     try {
       this.#beginReading();
       const [pages, freePages] = this.#statements.pages.get() as unknown as [number, number];
-      return { totalBytes: pages * pageBytes, inUseBytes: (pages - freePages) * pageBytes };
+      this.#size = { totalBytes: pages * pageBytes, inUseBytes: (pages - freePages) * pageBytes };
+      return this.#size;
     } catch (error) {
       throw sqliteError(error, this.#file);
     }
@@ -270,6 +275,7 @@ export class SqliteEngine implements Engine {
 
   /** Only a new transaction waits for the write lock, which the thread holds while it truncates the log. */
   #beginWriting(): void {
+    this.#size = null;
     if (this.upkeep === 'finishing') this.#endReading();
     this.#beginReading();
   }
