@@ -23,6 +23,7 @@ import { LoggedWarnings } from '../serve/logged-warnings.ts';
 import { SelfAdmission, type SelfAdmissionOptions } from '../../self-admission/self-admission.ts';
 import { StatefulSet } from '../../self-admission/stateful-set.ts';
 import { reportToServiceManager } from '../serve/service-manager.ts';
+import { limitYoungGeneration } from '../serve/young-generation.ts';
 import {
   leaveSupervisor,
   type MemberReport,
@@ -90,6 +91,7 @@ async function serve(flags: readonly string[], given: ServeOptions, cli: Invocat
   tuneHeapForRequests();
   optimizeEarly();
   const { context } = cli;
+  limitYoungGeneration([...process.execArgv, context.environment['NODE_OPTIONS'] ?? '']);
   const isSupervised = given['supervised'] === true;
   const { configuration, warnings } = configure(flags, context);
   const statefulSet = statefulSetOf(given['statefulSet'], configuration, context);

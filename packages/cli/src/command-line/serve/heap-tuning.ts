@@ -33,13 +33,13 @@ export function optimizeEarly(): void {
 
 /**
  * V8 begins a full collection when its old generation has less room than the young one has size. A busy member has a large
- * young and a small old one, and would collect again and again. So the old one may grow to three times what has survived,
+ * young and a small old one, and would collect again and again. So the old one may grow to twice what has survived,
  * unless memory is short.
  * Call this after the member has started, so that the garbage of the start goes early.
  */
 export function letHeapGrow(): void {
   const isRoomy = getHeapStatistics().heap_size_limit >= roomyHeapBytes;
-  setFlagsFromString(`--heap-growing-percent=${isRoomy ? 200 : 25}`);
+  setFlagsFromString(`--heap-growing-percent=${isRoomy ? 100 : 25}`);
   // On a busy machine, the thread that frees buffers falls behind the one that makes them.
   if (!isRoomy) setFlagsFromString('--no-concurrent-array-buffer-sweeping');
 }
