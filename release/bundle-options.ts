@@ -29,3 +29,20 @@ export function builtinsFromProcess(kind: 'require-call' | 'all'): Plugin {
         : null,
   };
 }
+
+/**
+ * V8 keeps the text of a script in memory, with two bytes for every character if only one of them needs that. An escape
+ * means the same everywhere but in `String.raw`.
+ */
+export const oneByteText: Plugin = {
+  name: 'one-byte-text',
+  generateBundle(_options, bundle) {
+    for (const file of Object.values(bundle)) {
+      if (file.type !== 'chunk') continue;
+      file.code = file.code.replace(/(\\*)([\u0080-\uffff])/g, (_all, slashes: string, character: string) => {
+        if (slashes.length % 2 === 1) throw new Error(`${file.fileName} has a backslash before ${character}`);
+        return `${slashes}\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+      });
+    }
+  },
+};

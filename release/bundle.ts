@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { build, type Plugin, type PreRenderedChunk } from 'rolldown';
-import { builtinsFromProcess, sourceOptions } from './bundle-options.ts';
+import { builtinsFromProcess, oneByteText, sourceOptions } from './bundle-options.ts';
+import { firstUse } from './first-use.ts';
 import { inlinedFiles } from './inlined-files.ts';
 import { sourceTable } from './source-table.ts';
 import { dist, entries, frameworks } from './root-package.ts';
@@ -26,7 +27,14 @@ export async function bundlePackage(directory = dist): Promise<readonly string[]
     ...sourceOptions,
     input: { main: 'packages/cli/src/main.ts', ...Object.fromEntries(library) },
     external: [...frameworks],
-    plugins: [inlinedFiles(), hiddenLmdb, builtinsFromProcess('require-call'), sourceTable],
+    plugins: [
+      inlinedFiles(),
+      hiddenLmdb,
+      firstUse,
+      builtinsFromProcess('require-call'),
+      sourceTable,
+      oneByteText,
+    ],
     output: {
       dir: directory,
       chunkFileNames: chunkName,

@@ -4,7 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build, type Plugin } from 'rolldown';
-import { builtinsFromProcess } from '../../release/bundle-options.ts';
+import { builtinsFromProcess, oneByteText } from '../../release/bundle-options.ts';
 import { licenseOf } from '../../release/licenses.ts';
 import { dist, root } from '../../release/root-package.ts';
 import { sourceTable } from '../../release/source-table.ts';
@@ -44,7 +44,7 @@ await build({
   input: join(dist, 'main.js'),
   platform: 'node',
   // Otherwise the bundle would load all modules of Node.js at its start, and that takes longer than most commands.
-  plugins: [builtinsFromProcess('all'), withoutLmdb, withSourceMaps, sourceTable],
+  plugins: [builtinsFromProcess('all'), withoutLmdb, withSourceMaps, sourceTable, oneByteText],
   // Node.js caches the compiled code of this format only.
   output: {
     file: join(parts, 'quorate.cjs'),

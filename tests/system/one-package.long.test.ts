@@ -1,6 +1,6 @@
 /** Installs the package `quorate` as its users do, outside of the checkout. */
 import assert from 'node:assert/strict';
-import { cp, mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -153,6 +153,16 @@ test('npm install -g of a git URL gives the command', async () => {
     (await succeed(at('from-git/bin/quorate'), ['--version'], options)).stdout,
     /^\d+\.\d+\.\d+\n$/,
   );
+});
+
+test('a member whose package is removed still has its metrics, and says why it has no console', async () => {
+  const { project, command } = await installInto(at('removed'), ['--omit=optional', file]);
+  const port = await freePortRange(2);
+  await using up = new UpProcess(join(project, 'one'), port, 1, [process.execPath, command]);
+  await up.says(/Ready: /);
+  await rm(join(project, 'node_modules'), { recursive: true });
+  assert.match(await (await fetch(`http://127.0.0.1:${port}/metrics`)).text(), /^etcd_server_has_leader 1$/m);
+  assert.match(await (await fetch(`http://127.0.0.1:${port}/console/`)).text(), /restart this member/);
 });
 
 test('openMember works on Bun', async () => {

@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import type { Api, ApiOptions, FairPool } from '@quorate/api/internal';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { MetricsText } from '../observability/metrics/member-registry.ts';
+import { isSecure } from '../network/tls/is-secure.ts';
 
 /** Carries the API in one protocol. It only translates: limits, permissions, metrics and the audit log are the API's. */
 export interface Front {
@@ -35,7 +35,7 @@ export type FrontContext = FrontOptions & {
  * counts as four, because it takes more memory.
  */
 export function admitConnection(connections: FairPool, socket: Socket): boolean {
-  const amount = socket instanceof TLSSocket ? 4 : 1;
+  const amount = isSecure(socket) ? 4 : 1;
   const isAdmitted = connections.take(socket, amount);
   if (isAdmitted) socket.once('close', () => connections.giveBack(socket, amount));
   else socket.destroy();

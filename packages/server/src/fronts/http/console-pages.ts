@@ -33,13 +33,28 @@ export class ConsolePages {
       const message = 'the console answers GET only';
       return { ...json(405, { error: 'method not allowed', message, code: 12 }), headers: { allow: 'GET' } };
     }
-    // Most members never serve the console, so it is loaded at the first request.
-    const { consoleFiles } = await import('@quorate/console');
-    const file = (await consoleFiles()).get(path.slice(consolePath.length) || 'index.html');
+    const files = await loadFiles();
+    if (files === null) {
+      const message =
+        'the console is no longer on the disk: if Quorate was upgraded or moved, restart this member';
+      return json(503, { error: 'unavailable', message, code: 14 });
+    }
+    const file = files.get(path.slice(consolePath.length) || 'index.html');
     if (file === undefined) {
       return json(404, { error: 'not found', message: `the console has no file ${path}`, code: 5 });
     }
     return answerFile(request, file);
+  }
+}
+
+/** Most members never serve the console, so it is loaded at the first request. Null if the package is gone by then. */
+async function loadFiles(): Promise<ReadonlyMap<string, ConsoleFile> | null> {
+  try {
+    const { consoleFiles } = await import('@quorate/console');
+    return await consoleFiles();
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === 'ERR_MODULE_NOT_FOUND') return null;
+    throw error;
   }
 }
 

@@ -1,12 +1,18 @@
 import assert from 'node:assert/strict';
 import { connect, isIP, Socket } from 'node:net';
-import { connect as connectSecurely, createSecureContext, type SecureContext, TLSSocket } from 'node:tls';
+import {
+  connect as connectSecurely,
+  createSecureContext,
+  type SecureContext,
+  type TLSSocket,
+} from 'node:tls';
 import { isExposed, type NetworkAddress, parseUrl } from '../../configuration/network-address.ts';
 import type { TlsParameters, TransportSecurity } from '../../configuration/transport-security.ts';
 import { describeCertificate, isForPeerUrl } from '../tls/certificate-names.ts';
 import { certificateRefusal } from '../tls/certificate-refusal.ts';
 import type { CurrentCredentials } from '../tls/current-credentials.ts';
 import { secureContextOptions } from '../tls/secure-context.ts';
+import { isSecure } from '../tls/is-secure.ts';
 
 /** How members connect to each other, and how they know each other by their certificates. */
 export interface PeerLinks {
@@ -91,7 +97,7 @@ export class SecureLinks implements PeerLinks {
 
   foreignCertificate(caller: Socket, urls: readonly string[]): string | null {
     const { security, skipsNamesOfCallers } = this.#options;
-    if (!(caller instanceof TLSSocket) || security.authorities === null || skipsNamesOfCallers) return null;
+    if (!isSecure(caller) || security.authorities === null || skipsNamesOfCallers) return null;
     const certificate = caller.getPeerX509Certificate();
     if (certificate === undefined) return 'nobody';
     return urls.some((url) => isForPeerUrl(certificate, url)) ? null : describeCertificate(certificate);
@@ -117,7 +123,7 @@ export class SecureLinks implements PeerLinks {
 
 /** Calls `ready` when the socket is connected, and the other side has proved who it is. */
 export function whenConnected(socket: Socket, ready: () => void): void {
-  socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', ready);
+  socket.once(isSecure(socket) ? 'secureConnect' : 'connect', ready);
 }
 
 /** The place to connect to. A server with several certificates chooses by the name of its host. */

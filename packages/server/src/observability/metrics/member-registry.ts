@@ -18,7 +18,8 @@ type DescribedMember = Pick<MetricSources, 'replica' | 'calls' | 'version' | 'sp
  * counted here as they happen.
  */
 export class MemberRegistry implements WriteMeter, CommitMeter {
-  readonly #registry = new Registry();
+  /** Created at the first read, so that a member that nobody monitors does not run the library. */
+  #registry: Registry | null = null;
   readonly #disk = {
     logFlushes: new Histogram(fineDurationBounds),
     engineCommits: new Histogram(doublings(0.001, 14)),
@@ -57,15 +58,13 @@ export class MemberRegistry implements WriteMeter, CommitMeter {
 
   /** Adds the metrics of the member. Called once, when the member is complete. */
   describe(member: DescribedMember): void {
-    const sources = {
+    this.#sources = {
       ...member,
       peers: () => this.#peers(),
       certificates: () => this.#certificates(),
       logBytes: () => this.#logBytes,
       disk: this.#disk,
     };
-    this.#sources = sources;
-    for (const metric of memberMetrics) this.#sampled(metric, sources);
   }
 
   /** The durations of writes to the log, in seconds. */
@@ -76,32 +75,38 @@ export class MemberRegistry implements WriteMeter, CommitMeter {
   async read(): Promise<MetricsText> {
     const sources = this.#sources;
     const durations = sources === null ? [] : durationMetrics.map((metric) => histogramText(metric, sources));
-    const parts = [await this.#registry.metrics(), ...durations, await processRegistry().metrics()];
-    return { contentType: this.#registry.contentType, text: parts.join('\n') };
+    const registry = sources === null ? new Registry() : (this.#registry ??= registryOf(sources));
+    const parts = [await registry.metrics(), ...durations, await processRegistry().metrics()];
+    return { contentType: registry.contentType, text: parts.join('\n') };
   }
+}
 
-  #sampled({ name, kind, help, labels, read }: SampledMetric<MetricSources>, sources: MetricSources): void {
-    const common = { name, help, labelNames: [...labels] };
-    this.#registry.registerMetric(
-      kind === 'gauge'
-        ? new Gauge({
-            ...common,
-            registers: [],
-            collect() {
-              this.reset();
-              for (const { labels: own, value } of read(sources)) this.set({ ...own }, value);
-            },
-          })
-        : new Counter({
-            ...common,
-            registers: [],
-            collect() {
-              this.reset();
-              for (const { labels: own, value } of read(sources)) this.inc({ ...own }, value);
-            },
-          }),
-    );
-  }
+function sampled(
+  { name, kind, help, labels, read }: SampledMetric<MetricSources>,
+  sources: MetricSources,
+): Gauge | Counter {
+  const common = { name, help, labelNames: [...labels], registers: [] };
+  return kind === 'gauge'
+    ? new Gauge({
+        ...common,
+        collect() {
+          this.reset();
+          for (const { labels: own, value } of read(sources)) this.set({ ...own }, value);
+        },
+      })
+    : new Counter({
+        ...common,
+        collect() {
+          this.reset();
+          for (const { labels: own, value } of read(sources)) this.inc({ ...own }, value);
+        },
+      });
+}
+
+function registryOf(sources: MetricSources): Registry {
+  const registry = new Registry();
+  for (const metric of memberMetrics) registry.registerMetric(sampled(metric, sources));
+  return registry;
 }
 
 let ofThisProcess: Registry | null = null;
