@@ -5,6 +5,5 @@ export {
   versionOfCommand,
   versionOfKind,
 } from './commands/cluster-version.ts';
-export { maySwitchNilext } from './commands/command.ts';
 export { validateRange } from './apply/validation.ts';
 export type { HistoryMeter } from './compaction/history-meter.ts';

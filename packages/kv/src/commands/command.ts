@@ -75,8 +75,8 @@ export function encodeCommand(command: {
 
 const requestIdTag = 10;
 const authChangeTag = 122;
-const raiseVersionTag = (17 << 3) | 2;
-const switchNilextTag = (19 << 3) | 2;
+const raiseVersionTag = 138;
+const switchNilextTag = 154;
 
 /** Whether an encoded command changes users, roles or permissions. That is told by its first fields. */
 export function isAuthChange(data: Uint8Array): boolean {

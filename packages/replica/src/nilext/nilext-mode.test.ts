@@ -3,13 +3,15 @@ import { describe, test } from 'node:test';
 import { decodeCommand } from '@quorate/kv';
 import { PutRequest, RangeRequest } from '@quorate/protocol';
 import { type MemberId, toMemberId } from '@quorate/raft';
+import type { Driver } from '../driver/driver.ts';
 import type { Replica } from '../replica.ts';
 import { root } from '../testing/logins.ts';
-import { ReplicaCluster, type ReplicaClusterOptions } from '../testing/replica-cluster.ts';
+import { ReplicaCluster } from '../testing/replica-cluster.ts';
+import { NilextMode } from './nilext-mode.ts';
 
 const key = Buffer.from('a');
 
-/** A cluster of version 3, whose members have the option while they are in `wanting`. */
+/** A cluster whose members have the option while they are in `wanting`. */
 class World implements AsyncDisposable {
   readonly cluster: ReplicaCluster;
   readonly wanting: Set<number>;
@@ -20,19 +22,49 @@ class World implements AsyncDisposable {
     this.wanting = wanting;
   }
 
-  static async start(
-    members: number,
-    isOn: boolean,
-    more: Partial<ReplicaClusterOptions> = {},
-  ): Promise<World> {
-    const wanting = new Set(isOn ? [1, 2, 3, 4, 5] : []);
-    const cluster = await ReplicaCluster.start({ members, nilext: (member) => wanting.has(member), ...more });
-    const world = new World(cluster, wanting);
-    const leader = await cluster.awaitLeader();
-    await cluster.clock.finish(leader.clusterVersion.raise(world.call()));
-    world.session = (await cluster.clock.finish(leader.sessions.open(0, world.call()))).id;
-    await cluster.clock.advance(100);
+  static async open(members: number, wanted: readonly number[]): Promise<World> {
+    const wanting = new Set(wanted);
+    const cluster = await ReplicaCluster.start({ members, nilext: (member) => wanting.has(member) });
+    return new World(cluster, wanting);
+  }
+
+  static async start(members: number, isOn: boolean): Promise<World> {
+    const world = await World.open(members, isOn ? [1, 2, 3, 4, 5] : []);
+    await world.raise();
     return world;
+  }
+
+  /** Raises the cluster version, and opens a session. */
+  async raise(): Promise<void> {
+    const { clock } = this.cluster;
+    const leader = await this.cluster.awaitLeader();
+    await clock.finish(leader.clusterVersion.raise(this.call()));
+    this.session = (await clock.finish(leader.sessions.open(0, this.call()))).id;
+    await clock.advance(50);
+  }
+
+  /** From now on the member gets entries, but does not hear that they are committed. */
+  hideCommits(id: MemberId): void {
+    const events = this.cluster.eventsOf(id);
+    const receive = events.receive.bind(events);
+    const { commit } = this.cluster.coreOf(id);
+    events.receive = (message) => receive('commit' in message ? { ...message, commit } : message);
+  }
+
+  /** The leader fails just after it has invited its successor to campaign. */
+  async replace(leader: MemberId, successor: MemberId): Promise<Replica> {
+    const { cluster } = this;
+    cluster.disconnect(leader);
+    const { term } = cluster.coreOf(leader);
+    cluster.eventsOf(successor).receive({ type: 'timeout-now', from: leader, to: successor, term });
+    const next = await cluster.awaitLeader();
+    assert.equal(next.status().memberId, successor);
+    return next;
+  }
+
+  commandsOf(id: MemberId): string[] {
+    const { cache } = this.cluster.coreOf(id).state.log;
+    return cache.flatMap((entry) => (entry.kind === 'command' ? decodeCommand(entry.data).body.$case : []));
   }
 
   get members(): Replica[] {
@@ -74,19 +106,13 @@ class World implements AsyncDisposable {
     return replica.store.range(RangeRequest.create({ key }), root).count === 1;
   }
 
-  /** Restarts all members at once without the option. They have then applied nothing. */
-  async restartAllWithout(): Promise<void> {
-    for (const id of this.cluster.ids) await this.cluster.stop(id);
-    this.wanting.clear();
-    for (const id of this.cluster.ids) await this.cluster.open(id);
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     await this.cluster[Symbol.asyncDispose]();
   }
 }
 
 const first = toMemberId(1n);
+const second = toMemberId(2n);
 
 describe('the mode nilext', () => {
   test('is turned on and off by restarts of one member after the other', async () => {
@@ -109,7 +135,7 @@ describe('the mode nilext', () => {
   test('takes no write while the log says that it is off, whatever the option says', async () => {
     await using world = await World.start(3, false);
     await world.lead(first);
-    await world.restart(toMemberId(2n), true);
+    await world.restart(second, true);
     await world.cluster.clock.advance(200);
     assert.equal(await world.record(), 0);
   });
@@ -117,44 +143,55 @@ describe('the mode nilext', () => {
   test('has a leader without the option recover a write that it never had, before it turns the mode off', async () => {
     await using world = await World.start(5, true);
     const { cluster } = world;
-    await world.lead(toMemberId(2n));
+    await world.lead(second);
     const without = await world.restart(first, false);
     await cluster.clock.advance(100);
     assert.equal(await world.record(), 4);
-    cluster.disconnect(toMemberId(2n));
-    // The invitation of a transfer makes this member the next leader.
-    const { term } = without.status();
-    cluster.eventsOf(first).receive({ type: 'timeout-now', from: toMemberId(2n), to: first, term });
-    assert.equal(await cluster.awaitLeader(), without);
+    await world.replace(second, first);
     assert.equal(await world.hasWrite(without), true);
     await cluster.clock.advance(50);
     assert.equal(without.fastWrites.isOn, false);
-    const last = cluster.coreOf(first).state.log.cache.slice(-2);
-    const kinds = last.map((entry) => entry.kind === 'command' && decodeCommand(entry.data).body.$case);
-    assert.deepEqual(kinds, ['writeBatch', 'switchNilext']);
+    assert.deepEqual(world.commandsOf(first).slice(-2), ['writeBatch', 'switchNilext']);
   });
 
-  for (const [entry, isRaisedOn, raft] of [
-    ['the raise', true, {}],
-    ['a switch', false, {}],
-    ['only on the disk', true, { logCacheMaxBytes: 1 }],
+  for (const [entry, isRaisedOn] of [
+    ['the raise', true],
+    ['a switch', false],
   ] as const) {
     test(`is recovered by a leader that has not applied the entry that turned it on, which is ${entry}`, async () => {
-      await using world = await World.start(3, isRaisedOn, { raft });
+      await using world = await World.open(5, isRaisedOn ? [2, 3, 4, 5] : []);
+      await world.lead(second);
+      if (isRaisedOn) world.hideCommits(first);
+      await world.raise();
       if (!isRaisedOn) {
-        for (const id of world.cluster.ids) await world.restart(id, true);
-        await world.cluster.awaitLeader();
-        await world.cluster.clock.advance(100);
+        await world.lead(first);
+        for (const id of world.cluster.ids.slice(1)) await world.restart(id, true);
+        await world.cluster.clock.advance(50);
+        world.hideCommits(first);
+        await world.lead(second);
       }
-      assert.equal(await world.record(), 3);
-      await world.restartAllWithout();
-      assert.equal(await world.hasWrite(await world.cluster.awaitLeader()), true);
+      assert.equal(await world.record(), 4);
+      assert.equal(world.cluster.member(1).fastWrites.isOn, false);
+      assert.equal(await world.hasWrite(await world.replace(second, first)), true);
     });
   }
 
+  test('may have been changed by any entry that is neither applied nor in memory', async () => {
+    await using world = await World.start(1, false);
+    const { log } = world.cluster.coreOf(first).state;
+    const core = { state: { log: { lastIndex: log.lastIndex, cache: log.cache.slice(-1) } } };
+    const driver = { core, store: { appliedIndex: 1 }, options: {} } as unknown as Driver;
+    assert.equal(new NilextMode(driver).decidingIndex(), log.lastIndex - 1);
+  });
+
+  test('stays on at the raise, without a switch', async () => {
+    await using world = await World.start(1, true);
+    assert.equal(world.cluster.member(1).fastWrites.isOn, true);
+    assert.equal(world.commandsOf(first).includes('switchNilext'), false);
+  });
+
   test('costs a new leader no question while it is off', async () => {
     await using world = await World.start(3, false);
-    await world.restartAllWithout();
     const leader = await world.cluster.awaitLeader();
     assert.equal(await world.hasWrite(leader), false);
     world.cluster.disconnect(leader.status().memberId);

@@ -1,5 +1,4 @@
-import { encodeCommand, thisMember } from '@quorate/kv';
-import { maySwitchNilext } from '@quorate/kv/internal';
+import { encodeCommand, maySwitchNilext, thisMember } from '@quorate/kv';
 import type { Driver } from '../driver/driver.ts';
 
 /**
