@@ -147,8 +147,8 @@ export const permissionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/store.ts`,
-        find: '      this.#authTable,\n      this.#versions,\n',
-        replace: '      this.#versions,\n',
+        find: 'this.#sessionTable, this.#authTable]',
+        replace: 'this.#sessionTable]',
       },
     ],
     detectors: [simulate(60)],

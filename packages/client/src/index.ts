@@ -50,7 +50,7 @@ export {
   type PutResult,
   type TransactionParts,
 } from './keys/operation.ts';
-export { networkConnector } from './transport/network-connector.ts';
+export { networkConnector } from './calls/network-connector.ts';
 export type { OperationConnection } from './transport/operation-stream.ts';
 export { Operations } from './transport/operations.ts';
 export type { LockOptions, WaitOptions } from './coordination/ownership.ts';

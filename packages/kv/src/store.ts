@@ -576,15 +576,8 @@ export class Store {
       nextPosition: this.#map.nextPosition,
     });
     this.#checkpointer.removingDeletion(this.#compactor.lastRemovedDeletion);
-    const tables = [
-      this.#members,
-      this.#alarmTable,
-      this.#map.leases,
-      this.#sessionTable,
-      this.#authTable,
-      this.#versions,
-    ];
-    const changes = tables.map((table) => table.takeMetadata());
+    const tables = [this.#members, this.#alarmTable, this.#map.leases, this.#sessionTable, this.#authTable];
+    const changes = [...tables, this.#versions].map((table) => table.takeMetadata());
     changes.push(this.#checkpointer.takeMetadata(this.#map, this.#runner.applied.index));
     this.#engine.commit({
       records: this.#map.takeRecords(),

@@ -1,4 +1,4 @@
-import { QuorateClient, QuorateError, type TlsOptions } from '@quorate/client';
+import { QuorateClient, QuorateError } from '@quorate/client';
 import { type NameList, OptionNames } from '@quorate/client/internal';
 import { ConfigurationError, type ConfigurationProblem } from '@quorate/server/configuration';
 import type { OpenMemberOptions } from './member-options.ts';
@@ -140,7 +140,7 @@ function tlsProblem(tls: unknown): string | null {
   if (!isRecord(tls)) return `must be { ca, cert, key }; got ${kindOf(tls)}`;
   try {
     // A client checks the names and reads the files, and connects to nothing before its first call.
-    void new QuorateClient({ endpoints: 'this-process:1', tls: tls as TlsOptions }).close();
+    void new QuorateClient({ endpoints: 'this-process:1', tls }).close();
     return null;
   } catch (error) {
     if (error instanceof QuorateError) return error.message;

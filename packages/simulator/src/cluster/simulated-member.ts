@@ -1,4 +1,5 @@
 import { type CheckpointOptions, Store, type WatchOptions } from '@quorate/kv';
+import { firstRaisedVersion } from '@quorate/kv/internal';
 import {
   type Configuration,
   defaultRaftOptions,
@@ -100,11 +101,11 @@ export class SimulatedMember {
   readonly skew: ClockSkew;
   /** Change it only while no process runs. */
   release: Release;
-  /** Whether its next process has the option for nilext writes. */
-  isNilext: boolean;
   readonly #parts: MemberParts;
   #process: Process | null = null;
   #starts = 0;
+  /** Whether its next process has the option for nilext writes. */
+  #isNilext: boolean;
 
   constructor(parts: MemberParts) {
     this.#parts = parts;
@@ -113,7 +114,7 @@ export class SimulatedMember {
     this.engines = parts.engines;
     this.skew = parts.skew;
     this.release = parts.release;
-    this.isNilext = parts.plan.mode === 'nilext';
+    this.#isNilext = parts.plan.mode === 'nilext';
   }
 
   /** The replica, or null while no process has completed its start. */
@@ -194,6 +195,13 @@ export class SimulatedMember {
       (replica) => this.#opened(process, replica),
       (error: unknown) => this.#endedItself(process, 'starting', error),
     );
+  }
+
+  /** Sets the option for the next start. It stays on unless the member runs with the cluster version 3, which is returned. */
+  changeMode(isNilext: boolean): boolean {
+    const isRaised = (this.replica?.directory.formatVersion ?? 0) >= firstRaisedVersion;
+    if (isNilext || isRaised) this.#isNilext = isNilext;
+    return isRaised;
   }
 
   /** Ends the process at once. With `power`, the host loses power. */
@@ -315,7 +323,7 @@ export class SimulatedMember {
         uncommittedMaxBytes: plan.limits.uncommittedMaxBytes,
         pendingReadsMax: plan.limits.pendingReadsMax,
       },
-      nilext: this.isNilext,
+      nilext: this.#isNilext,
       health: this.release === 'old' ? {} : healthOf(plan, this.identity.host),
       tickMs: plan.tickMs,
       compaction: plan.compaction,

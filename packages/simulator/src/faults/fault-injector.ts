@@ -1,7 +1,6 @@
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
 import type { MemberId, Message } from '@quorate/raft';
 import type { RandomStream } from '@quorate/raft/testing';
-import { raisedVersion } from '../checkers/cluster-versions.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { SimulatedMember } from '../cluster/simulated-member.ts';
 import type { Kernel } from '../kernel/kernel.ts';
@@ -240,11 +239,7 @@ export class FaultInjector {
 
   #changeMode({ target, isNilext, downMs }: Extract<Fault, { kind: 'mode' }>): void {
     const member = this.#memberOf(target);
-    // A member that is down gets the option back at its next start.
-    if (isNilext) member.isNilext = true;
-    if (member.replica?.directory.formatVersion !== raisedVersion) return;
-    member.isNilext = isNilext;
-    this.#crash(member, 'now', false, downMs);
+    if (member.changeMode(isNilext)) this.#crash(member, 'now', false, downMs);
   }
 
   /** Stops and starts all members one after the other, from `host` on. */

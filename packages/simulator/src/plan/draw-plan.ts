@@ -101,7 +101,6 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
     reads,
     intensity: swarm.intensity,
   };
-  const changesMode = shape.mode === 'nilext' && choices.faults === undefined;
   return {
     seed,
     members,
@@ -145,10 +144,14 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
       .concat(
         versions === undefined ? [] : drawUpgrades(setting, spares, seededRandom(seed, 'plan.upgrades')),
       )
-      .concat(changesMode ? drawModeChanges(setting, seededRandom(seed, 'plan.modes')) : [])
+      .concat(changesMode(shape, choices) ? drawModeChanges(setting, seededRandom(seed, 'plan.modes')) : [])
       .sort((one, other) => one.atMs - other.atMs)
       .filter((_, position) => choices.drop?.includes(position) !== true),
   };
+}
+
+function changesMode({ mode }: Shape, { faults }: PlanChoices): boolean {
+  return mode === 'nilext' && faults === undefined;
 }
 
 function drawWatch(random: RandomStream, { watchersMax }: PlanChoices): WatchPlan {
