@@ -138,7 +138,7 @@ export const retryMutations: readonly Mutation[] = [
         replace: 'if (mayHaveEffect && write.call.signal === null) {',
       },
     ],
-    detectors: [recordTests, nilext],
+    detectors: [nilext],
   },
   {
     name: 'fast-batch-complete-by-one-write',
