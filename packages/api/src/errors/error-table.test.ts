@@ -66,6 +66,7 @@ overloaded | resource-exhausted | etcdserver: too many requests | none
 request-too-large | invalid-argument | etcdserver: request is too large | none
 cancelled | cancelled | etcdserver: request canceled | unknown
 stopped | unavailable | etcdserver: server stopped | none
+disk-hung | unavailable | quorate: the disk of this member does not answer; use another member | none
 not-leader | failed-precondition | etcdserver: not leader | none
 bad-transferee | failed-precondition | etcdserver: bad leader transferee | none
 corrupt | data-loss | etcdserver: corrupt cluster | none
