@@ -97,7 +97,7 @@ class Run {
   readonly #streams: WatchStream[];
   readonly #followers: Map<bigint, Follower>[] = [new Map(), new Map()];
   readonly #all: Follower[] = [];
-  /** The real changes, from a comparison of the store's content before and after each command. */
+  /** The real changes, from a comparison of the store's content before and after each revision. */
   readonly #past: Told[] = [];
 
   constructor(bufferMaxBytes: number, totalMaxBytes: number, maxChanges: number) {
@@ -158,9 +158,13 @@ class Run {
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
     }
-    const revision = this.#driver.store.revision;
-    if (revision === before) return;
-    const old = this.#state(before);
+    // The end of several leases makes a revision for each.
+    for (let revision = before + 1; revision <= this.#driver.store.revision; revision += 1)
+      this.#note(revision);
+  }
+
+  #note(revision: number): void {
+    const old = this.#state(revision - 1);
     const now = this.#state(revision);
     for (const [name, { modRevision, value }] of now) {
       if (modRevision !== revision) continue;
