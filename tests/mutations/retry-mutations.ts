@@ -190,6 +190,18 @@ export const retryMutations: readonly Mutation[] = [
     detectors: [recordTests],
   },
   {
+    name: 'silent-voter-still-asked',
+    fault: 'the client queues writes for a voter that does not answer, without a limit',
+    edits: [
+      {
+        file: `${client}/batching/record-batch.ts`,
+        find: '    this.lateAtMs = this.#sentMs + patienceMs;\n',
+        replace: '',
+      },
+    ],
+    detectors: [recordTests],
+  },
+  {
     name: 'path-flaps',
     fault: 'the client changes its path whenever the other was a little quicker',
     edits: [

@@ -12,9 +12,9 @@ async function settle(): Promise<void> {
 }
 
 /** A client that has its session and knows the voters. */
-async function start(context: TestContext, isOffered = true) {
+async function start(context: TestContext, isOffered = true, count: 3 | 5 = 3) {
   const clock = new ManualClock();
-  const voters = new ScriptedVoters();
+  const voters = new ScriptedVoters(count);
   voters.isOffered = isOffered;
   const client = new QuorateClient({
     endpoints: voters.endpoints,
@@ -62,6 +62,24 @@ test('a round trip that is longer than the patience makes it longer', async (con
   }
   assert.deepEqual(voters.atLeader, ['a@2']);
 });
+
+for (const [count, timeoutMs, because] of [
+  [5, 60_000, 'the others complete the writes'],
+  [3, 300, 'the writes have less time than the patience'],
+] as const) {
+  test(`a silent voter gets no more messages, also if ${because}`, async (context) => {
+    const { client, clock, voters } = await start(context, true, count);
+    voters.silent.member = 3n;
+    for (const key of ['a', 'b', 'c', 'd']) {
+      const write = client.set(key, '', { timeoutMs });
+      await settle();
+      clock.advance(150);
+      await write;
+    }
+    // The first patience is 200 ms.
+    assert.equal(voters.silent.messages, 2);
+  });
+}
 
 test('a write that is cancelled leaves its batch, and may take effect', async (context) => {
   const { client, voters } = await start(context);

@@ -10,7 +10,7 @@ import type { ClientSession, WriteId } from '../calls/client-session.ts';
 import type { PreparedCall } from '../calls/prepared-call.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { operationsMax, requestsMaxBytes } from '../transport/operation-message.ts';
-import type { RecordListener, RecordStream } from './record-stream.ts';
+import type { RecordListener } from './record-stream.ts';
 import type { Voters, VoterTracker } from './voter-tracker.ts';
 
 /** The tags of a write in a RecordRequest, and of its fields. */
@@ -35,6 +35,7 @@ class RecordedWrite {
  * of acknowledgements. A write that the voters do not complete continues as an ordinary call, with the same id.
  */
 export class RecordBatch implements RecordListener {
+  lateAtMs = Infinity;
   readonly #caller: Caller;
   readonly #tracker: VoterTracker;
   readonly #voters: Voters;
@@ -94,9 +95,10 @@ export class RecordBatch implements RecordListener {
     }
     this.#sentMs = clock.nowMs();
     const patienceMs = this.#tracker.patience.ms;
+    this.lateAtMs = this.#sentMs + patienceMs;
     // The leader needs time, too.
     const waitMs = Math.min(patienceMs, (this.#deadlineMs - this.#sentMs) / 2);
-    this.#cancelTimer = clock.setTimer(waitMs, () => this.#giveUp(waitMs < patienceMs ? [] : streams));
+    this.#cancelTimer = clock.setTimer(waitMs, () => this.#giveUp());
     for (const stream of streams) stream.send(request, this);
   }
 
@@ -127,8 +129,7 @@ export class RecordBatch implements RecordListener {
     return answers.some(({ member, term, leads }) => acknowledgements.add(member, term, leads));
   }
 
-  #giveUp(late: readonly RecordStream[]): void {
-    for (const stream of late) stream.noteLate(this);
+  #giveUp(): void {
     for (const write of this.#open) this.#askLeader(write, true);
   }
 

@@ -1,27 +1,36 @@
 import { fastWritesService, RecordResponse } from '@quorate/protocol/internal';
+import type { Clock } from '../clock.ts';
 import type { Connection, MessageStream } from '../transport/connection.ts';
 
 const connectMs = 1_000;
 
-/** Gets a voter's answer to one message, or null if the stream ended without it. */
-export type RecordListener = { answered(response: RecordResponse | null): void };
+export type RecordListener = {
+  /** From this time on, the answer is late. */
+  readonly lateAtMs: number;
+  /** Gets a voter's answer to one message, or null if the stream ended without it. */
+  answered(response: RecordResponse | null): void;
+};
 
 /** Sends messages with writes to the durability log of one voter. */
 export class RecordStream {
   readonly #connection: Connection;
+  readonly #clock: Clock;
   #stream: MessageStream | null = null;
   #isClosed = false;
-  #isLate = false;
   /** For the messages without an answer, in their order. */
   #listeners: RecordListener[] = [];
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, clock: Clock) {
     this.#connection = connection;
+    this.#clock = clock;
   }
 
-  /** Whether the voter can be asked at once. Otherwise this connects for the next time. */
+  /**
+   * Whether the voter can be asked at once. One that owes a late answer cannot, which bounds the messages that wait for it.
+   * Without a connection, this connects for the next time.
+   */
   get isReady(): boolean {
-    if (this.#connection.isReady) return !this.#isLate;
+    if (this.#connection.isReady) return this.#clock.nowMs() < (this.#listeners[0]?.lateAtMs ?? Infinity);
     void this.#connection.connect(connectMs, undefined);
     return false;
   }
@@ -31,11 +40,6 @@ export class RecordStream {
     if (this.#isClosed) return listener.answered(null);
     this.#listeners.push(listener);
     this.#openStream().send(request);
-  }
-
-  /** A listener has waited in vain. If this voter owes it an answer, the voter is not ready until it gives one. */
-  noteLate(listener: RecordListener): void {
-    this.#isLate ||= this.#listeners.includes(listener);
   }
 
   /** Ends the stream. Messages without an answer get none. */
@@ -57,7 +61,6 @@ export class RecordStream {
     try {
       for await (const message of stream.messages()) {
         const response = RecordResponse.decode(message);
-        this.#isLate = false;
         this.#listeners.shift()?.answered(response);
         if (this.#listeners.length === 0) stream.setIdle(true);
       }
@@ -66,7 +69,6 @@ export class RecordStream {
       stream.cancel();
     }
     this.#stream = null;
-    this.#isLate = false;
     const listeners = this.#listeners;
     this.#listeners = [];
     for (const listener of listeners) listener.answered(null);

@@ -99,7 +99,9 @@ export class VoterTracker {
     this.#forgetVoters();
     if (!isOffered) return;
     const ids = voters.map(({ id }) => id);
-    const streams = addresses.map((address) => new RecordStream(this.#connectionTo(address)));
+    const streams = addresses.map(
+      (address) => new RecordStream(this.#connectionTo(address), this.#settings.clock),
+    );
     this.#voters = { description, ids, streams, needed, token };
     // This connects, so that the next write can use them.
     this.ready();

@@ -17,17 +17,23 @@ const { describe } = fastWritesService.methods;
 const { open } = sessionsService.methods;
 
 /**
- * Three voters without a network, of which the first leads. They store nothing, and list the writes of each message as
+ * Three or five voters without a network, of which the first leads. They store nothing, and list the writes of each message as
  * `key@sequence`.
  */
 export class ScriptedVoters {
-  readonly endpoints = ['n1:2379', 'n2:2379', 'n3:2379'];
+  readonly endpoints: string[];
   readonly recorded: string[] = [];
   readonly atLeader: string[] = [];
   descriptions = 0;
   isOffered = true;
   refuses: (key: string, member: bigint) => boolean = () => false;
+  /** The voter that takes messages with writes and never answers, and how many it has taken. */
+  readonly silent = { member: 0n, messages: 0 };
   #held = Promise.resolve();
+
+  constructor(count: 3 | 5 = 3) {
+    this.endpoints = Array.from({ length: count }, (_, index) => `n${index + 1}:2379`);
+  }
 
   /** Holds back the acknowledgements until the result is called. */
   hold(): () => void {
@@ -60,7 +66,8 @@ export class ScriptedVoters {
         id: BigInt(index + 1),
         clientUrls: [`http://${at}`],
       }));
-      return describe.response.encode({ isOffered: this.isOffered, voters, acknowledgements: 3 }).finish();
+      const acknowledgements = voters.length === 3 ? 3 : 4;
+      return describe.response.encode({ isOffered: this.isOffered, voters, acknowledgements }).finish();
     }
     if (operation === OperationMethod.PUT_MANY) {
       const { keys, sequences } = PutManyRequest.decode(body);
@@ -100,7 +107,10 @@ export class ScriptedVoters {
     const writer = writable.getWriter();
     const end = (): void => void writer.close();
     return {
-      send: (body) => void writer.write(body),
+      send: (body) => {
+        if (member === this.silent.member) this.silent.messages += 1;
+        else void writer.write(body);
+      },
       end,
       cancel: end,
       setIdle: () => undefined,
