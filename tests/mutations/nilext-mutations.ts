@@ -9,6 +9,18 @@ const longSearchTests = tests(`${search}/search.long.test.ts`);
 /** Faults in the rules of one-round-trip writes. The search must notice those of the order without the unit tests. */
 export const nilextMutations: readonly Mutation[] = [
   {
+    name: 'fast-write-not-admitted',
+    fault: 'a one-round-trip write is acknowledged beyond the quota',
+    edits: [
+      {
+        file: `${nilext}/fast-writes.ts`,
+        find: '      this.#driver.admit(write.operation, bytes);\n',
+        replace: '',
+      },
+    ],
+    detectors: [tests(`${nilext}/fast-writes.test.ts`)],
+  },
+  {
     name: 'fast-quorum-too-small',
     fault: 'a one-round-trip write is complete with one acknowledgement too few',
     edits: [

@@ -260,6 +260,11 @@ export class Driver {
     return this.#with.delays.some((feature) => feature.delays?.(input) === true);
   }
 
+  /** Throws a StoreError or a ReplicaError if a feature refuses a write of this size. */
+  admit(body: CommandBody, bytes: number): void {
+    for (const feature of this.#with.admit) feature.admit?.(body, bytes);
+  }
+
   /** Whether a feature would hold a write of this size. */
   isHeld(body: CommandBody, bytes: number): boolean {
     for (const feature of this.#with.holds) if (feature.holds?.(body, bytes) === true) return true;
@@ -389,7 +394,7 @@ export class Driver {
       this.applier.checkLag(this.core.commit);
     }
     const request = this.#requests.encode(body, call);
-    for (const feature of this.#with.admit) feature.admit?.(body, request.data.length);
+    this.admit(body, request.data.length);
     const isHeld = this.isHeld(body, request.data.length);
     const answer = this.#requests.write(request, call, repeats, answerBytes);
     if (isHeld) this.#requests.writes.hold(request.sequence, body);

@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { DeleteRangeRequest, type DurableWrite, PutRequest, RangeRequest } from '@quorate/protocol';
+import {
+  AlarmRequest_AlarmAction as AlarmAction,
+  AlarmType,
+  DeleteRangeRequest,
+  type DurableWrite,
+  PutRequest,
+  RangeRequest,
+} from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
 import type { ReplicaLimits } from '../options/replica-options.ts';
 import type { Replica } from '../replica.ts';
@@ -241,6 +248,25 @@ describe('a write that is durable after one round trip', () => {
     await using world = await World.start();
     const leader = await world.cluster.awaitLeader();
     assert.deepEqual(await world.record(leader, world.write(1, ''), world.write(2, 'a')), [2]);
+  });
+
+  test('is refused if it would exceed the quota, and no compaction makes room', async () => {
+    await using world = await World.start({
+      spaceQuotaBytes: 20_000,
+      requestMaxBytes: 100_000,
+      compactsAtQuota: false,
+    });
+    const leader = await world.cluster.awaitLeader();
+    const large = world.write(1, 'a', 0, { value: Buffer.alloc(30_000) });
+    assert.deepEqual(await world.record(leader, large, world.write(2, 'b')), [2]);
+  });
+
+  test('is refused by a member that the alarm CORRUPT concerns', async () => {
+    await using world = await World.start();
+    const leader = await world.cluster.awaitLeader();
+    const alarm = { action: AlarmAction.ACTIVATE, alarm: AlarmType.CORRUPT, memberID: 0n };
+    await world.finish(leader.propose({ $case: 'alarm', alarm }, world.call()));
+    assert.deepEqual(await world.record(leader, world.write(1, 'a')), []);
   });
 
   test('is not executed if only members that were behind have allowed it', async () => {

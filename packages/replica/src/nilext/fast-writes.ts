@@ -120,7 +120,7 @@ export class FastWrites implements Feature {
     if (this.#driver.isStopped) throw new ReplicaError('stopped', 'the member is stopping');
     const { term } = core;
     const nothing = { term, leads: false, acknowledged: [], mayHaveOthers: false };
-    if (!this.isOffered) return nothing;
+    if (!this.isOffered || this.#driver.corruptionGate.isDoubted) return nothing;
     if (this.#log === null || !this.#isNormal || !this.#areVoters(voters) || this.#isTooNew) return nothing;
     const acknowledged: number[] = [];
     const durable: Promise<void>[] = [];
@@ -277,9 +277,9 @@ export class FastWrites implements Feature {
     const key = keyOf(write);
     const { clock, store } = this.#driver;
     const session = write.write?.session;
-    if (key === null || session === undefined || !this.#isAllowed(write)) return false;
-    if (!store.sessions.hasRoomFor(session, stepMaxMs)) return false;
     const bytes = sizeOf(write);
+    if (key === null || session === undefined || !this.#isAllowed(write, bytes)) return false;
+    if (!store.sessions.hasRoomFor(session, stepMaxMs)) return false;
     if (bytes > this.#proposalMaxBytes) return false;
     // An acknowledged write cannot wait for space any more. As an ordinary write, it can.
     const operation = write.write?.operation;
@@ -288,18 +288,19 @@ export class FastWrites implements Feature {
   }
 
   /**
-   * Whether a write is valid, and its user may make it. The permissions are checked again when the write is applied,
+   * Whether a write is valid and admitted, and its user may make it. The permissions are checked again when it is applied,
    * because a member that is behind may be wrong. The leader must be right, since no write is complete without it. So it
    * accepts none while an entry of its log may change the permissions.
    */
-  #isAllowed({ write }: DurableWrite): boolean {
+  #isAllowed({ write }: DurableWrite, bytes: number): boolean {
     const { store } = this.#driver;
     if (write?.operation === undefined || this.#authChangeIndex > store.appliedIndex) return false;
     try {
       store.validate(write.operation, write.author);
+      this.#driver.admit(write.operation, bytes);
       return true;
     } catch (error) {
-      if (error instanceof StoreError) return false;
+      if (error instanceof StoreError || error instanceof ReplicaError) return false;
       throw error;
     }
   }
