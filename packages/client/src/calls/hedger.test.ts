@@ -395,3 +395,18 @@ test('after one write has waited for a silent voter, the next ones go to the lea
   assert.equal(await after(0, client.set('k', 'v')), undefined);
   assert.equal(a.streamed, 1);
 });
+
+test('a client logs in at the member that refuses the tokens of the others', async (context) => {
+  const { client, a, b, after } = start(context, { user: { name: 'ada', password: 'secret' } });
+  await after(0, client.get('k'));
+  b.refusals.set('Status', refusal(grpcStatus.unauthenticated, 'etcdserver: invalid auth token'));
+  a.seen = [];
+  const unary = b.unary.bind(b);
+  b.unary = async (attempt) => {
+    if (nameOf(attempt.path) === 'Authenticate') b.refusals.clear();
+    return unary(attempt);
+  };
+  await after(0, client.status('b:1'));
+  assert.deepEqual(a.methods, ['Authenticate']);
+  assert.deepEqual(b.methods, ['Status', 'Status', 'Authenticate', 'Status']);
+});

@@ -42,15 +42,18 @@ export async function tryUntilDone<Response extends object>(
   const { pauses, settings } = sender;
   const policy = new RetryPolicy(call, settings);
   let logins = 0;
+  let again: Route | null = null;
   for (let made = first; ; made = null) {
-    const { route, token, answer, failure } =
-      made ?? (await attemptWithLogin(sender, call, sender.pick(call.to, policy.tried), logins > 0));
+    const { route, token, answer, failure }: EndedAttempt =
+      made ?? (await attemptWithLogin(sender, call, again ?? sender.pick(call.to, policy.tried), logins > 0));
+    again = null;
     if (failure === null) return sender.decode(call, answer, route);
     const { error } = failure;
     if (error.outcome === 'unknown') call.uncertain = error;
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);
     if (logins < loginsMax && mayLogInAgain(sender, failure, token)) {
       logins += 1;
+      if (logins > 1) again = sender.loginRoute = route;
       continue;
     }
     if (error.code === 'session-expired') await sessions?.renew(call);

@@ -31,6 +31,11 @@ export class Sender implements LegSender {
   readonly pauses: Pauses;
   /** Null if hedging is off, or there is no other endpoint. */
   readonly hedger: Hedger | null;
+  /**
+   * A member that has refused a new token, and gets the next login. If its clock differs much from the others', it accepts
+   * only its own tokens.
+   */
+  loginRoute: Route | null = null;
 
   constructor(settings: Settings) {
     this.settings = settings;

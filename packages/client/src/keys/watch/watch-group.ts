@@ -114,10 +114,13 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     const tried = new Set<Route>();
     let pauses = 0;
     let logins = 0;
+    let again: Route | null = null;
     /** Whether an endpoint that was tried since the last pause failed for a reason that may pass. */
     let mayRecover = false;
     while (!signal.aborted && !this.#caller.isClosed) {
-      const { advice, error, wasServed } = await this.#runStream(tried);
+      const route: Route = again ?? this.#caller.sender.pick('any', tried);
+      tried.add(route);
+      const { advice, error, wasServed } = await this.#runStream(route);
       if (signal.aborted || this.#caller.isClosed) break;
       if (wasServed) {
         pauses = 0;
@@ -126,6 +129,8 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       }
       if (advice === 'log-in') logins += 1;
       if (advice === 'give-up' || logins > loginsMax) throw error;
+      again = advice === 'log-in' && logins > 1 ? route : null;
+      if (again !== null) this.#caller.sender.loginRoute = again;
       const nowMs = this.#caller.settings.clock.nowMs();
       for (const watcher of this.#watchers) {
         watcher.unservedSinceMs ??= nowMs;
@@ -145,16 +150,10 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   }
 
   /** Watches at one endpoint until the stream ends. */
-  async #runStream(tried: Set<Route>): Promise<StreamEnd> {
+  async #runStream(route: Route): Promise<StreamEnd> {
     const { signal } = this.#ended;
     const { sender } = this.#caller;
-    const opened = await openStream(
-      sender,
-      sender.pick('any', tried),
-      watchService.methods.watch.path,
-      signal,
-    );
-    tried.add(opened.route);
+    const opened = await openStream(sender, route, watchService.methods.watch.path, signal);
     if (opened.stream === null) return { ...opened.failure, wasServed: false };
     const stream = new WatchStream(this.#caller, opened, this);
     this.#stream = stream;
