@@ -186,8 +186,14 @@ tests:
     input_series:
       - { series: 'quorate_disk_hung_seconds{job="quorate", instance="n1"}', values: 0 0 30+60x10 }
       - { series: 'quorate_disk_hung_seconds{job="quorate", instance="n2"}', values: 0x12 }
-      - { series: 'quorate_leader_handovers_total{job="quorate", instance="n1", reason="hung-disk"}', values: 0 0 1x10 }
-      - { series: 'quorate_leader_handovers_total{job="quorate", instance="n2", reason="priority"}', values: 0 0 1x10 }
+      - {
+          series: 'quorate_leader_handovers_total{job="quorate", instance="n1", reason="hung-disk"}',
+          values: 0 0 1x10,
+        }
+      - {
+          series: 'quorate_leader_handovers_total{job="quorate", instance="n2", reason="priority"}',
+          values: 0 0 1x10,
+        }
     promql_expr_test:
       - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 5m
