@@ -151,7 +151,7 @@ export class Cluster {
       return;
     }
     // All members may be down at the next look, and this one would then count as removed.
-    if (known.index > (this.#latest?.index ?? 0)) this.#latest = known;
+    this.#learn(known);
     const joinedPeers = known.configuration.addresses
       .filter((address) => address.id !== id)
       .map((address) => ({ id: address.id, urls: address.peerUrls }));
@@ -222,13 +222,12 @@ export class Cluster {
 
   /** The latest committed configuration that a member knows or knew. */
   get #current(): Configuration | null {
-    for (const { core } of this.members) {
-      const settled = core?.committedConfiguration ?? null;
-      if (settled !== null && settled.index > (this.#latest?.index ?? 0)) {
-        this.#latest = settled;
-      }
-    }
+    for (const { core } of this.members) this.#learn(core?.committedConfiguration ?? null);
     return this.#latest?.configuration ?? null;
+  }
+
+  #learn(committed: LoggedConfiguration | null): void {
+    if (committed !== null && committed.index > (this.#latest?.index ?? 0)) this.#latest = committed;
   }
 
   #startIfFree(member: SimulatedMember): void {
@@ -255,6 +254,7 @@ export class Cluster {
       release: origin.founding === null ? (releaseOf?.(identity.host) ?? 'new') : founded,
       audience,
       ended: (member, end) => {
+        this.#learn(end.committed ?? null);
         if (judgeEnd(member, end) === 'lost') {
           trace.story(identity.name, 'is lost for good');
           this.#lost.add(identity.host);

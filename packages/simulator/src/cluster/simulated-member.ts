@@ -3,6 +3,7 @@ import { firstRaisedVersion } from '@quorate/kv/internal';
 import {
   type Configuration,
   defaultRaftOptions,
+  type LoggedConfiguration,
   type LogIndex,
   type MemberId,
   membersOf,
@@ -41,7 +42,12 @@ import type { Audience, MemberIdentity } from './run-observer.ts';
 import { storyLogger } from './story-logger.ts';
 
 /** The failure that ended a process. */
-export type ProcessEnd = { readonly stage: 'starting' | 'running'; readonly error: Error };
+export type ProcessEnd = {
+  readonly stage: 'starting' | 'running';
+  readonly error: Error;
+  /** The last configuration that the process knew to be committed. A leader may be the only one to know it. */
+  readonly committed?: LoggedConfiguration | null;
+};
 
 /** How a member joined: as a founder of the cluster, or by the configuration at a log index. */
 export type Origin =
@@ -406,8 +412,9 @@ export class SimulatedMember {
     }
     const error = cause instanceof Error ? cause : new Error(String(cause));
     this.#parts.trace.story(this.identity.name, `ends itself while ${stage}: ${error.message}`);
+    const committed = this.core?.committedConfiguration ?? null;
     this.#finish(process);
-    this.#parts.ended(this, { stage, error });
+    this.#parts.ended(this, { stage, error, committed });
   }
 
   /** Closes the resources of a process that has ended. */

@@ -75,6 +75,14 @@ describe('simulated clusters', () => {
     assert.match(trace.join('\n'), /n2 +starts.*n2 +loses power.*all faults end.*n2 +is up/s);
   });
 
+  test('let a leader end that alone knows of its removal', async () => {
+    const drop = [1, 3, 5, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16];
+    const few = { members: 3, mode: 'nilext', operationsMax: 10, watchersMax: 0 } as const;
+    const { violation, trace } = await runPlan(drawPlan(1747, { ...few, durationMs: 1500, drop }), 'story');
+    assert.equal(violation, null);
+    assert.match(trace.join('\n'), /n2 +now follower: removed from the configuration.*n2 +ends itself/s);
+  });
+
   for (const engine of ['sqlite', 'lmdb'] as const) {
     test(`violate nothing on ${engine}, and compact their logs`, async () => {
       const faults = ['crash', 'power-loss', 'crash-all', 'engine-failure', 'state-damage'] as const;
