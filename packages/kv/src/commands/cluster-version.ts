@@ -9,7 +9,7 @@ type CommandBody = NonNullable<Command['body']>;
  * The cluster version says which commands the log may have. docs/upgrades.md lists the versions with their releases. This
  * is the highest one that this release understands.
  */
-export const clusterVersionMax = 3;
+export const clusterVersionMax = 4;
 
 /**
  * The first version that a cluster gets by a command. Releases of lower versions announce nothing, and their clusters have
