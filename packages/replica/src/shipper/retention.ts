@@ -2,7 +2,7 @@ import type { MonotonicMs } from '@quorate/raft';
 import { type ChainId, objectName } from '../backup/object-name.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
-import { PeerCallError } from '../peers/peer-call.ts';
+import { askClockSkew } from '../clock-skew.ts';
 import { allOf, listChains, listObjects, replaces, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 
@@ -62,21 +62,8 @@ export class Retention {
 
   /** The lower median of the voters' clocks, so that one clock in the future removes nothing. */
   async #agreedWallMs(): Promise<number> {
-    const { core, clock, memberId, electionTimeoutMs } = this.#driver;
-    const call = { deadlineMs: clock.monotonicMs() + electionTimeoutMs };
-    const asked = core.configuration.voters.map(async (id) => {
-      try {
-        return id === memberId
-          ? [clock.wallMs()]
-          : [(await this.#driver.callPeer(id, { type: 'ping' }, call)).wallMs];
-      } catch (error) {
-        if (error instanceof PeerCallError) return [];
-        throw error;
-      }
-    });
-    const times = (await Promise.all(asked)).flat().sort((a, b) => a - b);
-    const isQuorum = 2 * times.length > asked.length;
-    return isQuorum ? (times[(times.length - 1) >> 1] ?? 0) : 0;
+    const skew = await askClockSkew(this.#driver);
+    return skew === null ? 0 : this.#driver.clock.wallMs() + skew.lowMs;
   }
 
   /** Removes what is before the newest snapshot from before the cutoff. Returns the snapshots that remain. */
