@@ -2,7 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clusterVersionMax } from './commands/cluster-version.ts';
 import { EngineError } from './engine/engine-error.ts';
-import { decodeState, encodeState, initialState, type StoreState } from './store-state.ts';
+import {
+  decodeState,
+  encodeState,
+  encodeUnfinishedState,
+  initialState,
+  type StoreState,
+} from './store-state.ts';
 
 const state: StoreState = {
   formatVersion: clusterVersionMax,
@@ -17,6 +23,15 @@ const state: StoreState = {
 test('decoding returns the encoded state, or that of an empty store if there is none', () => {
   assert.deepEqual(decodeState([{ name: 'other', content: new Uint8Array(3) }, encodeState(state)]), state);
   assert.deepEqual(decodeState([]), initialState);
+});
+
+test('the mark of an unfinished entry shuts out only the releases that do not know it', () => {
+  const claimed = [1, 3, 4].map((formatVersion) => {
+    const marked = encodeUnfinishedState({ ...state, formatVersion });
+    assert.deepEqual(decodeState([marked]), { ...state, formatVersion });
+    return new DataView(marked.content.buffer).getUint32(0, true);
+  });
+  assert.deepEqual(claimed, [3, 3, 4]);
 });
 
 test('a state that is invalid or has a later format causes a clear error', () => {

@@ -34,6 +34,8 @@ export const initialState: StoreState = {
 export const stateEntryName = 'state';
 const contentBytes = 4 + 6 * 8;
 const unfinishedBytes = contentBytes + 4;
+/** The first format whose release removes the records of an unfinished entry. */
+const unfinishedFormatVersion = 3;
 
 /** Encodes the state: the format version (32 bits), then six counters as doubles, all little-endian. */
 export function encodeState(state: StoreState): Fact {
@@ -51,12 +53,12 @@ export function encodeState(state: StoreState): Fact {
 
 /**
  * The state before an entry that is applied in slices, with a mark that the engine may have some records of that entry.
- * It claims the newest format, so that releases which would not remove those records refuse the store. The real format
- * version follows the counters.
+ * It claims a format that only releases which remove those records can open. The real format version follows the counters.
  */
 export function encodeUnfinishedState(state: StoreState): Fact {
   const content = new Uint8Array(unfinishedBytes);
-  content.set(encodeState({ ...state, formatVersion: clusterVersionMax }).content);
+  const formatVersion = Math.max(state.formatVersion, unfinishedFormatVersion);
+  content.set(encodeState({ ...state, formatVersion }).content);
   new DataView(content.buffer).setUint32(contentBytes, state.formatVersion, true);
   return { name: stateEntryName, content };
 }
