@@ -26,7 +26,19 @@ const kindsOfVersion1: ReadonlySet<string | undefined> = new Set([
   'putWithTtl',
   'alarm',
 ]);
-export const raisedVersion = 3;
+const kindsOfVersion2: ReadonlySet<string | undefined> = new Set([
+  'openSession',
+  'closeSession',
+  'advanceSessionClock',
+  'writeBatch',
+  'authChange',
+  'putMany',
+]);
+const kindsOfVersion3: ReadonlySet<string | undefined> = new Set(['expireLeases', 'switchNilext']);
+/** The version that ends an upgrade. "The raise" is the one to this version: an earlier release may make its own. */
+export const raisedVersion = 4;
+/** The format of a directory whose cluster version was never raised. */
+const commonFormat = 2;
 
 /** A raise in the log, with the members that had announced the version for it. */
 type Raise = { readonly index: number; readonly announcers: ReadonlySet<MemberId> };
@@ -80,15 +92,15 @@ export class ClusterVersions implements RunObserver {
     if (member === null) return;
     if (core.role === 'leader' && !this.isRaised) this.#observeLeader(member, core, input);
     for (const entry of output.persist?.entries ?? []) {
-      if (!this.isRaised && this.#versionOf(entry) === 2 && this.#plan.old === 1) {
-        this.#violated(`entry ${entry.index} of ${member.identity.name} needs version 2 before the raise`);
-      }
-      if (!this.isRaised && entry.kind === 'command' && followsRaise(Command.decode(entry.data).body)) {
-        this.#violated(`entry ${entry.index} of ${member.identity.name} needs version 3 before the raise`);
+      const version = this.#versionOf(entry);
+      if (!this.isRaised && version > this.#plan.old && !this.#isRaise(entry)) {
+        this.#violated(
+          `entry ${entry.index} of ${member.identity.name} needs version ${version} before the raise`,
+        );
       }
       this.#checkUnderstands(member, entry, 'writes');
     }
-    const raise = output.entriesToApply.find((entry) => this.#versionOf(entry) === raisedVersion);
+    const raise = output.entriesToApply.find((entry) => this.#isRaise(entry));
     if (raise !== undefined) {
       this.#committed ??= { index: raise.index, announcers: this.#announcers.get(raise.term) ?? new Set() };
     }
@@ -106,11 +118,7 @@ export class ClusterVersions implements RunObserver {
     if (obstacles.length === 0 && !this.#possibleSinceMs.has(core.term)) {
       this.#possibleSinceMs.set(core.term, nowMs);
     }
-    if (
-      input.type !== 'propose' ||
-      !input.proposals.some(({ data }) => Command.decode(data).body?.$case === 'raiseVersion')
-    )
-      return;
+    if (input.type !== 'propose' || !input.proposals.some(({ data }) => isRaise(data))) return;
     const { justAnnounced = new Map<MemberId, boolean>(), isRequested = false } = leader.talk ?? {};
     const raises = `${leader.identity.name} raises the version`;
     this.#announcers.set(core.term, new Set([leader.identity.id, ...justAnnounced.keys()]));
@@ -142,7 +150,7 @@ export class ClusterVersions implements RunObserver {
     if (replica === null || replica.store.isInstalling) return;
     const { store, directory, clusterVersion } = replica;
     const format = Math.max(directory.formatVersion, store.versions.formatVersion);
-    if (format >= raisedVersion && (!this.isRaised || this.#mustStayOld(member))) {
+    if (format > Math.max(this.#plan.old, commonFormat) && (!this.isRaised || this.#mustStayOld(member))) {
       this.#violated(`${identity.name} has format ${format}, which closes the way back too early`);
     }
     if (
@@ -160,6 +168,10 @@ export class ClusterVersions implements RunObserver {
     return release === 'old' && this.#committed?.announcers.has(identity.id) !== true;
   }
 
+  #isRaise(entry: Entry): boolean {
+    return entry.kind === 'command' && this.#versionOf(entry) === raisedVersion && isRaise(entry.data);
+  }
+
   #versionOf(entry: Entry): number {
     if (entry.kind !== 'command') return 1;
     const version = this.#versions.get(entry.data) ?? versionOf(entry.data);
@@ -172,19 +184,28 @@ export class ClusterVersions implements RunObserver {
   }
 }
 
-/** Whether a command may be proposed only after the raise. The workloads nest no transactions. */
-function followsRaise(body: Command['body']): boolean {
-  if (body?.$case === 'writeBatch')
-    return body.writeBatch.writes.some(({ operation }) => followsRaise(operation));
-  if (body?.$case !== 'txn') return body?.$case === 'expireLeases';
-  return body.txn.success.some(
-    ({ request }) => request?.$case === 'requestIncrement' || request?.$case === 'requestPutWithTtl',
-  );
+function isRaise(data: Uint8Array): boolean {
+  const { body } = Command.decode(data);
+  return body?.$case === 'raiseVersion' && body.raiseVersion.version === raisedVersion;
 }
 
 /** The field `by_member` does not count: version 1 skips it, and it means nothing without users. */
 function versionOf(data: Uint8Array): number {
   const { body, session, author } = Command.decode(data);
-  if (body?.$case === 'raiseVersion' || body?.$case === 'switchNilext') return raisedVersion;
-  return kindsOfVersion1.has(body?.$case) && session === undefined && author === undefined ? 1 : 2;
+  return Math.max(versionOfBody(body), session === undefined && author === undefined ? 1 : 2);
+}
+
+/** The workloads nest no transactions. */
+function versionOfBody(body: Command['body']): number {
+  if (body?.$case === 'raiseVersion') return body.raiseVersion.version;
+  if (body?.$case === 'writeBatch') {
+    return Math.max(2, ...body.writeBatch.writes.map(({ operation }) => versionOfBody(operation)));
+  }
+  if (body?.$case === 'txn') {
+    const kinds = new Set(body.txn.success.map(({ request }) => request?.$case));
+    if (kinds.has('requestIncrement') || kinds.has('requestPutWithTtl')) return 3;
+  }
+  if (kindsOfVersion1.has(body?.$case)) return 1;
+  if (kindsOfVersion2.has(body?.$case)) return 2;
+  return kindsOfVersion3.has(body?.$case) ? 3 : raisedVersion;
 }

@@ -205,6 +205,11 @@ export class SimulatedMember {
     );
   }
 
+  /** Both came with the release of version 3. */
+  get hasHealthAndBackup(): boolean {
+    return versionPolicyOf(this.#parts.plan, this.release).max >= 3;
+  }
+
   /** Sets the option for the next start. It stays on unless the member runs with the cluster version 3, which is returned. */
   changeMode(isNilext: boolean): boolean {
     const isRaised = (this.replica?.directory.formatVersion ?? 0) >= firstRaisedVersion;
@@ -332,8 +337,8 @@ export class SimulatedMember {
         pendingReadsMax: plan.limits.pendingReadsMax,
       },
       nilext: this.#isNilext,
-      health: this.release === 'old' ? {} : healthOf(plan, this.identity.host),
-      backup: this.release === 'old' ? undefined : this.#parts.backupOf?.(this.identity.host, process.life),
+      health: this.hasHealthAndBackup ? healthOf(plan, this.identity.host) : {},
+      backup: this.hasHealthAndBackup ? this.#parts.backupOf?.(this.identity.host, process.life) : undefined,
       tickMs: plan.tickMs,
       compaction: plan.compaction,
       transfer: plan.transfer,

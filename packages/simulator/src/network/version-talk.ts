@@ -1,4 +1,4 @@
-import { firstRaisedVersion } from '@quorate/kv/internal';
+import { clusterVersionMax, firstRaisedVersion } from '@quorate/kv/internal';
 import type { MemberId } from '@quorate/raft';
 import type { PeerRequest, PeerResponse } from '@quorate/replica';
 import type { Kernel } from '../kernel/kernel.ts';
@@ -9,7 +9,7 @@ const conditionVersion = 3;
 /** The pings that a process has sent at one time. */
 type Round = {
   readonly sentUs: number;
-  /** The members that have announced a version, and whether they hold the raise back. */
+  /** The members that have announced the highest version, and whether they hold the raise back. */
   readonly announced: Map<MemberId, boolean>;
   open: number;
   settledUs: number;
@@ -85,7 +85,7 @@ export class VersionTalk {
     round.open += 1;
     try {
       const response = await answer;
-      if (response.type === 'ping' && response.clusterVersionMax !== undefined) {
+      if (response.type === 'ping' && response.clusterVersionMax === clusterVersionMax) {
         round.announced.set(peer, response.holdsClusterVersion === true);
       }
       return response;

@@ -3,8 +3,8 @@ import type { FaultSetting } from './draw-faults.ts';
 import type { Fault, Release } from './fault.ts';
 import type { RunPlan, VersionPlan } from './plan.ts';
 
-/** `mixed` starts on either earlier release, and a number on the release of that version. `current` has no old member. */
-export type VersionChoice = 'current' | 'mixed' | '1' | '2';
+/** `mixed` starts on any earlier release, and a number on the release of that version. `current` has no old member. */
+export type VersionChoice = 'current' | 'mixed' | '1' | '2' | '3';
 
 /** The share of seeds that start on an earlier release. */
 const mixedChance = 0.2;
@@ -19,12 +19,13 @@ export function drawVersions(
   users: number,
 ): VersionPlan | undefined {
   const isMixed = random.chance(mixedChance);
-  const drawn = random.pick([1, 1, 2] as const);
+  const drawn = random.pick([1, 2, 3, 3] as const);
   if (choice === 'current' || (choice === undefined && !isMixed)) return undefined;
-  const old = mode === 'nilext' || choice === '2' ? 2 : choice === '1' ? 1 : drawn;
+  const wanted = ({ mixed: drawn, 1: 1, 2: 2, 3: 3 } as const)[choice ?? 'mixed'];
+  const old = mode === 'nilext' && wanted === 1 ? 2 : wanted;
   return {
     old,
-    hasUsers: old === 2 && users > 0,
+    hasUsers: old >= 2 && users > 0,
     delayMs: Math.ceil(durationMs * random.pick([0.01, 0.04, 0.12])),
     joining: Array.from({ length: hostsMax }, () => random.pick(['old', 'old', 'new', 'held'] as const)),
   };

@@ -123,7 +123,7 @@ export type PlanLimits = {
 /** A cluster that is founded with an earlier release. */
 export type VersionPlan = {
   /** The version of that release. */
-  readonly old: 1 | 2;
+  readonly old: 1 | 2 | 3;
   /** Whether the run has users, which need version 2 from the start. */
   readonly hasUsers: boolean;
   /** See `VersionPolicy`. */
@@ -132,7 +132,7 @@ export type VersionPlan = {
   readonly joining: readonly Release[];
 };
 
-/** What the members do about an ill leader. See `ReplicaOptions.health`. Earlier releases do nothing. */
+/** What the members do about an ill leader. See `ReplicaOptions.health`. Releases below version 3 do nothing. */
 export type HealthPlan = {
   /** Null: followers wait for the whole election timeout. */
   readonly silenceMinMs: number | null;

@@ -167,7 +167,7 @@ export class BackupWorkload implements Workload {
       leader === null ||
       leader.life === null ||
       leader.store === null ||
-      leader.release === 'old' ||
+      !leader.hasHealthAndBackup ||
       this.#isSlowed(atMs)
     ) {
       this.#samples = [];
