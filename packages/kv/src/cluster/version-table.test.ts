@@ -39,6 +39,7 @@ for (const [what, commands, expected] of [
   ['a raise', [raise(3)], [3, 3, false]],
   ['a raise, and then a lower one', [raise(3), raise(2), openSession], [3, 3, false]],
   ['a raise in the mode nilext, and another', [raise(3, true), raise(3)], [3, 3, true]],
+  ['a later raise, which keeps the mode', [raise(3, true), raise(4)], [4, 4, true]],
   ['nilext turned on', [raise(3), turn(true)], [3, 3, true]],
   ['nilext turned off', [raise(3, true), turn(false)], [3, 3, false]],
 ] as const) {
@@ -70,5 +71,5 @@ for (const [what, commands, expected] of [
 
 test('a raise beyond this release cannot be read, and the error says what to do', () => {
   const data = encodeCommand({ requestId: undefined, body: raise(clusterVersionMax + 1) });
-  assert.throws(() => decodeCommand(data), /the cluster has version 4, .* up to 3: upgrade this member/);
+  assert.throws(() => decodeCommand(data), /the cluster has version 5, .* up to 4: upgrade this member/);
 });
