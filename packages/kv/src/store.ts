@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import type * as wire from '@quorate/protocol';
-import { AlarmTable } from './cluster/alarm-table.ts';
-import { AuthTable, type StoreAuth } from './auth/auth-table.ts';
+import type { StoreAuth } from './auth/auth-table.ts';
 import { checkAuthor } from './auth/command-rights.ts';
 import type { CommandBody } from './commands/command.ts';
 import type { AnswerReceiver } from './apply/command-answer.ts';
@@ -14,13 +13,13 @@ import { EngineError } from './engine/engine-error.ts';
 import { EntryRunner } from './apply/entry-runner.ts';
 import { discardUnfinishedEntry } from './apply/unfinished-entry.ts';
 import { HistoryMeter } from './compaction/history-meter.ts';
-import { type MemberAttributes, MemberAttributesTable } from './cluster/member-attributes.ts';
+import type { MemberAttributes } from './cluster/member-attributes.ts';
 import { KeyIndex } from './index/key-index.ts';
 import { type Lease, LeaseTable } from './leases/lease-table.ts';
 import { type DigestRange, RecordDigest } from './checksums/record-digest.ts';
 import { restoreIndex } from './index-checkpoint/restore-index.ts';
 import type { OperationCounts } from './mvcc/operation-counts.ts';
-import { SessionTable } from './sessions/session-table.ts';
+import type { SessionTable } from './sessions/session-table.ts';
 import {
   discardPartlyInstalled,
   type EngineContent,
@@ -30,6 +29,7 @@ import { readAtOnce } from './sliced-read.ts';
 import { StoreGuard } from './store-guard.ts';
 import { StoreReads } from './store-reads.ts';
 import type { StoreSizes } from './store-sizes.ts';
+import { StoreTables } from './store-tables.ts';
 import { StoreSnapshot } from './snapshot/store-snapshot.ts';
 import type { ApplyResult, StoreEntry } from './commands/store-entry.ts';
 import { defaultStoreOptions, type StoreOptions } from './store-options.ts';
@@ -41,7 +41,7 @@ import {
   type StoreState,
 } from './store-state.ts';
 import { limitOperations } from './apply/validation.ts';
-import { VersionTable } from './cluster/version-table.ts';
+import type { VersionTable } from './cluster/version-table.ts';
 import { VersionedMap } from './mvcc/versioned-map.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 import type { WatchStream } from './watch/watch-stream.ts';
@@ -70,15 +70,11 @@ export class Store {
   readonly #engine: Engine;
   readonly #options: Required<StoreOptions>;
   #map: VersionedMap;
-  #members = new MemberAttributesTable();
-  readonly #alarmTable = new AlarmTable();
-  readonly #authTable = new AuthTable();
-  readonly #versions = new VersionTable();
+  readonly #tables = new StoreTables();
   #compactor: Compactor;
   #historyMeter: HistoryMeter | null = null;
   #checkpointer: IndexCheckpointer;
   readonly #watchHub: WatchHub;
-  #sessionTable = new SessionTable();
   #runner: EntryRunner;
   /** Records that compaction has removed from the index, but not from the engine yet. */
   #removedPositions: number[] = [];
@@ -116,10 +112,10 @@ export class Store {
     this.#options = { ...defaultStoreOptions, ...options };
     this.reads = new StoreReads(
       { usableMap: () => this.#usableMap(), read: (work) => this.#guard.read(work) },
-      this.#authTable,
+      this.#tables.auth,
       this.#options,
     );
-    this.#watchHub = new WatchHub(this.#options.watch, this.#authTable);
+    this.#watchHub = new WatchHub(this.#options.watch, this.#tables.auth);
     const { listCacheMaxBytes } = this.#options;
     this.#map = new VersionedMap(engine, new KeyIndex(), new LeaseTable(), initialState, listCacheMaxBytes);
     this.#compactor = new Compactor(this.#map, initialState.removedRevision);
@@ -141,14 +137,7 @@ export class Store {
     this.#checkpointer = this.#createCheckpointer(checkpoint);
     this.#removedPositions = [];
     this.#uncommittedEntries = 0;
-    this.#members = new MemberAttributesTable();
-    this.#members.restore(facts);
-    this.#alarmTable.restore(facts);
-    this.#versions.restore(facts);
-    this.#sessionTable = new SessionTable();
-    this.#sessionTable.restore(facts);
-    // While a snapshot is installed, the present users and permissions stay in force.
-    if (facts.length > 0) this.#authTable.restore(facts);
+    this.#tables.restore(facts);
     this.#runner = this.#createRunner(state);
   }
 
@@ -157,15 +146,8 @@ export class Store {
   }
 
   #createRunner({ appliedIndex, appliedTerm }: StoreState): EntryRunner {
-    const tables = {
-      map: this.#map,
-      members: this.#members,
-      alarms: this.#alarmTable,
-      sessions: this.#sessionTable,
-      auth: this.#authTable,
-      versions: this.#versions,
-      watches: this.#watchHub,
-    };
+    const { members, alarms, sessions, auth, versions } = this.#tables;
+    const tables = { map: this.#map, members, alarms, sessions, auth, versions, watches: this.#watchHub };
     return new EntryRunner(tables, { index: appliedIndex, term: appliedTerm });
   }
 
@@ -269,13 +251,13 @@ export class Store {
     if (body.$case === 'txn') {
       limitOperations(body.txn, this.#options.transactionMaxOperations);
     }
-    checkAuthor(this.#authTable, this.#map.leases, body, author ?? null);
+    checkAuthor(this.#tables.auth, this.#map.leases, body, author ?? null);
     this.#runner.executor.validate(body);
   }
 
   /** The raised alarms, sorted by type and member. Member 0 means the whole cluster. */
   alarms(): readonly wire.AlarmMember[] {
-    return this.#alarmTable.all;
+    return this.#tables.alarms.all;
   }
 
   /** A lease, which changes with later entries, or undefined. */
@@ -317,22 +299,22 @@ export class Store {
   /** The client sessions, which change with later entries. */
   get sessions(): Pick<SessionTable, 'size' | 'clockMs' | 'has' | 'isFinished' | 'hasRoomFor' | 'latest'> {
     this.#guard.check();
-    return this.#sessionTable;
+    return this.#tables.sessions;
   }
 
   /** The users, the roles and what they may do, which change with later entries. */
   get auth(): StoreAuth {
-    return this.#authTable;
+    return this.#tables.auth;
   }
 
   /** The cluster version, and the format that follows from it. */
   get versions(): Pick<VersionTable, 'clusterVersion' | 'formatVersion' | 'isNilext'> {
-    return this.#versions;
+    return this.#tables.versions;
   }
 
   /** The attributes of the members, by id. */
   memberAttributes(): ReadonlyMap<bigint, MemberAttributes> {
-    return this.#members.all;
+    return this.#tables.members.all;
   }
 
   /**
@@ -505,14 +487,9 @@ export class Store {
   digest(): string {
     assert(!this.isWithinEntry, 'a digest is made between two entries');
     this.#guard.change(() => this.#commit());
-    return stateDigest(
-      this.#engine,
-      this.#map,
-      this.#members.all,
-      this.#alarmTable.all,
-      [...this.#sessionTable.facts(), ...this.#versions.facts()],
-      this.#authTable,
-    );
+    const { members, alarms, sessions, auth, versions } = this.#tables;
+    const facts = [...sessions.facts(), ...versions.facts()];
+    return stateDigest(this.#engine, this.#map, members.all, alarms.all, facts, auth);
   }
 
   /**
@@ -567,7 +544,7 @@ export class Store {
 
   #commitState(): void {
     const state = (this.isWithinEntry ? encodeUnfinishedState : encodeState)({
-      formatVersion: this.#versions.formatVersion,
+      formatVersion: this.#tables.versions.formatVersion,
       appliedIndex: this.#runner.applied.index,
       appliedTerm: this.#runner.applied.term,
       revision: this.#map.revision,
@@ -576,8 +553,7 @@ export class Store {
       nextPosition: this.#map.nextPosition,
     });
     this.#checkpointer.removingDeletion(this.#compactor.lastRemovedDeletion);
-    const tables = [this.#members, this.#alarmTable, this.#map.leases, this.#sessionTable, this.#authTable];
-    const changes = [...tables, this.#versions].map((table) => table.takeMetadata());
+    const changes = [...this.#tables.takeMetadata(), this.#map.leases.takeMetadata()];
     changes.push(this.#checkpointer.takeMetadata(this.#map, this.#runner.applied.index));
     this.#engine.commit({
       records: this.#map.takeRecords(),
