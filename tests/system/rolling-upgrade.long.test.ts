@@ -55,7 +55,7 @@ for (const { commit, version } of earlierReleases) {
 
     await replace(cluster, cluster.member(0), serving);
     await useSessionsAndUsers(cluster);
-    await refuseMembers(cluster, learner, old);
+    await refuseMembers(cluster, learner, old, version);
     await refuseData(cluster, old);
   });
 }
@@ -163,7 +163,7 @@ async function raiseWithLearner(cluster: TestCluster, old: Release): Promise<Mem
   });
   const refusal = await raise();
   assert.equal(refusal.code, 1);
-  assert.match(refusal.stderr, /learner runs release 0\.1\.0, so upgrade it/);
+  assert.match(refusal.stderr, /learner runs release 0\.[12]\.0, so upgrade it/);
   assert.equal(await learner.stop(), 0);
   await cp(dataDirectory, `${dataDirectory}.before`, { recursive: true });
 
@@ -193,7 +193,12 @@ async function useSessionsAndUsers(cluster: TestCluster): Promise<void> {
 }
 
 /** The old release comes back as a learner with its data from before the raise, and then joins as a new member. */
-async function refuseMembers(cluster: TestCluster, learner: MemberProcess, old: Release): Promise<void> {
+async function refuseMembers(
+  cluster: TestCluster,
+  learner: MemberProcess,
+  old: Release,
+  version: number,
+): Promise<void> {
   const refuse = async (member: MemberProcess): Promise<void> => {
     const before = member.output().length;
     member.command = old.command;
@@ -201,7 +206,9 @@ async function refuseMembers(cluster: TestCluster, learner: MemberProcess, old: 
     await eventually(`${member.name} says why it is refused`, () => {
       assert.match(
         member.output().slice(before),
-        /it speaks version 3 of the peer protocol.*run the same release/,
+        version < 3
+          ? /it speaks version 4 of the peer protocol.*run the same release/
+          : /its cluster has version 4, and this release understands up to 3; upgrade this member/,
       );
     });
     await using client = cluster.connect({ endpoints: member.endpoint, timeoutMs: 1_000 });
@@ -228,7 +235,7 @@ async function refuseData(cluster: TestCluster, old: Release): Promise<void> {
   ]) {
     const { code, stderr } = await old.quorate(['snapshot', ...args]);
     assert.equal(code, 1);
-    assert.match(stderr, /has format 3, this release knows 1/);
+    assert.match(stderr, /has format 4, this release knows (1|up to 3)/);
   }
   assert(!existsSync(join(`${file}.restored`, 'identity.json')));
   for (const member of cluster.members) {
@@ -236,6 +243,6 @@ async function refuseData(cluster: TestCluster, old: Release): Promise<void> {
     member.start();
     await eventually(`${member.name} has ended`, () => assert(!member.isRunning));
     assert.equal(await member.ended(), 1);
-    assert.match(member.lastOutput(), /format version 3/);
+    assert.match(member.lastOutput(), /format version 4/);
   }
 }

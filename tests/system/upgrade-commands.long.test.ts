@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as current from '@quorate/kv';
-import { versionOfCommand } from '@quorate/kv/internal';
+import { firstRaisedVersion, versionOfCommand } from '@quorate/kv/internal';
 import { commandBody, type HistoryCommand, sessionCommand } from '@quorate/kv/testing/arbitraries';
 import fc from 'fast-check';
 import { earlierReleases, missingRelease, Release } from './harness/releases.ts';
@@ -11,13 +11,19 @@ const numRuns = Number(process.env['QUORATE_PROPERTY_RUNS'] ?? 600);
 const commandOfVersion = {
   1: commandBody.map((body) => ({ body, session: undefined })),
   2: sessionCommand,
+  3: sessionCommand,
 };
 
 for (const { commit, version } of earlierReleases) {
   test(`the store of ${commit} executes its commands alike`, { skip: missingRelease(commit) }, async () => {
     const old = await (await Release.of(commit)).import<typeof current>('kv');
     const known = commandOfVersion[version].filter(({ body }) => versionOfCommand(body, {}) <= version);
-    const history = fc.array(known, { maxLength: 60, size: 'max' });
+    const raise = {
+      body: { $case: 'raiseVersion', raiseVersion: { version, isNilext: false } },
+      session: undefined,
+    } as const;
+    const founding = version >= firstRaisedVersion ? [raise] : [];
+    const history = fc.array(known, { maxLength: 60, size: 'max' }).map((drawn) => [...founding, ...drawn]);
     fc.assert(
       fc.property(history, (commands) => assert.deepEqual(run(current, commands), run(old, commands))),
       { numRuns, endOnFailure: true },

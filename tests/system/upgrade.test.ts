@@ -101,6 +101,7 @@ for (const name of names.filter((each) => formatOf(each) > 1)) {
         const replication = expected.content.users === null ? 'pipelined' : 'nilext';
         const options = { name: 'm1', dataDir: join(directory.path, 'data'), engine, replication } as const;
         await checkDirectory(options, expected, formatOf(name));
+        await checkRaised(options, expected);
 
         const restored = { ...options, dataDir: join(directory.path, 'restored') };
         await restoreMember(restored, { file: join(directory.path, 'backup') });
@@ -134,6 +135,7 @@ for (const name of (await readdir(fixtures)).filter((each) => each.startsWith('c
   }
 }
 
+/** Ends with the raise of the cluster version. */
 async function checkDirectory(options: OpenMemberOptions, expected: Expected, format: number): Promise<void> {
   const hasUsers = expected.content.users !== null;
   await using member = await open(options);
@@ -155,6 +157,14 @@ async function checkDirectory(options: OpenMemberOptions, expected: Expected, fo
   const { revision } = await client.put('after', 'the upgrade');
   assert.equal(revision, expected.content.revision + (hasUsers ? 2 : 1));
   assert.equal((await readJson(join(options.dataDir, 'identity.json'))).formatVersion, format);
+  await client.raiseClusterVersion();
+}
+
+/** The rules of a newer version take nothing from what the store had. */
+async function checkRaised(options: OpenMemberOptions, expected: Expected): Promise<void> {
+  await using member = await open(options);
+  await using client = await checkContent(member, expected);
+  assert.equal((await client.clusterVersion()).version, formatVersionMax);
 }
 
 /** Compares history, leases and users with what the release had. Returns a client that may do everything. */

@@ -14,6 +14,7 @@ const cache = join(repository, 'node_modules/.cache/releases');
 export const earlierReleases = [
   { commit: '1acc47b', version: 1 },
   { commit: '00a41cdf', version: 2 },
+  { commit: '79b69e67', version: 3 },
 ] as const;
 
 /** A value for `skip` of a test that needs a release: false if git has its commit, else a reason. */
@@ -56,9 +57,9 @@ export class Release {
     return runCommand(program, [...first, ...args], options);
   }
 
-  /** Imports one of its packages, such as `kv`. */
-  async import<Exports>(name: string): Promise<Exports> {
-    return import(pathToFileURL(join(this.#directory, 'packages', name, 'src/index.js')).href);
+  /** Imports one of its packages, such as `kv`. `entry` is a path below its `src`, without the extension. */
+  async import<Exports>(name: string, entry = 'index'): Promise<Exports> {
+    return import(pathToFileURL(join(this.#directory, 'packages', name, `src/${entry}.js`)).href);
   }
 }
 
