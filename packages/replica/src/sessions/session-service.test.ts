@@ -67,6 +67,29 @@ describe('a session', () => {
     assert.ok(lastedMs >= 60_000 && lastedMs <= 110_000, `it lasted ${lastedMs} ms`);
   });
 
+  test('ends also if its member never runs for long', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 1 });
+    for (let run = 1; run <= 40; run += 1) {
+      const leader = await cluster.awaitLeader();
+      const openSession = { id: BigInt(run), idleMs: 60_000 };
+      await cluster.clock.finish(leader.propose({ $case: 'openSession', openSession }, call(cluster)));
+      assert.ok(leader.store.sessions.size <= 20, `run ${run} has ${leader.store.sessions.size} sessions`);
+      const { memberId } = leader.status();
+      await cluster.stop(memberId);
+      await cluster.open(memberId);
+    }
+  });
+
+  test('among many loses one second to an election', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 3 });
+    const first = await cluster.awaitLeader();
+    for (let count = 0; count < 16; count += 1) await open(cluster, first, 60_000);
+    await cluster.stop(first.status().memberId);
+    const second = await cluster.awaitLeader();
+    await cluster.clock.advance(200);
+    assert.equal(second.store.sessions.clockMs, 1000);
+  });
+
   test('is not opened or ended as a write of another one', async () => {
     await using cluster = await ReplicaCluster.start({ members: 1 });
     const leader = await cluster.awaitLeader();

@@ -14,13 +14,20 @@ const idleMaxMs = 24 * 60 * 60 * 1000;
 const stepMinMs = idleMinMs / 4;
 /** The most time that one step adds. A leader that was paused for longer loses the rest, so the clock is late then. */
 export const stepMaxMs = idleMinMs / 2;
+/**
+ * A leader that stops before its first step logs no time. So the sessions that short programs leave open would never end,
+ * and fill the table. A leader that inherits this many therefore begins with a step.
+ */
+const inheritedMinSessions = 16;
+/** That step, if the member has peers. It is short, because clients need their sessions most while elections repeat. */
+const electionStepMs = 1000;
 
 /** The part of the driver that is used here. */
 export type SessionDriver = Pick<
   Driver,
   'store' | 'clock' | 'random' | 'logger' | 'electionTimeoutMs' | 'propose' | 'proposeOnce'
 > & {
-  readonly core: Pick<RaftCore, 'role' | 'term'>;
+  readonly core: Pick<RaftCore, 'role' | 'term'> & Partial<Pick<RaftCore, 'configuration'>>;
 };
 
 /** The time that a leader has measured, but not written to the log. */
@@ -58,12 +65,12 @@ export class SessionService implements Feature {
   }
 
   applied({ last }: AppliedBatch): void {
-    const { core, clock } = this.#driver;
+    const { core } = this.#driver;
     if (core.role !== 'leader') {
       this.#measure = null;
     } else if (core.term === last.term && this.#measure?.term !== core.term) {
       // All entries of earlier leaders are applied (Raft, section 5.4.2), and with them the time that they measured.
-      this.#measure = { term: core.term, sinceMs: clock.monotonicMs(), isProposed: false };
+      this.#beginTerm();
     }
   }
 
@@ -79,6 +86,15 @@ export class SessionService implements Feature {
     }
   }
 
+  #beginTerm(): void {
+    const { core, clock, store } = this.#driver;
+    const nowMs = clock.monotonicMs();
+    this.#measure = { term: core.term, sinceMs: nowMs, isProposed: false };
+    if (store.sessions.size < inheritedMinSessions) return;
+    this.#measure.sinceMs -= core.configuration?.voters.length === 1 ? stepMinMs : electionStepMs;
+    void this.#advance(this.#measure, nowMs);
+  }
+
   async #advance(measure: Measure, nowMs: MonotonicMs): Promise<void> {
     const { term, sinceMs } = measure;
     measure.isProposed = true;
@@ -91,7 +107,7 @@ export class SessionService implements Feature {
       );
       measure.sinceMs = nowMs;
     } catch (error) {
-      // The step may still be applied. The clock may be late, but never early, so this time must not count twice.
+      // The step may still be applied. A late clock does no harm, but this time must not count twice.
       if (error instanceof ReplicaError && error.code === 'unknown-outcome') measure.sinceMs = nowMs;
       this.#driver.logger.debug({ err: error }, 'could not log the time of sessions yet');
     }
