@@ -18,3 +18,4 @@ export { decodeHeader } from './mvcc/record.ts';
 export { SnapshotDecoder } from './snapshot/snapshot-decoder.ts';
 export { decodeState } from './store-state.ts';
 export { ownOperationsOf, ownOperationsVersion } from './commands/own-operations.ts';
+export { marksMax, Timeline } from './time/timeline.ts';

@@ -42,6 +42,7 @@ import {
 } from './store-state.ts';
 import { limitOperations } from './apply/validation.ts';
 import type { VersionTable } from './cluster/version-table.ts';
+import type { TimeTable } from './time/time-table.ts';
 import { VersionedMap } from './mvcc/versioned-map.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 import type { WatchStream } from './watch/watch-stream.ts';
@@ -146,8 +147,17 @@ export class Store {
   }
 
   #createRunner({ appliedIndex, appliedTerm }: StoreState): EntryRunner {
-    const { members, alarms, sessions, auth, versions } = this.#tables;
-    const tables = { map: this.#map, members, alarms, sessions, auth, versions, watches: this.#watchHub };
+    const { members, alarms, sessions, auth, versions, times } = this.#tables;
+    const tables = {
+      map: this.#map,
+      members,
+      alarms,
+      sessions,
+      auth,
+      versions,
+      times,
+      watches: this.#watchHub,
+    };
     return new EntryRunner(tables, { index: appliedIndex, term: appliedTerm });
   }
 
@@ -310,6 +320,11 @@ export class Store {
   /** The cluster version, and the format that follows from it. */
   get versions(): Pick<VersionTable, 'clusterVersion' | 'formatVersion' | 'isNilext'> {
     return this.#tables.versions;
+  }
+
+  /** When revisions were the latest, and whether history has a default age. */
+  get times(): Pick<TimeTable, 'marks' | 'hasDefaultRetention'> {
+    return this.#tables.times;
   }
 
   /** The attributes of the members, by id. */
@@ -488,7 +503,7 @@ export class Store {
     assert(!this.isWithinEntry, 'a digest is made between two entries');
     this.#guard.change(() => this.#commit());
     const { members, alarms, sessions, auth, versions } = this.#tables;
-    const facts = [...sessions.facts(), ...versions.facts()];
+    const facts = [...sessions.facts(), ...versions.facts(), ...this.#tables.times.facts()];
     return stateDigest(this.#engine, this.#map, members.all, alarms.all, facts, auth);
   }
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { type CommandBody, type CommandResponse, StoreError } from '@quorate/kv';
-import { AutoCompaction, type AutoCompactionPolicy } from './auto-compaction.ts';
+import { AutoCompaction } from './auto-compaction.ts';
+import type { AutoCompactionPolicy } from './options/history-options.ts';
 import { ReplicaError } from './replica-error.ts';
 import type { ReplicaStatus } from './options/replica-options.ts';
 import { ManualClock } from './testing/manual-clock.ts';

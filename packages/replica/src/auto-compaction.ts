@@ -1,15 +1,9 @@
 import { StoreError, thisMember } from '@quorate/kv';
 import { CompactionRequest } from '@quorate/protocol';
 import type { MonotonicMs } from '@quorate/raft';
+import type { AutoCompactionPolicy } from './options/history-options.ts';
 import type { Clock, Logger, Timer } from './ports.ts';
 import type { Replica } from './replica.ts';
-
-/** How much history a cluster keeps. */
-export type AutoCompactionPolicy =
-  /** Every state of the last `retentionMs` milliseconds stays readable. */
-  | { readonly mode: 'periodic'; readonly retentionMs: number }
-  /** The latest `revisions` revisions stay readable. */
-  | { readonly mode: 'revision'; readonly revisions: number };
 
 export type AutoCompactionOptions = {
   readonly policy: AutoCompactionPolicy;
@@ -34,6 +28,8 @@ const proposalTimeoutMs = 10_000;
  *
  * By age: a compaction interval is the retention time, but at most an hour. The revision is recorded ten times in each
  * interval. The first compaction comes when the member has run for the retention time, and then one in each interval.
+ *
+ * @deprecated Give the replica the option `retention`, which also holds across restarts.
  */
 export class AutoCompaction {
   readonly #options: AutoCompactionOptions;

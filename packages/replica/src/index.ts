@@ -1,4 +1,5 @@
-export { AutoCompaction, type AutoCompactionPolicy } from './auto-compaction.ts';
+export { AutoCompaction } from './auto-compaction.ts';
+export type { AutoCompactionPolicy } from './options/history-options.ts';
 export type { Call, CancelSignal } from './call.ts';
 export { digestRecords } from './integrity/digest-records.ts';
 export {

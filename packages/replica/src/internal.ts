@@ -39,3 +39,4 @@ export {
   type Segment,
   toBackupEntry,
 } from './backup/segment.ts';
+export { defaultRetention, type RetentionPolicy } from './options/history-options.ts';

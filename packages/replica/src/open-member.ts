@@ -23,6 +23,7 @@ export type MemberOptions = MemberDataOptions &
     | 'membership'
     | 'health'
     | 'backup'
+    | 'retention'
     | 'observer'
     | 'nilext'
   > & {

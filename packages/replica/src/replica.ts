@@ -6,6 +6,8 @@ import { Driver } from './driver/driver.ts';
 import type { ReadKeys } from './driver/feature.ts';
 import { Health, type HealthReport } from './health/health.ts';
 import { LeaderSilence } from './health/leader-silence.ts';
+import { HistoryRetention } from './history/history-retention.ts';
+import { RevisionTimes } from './history/revision-times.ts';
 import { Alarms } from './integrity/alarms.ts';
 import { CorruptionCheck } from './integrity/corruption-check.ts';
 import { LargestPrefixes } from './integrity/largest-prefixes.ts';
@@ -26,8 +28,6 @@ import { SharedTransport } from './peers/shared-transport.ts';
 import type { Clock, Logger } from './ports.ts';
 import type { ReadTurns } from './reads/read-turns.ts';
 import { Reports, type ReportSource } from './reports/reports.ts';
-import { RevisionRecorder } from './reports/revision-recorder.ts';
-import type { RevisionTimes } from './reports/revision-times.ts';
 import { SessionService } from './sessions/session-service.ts';
 import { Shipper } from './shipper/shipper.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
@@ -52,7 +52,7 @@ export class Replica {
   readonly clusterVersion: ClusterVersion;
   /** Whether the disk hangs, and why the member has given way. */
   readonly health: HealthReport;
-  /** When revisions were the latest, since this member started. */
+  /** When revisions were the latest. */
   readonly revisionTimes: Pick<RevisionTimes, 'spans'>;
   /** What explains the alarm NOSPACE. */
   readonly largestPrefixes: Pick<LargestPrefixes, 'read'>;
@@ -60,6 +60,7 @@ export class Replica {
   readonly #membership: Membership;
   readonly #leadership: Leadership;
   readonly #shipper: Shipper | null;
+  readonly #times: RevisionTimes;
   readonly #reports = new Reports();
   #closing: Promise<void> | null = null;
 
@@ -124,9 +125,11 @@ export class Replica {
     driver.add(this.sessions);
     driver.add(this.fastWrites);
     driver.add(this.#reports);
-    const recorder = new RevisionRecorder(driver);
-    this.revisionTimes = recorder.times;
-    driver.add(recorder);
+    this.#times = new RevisionTimes(driver);
+    this.revisionTimes = this.#times;
+    driver.add(this.#times);
+    if (options.retention !== undefined)
+      driver.add(new HistoryRetention(driver, this.#times, options.retention));
     driver.add(this.clusterVersion);
     if (this.#shipper !== null) driver.add(this.#shipper);
   }
@@ -243,6 +246,7 @@ export class Replica {
 
   async #close(): Promise<void> {
     if (this.#shipper !== null) await this.#shipper.drain();
+    this.#times.flush();
     await this.#driver.close();
     const { options, failure } = this.#driver;
     await (options.data?.close(failure) ?? closeParts(options));

@@ -9,7 +9,7 @@ import {
   Publication,
 } from '@quorate/api/internal';
 import type { BackupState } from '@quorate/protocol';
-import { AutoCompaction, type Logger, type Replica, ReplicaError } from '@quorate/replica';
+import { type Logger, type Replica, ReplicaError } from '@quorate/replica';
 import { CleanupStack } from '@quorate/replica/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { AuditLog } from './observability/audit-log.ts';
@@ -25,6 +25,8 @@ import { defaultBudgetBytes, divideBudget } from './configuration/memory-budget.
 import { networkUrls } from './configuration/network-address.ts';
 import type { ServerConfiguration } from './configuration/server-configuration.ts';
 import { type MemberHost, openConfiguredMember } from './lifecycle/configured-member.ts';
+import { retentionOf } from './configuration/retention.ts';
+import { historyState } from './observability/diagnosis/history-state.ts';
 import { Diagnosis } from './observability/diagnosis/diagnosis.ts';
 import { discoverMembers } from './lifecycle/discovery/discover-members.ts';
 import { type Dns, SystemDns } from './lifecycle/discovery/dns.ts';
@@ -119,7 +121,6 @@ async function start(
   const api = await serveClients(running, ports);
   const ready = publish(running, api, clientListener.urls);
   scheduleBackups(running);
-  compactRegularly(running);
   // This runs first when the server closes, while it still serves.
   parts.defer(async () => handOver(running));
   announce(configuration, replica.status(), ports, host);
@@ -261,7 +262,15 @@ function observe(running: RunningMember): Pick<ApiOptions, 'statistics' | 'diagn
   const backup = (): BackupState | undefined => running.backup?.report(member.backupStatus());
   const own = new OwnState({ member, history, version, space, security, plaintextUrls, backup });
   member.reportFrom(own);
-  const diagnosis = new Diagnosis({ member, version, fileSystem, dataDirectory, plaintextUrls, backup });
+  const diagnosis = new Diagnosis({
+    member,
+    version,
+    fileSystem,
+    dataDirectory,
+    plaintextUrls,
+    backup,
+    history: () => historyState(member.store, retentionOf(configuration)),
+  });
   return { statistics, diagnosis, reports: new ClusterReports({ member, own }) };
 }
 
@@ -296,15 +305,6 @@ async function handOver({ configuration, replica, host }: RunningMember): Promis
 
 function timesOf({ heartbeatInterval, electionTimeout }: ServerConfiguration): ApiOptions['times'] {
   return callTimes(heartbeatInterval, electionTimeout);
-}
-
-function compactRegularly({ configuration, replica, host, parts }: RunningMember): void {
-  const { clock, logger } = host;
-  const { autoCompaction: policy } = configuration;
-  if (policy === null) return;
-  const compaction = new AutoCompaction({ policy, member: replica, clock, logger });
-  parts.defer(async () => compaction.stop());
-  compaction.start();
 }
 
 function memoized<Result>(work: () => Promise<Result>): () => Promise<Result> {

@@ -21,6 +21,19 @@ export type MemberDiagnosis = {
   readonly leaderPriority?: number;
   /** Absent if the member has no `--backup-url`. */
   readonly backup?: BackupDiagnosis;
+  /** Absent for releases before 0.3.0. */
+  readonly history?: {
+    /** The puts and deletions since the compacted revision. */
+    readonly changes: number;
+    /**
+     * `periodic`, `revision` or `all`, if the options say so. Otherwise `default`, or `unset` for an upgraded or restored store.
+     * With these two, the other fields have the default retention.
+     */
+    readonly rule: string;
+    readonly retentionMs: number;
+    /** The number of revisions to keep, or with the default retention the least number of replaced versions. */
+    readonly count: number;
+  };
 };
 
 /** The continuous backup, as one member sees it. The writer knows best: the others look every ten seconds. */
@@ -52,7 +65,7 @@ export type PeerDiagnosis = {
 };
 
 export function toMemberDiagnosis(response: diagnostics.DiagnoseResponse): MemberDiagnosis {
-  const { memberId, version, disk, peers, plaintextUrls, leaderPriority = 0, backup } = response;
+  const { memberId, version, disk, peers, plaintextUrls, leaderPriority = 0, backup, history } = response;
   return {
     memberId,
     version,
@@ -73,6 +86,7 @@ export function toMemberDiagnosis(response: diagnostics.DiagnoseResponse): Membe
     plaintextUrls,
     ...(leaderPriority !== 0 && { leaderPriority }),
     ...(backup !== undefined && { backup: toBackupDiagnosis(backup) }),
+    ...(history !== undefined && { history }),
   };
 }
 

@@ -1,4 +1,4 @@
-/** What a member remembers of the times of revisions. Times are milliseconds since 1970 on the member's clock. */
+/** The times of revisions, in milliseconds since 1970. `nowMs` is the date of the member that answered. */
 export type RevisionTimes = {
   readonly clusterId: bigint;
   readonly memberId: bigint;

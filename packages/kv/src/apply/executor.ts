@@ -36,6 +36,7 @@ import { executeTransaction } from './transaction.ts';
 import { takesSpace, validateCommand } from './validation.ts';
 import type { VersionTable } from '../cluster/version-table.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
+import type { TimeTable } from '../time/time-table.ts';
 import type { WatchHub } from '../watch/watch-hub.ts';
 import { checkPut, executeDeleteRange, executePut } from './write.ts';
 
@@ -47,6 +48,7 @@ export type StoreTables = {
   readonly sessions: SessionTable;
   readonly auth: AuthTable;
   readonly versions: VersionTable;
+  readonly times: TimeTable;
   readonly watches: WatchHub;
 };
 
@@ -198,7 +200,7 @@ export class Executor {
   }
 
   *#run(body: CommandBody, { term, isLarge }: Execution, answer: CommandAnswer): SlicedRead<CommandResponse> {
-    const { map, members, alarms, sessions, auth, versions } = this.#tables;
+    const { map, members, alarms, sessions, auth, versions, times } = this.#tables;
     switch (body.$case) {
       case 'put':
         checkPut(map, body.put);
@@ -246,7 +248,11 @@ export class Executor {
         return { $case: 'authChange' };
       case 'raiseVersion':
         versions.raise(body.raiseVersion);
+        if (body.raiseVersion.hasDefaultRetention === true) times.setDefaultRetention();
         return { $case: 'raiseVersion' };
+      case 'markTimes':
+        times.mark(body.markTimes.marks, map.revision);
+        return { $case: 'markTimes' };
       case 'switchNilext':
         versions.switchNilext(body.switchNilext.isOn);
         return { $case: 'switchNilext' };

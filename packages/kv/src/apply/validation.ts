@@ -55,6 +55,7 @@ export function validateCommand(body: CommandBody): void {
     case 'authChange':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'markTimes':
     // The writes of a batch are refused one by one.
     case 'writeBatch':
       return;
@@ -83,6 +84,7 @@ export function takesSpace(body: CommandBody): boolean {
     case 'authChange':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'markTimes':
     case 'writeBatch':
     case 'alarm':
       return false;

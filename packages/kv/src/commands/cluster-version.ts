@@ -38,6 +38,7 @@ export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
   raiseVersion: firstRaisedVersion,
   expireLeases: 3,
   switchNilext: 3,
+  markTimes: 4,
 };
 
 /** What the version of a command depends on besides its body. */

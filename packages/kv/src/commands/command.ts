@@ -43,6 +43,7 @@ export type CommandResponse =
   | { readonly $case: 'authChange' }
   | { readonly $case: 'raiseVersion' }
   | { readonly $case: 'switchNilext' }
+  | { readonly $case: 'markTimes' }
   /** The outcomes of the writes, in their order. */
   | { readonly $case: 'writeBatch'; readonly outcomes: readonly CommandOutcome[] }
   | { readonly $case: 'putMany'; readonly outcomes: readonly PutOutcome[] }

@@ -51,6 +51,16 @@ export class HistoryMeter {
     return this.#position === this.#map.nextPosition;
   }
 
+  /** The number of puts and deletions since the compacted revision. It needs no `measure`. Throws an EngineError. */
+  get changes(): number {
+    const { compactedRevision, nextPosition } = this.#map;
+    if (this.#oldest.revision !== compactedRevision) {
+      const position = new ChangeLog(this.#map).locate(compactedRevision);
+      this.#oldest = { revision: compactedRevision, position };
+    }
+    return nextPosition - this.#oldest.position;
+  }
+
   /** The oldest revision whose compaction frees so many bytes, or all that are known. 0 if none are known. */
   revisionThatFrees(bytes: number): number {
     let left = bytes;
@@ -66,13 +76,9 @@ export class HistoryMeter {
    * `keptVersions`. Otherwise 0. It needs no `measure`. Throws an EngineError.
    */
   revisionThatKeeps(maxVersions: number, keptVersions: number): number {
-    const { compactedRevision, nextPosition, index } = this.#map;
-    if (this.#oldest.revision !== compactedRevision) {
-      const position = new ChangeLog(this.#map).locate(compactedRevision);
-      this.#oldest = { revision: compactedRevision, position };
-    }
+    const { compactedRevision, index } = this.#map;
     // Each change since the compacted revision is the newest version of its key, or a replaced one.
-    const versions = nextPosition - this.#oldest.position - index.size;
+    const versions = this.changes - index.size;
     if (versions <= maxVersions) return 0;
     const { header } = this.#map.neededRecordAt(this.#oldest.position + Math.floor(versions - keptVersions));
     const { modRevision } = decodeHeader(header);

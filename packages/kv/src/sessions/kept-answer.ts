@@ -70,6 +70,7 @@ function toWire(outcome: CommandOutcome): WireOutcome | undefined {
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'markTimes':
     case 'writeBatch':
     case 'putMany':
       return undefined;

@@ -10,6 +10,7 @@ import {
   startChunk,
 } from './snapshot-encoder.ts';
 import { decodeState, encodeState, type StoreState } from '../store-state.ts';
+import { defaultRetentionName } from '../time/time-table.ts';
 
 /** The figures of a snapshot's content. */
 export type SnapshotSummary = Pick<
@@ -45,7 +46,8 @@ export async function summarizeSnapshot(content: AsyncIterable<Uint8Array>): Pro
 
 /**
  * Converts a snapshot's content for a new cluster: it keeps keys and leases, and removes the data about the old
- * members. It calls `open` twice if older versions are removed. Rejects as `summarizeSnapshot` does.
+ * members and the default retention, which would compact what was just restored. It calls `open` twice if older versions
+ * are removed. Rejects as `summarizeSnapshot` does.
  */
 export async function* restoredContent(
   open: () => AsyncIterable<Uint8Array>,
@@ -70,7 +72,7 @@ export async function* restoredContent(
 
 function restoredMetadata(facts: readonly Fact[], restoration: Restoration): readonly Fact[] {
   return facts
-    .filter(({ name }) => !name.startsWith('member/') && name !== 'alarms')
+    .filter(({ name }) => !name.startsWith('member/') && name !== 'alarms' && name !== defaultRetentionName)
     .map((fact) => (fact.name === 'state' ? restoredState(fact, restoration) : fact));
 }
 

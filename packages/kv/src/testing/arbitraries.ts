@@ -277,6 +277,14 @@ const sessionChange: fc.Arbitrary<CommandBody> = fc.oneof(
       .record({ term: decisionTerm, toMs: fc.integer({ min: 0, max: 300 }) })
       .map((advanceSessionClock) => ({ $case: 'advanceSessionClock', advanceSessionClock }) as const),
   },
+  {
+    weight: 1,
+    arbitrary: fc
+      .array(fc.record({ revision: fc.nat(20), dateMs: fc.integer({ min: 0, max: 2 ** 45 }) }), {
+        maxLength: 3,
+      })
+      .map((marks) => ({ $case: 'markTimes', markTimes: { marks } }) as const),
+  },
 );
 
 /** A command, its place in a client's session, and its user, if it has them. */

@@ -4,6 +4,7 @@ import type { FileSystem, WriteAheadLog } from '@quorate/storage';
 import type { MemberData } from '../member-data.ts';
 import type { BackupOptions } from './backup-options.ts';
 import type { CoreObserver } from './core-observer.ts';
+import type { RetentionPolicy } from './history-options.ts';
 import type { MembershipLimits } from '../peers/membership-change.ts';
 import type { Peer, PeerEvents, PeerTransport } from '../peers/peer-transport.ts';
 import type { Clock, Logger, Random } from '../ports.ts';
@@ -64,6 +65,8 @@ export type ReplicaOptions = {
   readonly membership?: MembershipLimits;
   readonly health?: HealthOptions;
   readonly snapshots: SnapshotOptions;
+  /** How much history the member keeps while it leads. Default: all that `limits` allow. */
+  readonly retention?: RetentionPolicy | undefined;
   /** Default: no continuous backup. */
   readonly backup?: BackupOptions | undefined;
   /** For tests: observes the core. */

@@ -20,6 +20,8 @@ import type { Peer, PeerEvents, PeerTransport } from '../peers/peer-transport.ts
 import { openMember } from '../open-member.ts';
 import type { Replica } from '../replica.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
+import type { RetentionPolicy } from '../options/history-options.ts';
+import type { Clock } from '../ports.ts';
 import type { HealthOptions, ReplicaLimits } from '../options/replica-options.ts';
 import {
   type CompactionPolicy,
@@ -49,6 +51,9 @@ export type ReplicaClusterOptions = {
   readonly backup?: (member: number, clock: ManualClock) => BackupOptions | undefined;
   /** Clusters with different seeds make different request ids. Default 100. */
   readonly seed?: number;
+  readonly retention?: RetentionPolicy;
+  /** How far the date of a member is ahead at the moment. */
+  readonly dateAheadMs?: (member: number) => number;
   readonly nilext?: (member: number) => boolean;
   readonly versionPolicy?: (member: number) => Partial<VersionPolicy>;
 };
@@ -129,7 +134,8 @@ export class ReplicaCluster implements AsyncDisposable {
       backup: this.#options.backup?.(Number(id), this.clock),
       founding: async () => foundingConfiguration(this.ids),
       openStore: async () => Store.open(engine),
-      clock: this.clock,
+      retention: this.#options.retention,
+      clock: this.#clockOf(id),
       random,
       logger: silentLogger,
       connect: (events) => this.#connect(id, events),
@@ -236,6 +242,18 @@ export class ReplicaCluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
     assert.equal(this.clock.pendingTimers, 0, 'closed members leave no timer');
+  }
+
+  #clockOf(id: MemberId): Clock {
+    const { clock } = this;
+    const { dateAheadMs } = this.#options;
+    if (dateAheadMs === undefined) return clock;
+    return {
+      monotonicMs: () => clock.monotonicMs(),
+      wallMs: () => clock.wallMs() + dateAheadMs(Number(id)),
+      setTimer: (delayMs, callback) => clock.setTimer(delayMs, callback),
+      defer: (callback) => clock.defer(callback),
+    };
   }
 
   #connect(id: MemberId, events: PeerEvents): PeerTransport {

@@ -1,5 +1,5 @@
 import { encodeCommand, thisMember } from '@quorate/kv';
-import { firstRaisedVersion } from '@quorate/kv/internal';
+import { firstRaisedVersion, versionOfKind } from '@quorate/kv/internal';
 import { type MonotonicMs, type Term, toLogIndex } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
@@ -81,7 +81,8 @@ export class VersionRaiser {
     }
     const version = Math.min(...members.map(({ announced }) => announced?.versionMax ?? 1));
     if (reason === 'time' && !this.#hasWaited(term, version)) return;
-    if (this.#proposed?.term !== term || this.#proposed.version < version) this.#propose(version, term);
+    if (this.#proposed?.term !== term || this.#proposed.version < version)
+      this.#propose(version, term, reason);
     await this.#awaitApplied(version, term, call);
   }
 
@@ -138,11 +139,17 @@ export class VersionRaiser {
   }
 
   /** Appends the command at once. `Driver.propose` might forward it to a later leader, whose members nobody has asked. */
-  #propose(version: number, term: Term): void {
-    const { core, options } = this.#driver;
+  #propose(version: number, term: Term, reason: RaiseReason): void {
+    const { core, options, store } = this.#driver;
+    // A restored or migrated cluster is new too, but it has a history that its owner may count on.
+    const isFounded = reason === 'new-cluster' && store.revision === 1 && version >= versionOfKind.markTimes;
     const body = {
       $case: 'raiseVersion',
-      raiseVersion: { version, isNilext: options.nilext === true },
+      raiseVersion: {
+        version,
+        isNilext: options.nilext === true,
+        ...(isFounded && { hasDefaultRetention: true }),
+      },
     } as const;
     const data = encodeCommand({ requestId: undefined, body, author: thisMember });
     const { lastIndex } = core.status();

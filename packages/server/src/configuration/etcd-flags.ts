@@ -112,7 +112,11 @@ export const etcdFlags: readonly EtcdFlag[] = [
   same('discovery-srv-name', ''),
   idle('strict-reconfig-check', 'true', 'changes that would lose the majority are always refused'),
   idle('pre-vote', 'true', 'there is always a pre-vote'),
-  same('auto-compaction-retention', '0'),
+  differs(
+    'auto-compaction-retention',
+    '0',
+    'without it, a new cluster keeps 24 hours of history, and at least 250,000 replaced versions',
+  ),
   same('auto-compaction-mode', 'periodic'),
   idle('v2-deprecation', 'write-only', 'there has never been a v2 API'),
   same('cert-file', ''),

@@ -108,7 +108,9 @@ test('what etcd takes for its default is the default', () => {
   const expected = parse([]);
   const zero = ['--auth-token-ttl=0', '--self-signed-cert-validity=0', '--auto-compaction-retention=0.0h0us'];
   assert.deepEqual(parse([...empty, 'config-file'].map((name) => `--${name}=`)), expected);
-  assert.deepEqual(parse(zero), expected);
+  // A retention of 0 keeps all history, as in etcd.
+  const configuration = { ...expected.configuration, usesDefaultRetention: false };
+  assert.deepEqual(parse(zero), { ...expected, configuration });
   for (const file of [empty.map((name) => `${name}: ''`).join('\n'), 'cipher-suites: []', '---\n']) {
     assert.deepEqual({ ...parseFile(file).configuration, origins: {} }, expected.configuration);
   }

@@ -15,13 +15,19 @@ export type Option<T> = {
 };
 
 /** An option with a fixed default. */
-export type OptionWithDefault<T> = Option<T> & { readonly default: T };
+export type OptionWithDefault<T> = Option<T> & {
+  readonly default: T;
+  /** What applies if the option is not stated, where that differs from stating `default`. */
+  readonly derivedDefault?: string;
+};
 
 /** An option whose default depends on other options. `derivedDefault` describes it. */
 export type DerivedOption<T> = Option<T> & { readonly derivedDefault: string };
 
 /** Declares an option. The compiler infers the type of its values. */
-export function option<T>(declaration: Option<T> & { readonly default: NoInfer<T> }): OptionWithDefault<T> {
+export function option<T>(
+  declaration: Option<T> & { readonly default: NoInfer<T>; readonly derivedDefault?: string },
+): OptionWithDefault<T> {
   return declaration;
 }
 

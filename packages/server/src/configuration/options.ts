@@ -309,7 +309,7 @@ export const options = {
     summary:
       'Compacts the oldest revisions when 80 % of the quota are in use, so that history never fills it.',
     reason:
-      'It also compacts when the index of the history could take a quarter of the memory. With `false`, history that nobody compacts ends in the alarm NOSPACE, as in etcd. Set it on all members, because a compaction by one applies to all.',
+      'It also compacts when the index of the history could take a quarter of the memory. With `false`, there is no default retention either, and history that nobody compacts ends in the alarm NOSPACE, as in etcd. Set it on all members, because a compaction by one applies to all.',
   }),
   corruptionCheckInterval: option({
     name: 'corruption-check-interval',
@@ -346,6 +346,7 @@ export const options = {
     name: 'auto-compaction-retention',
     type: retention,
     default: { kind: 'number', number: 0 },
+    derivedDefault: '24 hours, and at least 250,000 replaced versions; `0` for an upgraded or restored store',
     summary: 'Keeps this much of the past readable; 0 keeps as much as the quota allows.',
     reason:
       'With `periodic`, give a time such as `30m` or a number of hours; with `revision`, a number of revisions. A shorter history takes less memory and disk. If it does not fit into the quota, quota-compaction keeps less.',

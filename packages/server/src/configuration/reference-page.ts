@@ -16,7 +16,7 @@ export function configurationHelp(columns: number): string {
 /** The content of `docs/configuration.md`. A test compares it with the file. */
 export function referencePage(): string {
   const rows = everyOption().map((option) => {
-    const preset = 'default' in option ? `\`${describeDefault(option)}\`` : describeDefault(option);
+    const preset = option.derivedDefault ?? `\`${describeDefault(option)}\``;
     return `| \`${option.name}\` | ${option.summary} | ${preset} |\n`;
   });
   return `${introduction}
@@ -67,7 +67,9 @@ function everyOption(): readonly AnyOption[] {
 }
 
 function describeDefault(option: AnyOption): string {
-  return 'default' in option ? option.type.format(option.default) : option.derivedDefault;
+  return 'default' in option
+    ? (option.derivedDefault ?? option.type.format(option.default))
+    : option.derivedDefault;
 }
 
 function plain(markdown: string): string {

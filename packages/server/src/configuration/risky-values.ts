@@ -31,7 +31,7 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
   if (memcachedUrl.length > 0 && configuration.autoCompaction === null) {
     const remedy = `state ${nameOf('autoCompactionRetention')}, such as 5m`;
     warnings.push(
-      `${nameOf('memcachedUrl')} serves a cache, but every value that it replaces is kept; ${remedy}`,
+      `${nameOf('memcachedUrl')} serves a cache, but every value that it replaces is kept for a day or longer; ${remedy}`,
     );
   }
   if (configuration.peerSecurity !== null && ![...listenPeerUrls, ...memberUrls].some(isSecure)) {

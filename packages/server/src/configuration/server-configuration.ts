@@ -46,8 +46,10 @@ export type ServerConfiguration = Required<
     | keyof typeof continuousBackupOptions
   >
 > & {
-  /** Null: there is no automatic compaction. */
+  /** Null: no retention is configured. */
   readonly autoCompaction: AutoCompactionPolicy | null;
+  /** Whether no option says how much history to keep, so that the cluster's default applies. Default false. */
+  readonly usesDefaultRetention?: boolean;
   /** Null: the member has no certificate for clients, and no `https://` URL. */
   readonly clientSecurity: TransportSecurity | null;
   /** Null: the member has no certificate for other members, and no `https://` URL. */
@@ -126,6 +128,7 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     initialCluster,
     discovery: discoveryOf(stated, problems),
     autoCompaction: autoCompactionOf(stated),
+    usesDefaultRetention: stated.autoCompactionRetention === undefined,
     cors: stated.cors ?? [],
     ...(memoryBudgetBytes !== undefined && { memoryBudgetBytes }),
     ...shortestSilence(stated, values, problems),

@@ -17,6 +17,7 @@ import { defaultVersionPolicy } from '@quorate/replica/internal';
 import type { FileSystem, Identity } from '@quorate/storage';
 import { foundingConfiguration } from '../configuration/cluster-identity.ts';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
+import { retentionOf } from '../configuration/retention.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { openEngine } from './engine.ts';
 import { foundOrJoin } from './joining/found-or-join.ts';
@@ -95,6 +96,7 @@ export async function openConfiguredMember(
       },
       transfer: defaultTransferLimits,
       backup: host.backup,
+      retention: retentionOf(configuration),
       limits: replicaLimits(configuration, host),
       starting: signal,
     });

@@ -340,6 +340,7 @@ export class SimulatedMember {
       health: this.hasHealthAndBackup ? healthOf(plan, this.identity.host) : {},
       backup: this.hasHealthAndBackup ? this.#parts.backupOf?.(this.identity.host, process.life) : undefined,
       tickMs: plan.tickMs,
+      retention: plan.retention,
       compaction: plan.compaction,
       transfer: plan.transfer,
       clock: process.clock,

@@ -129,6 +129,7 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
     compaction: drawCompaction(seededRandom(seed, 'plan.compaction')),
     transfer: drawTransfer(seededRandom(seed, 'plan.transfer'), workload.valueBytes),
     quotaBytes: drawQuota(seededRandom(seed, 'plan.quota'), workload, shape.engine, jobs),
+    retention: drawRetention(seededRandom(seed, 'plan.retention')),
     tickMs: drawn.tickMs,
     electionTimeoutTicks: electionTimeoutTicks,
     heartbeatTicks: drawn.heartbeatTicks,
@@ -336,6 +337,19 @@ function drawCompaction(random: RandomStream): CompactionPolicy {
     tailEntries: random.pick([0, 1, 5, 20]),
     tailBytes: random.pick([500, 5000, 1_000_000]),
   };
+}
+
+function drawRetention(random: RandomStream): RunPlan['retention'] {
+  const retentionMs = random.pick([500, 2000]);
+  const count = random.pick([5, 100]);
+  if (random.chance(0.5)) return undefined;
+  const byDefault = { mode: 'default', retentionMs, minVersions: count } as const;
+  return random.pick([
+    byDefault,
+    byDefault,
+    { mode: 'periodic', retentionMs },
+    { mode: 'revision', revisions: count },
+  ]);
 }
 
 /** A quota that the live data fits into. The real engines get none, because their empty pages would fill it. */

@@ -2,6 +2,7 @@ import type { ReplicationPresetName } from '@quorate/raft';
 import type { DiskSpeed } from '../disk/simulated-disk.ts';
 import type { NetworkProfile } from '../network/paths.ts';
 import type { BackupLimits, CompactionPolicy, TransferLimits } from '@quorate/replica';
+import type { RetentionPolicy } from '@quorate/replica/internal';
 import type { Fault, Release } from './fault.ts';
 
 /**
@@ -190,6 +191,8 @@ export type ClusterPlan = {
   readonly transfer: TransferLimits;
   /** Each member's space quota. The history may exceed it, but not the live data. Default: none. */
   readonly quotaBytes?: number | undefined;
+  /** How much history leaders keep. Default: all. */
+  readonly retention?: RetentionPolicy | undefined;
   readonly tickMs: number;
   readonly electionTimeoutTicks: number;
   readonly heartbeatTicks: number;

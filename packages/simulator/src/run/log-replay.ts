@@ -27,6 +27,8 @@ export class LogReplay {
   readonly store = Store.open(new MemoryEngine());
   /** The requests in the order of the log, without those of sessions, which may be repeated. */
   readonly requests: { readonly member: bigint; readonly sequence: number; readonly index: number }[] = [];
+  /** The revision after each entry. */
+  readonly revisions: number[] = [];
   /** The true changes, for the checks of watches. */
   readonly truth = new WatchTruth();
   /** The writes of the guarded key. */
@@ -51,6 +53,7 @@ export class LogReplay {
     const replay = new LogReplay();
     for (const entry of entries) {
       replay.#apply(entry);
+      replay.revisions.push(replay.store.revision);
       replay.#singleIndexAt.set(entry.index, replay.#singleIndex);
     }
     replay.leaseViolation ??= checkLeaseKeys(replay.#single);
@@ -126,7 +129,7 @@ export class LogReplay {
     this.#answers.set(key, this.#answers.has(key) ? 'ambiguous' : answer);
   }
 
-  /** A member has compacted to stay within its quota. */
+  /** A member has compacted for its quota or its retention. */
   #noteCompaction(body: CommandBody, answer: Answer): void {
     const result = toResult(answer);
     if (result?.type !== 'compaction') return;

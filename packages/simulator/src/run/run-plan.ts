@@ -3,6 +3,7 @@ import { thisMember } from '@quorate/kv';
 import type { RaftCore } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import { type BackupFigures, BackupWorkload } from './backup-workload.ts';
+import { HistoryTimes } from '../checkers/history-times.ts';
 import { ClusterVersions } from '../checkers/cluster-versions.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { Audience, type MemberIdentity, type RunObserver, type Violation } from '../cluster/run-observer.ts';
@@ -93,6 +94,7 @@ class Run {
   readonly #kernel: Kernel;
   readonly #trace: Trace;
   readonly #checkers: Checkers;
+  readonly #times: HistoryTimes;
   readonly #recorder: HistoryRecorder;
   readonly #cluster: Cluster;
   readonly #injector: FaultInjector;
@@ -120,6 +122,7 @@ class Run {
     const report = (violation: Violation): void => this.#report(violation);
     this.#checkers = new Checkers(report, plan, (host) => this.#cluster.at(host)?.clock?.monotonicMs() ?? 0);
     const leaseEnds = new LeaseEnds(() => this.#kernel.nowUs);
+    this.#times = new HistoryTimes(plan, () => this.#kernel.nowUs);
     this.#recorder = new HistoryRecorder((write) => this.#checkers.acknowledged(write));
     const versions =
       plan.versions === undefined ? null : new ClusterVersions(report, plan.versions, () => this.#cluster);
@@ -130,6 +133,7 @@ class Run {
       audience: new Audience([
         ...this.#checkers.observers,
         this.#observer(),
+        this.#times,
         ...(versions === null ? [] : [versions]),
         ...(plan.leases.clients > 0 ? [leaseEnds] : []),
       ]),
@@ -308,6 +312,8 @@ class Run {
         explanation: 'a write was refused, although the live data fits into the quota',
       });
     }
+    const times = this.#times.judge(this.#checkers.stateMachineSafety.appliedEntries, replay.revisions);
+    if (times !== null) this.#report(times);
     const verdict = judgeHistory(this.#recorder.records, replay);
     if (verdict.kind === 'violation') {
       this.#report({ property: 'linearizability', explanation: verdict.explanation });

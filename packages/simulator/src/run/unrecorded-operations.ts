@@ -53,6 +53,7 @@ export function unrecordedOperation(
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'markTimes':
     case 'authChange':
     case 'writeBatch':
     case 'putMany':

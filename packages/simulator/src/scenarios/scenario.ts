@@ -24,6 +24,7 @@ export function planWith(
     ...drawn,
     durationMs: lastFaultMs + 2000,
     quotaBytes: undefined,
+    retention: undefined,
     tickMs: 20,
     network: { ...drawn.network, delayMeanUs: 1000 },
     workload: { ...drawn.workload, thinkMeanMs: 20, deadlineMs: 1000 },

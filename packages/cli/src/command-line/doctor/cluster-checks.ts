@@ -3,6 +3,7 @@ import { alarmAdvice } from '@quorate/console/advice';
 import { backupFindings } from '@quorate/console/internal';
 import { counted, formatId } from '../format/units.ts';
 import { Check, type ExaminedMember, type Finding } from './examination.ts';
+import { checkHistory } from './history-check.ts';
 
 /** Checks the cluster as a whole. `alarms` is null if no member returned them. `largest` explains NOSPACE. */
 export function checkCluster(
@@ -16,6 +17,7 @@ export function checkCluster(
     checkSameCluster(members),
     checkVersions(members),
     ...checkAlarms(members, alarms, largest),
+    ...checkHistory(members),
     ...checkBackup(members),
   ];
 }

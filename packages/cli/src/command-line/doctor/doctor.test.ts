@@ -142,3 +142,21 @@ test('a leader priority is shown if one is set', () => {
       .map(({ text }) => text);
   assert.deepEqual([2, 0, -1].map(shown), [['2: preferred as the leader'], [], ['-1: avoids leading']]);
 });
+
+test('a store without a retention learns what its history costs, and how to choose', () => {
+  const found = (changes: number, ...rules: string[]) => {
+    const members = rules.map((rule, at) => {
+      const history = { rule, changes, retentionMs: 86_400_000, count: 250_000 };
+      return examined(at + 1, { diagnosis: diagnosisOf({ history }) });
+    });
+    return JSON.stringify(checkCluster(members, []).filter(({ check }) => check === 'history'));
+  };
+  assert.match(
+    found(9, 'default'),
+    /"ok".*keeps the last .*, and at least 250,?000 replaced versions; has 9 changes/,
+  );
+  assert.match(found(9, 'unset'), /"ok".*grow with every write, unless you set --auto-compaction-retention/);
+  assert.match(found(2 ** 20, 'unset'), /"warning".*64(\.0)? MiB of memory.*--auto-compaction-retention/);
+  assert.match(found(2 ** 20, 'all'), /"ok".*keeps all that the quota allows/);
+  assert.match(found(9, 'default', 'all'), /"warning".*n1 keeps the last .*n2 keeps all/);
+});

@@ -56,6 +56,8 @@ export function describeCommand(command: Command | null): string {
       return `${body.putMany.keys.length} writes: ${describeWrites(batchedWritesOf(body.putMany))}`;
     case 'raiseVersion':
       return `raise the cluster version to ${body.raiseVersion.version}${body.raiseVersion.isNilext ? ', with nilext writes' : ''}`;
+    case 'markTimes':
+      return `mark the times of revisions up to ${body.markTimes.marks.at(-1)?.revision ?? 0}`;
     case 'switchNilext':
       return `turn nilext writes ${body.switchNilext.isOn ? 'on' : 'off'}`;
     case 'alarm':

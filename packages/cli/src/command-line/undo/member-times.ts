@@ -9,7 +9,7 @@ export type Moment = { readonly revision: number; readonly atMs: number };
 /** A member's answer, and this machine's time when it came. */
 export type MemberTimes = RevisionTimes & { readonly receivedMs: number };
 
-/** Asks every member, because each knows only the time since its start. Members that do not answer are left out. */
+/** Asks every member, because one may lag or have a wrong clock. Members that do not answer are left out. */
 export async function askMembers(
   { client, call }: Cluster,
   options: RequestOptions,
@@ -39,13 +39,15 @@ export async function askMembers(
 }
 
 /**
- * The highest revision of which a member knows that it existed at `atMs`. Null if no member ran then, or knows of an
- * earlier time.
+ * The highest revision of which a member knows that it existed at `atMs`. Null if none knows of so early a time.
  */
 export function momentAt(answers: readonly MemberTimes[], atMs: number): Moment | null {
+  // Marks are dated by the median of the members' clocks, and newer notes by the clock of the one that answers.
+  const lags = answers.map(({ nowMs, receivedMs }) => receivedMs - nowMs).sort((a, b) => a - b);
+  const medianMs = lags[(lags.length - 1) >> 1] ?? 0;
   const moments = answers.flatMap(({ spans, nowMs, receivedMs }): Moment[] => {
     // A clock that is behind dates revisions too early. So they must be early enough by this machine's clock, too.
-    const behindMs = Math.max(0, receivedMs - nowMs);
+    const behindMs = Math.max(0, medianMs, receivedMs - nowMs);
     const span = spans.findLast(({ fromMs }) => fromMs + behindMs <= atMs);
     return span === undefined
       ? []

@@ -76,13 +76,15 @@ export class Pasts implements AsyncDisposable {
 
   /** Null unless the backup knows a later revision than the members. */
   async #askBackup(askedMs: number, known: Moment | null) {
-    if (known?.atMs === askedMs) return null;
+    const isExact = known?.atMs === askedMs;
     try {
       const backup = await this.#backup();
       if (backup === null) return null;
       const located = await backup.locate({ kind: 'time', wallMs: askedMs }, this.#request.prefix);
       const { revision, wallMs } = located.point;
       const isForeign = !backup.isCurrent(located);
+      // A restored cluster does not know what its predecessor did after the restored state.
+      if (isExact && !isForeign) return null;
       if (known !== null && revision <= known.revision) return null;
       return { moment: { revision, atMs: wallMs, askedMs }, located, isForeign };
     } catch (error) {
@@ -127,12 +129,9 @@ export class Pasts implements AsyncDisposable {
 
 function notKept(moment: Moment | null): CliError {
   if (moment === null) {
-    return new CliError(
-      'no member knows the revision of that time: they remember times only since they started',
-      {
-        hint: 'Give a revision, or the backup with --backup-url.',
-      },
-    );
+    return new CliError('no member knows the revision of that time: it is before the first mark of time', {
+      hint: 'Give a revision, or the backup with --backup-url.',
+    });
   }
   return new CliError(`revision ${moment.revision} is compacted`, {
     hint: 'Give the backup with --backup-url, or a later moment.',

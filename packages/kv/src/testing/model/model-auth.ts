@@ -191,6 +191,7 @@ const rootCommands: ReadonlySet<string> = new Set([
   'authChange',
   'raiseVersion',
   'switchNilext',
+  'markTimes',
 ]);
 
 function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]): readonly Need[] {
@@ -239,6 +240,7 @@ function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'markTimes':
     case 'authChange':
     case 'writeBatch':
     case 'putMany':

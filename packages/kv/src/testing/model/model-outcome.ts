@@ -41,6 +41,7 @@ function toModelReply(response: CommandResponse): ModelReply {
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'markTimes':
     case 'authChange':
     case 'alarm':
       return response;

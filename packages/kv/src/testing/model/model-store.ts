@@ -135,6 +135,7 @@ export class ModelStore {
         return { $case: 'authChange' };
       case 'raiseVersion':
       case 'switchNilext':
+      case 'markTimes':
         return { $case: body.$case };
       case 'writeBatch':
       case 'putMany':

@@ -14,6 +14,7 @@ export type DiagnosisOptions = {
   readonly plaintextUrls: readonly string[];
   /** The state of the continuous backup, if the member has one. */
   readonly backup?: () => BackupState | undefined;
+  readonly history?: () => diagnostics.History | undefined;
 };
 
 /** The time that a peer has to answer a ping, in milliseconds. */
@@ -52,11 +53,21 @@ export class Diagnosis {
     const { member, version, plaintextUrls } = this.#options;
     const { memberId, configuration } = member.status();
     const others = configuration.addresses.map(({ id }) => id).filter((id) => id !== memberId);
+    const history = this.#options.history?.();
     const peers = await Promise.all(others.map((id) => this.#ping(id)));
     const disk = await this.#examineDisk();
     const { leaderPriority } = member.health;
     const backup = this.#options.backup?.();
-    return { memberId, version, disk, peers, plaintextUrls: [...plaintextUrls], leaderPriority, backup };
+    return {
+      memberId,
+      version,
+      disk,
+      peers,
+      plaintextUrls: [...plaintextUrls],
+      leaderPriority,
+      backup,
+      history,
+    };
   }
 
   /** A member that has nothing to write does not know that its disk hangs, so the probe has a time limit too. */

@@ -86,7 +86,7 @@ export const RevisionTimesResponse: MessageCodec<RevisionTimesResponse> = {
   fromPartial: (base) => RevisionTimesResponse.create(base),
 };
 
-/** A time during which a revision was the latest that the member had applied, in milliseconds since 1970 on its clock. */
+/** A time during which a revision was the latest, in milliseconds since 1970. */
 export type RevisionSpan = {
   revision: number;
   fromMs: number;
@@ -730,7 +730,7 @@ export const reportsService = {
       request: ClusterReportRequest,
       response: ClusterReport,
     },
-    /** Lists when revisions were the latest, as far as the called member has seen it since it started. */
+    /** Lists when revisions were the latest. Below cluster version 4, a member knows that only since it started. */
     revisionTimes: {
       path: '/quorate.v1.Reports/RevisionTimes',
       requestStream: false as const,

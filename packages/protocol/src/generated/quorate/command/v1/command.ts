@@ -33,6 +33,7 @@ export type Command = {
     | { $case: 'expireLeases'; expireLeases: ExpireLeases }
     | { $case: 'switchNilext'; switchNilext: SwitchNilext }
     | { $case: 'alarm'; alarm: AlarmRequest }
+    | { $case: 'markTimes'; markTimes: MarkTimes }
     | undefined;
   /** Absent if the client has no session. Never set for a batch or `put_many`, whose writes have their own. */
   session: SessionStamp | undefined;
@@ -102,6 +103,9 @@ export const Command: MessageCodec<Command> = {
         break;
       case 'alarm':
         AlarmRequest.encode(message.body.alarm, writer.uint32(162).fork()).join();
+        break;
+      case 'markTimes':
+        MarkTimes.encode(message.body.markTimes, writer.uint32(242).fork()).join();
         break;
     }
     if (message.session !== undefined) SessionStamp.encode(message.session, writer.uint32(170).fork()).join();
@@ -176,6 +180,9 @@ export const Command: MessageCodec<Command> = {
         case 162:
           message.body = { $case: 'alarm', alarm: AlarmRequest.decode(reader, reader.uint32()) };
           break;
+        case 242:
+          message.body = { $case: 'markTimes', markTimes: MarkTimes.decode(reader, reader.uint32()) };
+          break;
         case 170:
           message.session = SessionStamp.decode(reader, reader.uint32());
           break;
@@ -195,7 +202,7 @@ export const Command: MessageCodec<Command> = {
   create(base = {}) {
     return {
       requestId: ifPresent(base.requestId, RequestId.create),
-      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, expireLeases: ExpireLeases.create, switchNilext: SwitchNilext.create, alarm: AlarmRequest.create }),
+      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, expireLeases: ExpireLeases.create, switchNilext: SwitchNilext.create, alarm: AlarmRequest.create, markTimes: MarkTimes.create }),
       session: ifPresent(base.session, SessionStamp.create),
       author: ifPresent(base.author, Author.create),
       byMember: base.byMember ?? false,
@@ -459,18 +466,21 @@ export type RaiseVersion = {
   version: number;
   /** Whether the cluster takes nilext writes. It counts only in the first raise, before which each member's option says so. */
   isNilext: boolean;
+  /** Set when an empty cluster is founded: it compacts old history unless an option says otherwise. */
+  hasDefaultRetention?: boolean | undefined;
 };
 
 export const RaiseVersion: MessageCodec<RaiseVersion> = {
   encode(message, writer = new BinaryWriter()) {
     if (message.version !== 0) writer.uint32(8).uint32(message.version);
     if (message.isNilext) writer.uint32(16).bool(message.isNilext);
+    if (message.hasDefaultRetention !== undefined) writer.uint32(24).bool(message.hasDefaultRetention);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: RaiseVersion = { version: 0, isNilext: false };
+    const message: RaiseVersion = { version: 0, isNilext: false, hasDefaultRetention: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -479,6 +489,9 @@ export const RaiseVersion: MessageCodec<RaiseVersion> = {
           break;
         case 16:
           message.isNilext = reader.bool();
+          break;
+        case 24:
+          message.hasDefaultRetention = reader.bool();
           break;
         default:
           reader.skip(tag);
@@ -491,9 +504,87 @@ export const RaiseVersion: MessageCodec<RaiseVersion> = {
     return {
       version: base.version ?? 0,
       isNilext: base.isNilext ?? false,
+      hasDefaultRetention: base.hasDefaultRetention ?? undefined,
     };
   },
   fromPartial: (base) => RaiseVersion.create(base),
+};
+
+/** Says when revisions were the latest, the oldest first. Only a leader appends it, after revisions that have no mark yet. */
+export type MarkTimes = {
+  marks: TimeMark[];
+};
+
+export const MarkTimes: MessageCodec<MarkTimes> = {
+  encode(message, writer = new BinaryWriter()) {
+    for (const each of message.marks) TimeMark.encode(each, writer.uint32(10).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: MarkTimes = { marks: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.marks.push(TimeMark.decode(reader, reader.uint32()));
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      marks: base.marks?.map(TimeMark.create) ?? [],
+    };
+  },
+  fromPartial: (base) => MarkTimes.create(base),
+};
+
+/** At this date, this revision was the latest. */
+export type TimeMark = {
+  revision: number;
+  /** Milliseconds since 1970, by the median of the voters' clocks. */
+  dateMs: number;
+};
+
+export const TimeMark: MessageCodec<TimeMark> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.revision !== 0) writer.uint32(8).uint64(message.revision);
+    if (message.dateMs !== 0) writer.uint32(16).uint64(message.dateMs);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: TimeMark = { revision: 0, dateMs: 0 };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.revision = reader.uint64Number();
+          break;
+        case 16:
+          message.dateMs = reader.uint64Number();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      revision: base.revision ?? 0,
+      dateMs: base.dateMs ?? 0,
+    };
+  },
+  fromPartial: (base) => TimeMark.create(base),
 };
 
 /** Turns nilext writes on or off. Only a leader appends it, after the writes that it has recovered. */

@@ -108,6 +108,7 @@ export type DiagnoseResponse = {
   leaderPriority?: number | undefined;
   /** Absent if the member has no backup-url. */
   backup?: BackupState | undefined;
+  history?: History | undefined;
 };
 
 export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
@@ -119,12 +120,13 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
     for (const each of message.plaintextUrls) writer.uint32(42).string(each);
     if (message.leaderPriority !== undefined) writer.uint32(48).int32(message.leaderPriority);
     if (message.backup !== undefined) BackupState.encode(message.backup, writer.uint32(58).fork()).join();
+    if (message.history !== undefined) History.encode(message.history, writer.uint32(66).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DiagnoseResponse = { memberId: 0n, version: '', disk: undefined, peers: [], plaintextUrls: [], leaderPriority: undefined, backup: undefined };
+    const message: DiagnoseResponse = { memberId: 0n, version: '', disk: undefined, peers: [], plaintextUrls: [], leaderPriority: undefined, backup: undefined, history: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -149,6 +151,9 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
         case 58:
           message.backup = BackupState.decode(reader, reader.uint32());
           break;
+        case 66:
+          message.history = History.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -165,9 +170,69 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
       plaintextUrls: base.plaintextUrls?.slice() ?? [],
       leaderPriority: base.leaderPriority ?? undefined,
       backup: ifPresent(base.backup, BackupState.create),
+      history: ifPresent(base.history, History.create),
     };
   },
   fromPartial: (base) => DiagnoseResponse.create(base),
+};
+
+/** The history of the store, and what the member keeps of it while it leads. */
+export type History = {
+  /** The puts and deletions since the compacted revision. */
+  changes: number;
+  /**
+   * `periodic`, `revision` or `all`, if the options say so. Otherwise `default`, or `unset` for an upgraded or restored store,
+   * which keeps all that the quota allows. With these two, the other fields have the default retention.
+   */
+  rule: string;
+  retentionMs: number;
+  /** The number of revisions to keep, or with the default retention the least number of replaced versions. */
+  count: number;
+};
+
+export const History: MessageCodec<History> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.changes !== 0) writer.uint32(8).uint64(message.changes);
+    if (message.rule !== '') writer.uint32(18).string(message.rule);
+    if (message.retentionMs !== 0) writer.uint32(24).uint64(message.retentionMs);
+    if (message.count !== 0) writer.uint32(32).uint64(message.count);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: History = { changes: 0, rule: '', retentionMs: 0, count: 0 };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.changes = reader.uint64Number();
+          break;
+        case 18:
+          message.rule = reader.string();
+          break;
+        case 24:
+          message.retentionMs = reader.uint64Number();
+          break;
+        case 32:
+          message.count = reader.uint64Number();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      changes: base.changes ?? 0,
+      rule: base.rule ?? '',
+      retentionMs: base.retentionMs ?? 0,
+      count: base.count ?? 0,
+    };
+  },
+  fromPartial: (base) => History.create(base),
 };
 
 /** The disk with the data directory. */

@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { MemoryEngine } from '../engine/memory-engine.ts';
+import { restoredContent } from '../snapshot/snapshot-restoration.ts';
+import { Store } from '../store.ts';
+import { StoreDriver } from '../testing/store-driver.ts';
+import { TimeTable } from './time-table.ts';
+import { marksMax, Timeline } from './timeline.ts';
+
+const yearMs = 365 * 86_400_000;
+
+test('marks survive a restart, a snapshot and a restore, and the default retention all but the restore', async () => {
+  const engine = new MemoryEngine();
+  const driver = new StoreDriver(Store.open(engine));
+  driver.apply({
+    $case: 'raiseVersion',
+    raiseVersion: { version: 4, isNilext: false, hasDefaultRetention: true },
+  });
+  for (const value of 'ab') driver.put('key', value);
+  const kept = [
+    { revision: 2, dateMs: 60 * yearMs },
+    { revision: 3, dateMs: 7 },
+  ];
+  const ignored = [
+    { revision: 2, dateMs: 8 },
+    { revision: 4, dateMs: 9 },
+  ];
+  driver.apply({ $case: 'markTimes', markTimes: { marks: [...kept, ...ignored] } });
+  const snapshot = driver.store.openSnapshot();
+  const [follower, restored] = [Store.open(new MemoryEngine()), Store.open(new MemoryEngine())];
+  await follower.install(snapshot.stream(), async () => {});
+  const restoration = { appliedIndex: 1, appliedTerm: 1, bumpRevision: 0, markCompacted: false };
+  await restored.install(
+    restoredContent(() => snapshot.stream(), restoration),
+    async () => {},
+  );
+  snapshot.close();
+  for (const store of [Store.open(engine), follower, restored]) {
+    assert.deepEqual(
+      store.times.marks.map(({ revision, dateMs }) => ({ revision, dateMs })),
+      kept,
+    );
+    assert.equal(store.times.hasDefaultRetention, store !== restored);
+  }
+});
+
+test('marks that are cut off are reported as damage', () => {
+  const facts = [{ name: 'time-marks', content: Uint8Array.of(2, 1, 1, 1) }];
+  assert.throws(() => new TimeTable().restore(facts), { code: 'damaged' });
+});
+
+test('marks are bounded, and their gaps stay small for their age, also after a wrong date', () => {
+  const timeline = new Timeline();
+  const count = 100_000;
+  for (let revision = 1; revision <= count; revision += 1) {
+    const isWrong = revision > 90_000 && revision < 95_000;
+    timeline.add({ revision, dateMs: revision * 1_000 + (isWrong ? yearMs : 0) });
+    assert(timeline.marks.length <= marksMax);
+  }
+  const { marks } = timeline;
+  assert.deepEqual([marks[0]?.revision, marks.at(-1)?.revision], [1, count]);
+  for (const [index, { revision }] of marks.entries()) {
+    const left = revision - (marks[index - 1]?.revision ?? 0) - 1;
+    assert(left <= (count - revision) / 100, `${left} revisions are left out before ${revision}`);
+  }
+});

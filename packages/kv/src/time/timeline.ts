@@ -1,0 +1,60 @@
+import type { TimeMark } from '@quorate/protocol';
+
+/** With writes all the time, the gaps that so many marks leave are 1 to 2 % of their age. */
+export const marksMax = 2_048;
+const thinnedMax = (marksMax * 7) / 8;
+/** The most that one pause adds to the age of earlier marks. Otherwise a date that jumps by a year would thin them all. */
+const pauseMaxMs = 10 * 60_000;
+
+/** `elapsedMs` is the sum of the pauses between all marks up to this one. Unlike the date, it never goes back. */
+export type PlacedMark = Readonly<TimeMark> & { readonly elapsedMs: number };
+
+/**
+ * A bounded list of marks in the order of their revisions, which is thinned with age. It takes dates as they come, wrong ones
+ * too. All members must thin alike, so a change of the rule needs a cluster version.
+ */
+export class Timeline {
+  #marks: PlacedMark[];
+
+  constructor(marks: PlacedMark[] = []) {
+    this.#marks = marks;
+  }
+
+  /** The oldest first. */
+  get marks(): readonly PlacedMark[] {
+    return this.#marks;
+  }
+
+  /** Ignores a duplicate of the last mark, and a mark of an earlier revision. */
+  add({ revision, dateMs }: TimeMark): void {
+    const last = this.#marks.at(-1) ?? { revision: 0, dateMs, elapsedMs: 0 };
+    if (revision < last.revision || (revision === last.revision && dateMs === last.dateMs)) return;
+    const pauseMs = Math.min(Math.max(dateMs - last.dateMs, 1), pauseMaxMs);
+    this.#marks.push({ revision, dateMs, elapsedMs: last.elapsedMs + pauseMs });
+    if (this.#marks.length <= marksMax) return;
+    for (let share = 1 / 256; this.#marks.length > thinnedMax; share *= 1.125) this.#thin(share);
+  }
+
+  forgetBefore(revision: number): void {
+    if ((this.#marks[0]?.revision ?? revision) >= revision) return;
+    this.#marks = this.#marks.filter((mark) => mark.revision >= revision);
+  }
+
+  /** Removes marks that leave no gap, or one of at most this share of its age. The first and the last stay. */
+  #thin(share: number): void {
+    const marks = this.#marks;
+    const endMs = marks.at(-1)?.elapsedMs ?? 0;
+    const kept: PlacedMark[] = [];
+    for (const [index, mark] of marks.entries()) {
+      const before = kept.at(-1);
+      const after = marks[index + 1];
+      const isSpare =
+        before !== undefined &&
+        after !== undefined &&
+        ((before.revision === after.revision && before.dateMs <= after.dateMs) ||
+          after.elapsedMs - before.elapsedMs <= share * (endMs - after.elapsedMs));
+      if (!isSpare) kept.push(mark);
+    }
+    this.#marks = kept;
+  }
+}

@@ -1,0 +1,123 @@
+import { StoreError, thisMember } from '@quorate/kv';
+import { CompactionRequest } from '@quorate/protocol';
+import type { MonotonicMs } from '@quorate/raft';
+import { askClockSkew } from '../clock-skew.ts';
+import type { Driver } from '../driver/driver.ts';
+import type { Feature } from '../driver/feature.ts';
+import type { DefaultRetention, RetentionPolicy } from '../options/history-options.ts';
+import { ReplicaError } from '../replica-error.ts';
+import { revisionOfAge } from './read-marks.ts';
+import type { RevisionTimes } from './revision-times.ts';
+import { SteadyDate } from './steady-date.ts';
+
+/** As in etcd: the longest time between two compactions by age, and that between two by number. */
+const periodicIntervalMaxMs = 3_600_000;
+const revisionIntervalMs = 5 * 60_000;
+const lookIntervalMaxMs = 2_000;
+/** A compaction visits every key. So the default retention waits until it frees this part of the history: an hour of a day. */
+const worthwhileShare = 1 / 24;
+const proposalTimeoutMs = 10_000;
+
+/**
+ * Compacts history by its age or by the number of revisions. The leader decides from the replicated state, and looks as soon
+ * as it leads. So the rule also holds for a program that runs for a second.
+ */
+export class HistoryRetention implements Feature {
+  readonly #driver: Driver;
+  readonly #times: RevisionTimes;
+  readonly #policy: RetentionPolicy;
+  readonly #date = new SteadyDate();
+  #nextLookMs = Number.NEGATIVE_INFINITY;
+
+  constructor(driver: Driver, times: RevisionTimes, policy: RetentionPolicy) {
+    this.#driver = driver;
+    this.#times = times;
+    this.#policy = policy;
+  }
+
+  applied(): void {
+    if (this.#nextLookMs === Number.NEGATIVE_INFINITY && this.#leads) void this.#look();
+  }
+
+  ticked(nowMs: MonotonicMs): void {
+    this.#date.read(this.#driver.clock.wallMs(), nowMs);
+    if (nowMs >= this.#nextLookMs && this.#leads) void this.#look();
+  }
+
+  get #leads(): boolean {
+    const { core, store } = this.#driver;
+    return core.role === 'leader' && store.appliedTerm === core.term && !store.isInstalling;
+  }
+
+  async #look(): Promise<void> {
+    const driver = this.#driver;
+    this.#nextLookMs = Infinity;
+    let hasCompacted = false;
+    try {
+      hasCompacted = await this.#compact(await this.#dueRevision());
+    } catch (error) {
+      if (driver.isStopped) return;
+      if (!(error instanceof ReplicaError || error instanceof StoreError)) return driver.fail(error);
+      // With `compacted`, somebody else was faster.
+      const level = error.code === 'compacted' ? 'debug' : 'warn';
+      driver.logger[level]({ err: error }, 'could not compact old revisions, will try again later');
+    }
+    this.#nextLookMs = driver.clock.monotonicMs() + pauseMs(this.#policy, hasCompacted);
+  }
+
+  async #dueRevision(): Promise<number> {
+    const { store } = this.#driver;
+    const policy = this.#policy;
+    switch (policy.mode) {
+      case 'revision':
+        return store.revision - policy.revisions;
+      case 'periodic':
+        return this.#revisionOfAge(policy.retentionMs);
+      case 'default':
+        return store.times.hasDefaultRetention ? this.#dueByDefault(policy) : 0;
+    }
+  }
+
+  async #dueByDefault({ retentionMs, minVersions }: DefaultRetention): Promise<number> {
+    const { store } = this.#driver;
+    if (store.nextPosition <= minVersions) return 0;
+    const byNumber = store.history.revisionThatKeeps(minVersions * (1 + worthwhileShare), minVersions);
+    if (byNumber === 0) return 0;
+    const byAge = await this.#revisionOfAge(retentionMs);
+    if (byAge >= byNumber) return byNumber;
+    const { revision, compactedRevision } = store;
+    return byAge - compactedRevision >= (revision - compactedRevision) * worthwhileShare ? byAge : 0;
+  }
+
+  /** 0 if the voters do not tell the date. */
+  async #revisionOfAge(ageMs: number): Promise<number> {
+    const { clock, store } = this.#driver;
+    if (store.revision <= Math.max(store.compactedRevision, 1)) return 0;
+    const skew = await askClockSkew(this.#driver);
+    if (skew === null) return 0;
+    const wallMs = clock.wallMs();
+    const jumpMs = wallMs - this.#date.read(wallMs, clock.monotonicMs());
+    const doubtMs = jumpMs + skew.highMs - skew.lowMs;
+    const marks = this.#times.marks(skew.highMs);
+    return revisionOfAge(marks, store.compactedRevision, wallMs + skew.highMs, ageMs + doubtMs);
+  }
+
+  /** Resolves with whether there was something to compact. */
+  async #compact(revision: number): Promise<boolean> {
+    const { clock, store, logger } = this.#driver;
+    if (revision <= Math.max(store.compactedRevision, 1) || !this.#leads) return false;
+    const call = { deadlineMs: clock.monotonicMs() + proposalTimeoutMs, author: thisMember };
+    this.#driver.checkCall(call);
+    const compaction = CompactionRequest.create({ revision });
+    await this.#driver.propose({ $case: 'compaction', compaction }, call);
+    const why = this.#policy.mode === 'default' ? 'by the default retention' : 'as configured';
+    logger.info({ revision }, `compacted revisions before ${revision}, ${why}`);
+    return true;
+  }
+}
+
+function pauseMs(policy: RetentionPolicy, hasCompacted: boolean): number {
+  if (policy.mode === 'revision') return revisionIntervalMs;
+  if (policy.mode === 'periodic' && hasCompacted) return Math.min(policy.retentionMs, periodicIntervalMaxMs);
+  return Math.min(policy.retentionMs / 10, lookIntervalMaxMs);
+}

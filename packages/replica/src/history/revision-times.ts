@@ -1,0 +1,170 @@
+import { encodeCommand, thisMember } from '@quorate/kv';
+import { marksMax, Timeline, versionOfKind } from '@quorate/kv/internal';
+import type { RevisionSpan, TimeMark } from '@quorate/protocol';
+import type { Input, MonotonicMs } from '@quorate/raft';
+import { askClockSkew } from '../clock-skew.ts';
+import type { Driver } from '../driver/driver.ts';
+import type { Feature } from '../driver/feature.ts';
+import { spansOf } from './read-marks.ts';
+
+/** Revisions that last for a shorter time are not all marked, so that a busy member does little for the marks. */
+const gapMinMs = 20;
+/** How long a leader collects marks for one entry of the log. */
+const collectMs = 1_000;
+
+/**
+ * When revisions were the latest (DESIGN.md, "History and its times"). Every member notes what it sees, and the leader moves
+ * its notes through the log into the state machine. Notes are in monotonic time, and get a date only when they are used.
+ */
+export class RevisionTimes implements Feature {
+  readonly #driver: Driver;
+  readonly #notes = new Timeline();
+  /** The newest revision that this member has seen to be the latest. It is not among the notes yet. */
+  readonly #latest = { revision: 0, fromMs: 0, untilMs: 0 };
+  #notedMs = Number.NEGATIVE_INFINITY;
+  /** Whether the member was up to date at its last look. Otherwise its revision may be far older than the cluster's. */
+  #isCurrent = false;
+  /** The highest commit index that a leader has sent. */
+  #leaderCommit = 0;
+  /** When the leader logs what is unmarked. What a member finds at its start is due at once, because it may not run for long. */
+  #dueMs = Number.NEGATIVE_INFINITY;
+  #phase: 'collecting' | 'asking' | 'ready' = 'collecting';
+  /** What the voters' date differed by from this member's, when it last asked them. */
+  #skewMs = 0;
+  /** The last entry of marks that this member has appended. There is one under way at a time. */
+  #appended = { term: 0, index: 0 };
+
+  constructor(driver: Driver) {
+    this.#driver = driver;
+  }
+
+  /** The oldest first, and at most 2,048. The older they are, the more revisions between them are left out. */
+  spans(): RevisionSpan[] {
+    const spans = spansOf(this.marks(0), Math.ceil(this.#driver.clock.wallMs()));
+    // Marks and notes together may be too many. Every second one of the oldest goes.
+    const excess = spans.length - marksMax;
+    return spans.filter((_, index) => index >= 2 * excess || index % 2 === 0);
+  }
+
+  /** The marks of the state machine and the newer notes, which are dated by this member's clock plus `skewMs`. */
+  marks(skewMs: number): readonly Readonly<TimeMark>[] {
+    return [...this.#driver.store.times.marks, ...this.#unlogged(skewMs)];
+  }
+
+  stepped(input: Input): void {
+    if (input.type === 'message' && input.message.type === 'append-request') {
+      this.#leaderCommit = Math.max(this.#leaderCommit, input.message.commit);
+    }
+  }
+
+  applied(): void {
+    this.#look(this.#driver.clock.monotonicMs());
+  }
+
+  ticked(): void {
+    this.#notes.forgetBefore(this.#loggedRevision);
+    this.#look(this.#driver.clock.monotonicMs());
+  }
+
+  turn(): void {
+    if (this.#phase !== 'ready') return;
+    this.#phase = 'collecting';
+    this.#append();
+  }
+
+  /**
+   * Starts to write the last notes of a lone voter that is about to stop. Its next start commits them. Other leaders leave that
+   * to their successors.
+   */
+  flush(): void {
+    const { core, persister, isStopped } = this.#driver;
+    if (isStopped || core.configuration.voters.length > 1) return;
+    this.#skewMs = 0;
+    if (this.#append()) persister.flush();
+  }
+
+  /** Revision 1 is the empty store, which is not worth an entry. */
+  get #loggedRevision(): number {
+    return this.#driver.store.times.marks.at(-1)?.revision ?? 1;
+  }
+
+  get #hasWork(): boolean {
+    const { core, store } = this.#driver;
+    return (
+      core.role === 'leader' &&
+      store.appliedTerm === core.term &&
+      this.#latest.revision > this.#loggedRevision &&
+      store.versions.clusterVersion >= versionOfKind.markTimes
+    );
+  }
+
+  #look(nowMs: MonotonicMs): void {
+    const { core, store } = this.#driver;
+    const wasCurrent = this.#isCurrent;
+    // A busy member always has more to apply, but its clients cannot have seen that for long.
+    const hasAll = core.role === 'leader' || store.appliedIndex >= Math.max(this.#leaderCommit, core.commit);
+    this.#isCurrent = hasAll && core.leader !== null && store.appliedTerm === core.term;
+    if (!this.#isCurrent) return;
+    this.#note(store.revision, nowMs, wasCurrent);
+    const isUnderWay = this.#appended.term === core.term && this.#appended.index > store.appliedIndex;
+    if (!this.#hasWork || this.#phase !== 'collecting') this.#dueMs = nowMs + collectMs;
+    else if (nowMs >= this.#dueMs && !isUnderWay) void this.#askVoters();
+  }
+
+  #note(revision: number, nowMs: MonotonicMs, wasCurrent: boolean): void {
+    const latest = this.#latest;
+    // After a pause of the process, the change may be much older than it seems.
+    const hasWatched = wasCurrent && nowMs - latest.untilMs <= this.#driver.electionTimeoutMs;
+    if (hasWatched || revision === latest.revision) latest.untilMs = nowMs;
+    if (revision === latest.revision) return;
+    if (latest.revision > 0 && (!hasWatched || nowMs - this.#notedMs >= gapMinMs)) {
+      this.#notes.add({ revision: latest.revision, dateMs: latest.fromMs });
+      this.#notes.add({ revision: latest.revision, dateMs: latest.untilMs });
+      this.#notedMs = nowMs;
+    }
+    latest.revision = revision;
+    latest.fromMs = nowMs;
+    latest.untilMs = nowMs;
+  }
+
+  #unlogged(skewMs: number): TimeMark[] {
+    const { clock, store } = this.#driver;
+    const originMs = clock.wallMs() + skewMs - clock.monotonicMs();
+    const logged = store.times.marks.at(-1)?.revision ?? 0;
+    const { revision, fromMs, untilMs } = this.#latest;
+    if (revision === 0) return [];
+    const notes = [...this.#notes.marks, { revision, dateMs: fromMs }, { revision, dateMs: untilMs }];
+    // Of the last logged revision, only its end is news.
+    return notes
+      .filter((note, at) => note.revision >= logged && notes[at + 1]?.revision !== logged)
+      .map((note) => ({ revision: note.revision, dateMs: Math.max(0, Math.ceil(note.dateMs + originMs)) }));
+  }
+
+  async #askVoters(): Promise<void> {
+    const driver = this.#driver;
+    this.#phase = 'asking';
+    this.#dueMs = driver.clock.monotonicMs() + collectMs;
+    try {
+      const skew = await askClockSkew(driver);
+      // A write that seems later than it was is kept for longer, and is never taken for part of an earlier state.
+      this.#skewMs = skew?.highMs ?? 0;
+      this.#phase = skew === null ? 'collecting' : 'ready';
+      driver.wake();
+    } catch (error) {
+      if (!driver.isStopped) driver.fail(error);
+    }
+  }
+
+  /** Returns whether it has stepped the core. Notes stay until they are applied, so a lost entry loses nothing. */
+  #append(): boolean {
+    const driver = this.#driver;
+    if (!this.#hasWork) return false;
+    const body = { $case: 'markTimes', markTimes: { marks: this.#unlogged(this.#skewMs) } } as const;
+    const data = encodeCommand({ requestId: undefined, body, author: thisMember });
+    const input: Input = { type: 'propose', proposals: [{ id: driver.nextProposalId(), data }] };
+    if (driver.isDelayed(input)) return false;
+    driver.step(input);
+    this.#appended = { term: driver.core.term, index: driver.core.state.log.lastIndex };
+    return true;
+  }
+}
