@@ -5,6 +5,10 @@ import { ChangeLog } from '../watch/change-log.ts';
 
 /** What an engine needs for a record besides its bytes, at least. */
 const recordOverheadBytes = 8;
+/** The same at most, for short records in full pages. */
+const recordOverheadMaxBytes = 24;
+/** An estimate reads so many records. */
+const samplesMax = 64;
 /** One call of `measure` ends when it has read so much. */
 const sliceMaxBytes = 4 * 1024 * 1024;
 
@@ -83,6 +87,21 @@ export class HistoryMeter {
     const { header } = this.#map.neededRecordAt(this.#oldest.position + Math.floor(versions - keptVersions));
     const { modRevision } = decodeHeader(header);
     return modRevision > compactedRevision ? modRevision : 0;
+  }
+
+  /** Estimates the space of the deletions that the compacted revision itself has made. Throws an EngineError. */
+  compactedDeletionBytes(): number {
+    const log = new ChangeLog(this.#map);
+    if (log.compactedRevision === 0) return 0;
+    const first = log.locate(log.compactedRevision);
+    const changes = log.locate(log.compactedRevision + 1) - first;
+    const samples = Math.min(changes, samplesMax);
+    let bytes = 0;
+    for (let sample = 0; sample < samples; sample++) {
+      const { header } = this.#map.neededRecordAt(first + Math.floor((sample * changes) / samples));
+      if (decodeHeader(header).version === 0) bytes += header.length + recordOverheadMaxBytes;
+    }
+    return samples === 0 ? 0 : Math.round((bytes * changes) / samples);
   }
 
   /** Reads more changes. Throws an EngineError. */

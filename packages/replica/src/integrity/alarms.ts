@@ -6,6 +6,7 @@ import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import type { LargestPrefixes } from './largest-prefixes.ts';
 import { type QuotaCompaction, roomAgainRatio } from './quota-compaction.ts';
+import { QuotaMeter } from './quota-meter.ts';
 
 /** The time limit of one attempt to raise or clear an alarm, in milliseconds. */
 const attemptMs = 5_000;
@@ -26,33 +27,37 @@ export class Alarms implements Feature {
   /** Null if it is turned off. */
   readonly #compaction: QuotaCompaction | null;
   readonly #largest: LargestPrefixes;
+  readonly #meter: QuotaMeter;
   #attempt: Promise<void> | null = null;
   #pausedUntilMs: MonotonicMs = 0;
   #usedBytes: number;
-  /** Whether a write was refused since the last tick. */
-  #hasRefused = false;
 
   constructor(driver: Driver, compaction: QuotaCompaction | null, largest: LargestPrefixes) {
     this.#largest = largest;
     this.#driver = driver;
     this.#compaction = compaction;
-    this.#usedBytes = driver.store.sizeInUseBytes;
+    this.#meter = compaction?.meter ?? new QuotaMeter(driver.store, this.#quotaBytes);
+    this.#usedBytes = this.#meter.measure();
   }
 
   /** Throws a StoreError `no-space` if a command of this size would exceed the quota, and nothing makes room. */
   admit(body: CommandBody, bytes: number): void {
-    if (this.#compaction === null && takesSpace(body) && this.#usedBytes + bytes > this.#quotaBytes) {
-      this.#hasRefused = true;
-      throw new StoreError('no-space');
-    }
+    if (this.#compaction !== null || !takesSpace(body) || this.#usedBytes + bytes <= this.#quotaBytes) return;
+    // Space may have been freed since the last tick.
+    this.#usedBytes = this.#meter.measure();
+    if (this.#usedBytes + bytes <= this.#quotaBytes) return;
+    // The alarm is proposed before the answer, so that a client that lists the alarms to clear them finds it.
+    this.#request(this.#neededRequest({ hasRefused: true }), this.#driver.clock.monotonicMs());
+    throw new StoreError('no-space');
   }
 
   /** Raises or clears an alarm if necessary. Called at each tick, on every member. */
   ticked(nowMs: MonotonicMs): void {
-    const { store } = this.#driver;
-    this.#usedBytes = store.sizeInUseBytes;
-    const request = this.#neededRequest();
-    this.#hasRefused = false;
+    this.#usedBytes = this.#meter.measure();
+    this.#request(this.#neededRequest({ hasRefused: false }), nowMs);
+  }
+
+  #request(request: AlarmRequest | null, nowMs: MonotonicMs): void {
     if (request !== null && this.#attempt === null && nowMs >= this.#pausedUntilMs) {
       this.#attempt = this.#propose(request).finally(() => {
         this.#attempt = null;
@@ -64,7 +69,7 @@ export class Alarms implements Feature {
     return this.#driver.options.limits.spaceQuotaBytes;
   }
 
-  #neededRequest(): AlarmRequest | null {
+  #neededRequest({ hasRefused }: { readonly hasRefused: boolean }): AlarmRequest | null {
     const { memberId, core, store } = this.#driver;
     const { role, configuration } = core.status();
     const alarms = store.alarms();
@@ -73,8 +78,7 @@ export class Alarms implements Feature {
     );
     const hasRoom = this.#usedBytes <= this.#quotaBytes * roomAgainRatio;
     const isFull =
-      this.#compaction?.takeIsFull() ??
-      (this.#usedBytes > this.#quotaBytes || (this.#hasRefused && !hasRoom));
+      this.#compaction?.takeIsFull() ?? (this.#usedBytes > this.#quotaBytes || (hasRefused && !hasRoom));
     if (isRaised && hasRoom) {
       return { action: AlarmAction.DEACTIVATE, alarm: AlarmType.NOSPACE, memberID: memberId };
     }

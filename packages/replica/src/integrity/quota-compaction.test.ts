@@ -311,3 +311,21 @@ test('without it history raises the alarm, and with it the first write after a r
   await world.assertRoom();
   assert.ok(member.store.revision - member.store.compactedRevision > 25, 'most of the history is left');
 });
+
+for (const compactsAtQuota of [true, false]) {
+  test(`a store takes writes again whose deletions are as large as its keys were, compacting: ${compactsAtQuota}`, async () => {
+    await using world = await World.start({ limits: { compactsAtQuota } });
+    const { leader, cluster } = world;
+    await world.fill((number) => put(`live ${number}`.padEnd(2000), 0));
+    await world.execute(leader, deletion('live', 'livf'));
+    if (!compactsAtQuota) {
+      const compaction = { revision: leader.store.revision, physical: false };
+      await world.execute(leader, { $case: 'compaction', compaction });
+      await cluster.clock.advance(100);
+    }
+    await world.repeat(leader, 20, insert);
+    await cluster.clock.advance(200);
+    assert.deepEqual(leader.store.alarms(), []);
+    if (compactsAtQuota) await world.assertRoom();
+  });
+}

@@ -5,6 +5,7 @@ import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import type { Timer } from '../ports.ts';
+import { QuotaMeter } from './quota-meter.ts';
 
 /** The leader compacts when it uses this part of its quota. Followers wait longer, so that usually only one measures. */
 const leaderStartRatio = 0.8;
@@ -47,6 +48,7 @@ const pauseMs = 100;
 export class QuotaCompaction implements Feature {
   /** Set while this member's alarm NOSPACE is proposed. A write behind it in the log would fail, so it is held. */
   expectsAlarm = false;
+  readonly meter: QuotaMeter;
   readonly #driver: Driver;
   readonly #quotaBytes: number;
   /** The engine's size costs a query, so it is measured only now and then. This was the state at that time. */
@@ -66,6 +68,7 @@ export class QuotaCompaction implements Feature {
   constructor(driver: Driver) {
     this.#driver = driver;
     this.#quotaBytes = driver.options.limits.spaceQuotaBytes;
+    this.meter = new QuotaMeter(driver.store, this.#quotaBytes);
     this.#lastPosition = driver.store.nextPosition;
     this.#measureEngine();
   }
@@ -104,7 +107,10 @@ export class QuotaCompaction implements Feature {
     const heldBytes = writes.hasHeld ? this.#releaseWrites(null) : 0;
     const startRatio = core.role === 'leader' ? leaderStartRatio : followerStartRatio;
     const neededBytes = this.#usedBytes + heldBytes;
-    if (isTick) this.#checkIndex();
+    if (isTick) {
+      this.#checkIndex();
+      this.#checkDeletions(startRatio);
+    }
     if (neededBytes >= this.#quotaBytes * startRatio || this.#hasGoal)
       this.#makeRoom(neededBytes, isTick, written);
   }
@@ -130,9 +136,9 @@ export class QuotaCompaction implements Feature {
   }
 
   #measureEngine(): void {
-    const { sizeInUseBytes, writtenBytes, isRemoving, compactedRevision } = this.#driver.store;
+    const { writtenBytes, isRemoving, compactedRevision } = this.#driver.store;
     const removedRevision = isRemoving ? this.#measured.removedRevision : compactedRevision;
-    this.#measured = { usedBytes: sizeInUseBytes, writtenBytes, removedRevision };
+    this.#measured = { usedBytes: this.meter.measure(), writtenBytes, removedRevision };
   }
 
   #fits(bytes: number): boolean {
@@ -151,6 +157,15 @@ export class QuotaCompaction implements Feature {
     if (revision === 0) return;
     const reason = `to save memory: the index had more than ${historyMaxVersions} replaced versions`;
     this.#goal = { revision, reason };
+  }
+
+  /** Sets a goal if deletions that do not count against the quota fill it, as soon as there is a revision after them. */
+  #checkDeletions(startRatio: number): void {
+    const { store } = this.#driver;
+    const revision = this.meter.exemptRevision;
+    if (this.#hasGoal || revision !== store.compactedRevision || revision === store.revision) return;
+    if (store.sizeInUseBytes < this.#quotaBytes * startRatio) return;
+    this.#goal = { revision: revision + 1, reason: 'to free the space of deleted keys' };
   }
 
   /** Does one slice of the work: it measures, removes what is compacted, or proposes the next compaction. */
@@ -172,10 +187,9 @@ export class QuotaCompaction implements Feature {
     if (isUrgent && (!isKnown || store.isRemoving)) this.#scheduleSlice();
     if (store.isRemoving) {
       // The size says nothing about the next compaction until the last one has freed its space. The store keeps up with
-      // small batches by itself.
-      const extraRecords = 2 * written > sliceMaxRecords / 2 ? 2 * Math.min(written, writtenMaxRecords) : 0;
-      if (sliceRecords + extraRecords === 0) return;
-      store.removeCompacted(sliceRecords + extraRecords);
+      // writes by itself.
+      if (sliceRecords === 0) return;
+      store.removeCompacted(sliceRecords);
       this.#measureEngine();
     } else if (this.#hasGoal) {
       this.#step(history, stepBytes);
