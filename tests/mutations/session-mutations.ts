@@ -49,9 +49,9 @@ export const sessionMutations: readonly Mutation[] = [
     fault: 'a member that installs a snapshot forgets which writes were executed',
     edits: [
       {
-        file: 'packages/kv/src/store.ts',
-        find: '    this.#sessionTable.restore(facts);\n',
-        replace: '    this.#sessionTable.restore([]);\n',
+        file: 'packages/kv/src/store-tables.ts',
+        find: ', this.sessions]) table.restore(facts);',
+        replace: ']) table.restore(facts);',
       },
     ],
     detectors: [sessionTests, simulate(100)],

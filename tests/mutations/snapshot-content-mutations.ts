@@ -78,9 +78,9 @@ export const snapshotContentMutations: readonly Mutation[] = [
     fault: 'a snapshot leaves out what is needed at the compacted revision itself',
     edits: [
       {
-        file: `${kv}/snapshot/store-snapshot.ts`,
-        find: 'isNeeded(modRevision, compactedRevision) === true',
-        replace: 'isNeeded(modRevision, compactedRevision + 1) === true',
+        file: `${kv}/compaction/revision-filter.ts`,
+        find: 'isNeeded(modRevision, this.revision) === true',
+        replace: 'isNeeded(modRevision, this.revision + 1) === true',
       },
     ],
     detectors: [tests(...kvTests)],

@@ -7,6 +7,7 @@ import type { AnswerReceiver } from './apply/command-answer.ts';
 import type { IndexCheckpoint } from './index-checkpoint/checkpoint-metadata.ts';
 import { IndexCheckpointer } from './index-checkpoint/index-checkpointer.ts';
 import { Compactor, removalsAfter } from './compaction/compactor.ts';
+import { RevisionFilter } from './compaction/revision-filter.ts';
 import { stateDigest } from './checksums/digest.ts';
 import type { Engine } from './engine/engine.ts';
 import { EngineError } from './engine/engine-error.ts';
@@ -54,10 +55,12 @@ const everyone: AnswerReceiver = { awaits: () => true };
 const waitingSlicesMax = 8;
 /** The factor by which batches may be larger while the engine finishes its upkeep. */
 const upkeepFactor = 2;
-/** The most keys that compaction may visit in one call. */
+/** The most keys that compaction may visit in one call, unless it may remove more records. */
 const removalMaxKeys = 2048;
 /** The most records that one call of `tidy` removes. */
 const tidyMaxRecords = 512;
+/** The same for `close`, so that a program that runs only for a moment makes progress, too. */
+const closeMaxRecords = 8192;
 
 /**
  * The replicated state machine: a versioned map of keys with etcd's semantics, leases, alarms and the members'
@@ -82,10 +85,8 @@ export class Store {
   #uncommittedEntries = 0;
   #isIndexFileDamaged = false;
   readonly #guard = new StoreGuard();
-  /** The number of open snapshots that need records which compaction would remove. */
-  #snapshotsInNeed = 0;
   /** Whether the engine may be able to free more space. */
-  #mayShrink = false;
+  #mayShrink = true;
 
   /**
    * Opens the store in an engine, which then belongs to the store. It loads the index from the last index checkpoint, and reads
@@ -136,7 +137,8 @@ export class Store {
     this.#historyMeter = null;
     this.#checkpointer.abandon();
     this.#checkpointer = this.#createCheckpointer(checkpoint);
-    this.#removedPositions = [];
+    const wasRemoving = state.removedRevision < state.compactedRevision;
+    this.#removedPositions = wasRemoving ? this.#compactor.skipRemoved() : [];
     this.#uncommittedEntries = 0;
     this.#tables.restore(facts);
     this.#runner = this.#createRunner(state);
@@ -334,8 +336,7 @@ export class Store {
 
   /**
    * Removes at most `maxRecords` compacted records, and frees some of their space if the engine can. Returns whether
-   * all are removed. `apply` does some of this, too. Nothing is removed while an open snapshot may need it, or while
-   * the engine's upkeep is behind.
+   * all are removed. `apply` does some of this, too. Nothing is removed while the engine's upkeep is behind.
    */
   removeCompacted(maxRecords: number): boolean {
     return this.#guard.change(() => {
@@ -360,15 +361,16 @@ export class Store {
 
   /**
    * Does some work of `removeCompacted` and writes some of the index to its file, in a few milliseconds. Returns whether
-   * more of the index should be written soon. Throws the store's fault if there is one.
+   * it should be called again soon. Throws the store's fault if there is one.
    */
   tidy(): boolean {
     if (this.#guard.failure !== null) throw this.#guard.failure;
     if (this.#guard.phase !== 'serving' || this.isWithinEntry) return false;
-    const isWaiting = !this.isRemoving || this.#snapshotsInNeed > 0;
-    if (this.#mayShrink || !isWaiting) this.removeCompacted(tidyMaxRecords);
-    if (this.#engine.upkeep !== 'done' || !this.#checkpointer.isDue(this.#map)) return false;
-    return this.#guard.change(() => !this.#stepIndexCheckpoint());
+    if (this.#mayShrink || this.isRemoving) this.removeCompacted(tidyMaxRecords);
+    if (this.#engine.upkeep !== 'done') return false;
+    const isDue = this.#checkpointer.isDue(this.#map) || (!this.isRemoving && this.#isIndexFileBloated);
+    const isWriting = isDue && this.#guard.change(() => !this.#stepIndexCheckpoint());
+    return isWriting || this.isRemoving || this.#mayShrink;
   }
 
   /**
@@ -386,10 +388,10 @@ export class Store {
   openSnapshot(): StoreSnapshot {
     return this.#guard.change(() => {
       this.#commit();
-      const snapshot = new StoreSnapshot(this.#engine.openView(), this.#map.index, () => {
-        if (!snapshot.isComplete) this.#snapshotsInNeed -= 1;
-      });
-      if (!snapshot.isComplete) this.#snapshotsInNeed += 1;
+      const { filters } = this.#compactor;
+      const filter = new RevisionFilter(this.#map.index, this.compactedRevision);
+      const snapshot = new StoreSnapshot(this.#engine.openView(), filter, () => filters.delete(filter));
+      if (!snapshot.isComplete) filters.add(filter);
       return snapshot;
     });
   }
@@ -514,10 +516,11 @@ export class Store {
   async close(pause: () => Promise<void> = async () => {}): Promise<void> {
     try {
       if (this.#guard.failure === null && this.#guard.phase === 'serving') {
+        this.#stepCompaction(closeMaxRecords);
         this.#commit();
         if (this.isWithinEntry) {
           for (const _ of discardUnfinishedEntry(this.#engine)) await pause();
-        } else if (this.#checkpointer.isDue(this.#map, 0)) {
+        } else if (this.#checkpointer.isDue(this.#map, 0) || this.#isIndexFileBloated) {
           while (!this.#stepIndexCheckpoint()) await pause();
         }
       }
@@ -527,14 +530,20 @@ export class Store {
   }
 
   #stepCompaction(maxRecords: number): void {
-    if (this.#compactor.isDone || this.#snapshotsInNeed > 0 || this.#engine.upkeep !== 'done') return;
-    if (this.isWithinEntry) return;
-    this.#removedPositions.push(...this.#compactor.step(maxRecords, removalMaxKeys));
+    if (this.#compactor.isDone || this.isWithinEntry || this.#engine.upkeep !== 'done') return;
+    this.#removedPositions.push(...this.#compactor.step(maxRecords, Math.max(maxRecords, removalMaxKeys)));
+  }
+
+  /** Whether a start would load many versions from the index file that are removed by now. */
+  get #isIndexFileBloated(): boolean {
+    const { minRecords } = this.#options.checkpoint;
+    return this.#compactor.removedVersions >= Math.max(minRecords, this.#map.index.size);
   }
 
   /** Writes some of the index to its file. Returns whether that is complete. */
   #stepIndexCheckpoint(): boolean {
     if (!this.#checkpointer.step(this.#map, this.#compactor.removedRevision)) return false;
+    this.#compactor.removedVersions = 0;
     this.#commit();
     return true;
   }

@@ -31,8 +31,8 @@ export type Backup = {
 };
 
 /**
- * Starts a backup of everything that the member has applied. The member continues to work, but compaction may have to
- * wait, so read the backup without delay. Throws a StoreError or an EngineError.
+ * Starts a backup of everything that the member has applied. The member continues to work, but its files grow
+ * meanwhile, so read the backup without delay. Throws a StoreError or an EngineError.
  */
 export function openBackup(member: BackedUpMember, encoding?: BackupEncoding): Backup {
   const { clock, logger } = member;

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readAtOnce } from '../sliced-read.ts';
-import { Compactor } from './compactor.ts';
+import { Compactor, removalsAfter } from './compactor.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { KeyIndex } from '../index/key-index.ts';
 import { LeaseTable } from '../leases/lease-table.ts';
 import { initialState } from '../store-state.ts';
-import { bytes } from '../testing/store-driver.ts';
+import { Store } from '../store.ts';
+import { bytes, StoreDriver } from '../testing/store-driver.ts';
 import { VersionedMap } from '../mvcc/versioned-map.ts';
 
 /** A map with the given number of keys, each with two versions. */
@@ -66,4 +67,19 @@ test('nothing is done without a compaction, nor for one that was completed earli
   assert.deepEqual(new Compactor(map, 0).step(100, 100), []);
   map.compact(7);
   assert.equal(new Compactor(map, 7).isDone, true);
+});
+
+test('a large batch removes more records than it has written', () => {
+  assert.equal(removalsAfter(40, 5000), 10_000);
+});
+
+test('a store that is killed after each step does not repeat the same steps for ever', async () => {
+  const engine = new MemoryEngine();
+  const driver = new StoreDriver(Store.open(engine));
+  for (let key = 0; key < 4500; key++) driver.put(`${key}`);
+  for (let version = 0; version < 1000; version++) driver.put('last');
+  driver.compact(driver.store.revision);
+  await driver.store.sync();
+  for (let run = 0; run < 2; run++) Store.open(engine).tidy();
+  assert.equal(engine.readFrom(1, Infinity).length, 4501);
 });

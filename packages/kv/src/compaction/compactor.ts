@@ -1,16 +1,22 @@
 import type { Key } from '../key-range.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
+import type { RevisionFilter } from './revision-filter.ts';
 
 const removalsPerEntry = 4;
 const removalsPerRecord = 2;
-const removalMaxRecords = 256;
+const smallBatchMaxRemovals = 256;
+const removalMaxRecords = 16_384;
+/** The records and the keys of one step of `skipRemoved`. */
+const skipStepSize = 256;
 
 /**
  * How many records may be removed after a batch was applied: some for each entry, and twice as many as were written, so
- * that compaction is faster than writes. The limit keeps a single put fast.
+ * that compaction is faster than writes. The limits keep a single put fast.
  */
 export function removalsAfter(entries: number, writtenRecords: number): number {
-  return Math.min(entries * removalsPerEntry + writtenRecords * removalsPerRecord, removalMaxRecords);
+  const forRecords = writtenRecords * removalsPerRecord;
+  const forEntries = Math.min(entries * removalsPerEntry + forRecords, smallBatchMaxRemovals);
+  return Math.min(Math.max(forEntries, forRecords), removalMaxRecords);
 }
 
 /**
@@ -20,6 +26,10 @@ export function removalsAfter(entries: number, writtenRecords: number): number {
  * It walks over the index in the order of the keys. If there is another compaction during a walk, another walk follows.
  */
 export class Compactor {
+  /** Those of open snapshots. The walk tells them what it removes. */
+  readonly filters = new Set<RevisionFilter>();
+  /** Counts the versions that leave the index. The owner may reset it. */
+  removedVersions = 0;
   readonly #map: VersionedMap;
   /** The revision for which the current walk removes records; null between walks. */
   #target: number | null = null;
@@ -68,7 +78,22 @@ export class Compactor {
       this.#target = null;
       this.#cursor = null;
     }
+    this.removedVersions += positions.length;
     return positions;
+  }
+
+  /**
+   * Goes to where the walk of an earlier process has stopped: past keys with nothing to remove, and past versions that
+   * only an index checkpoint has brought back. Otherwise a program that runs briefly would repeat the same steps at every
+   * start. Returns the first records that still exist, like `step`.
+   */
+  skipRemoved(): number[] {
+    while (!this.isDone) {
+      const found = this.step(skipStepSize, skipStepSize);
+      const existing = found.filter((position) => this.#map.recordAt(position) !== null);
+      if (existing.length > 0) return existing;
+    }
+    return [];
   }
 
   #walk(
@@ -84,6 +109,11 @@ export class Compactor {
         return 'paused';
       }
       keys += 1;
+      for (const filter of this.filters) {
+        const isAtRisk = target > filter.revision && history.modRevision > filter.revision;
+        const version = isAtRisk ? history.at(filter.revision) : null;
+        if (version !== null) filter.keep(version.position);
+      }
       const outcome = history.compact(target, maxRecords - positions.length, (position, isDeletion) => {
         positions.push(position);
         if (isDeletion) this.#lastRemovedDeletion = Math.max(this.#lastRemovedDeletion, position);

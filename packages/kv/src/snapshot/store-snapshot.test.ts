@@ -120,16 +120,20 @@ describe('a snapshot', () => {
     assert.deepEqual(recordsOf(chunks), expected);
   });
 
-  test('delays the removal of compacted records only while it is open', () => {
+  test('does not delay the removal of compacted records, even of those that it contains', () => {
     const driver = longHistory();
-    const first = driver.store.openSnapshot();
-    const second = driver.store.openSnapshot();
-    assert.equal(driver.store.removeCompacted(1000), false);
-    first.close();
-    first.close();
-    assert.equal(driver.store.removeCompacted(1000), false);
-    second.close();
-    assert.equal(driver.store.removeCompacted(1000), true);
+    const opened = [1150, 1202, 1204].map((revision) => {
+      const expected = hashOf(chunksOf(driver.store.openSnapshot()));
+      const snapshot = driver.store.openSnapshot();
+      assert.equal(snapshot.isComplete, false);
+      driver.delete('1', '5');
+      driver.put('399', 'again');
+      driver.compact(revision);
+      return { snapshot, expected };
+    });
+    driver.store.removeCompacted(2000);
+    assert.equal(driver.store.removeCompacted(2000), true);
+    for (const { snapshot, expected } of opened) assert.equal(hashOf(chunksOf(snapshot)), expected);
   });
 
   test('is the same for any progress of compaction', () => {

@@ -1,7 +1,7 @@
 import { tokenKeyName } from '../auth/auth-table.ts';
 import { checkpointEntryName } from '../index-checkpoint/checkpoint-metadata.ts';
 import type { EngineView, Fact, PositionedRecord } from '../engine/engine.ts';
-import type { KeyIndex } from '../index/key-index.ts';
+import type { RevisionFilter } from '../compaction/revision-filter.ts';
 import { decodeHeader } from '../mvcc/record.ts';
 import {
   type EncodedCounts,
@@ -16,12 +16,11 @@ import { decodeState, encodeState, type StoreState } from '../store-state.ts';
  * The content of a store at one moment, while the store continues. It is the same, byte for byte, for all stores that
  * have applied the same entries, whatever their engine and the progress of compaction.
  *
- * While a snapshot is open, the engine keeps removed records, and compaction may have to wait. So write it to a file at
- * once, and close it.
+ * While a snapshot is open, the engine's files keep what it reads, outside of the quota. So close it soon.
  */
 export class StoreSnapshot {
   readonly #view: EngineView;
-  readonly #index: KeyIndex;
+  readonly #filter: RevisionFilter;
   readonly #state: StoreState;
   readonly #released: () => void;
   /** Reads the records of a stream, unless the choice among them needs the index. */
@@ -29,13 +28,10 @@ export class StoreSnapshot {
   #startFailure: Error | null = null;
   #isClosed = false;
 
-  /**
-   * The snapshot owns `view`. `index` is that of the store, and may receive later changes. Unless `isComplete`, it must
-   * keep all versions until `released` is called.
-   */
-  constructor(view: EngineView, index: KeyIndex, released: () => void) {
+  /** The snapshot owns `view`. Unless `isComplete`, it uses `filter` until it calls `released`. */
+  constructor(view: EngineView, filter: RevisionFilter, released: () => void) {
     this.#view = view;
-    this.#index = index;
+    this.#filter = filter;
     this.#state = decodeState(view.facts());
     this.#released = released;
   }
@@ -141,7 +137,7 @@ export class StoreSnapshot {
   /** The needed records. Their choice does not depend on the progress of compaction. */
   *#records(firstPosition = 1): Iterable<PositionedRecord> {
     const { isComplete } = this;
-    const { compactedRevision, nextPosition } = this.#state;
+    const { nextPosition } = this.#state;
     for (const record of this.#view.records(firstPosition)) {
       // Later records belong to an entry that is not applied completely.
       if (record.position >= nextPosition) return;
@@ -149,8 +145,7 @@ export class StoreSnapshot {
         yield record;
         continue;
       }
-      const { key, modRevision } = decodeHeader(record.header);
-      if (this.#index.get(key)?.isNeeded(modRevision, compactedRevision) === true) yield record;
+      if (this.#filter.needs(record.position, decodeHeader(record.header))) yield record;
     }
   }
 }
