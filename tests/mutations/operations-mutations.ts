@@ -233,4 +233,36 @@ export const operationsMutations: readonly Mutation[] = [
     ],
     detectors: [tests('packages/cli/src/command-line/undo/member-times.test.ts')],
   },
+  {
+    name: 'retention-believes-a-jump',
+    fault: 'a date that jumps ahead compacts young history',
+    edits: [
+      {
+        file: 'packages/replica/src/history/history-retention.ts',
+        find: 'ageMs + doubtMs',
+        replace: 'ageMs',
+      },
+    ],
+    detectors: [tests('packages/replica/src/history/history.test.ts')],
+  },
+  {
+    name: 'default-retention-for-old-stores',
+    fault: 'an upgraded store loses history that nobody chose to drop',
+    edits: [
+      {
+        file: 'packages/replica/src/version/version-raiser.ts',
+        find: 'store.revision === 1',
+        replace: 'true',
+      },
+    ],
+    detectors: [tests('packages/replica/src/history/history.test.ts')],
+  },
+  {
+    name: 'marks-by-one-clock',
+    fault: 'a leader with a wrong clock dates the revisions',
+    edits: [
+      { file: 'packages/replica/src/history/revision-times.ts', find: 'skew?.highMs ?? 0', replace: '0' },
+    ],
+    detectors: [tests('packages/replica/src/history/history.test.ts')],
+  },
 ];
