@@ -23,8 +23,8 @@ export const checkpointMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/index-checkpoint/load-checkpoint.ts`,
-        find: '  return foundCrc === crc ? loader.index : null;',
-        replace: '  return foundCrc === crc || foundCrc !== crc ? loader.index : null;',
+        find: '  return foundCrc === crc ? loader.finish() : null;',
+        replace: '  return foundCrc === crc || foundCrc !== crc ? loader.finish() : null;',
       },
     ],
     detectors: [checkpointTests, simulate(100)],

@@ -1,7 +1,7 @@
 import type { Fact } from '../engine/engine.ts';
 
 /** What the engine knows about the content of its index file. */
-export type IndexCheckpoint = {
+export type CheckpointEntry = {
   /** The index has all records before this position. */
   readonly nextPosition: number;
   /** The `removedRevision` of the store when the checkpoint was begun. */
@@ -12,13 +12,16 @@ export type IndexCheckpoint = {
   readonly crc: number;
 };
 
+/** The content of an index file that was written or loaded. */
+export type IndexCheckpoint = CheckpointEntry & { readonly versions: number };
+
 /** The metadata entry that makes an index file valid. */
 export const checkpointEntryName = 'index-checkpoint';
 const formatVersion = 1;
 const contentBytes = 4 + 4 + 4 * 8;
 
 /** `appliedIndex` and `deletions` are those of the same commit. */
-export function encodeCheckpoint(checkpoint: IndexCheckpoint, appliedIndex: number, deletions: number): Fact {
+export function encodeCheckpoint(checkpoint: CheckpointEntry, appliedIndex: number, deletions: number): Fact {
   const content = new Uint8Array(contentBytes);
   const view = new DataView(content.buffer);
   view.setUint32(0, formatVersion, true);
@@ -35,7 +38,7 @@ export function encodeCheckpoint(checkpoint: IndexCheckpoint, appliedIndex: numb
  * metadata entry again. So if it does not have the store's applied index, then a release that does not know it has
  * changed the store.
  */
-export function decodeCheckpoint(facts: readonly Fact[], appliedIndex: number): IndexCheckpoint | null {
+export function decodeCheckpoint(facts: readonly Fact[], appliedIndex: number): CheckpointEntry | null {
   const content = facts.find(({ name }) => name === checkpointEntryName)?.content;
   if (content?.length !== contentBytes) return null;
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength);

@@ -27,8 +27,6 @@ const visitsPerKey = 4;
 
 /** A checkpoint that is being written. */
 type Unfinished = IndexCheckpoint & {
-  /** How many versions were written. */
-  readonly versions: number;
   /** The last key that was visited, or null. */
   readonly after: Key | null;
   /** The revision of the last version that was written, if `after` may have more of them. */
@@ -52,8 +50,6 @@ export class IndexCheckpointer {
   #mustForget = false;
   /** After a failure the next attempt waits for this position. */
   #notBefore = 0;
-  /** How many versions the last complete file has. 0 until this process has written one. */
-  #fileVersions = 0;
 
   /** `valid` is the checkpoint from which the index was loaded, or null. */
   constructor(file: IndexFile | null, options: CheckpointOptions, valid: IndexCheckpoint | null) {
@@ -63,14 +59,20 @@ export class IndexCheckpointer {
     this.#mustForget = valid === null;
   }
 
-  /** Whether a start would have to read many records. `minPart` is their smallest part of the index. */
+  /**
+   * Whether a start would have to read many records, or a file of which compaction has removed the most. `minPart` is the
+   * smallest part of the index that those records must be.
+   */
   isDue(map: VersionedMap, minPart = outdatedPart): boolean {
     if (this.#file === null || map.nextPosition < this.#notBefore) return false;
     if (this.#unfinished !== null) return true;
     const unread = map.nextPosition - (this.#valid ?? initialState).nextPosition;
+    const { minRecords } = this.#options;
+    const { size, versions } = map.index;
+    const fileVersions = this.#valid?.versions ?? 0;
+    if (fileVersions > 2 * versions + minRecords) return true;
     // A key may have many versions, and the file has all of them.
-    const versions = Math.max(map.index.size, this.#fileVersions);
-    return unread >= Math.max(this.#options.minRecords, versions * minPart);
+    return unread >= Math.max(minRecords, Math.max(size, fileVersions) * minPart);
   }
 
   /**
@@ -104,8 +106,7 @@ export class IndexCheckpointer {
         return false;
       }
       file.finish();
-      this.#valid = { ...current, crc };
-      this.#fileVersions = versions;
+      this.#valid = { ...current, crc, versions };
       this.#unfinished = null;
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;

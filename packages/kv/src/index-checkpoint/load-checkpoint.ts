@@ -4,8 +4,9 @@ import { KeyIndex } from '../index/key-index.ts';
 import { KeyOrder } from '../index/key-order.ts';
 import type { Key } from '../key-range.ts';
 import { KeyTable } from '../index/key-table.ts';
+import { partRows } from '../index/packed-lists.ts';
 import type { LeaseTable } from '../leases/lease-table.ts';
-import type { IndexCheckpoint } from './checkpoint-metadata.ts';
+import type { CheckpointEntry } from './checkpoint-metadata.ts';
 import { checkPart, decodePart, type VersionReceiver } from './checkpoint-part.ts';
 
 /**
@@ -14,7 +15,7 @@ import { checkPart, decodePart, type VersionReceiver } from './checkpoint-part.t
  */
 export function loadCheckpoint(
   file: IndexFile,
-  { crc }: IndexCheckpoint,
+  { crc }: CheckpointEntry,
   leases: LeaseTable,
 ): KeyIndex | null {
   const loader = new IndexLoader(leases);
@@ -25,22 +26,28 @@ export function loadCheckpoint(
     decodePart(part, loader);
     foundCrc = next;
   }
-  return foundCrc === crc ? loader.index : null;
+  return foundCrc === crc ? loader.finish() : null;
 }
 
 /** Builds an index from the entries of a checkpoint, whose keys are in order. */
 class IndexLoader implements VersionReceiver {
-  readonly index: KeyIndex;
   readonly #keys = new KeyTable();
   readonly #histories = new HistoryTable();
-  readonly #order = new KeyOrder(this.#keys);
   readonly #leases: LeaseTable;
   /** The last key, to which the next entry may add more versions. */
   #last: { readonly key: Key; readonly history: KeyHistory } | null = null;
 
   constructor(leases: LeaseTable) {
     this.#leases = leases;
-    this.index = new KeyIndex(this.#keys, this.#histories, this.#order);
+  }
+
+  finish(): KeyIndex {
+    const order = new KeyOrder(this.#keys, this.#histories);
+    for (let first = 0; first < this.#keys.size; first += partRows) {
+      const length = Math.min(partRows, this.#keys.size - first);
+      order.append(Array.from({ length }, (_, at) => first + at));
+    }
+    return new KeyIndex(this.#keys, this.#histories, order);
   }
 
   add(key: Key, lease: bigint, added: KeyVersion): void {
@@ -48,7 +55,6 @@ class IndexLoader implements VersionReceiver {
       this.#last.history.append(added.modRevision, added.createRevision, added.version, added.position);
     } else {
       const row = this.#keys.add(key);
-      this.#order.append(row);
       this.#last = { key, history: this.#histories.begin(row, added) };
     }
     if (lease !== 0n) this.#leases.attach(key, lease);

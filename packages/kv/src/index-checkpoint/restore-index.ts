@@ -26,9 +26,10 @@ export function restoreIndex(view: EngineView, file: IndexFile | null): Restored
   if (checkpoint !== null && file !== null) {
     const leases = leasesOf(facts);
     const index = loadCheckpoint(file, checkpoint, leases);
+    const versions = index?.versions ?? 0;
     // If a deletion is missing, a release that does not know the file has removed it.
     if (index !== null && addNewer(view, checkpoint.nextPosition, index, leases) === -checkpoint.deletions) {
-      return { index, leases, checkpoint, isFileDamaged: false };
+      return { index, leases, checkpoint: { ...checkpoint, versions }, isFileDamaged: false };
     }
   }
   const leases = leasesOf(facts);
@@ -63,7 +64,7 @@ function addNewer(view: EngineView, firstPosition: number, index: KeyIndex, leas
       index.insert(key, { modRevision, createRevision, version, position });
     } else {
       assert(history.modRevision < modRevision, 'the versions of a key come oldest first');
-      history.append(modRevision, createRevision, version, position);
+      index.append(history, { modRevision, createRevision, version, position });
     }
     leases.attach(key, lease);
     if (version === 0) deletions += 1;

@@ -277,6 +277,37 @@ describe('the index file', () => {
     writeCheckpoint(engine, driver);
   });
 
+  test('shrinks without further writes when most of it is compacted, also after a restart', () => {
+    const engine = new RereadEngine();
+    const before = new StoreDriver(Store.open(engine, options));
+    for (let number = 0; number < 100; number++) before.put('k', `${number}`);
+    writeCheckpoint(engine, before);
+    const driver = new StoreDriver(Store.open(engine, options));
+    driver.compact(driver.store.revision);
+    writeCheckpoint(engine, driver);
+    const { content } = engine.file;
+    assert.equal(content.length, 1);
+    driver.store.tidy();
+    assert.equal(engine.file.content, content);
+  });
+
+  test('stays valid while regular compaction keeps a window of history', () => {
+    const engine = new RereadEngine();
+    const driver = new StoreDriver(Store.open(engine, options));
+    for (let round = 0; round < 72; round++) {
+      driver.put('counter');
+      driver.put(`visit/${round}`);
+      driver.delete(`visit/${round}`);
+      if (round >= 24) {
+        driver.compact(driver.store.revision - 72);
+        while (!driver.store.removeCompacted(100));
+        Store.open(engine, withoutCheckpoints);
+        assert.ok((engine.firstPositions.at(-1) ?? 0) > driver.store.nextPosition - 24);
+      }
+      while (driver.store.tidy());
+    }
+  });
+
   test('has short and long keys, which answers return as they were put', async () => {
     const engine = new RereadEngine();
     const driver = new StoreDriver(Store.open(engine, options));

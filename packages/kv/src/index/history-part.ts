@@ -35,6 +35,23 @@ export class HistoryPart {
     this.#replaced.add(this, row);
   }
 
+  /** Removes the older versions of a row before an index of its list. */
+  dropOlder(row: number, start: number): void {
+    const dropped = (start - this.older.startOf(row)) / width;
+    if (dropped === 0) return;
+    this.#replaced.total -= dropped;
+    this.#older.dropBefore(row, start);
+  }
+
+  /** Moves the history of a row of `source` to a row without older versions. */
+  take(row: number, source: HistoryPart, from: number): void {
+    copyVersion(source.newest, from * width, this.newest, row * width);
+    const { older } = source;
+    if (older.startOf(from) === older.endOf(from)) return;
+    if (this.#older === noOlderVersions) this.#older = new PackedLists(allocate);
+    this.#older.take(row, older, from);
+  }
+
   /** Appends the version at `start` of `versions` to the list of a row. For `ReplacedVersions`. */
   appendOlder(row: number, versions: Float64Array, start: number): void {
     if (this.#older === noOlderVersions) this.#older = new PackedLists(allocate);
@@ -48,7 +65,9 @@ export class HistoryPart {
  * put would wait. In a loop over many, the processor waits for several addresses at once.
  */
 export class ReplacedVersions {
-  readonly #parts: HistoryPart[] = [];
+  /** The number of replaced versions, here and in the lists. */
+  total = 0;
+  readonly #parts: (HistoryPart | null)[] = [];
   readonly #rows = new Int32Array(waitingMax);
   readonly #versions = new Float64Array(waitingMax * width);
   #count = 0;
@@ -60,6 +79,7 @@ export class ReplacedVersions {
     this.#rows[this.#count] = row;
     copyVersion(part.newest, row * width, this.#versions, this.#count * width);
     this.#count += 1;
+    this.total += 1;
   }
 
   /** Moves all versions to their lists. */
@@ -67,6 +87,8 @@ export class ReplacedVersions {
     for (let index = 0; index < this.#count; index++) {
       const part = this.#parts[index] as HistoryPart;
       part.appendOlder(this.#rows[index] as number, this.#versions, index * width);
+      // Otherwise a part that the table has given up would stay in memory.
+      this.#parts[index] = null;
     }
     this.#count = 0;
   }

@@ -1,5 +1,5 @@
 import { HistoryPart, ReplacedVersions, width } from './history-part.ts';
-import { partBits, partRows } from './packed-lists.ts';
+import { partBits, partRows, trimParts } from './packed-lists.ts';
 
 /** The index's data of one version of a key. `version` 0 marks a deletion, and `createRevision` is 0 then. */
 export type KeyVersion = {
@@ -26,9 +26,14 @@ export class HistoryTable {
   readonly #parts: HistoryPart[] = [];
   readonly #replaced = new ReplacedVersions();
 
-  /** The history of a row. It is valid until the row gets a new one. */
+  /** The number of versions that are not the newest of their keys. */
+  get olderVersions(): number {
+    return this.#replaced.total;
+  }
+
+  /** The history of a row. It is valid until a row is removed. */
   at(row: number): KeyHistory {
-    return new KeyHistory(this.#parts[row >>> partBits] as HistoryPart, row & (partRows - 1));
+    return new KeyHistory(this.#parts[row >>> partBits] as HistoryPart, row);
   }
 
   /** Whether the key of a row has changed since a revision. This and the next one create no object. */
@@ -49,6 +54,15 @@ export class HistoryTable {
     history.begin(first);
     return history;
   }
+
+  /** Removes the history of a row, and moves that of the last row there. */
+  remove(row: number, last: number): void {
+    const part = this.#parts[row >>> partBits] as HistoryPart;
+    const slot = row & (partRows - 1);
+    part.dropOlder(slot, part.older.endOf(slot));
+    if (row !== last) part.take(slot, this.#parts[last >>> partBits] as HistoryPart, last & (partRows - 1));
+    trimParts(this.#parts, last);
+  }
 }
 
 /**
@@ -56,52 +70,55 @@ export class HistoryTable {
  * be created for each use. It is also the newest KeyVersion, which changes with the next version.
  */
 export class KeyHistory implements KeyVersion {
+  readonly row: number;
   readonly #part: HistoryPart;
-  readonly #row: number;
+  /** The row within the part. */
+  readonly #slot: number;
 
   constructor(part: HistoryPart, row: number) {
     this.#part = part;
-    this.#row = row;
+    this.row = row;
+    this.#slot = row & (partRows - 1);
   }
 
   get modRevision(): number {
-    return this.#part.newest[this.#row * width] as number;
+    return this.#part.newest[this.#slot * width] as number;
   }
 
   get createRevision(): number {
-    return this.#part.newest[this.#row * width + 1] as number;
+    return this.#part.newest[this.#slot * width + 1] as number;
   }
 
   get version(): number {
-    return this.#part.newest[this.#row * width + 2] as number;
+    return this.#part.newest[this.#slot * width + 2] as number;
   }
 
   get position(): number {
-    return this.#part.newest[this.#row * width + 3] as number;
+    return this.#part.newest[this.#slot * width + 3] as number;
   }
 
   /** The older versions are in this array, from `#start` to before `#end`. */
   get #older(): Float64Array {
-    return this.#part.older.itemsOf(this.#row);
+    return this.#part.older.itemsOf(this.#slot);
   }
 
   get #start(): number {
-    return this.#part.older.startOf(this.#row);
+    return this.#part.older.startOf(this.#slot);
   }
 
   get #end(): number {
-    return this.#part.older.endOf(this.#row);
+    return this.#part.older.endOf(this.#slot);
   }
 
   /** Forgets all versions, and begins with a new one. */
   begin({ modRevision, createRevision, version, position }: KeyVersion): void {
-    this.#forgetBefore(this.#end);
+    this.#part.dropOlder(this.#slot, this.#end);
     this.#setNewest(modRevision, createRevision, version, position);
   }
 
   #setNewest(modRevision: number, createRevision: number, version: number, position: number): void {
     const { newest } = this.#part;
-    const start = this.#row * width;
+    const start = this.#slot * width;
     newest[start] = modRevision;
     newest[start + 1] = createRevision;
     newest[start + 2] = version;
@@ -133,13 +150,13 @@ export class KeyHistory implements KeyVersion {
       count += 1;
     }
     if (this.modRevision <= revision || this.position >= endPosition || count === max) return count;
-    writeVersion(this.#part.newest, this.#row * width, target, offset + count * versionBytes);
+    writeVersion(this.#part.newest, this.#slot * width, target, offset + count * versionBytes);
     return count + 1;
   }
 
   /** Adds a newer version. `modRevision` must be greater than the last one's. */
   append(modRevision: number, createRevision: number, version: number, position: number): void {
-    this.#part.keepNewest(this.#row);
+    this.#part.keepNewest(this.#slot);
     this.#setNewest(modRevision, createRevision, version, position);
   }
 
@@ -196,7 +213,7 @@ export class KeyHistory implements KeyVersion {
       start += width;
     }
     const isCut = start < end && !this.#isOlderNeeded(start, compactedRevision);
-    this.#forgetBefore(start);
+    this.#part.dropOlder(this.#slot, start);
     if (isCut) {
       return 'unfinished';
     }
@@ -226,10 +243,6 @@ export class KeyHistory implements KeyVersion {
     const nextRevision = start + width < this.#end ? (older[start + width] as number) : this.modRevision;
     const isDeletion = older[start + 2] === 0;
     return modRevision >= compactedRevision || (nextRevision > compactedRevision && !isDeletion);
-  }
-
-  #forgetBefore(start: number): void {
-    if (start > this.#start) this.#part.older.dropBefore(this.#row, start);
   }
 
   /** The index in `older` of the last version that was made at `revision` or before; null if there is none. */

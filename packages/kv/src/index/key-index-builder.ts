@@ -35,9 +35,9 @@ export class KeyIndexBuilder {
 
   /** Builds the index in steps of a few milliseconds, and yields after each one. */
   *buildInSteps(): SlicedRead<KeyIndex> {
-    const order = new KeyOrder(this.#keys);
+    const order = new KeyOrder(this.#keys, this.#histories);
     for (const rows of this.#runs.slices()) {
-      for (const row of rows) order.append(row);
+      order.append(rows);
       yield;
     }
     return new KeyIndex(this.#keys, this.#histories, order);

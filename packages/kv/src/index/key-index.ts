@@ -3,6 +3,12 @@ import { KeyOrder } from './key-order.ts';
 import { type Key, type KeyRange, keysAfter } from '../key-range.ts';
 import { KeyTable, noRow } from './key-table.ts';
 
+/** A revision that is later than all others. */
+export const latestRevision = Number.MAX_SAFE_INTEGER;
+
+/** Skipping so many deleted keys costs about as much as a visit. */
+const skipsPerVisit = 32;
+
 type CountedKeys = { readonly count: number; readonly cost: number; readonly next: Key | null };
 
 /**
@@ -17,7 +23,7 @@ export class KeyIndex {
   readonly #order: KeyOrder;
 
   /** Creates an empty index, or one with the keys and histories of tables whose rows are in `order`. */
-  constructor(keys = new KeyTable(), histories = new HistoryTable(), order = new KeyOrder(keys)) {
+  constructor(keys = new KeyTable(), histories = new HistoryTable(), order = new KeyOrder(keys, histories)) {
     this.#keys = keys;
     this.#histories = histories;
     this.#order = order;
@@ -28,7 +34,12 @@ export class KeyIndex {
     return this.#keys.size;
   }
 
-  /** The history of a key, which is valid until the key is removed from the index. */
+  /** The number of versions of all keys, including deletions. */
+  get versions(): number {
+    return this.size + this.#histories.olderVersions;
+  }
+
+  /** The history of a key, which is valid until any key is removed from the index. Add to it only by `append`. */
   get(key: Key | Uint8Array): KeyHistory | undefined {
     const row = this.#keys.find(key);
     return row === noRow ? undefined : this.#histories.at(row);
@@ -41,19 +52,42 @@ export class KeyIndex {
     this.#order.insert(key, row);
   }
 
-  /** Removes a key, which must be in the index. */
+  /** Adds a newer version to the history of a key. */
+  append(history: KeyHistory, added: KeyVersion): void {
+    const wasDeleted = history.isDeleted;
+    history.append(added.modRevision, added.createRevision, added.version, added.position);
+    if (wasDeleted || added.version === 0) this.#order.noteExistence(history.row);
+  }
+
+  /** Removes a key, which must be in the index. The last row fills the gap, so that the tables shrink at their ends. */
   delete(key: Key): void {
-    this.#order.remove(key);
+    const row = this.#keys.find(key);
+    const last = this.size - 1;
+    this.#order.remove(row);
+    if (row !== last) this.#order.move(last, row);
     this.#keys.remove(key);
+    this.#histories.remove(row, last);
   }
 
   /**
    * Calls `visit` for every key of the range, even deleted ones, until it returns false. Returns that key or null.
-   * `visit` must not add or remove keys.
+   * `visit` must not change the index.
+   *
+   * Keys that were deleted at `revision` or before are skipped. Where that takes time, next to later deletions, a few of them
+   * are visited nevertheless. So the number of visits is a measure of the work, by which the caller can pause.
    */
-  visitHistories(range: KeyRange, visit: (key: Key, history: KeyHistory) => boolean): Key | null {
-    for (const rows of this.#order.within(range)) {
+  visitHistories(
+    range: KeyRange,
+    visit: (key: Key, history: KeyHistory) => boolean,
+    revision = 0,
+  ): Key | null {
+    let skips = 0;
+    for (const rows of this.#order.within(range, revision)) {
       for (const row of rows) {
+        if (this.#histories.isDeleted(row) && !this.#histories.isNewerThan(row, revision)) {
+          skips += 1;
+          if (skips % skipsPerVisit !== 0) continue;
+        }
         const key = this.#keys.keyOf(row);
         if (!visit(key, this.#histories.at(row))) return key;
       }
@@ -68,7 +102,7 @@ export class KeyIndex {
   count(range: KeyRange, revision: number, maxCost: number): CountedKeys {
     let count = 0;
     let cost = 0;
-    for (const rows of this.#order.within(range)) {
+    for (const rows of this.#order.within(range, revision)) {
       const [first] = rows;
       if (cost >= maxCost && first !== undefined) return { count, cost, next: this.#keys.keyOf(first) };
       for (const row of rows) {
@@ -83,10 +117,10 @@ export class KeyIndex {
     return { count, cost, next: null };
   }
 
-  /** The number of keys in a range, even deleted ones. It stops counting soon after `max`. */
+  /** The number of keys that exist in a range. It stops counting soon after `max`. */
   sizeOf(range: KeyRange, max: number): number {
     let size = 0;
-    for (const rows of this.#order.within(range)) {
+    for (const rows of this.#order.within(range, latestRevision)) {
       size += rows.length;
       if (size > max) break;
     }

@@ -1,5 +1,5 @@
 import type { Key } from '../key-range.ts';
-import { PackedLists, partBits, partRows } from './packed-lists.ts';
+import { PackedLists, partBits, partRows, trimParts } from './packed-lists.ts';
 
 const slotMask = partRows - 1;
 
@@ -43,7 +43,7 @@ export class KeyList {
     return true;
   }
 
-  /** Sets the key of a row that has none. The row may be at most one after the last that was ever set. */
+  /** Sets the key of a row that has none. The row may be at most one after the last one. */
   set(row: number, key: Key): void {
     if (row >>> partBits === this.#parts.length) this.#parts.push(new PackedLists(allocate));
     const part = this.#partOf(row);
@@ -52,9 +52,12 @@ export class KeyList {
     part.itemsOf(slot).write(key, start, 'latin1');
   }
 
-  remove(row: number): void {
+  /** Removes the key of a row, and moves that of the last row there. */
+  remove(row: number, last: number): void {
     const part = this.#partOf(row);
     part.dropBefore(row & slotMask, part.endOf(row & slotMask));
+    if (row !== last) part.take(row & slotMask, this.#partOf(last), last & slotMask);
+    trimParts(this.#parts, last);
   }
 
   #partOf(row: number): PackedLists<Buffer> {

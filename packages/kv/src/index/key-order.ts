@@ -1,85 +1,143 @@
 import type { Key, KeyRange } from '../key-range.ts';
+import type { HistoryTable } from './key-history.ts';
 import type { KeyTable } from './key-table.ts';
+import { RowBlock } from './row-block.ts';
 
 /** The most rows of a block. Larger blocks need fewer objects, and smaller ones move fewer rows on insertion. */
 const blockMaxRows = 256;
-
-/** Points to a row in the order: the index of a block, and an index in it. */
-type Cursor = { readonly block: number; readonly at: number };
+/** A read skips so many blocks in one step if all their keys are deleted. */
+const groupBlocks = 64;
 
 /** The rows of a KeyTable in the order of their keys. They are in blocks, none of which is empty. */
 export class KeyOrder {
   readonly #keys: KeyTable;
-  readonly #blocks: number[][] = [];
+  readonly #histories: HistoryTable;
+  readonly #blocks: RowBlock[] = [];
+  /** The highest `emptySince` in each group of blocks. A change forgets it, and the next read that needs it computes it. */
+  readonly #groupsEmptySince: (number | undefined)[] = [];
+  #lastLocated = 0;
 
-  constructor(keys: KeyTable) {
+  constructor(keys: KeyTable, histories: HistoryTable) {
     this.#keys = keys;
+    this.#histories = histories;
   }
 
-  /** Adds a row whose key is greater than all keys so far. */
-  append(row: number): void {
-    const rows = this.#blocks.at(-1);
-    if (rows === undefined || rows.length === blockMaxRows) this.#blocks.push([row]);
-    // A list that has grown reserves spare memory, and its copy does not.
-    else if (rows.push(row) === blockMaxRows) this.#blocks[this.#blocks.length - 1] = rows.slice();
+  /** Adds sorted rows whose keys are greater than all keys so far, and whose histories are complete. */
+  append(rows: readonly number[]): void {
+    for (let at = 0; at < rows.length; at += blockMaxRows) {
+      this.#replaceBlocks(this.#blocks.length, 0, rows.slice(at, at + blockMaxRows));
+    }
   }
 
   /** Adds the row of a key, which must not be in the order yet. */
   insert(key: Key, row: number): void {
-    const { block, at } = this.#seek(key);
-    const rows = this.#blocks[block];
-    if (rows === undefined) {
-      this.#blocks.push([row]);
-    } else if (rows.length < blockMaxRows) {
-      rows.splice(at, 0, row);
-    } else if (at === blockMaxRows) {
+    const index = this.#blockIndexOf(key);
+    const block = this.#blocks[index];
+    if (block === undefined) {
+      this.append([row]);
+      return;
+    }
+    const { rows } = block;
+    const at = this.#indexIn(rows, key);
+    if (at === blockMaxRows && index === this.#blocks.length - 1) {
       // Keys often arrive in ascending order. Full blocks need the least memory then.
-      this.#blocks.splice(block + 1, 0, [row]);
-    } else {
-      const upper = rows.splice(blockMaxRows / 2);
-      if (at <= rows.length) rows.splice(at, 0, row);
-      else upper.splice(at - rows.length, 0, row);
-      this.#blocks.splice(block + 1, 0, upper);
+      this.append([row]);
+      return;
+    }
+    rows.splice(at, 0, row);
+    if (rows.length > blockMaxRows) {
+      this.#replaceBlocks(index, 1, rows.slice(0, blockMaxRows / 2), rows.slice(blockMaxRows / 2));
+    } else if (!block.isAllExisting || this.#histories.isDeleted(row)) {
+      this.noteExistence(row, index);
     }
   }
 
-  /** Removes the row of a key, which must be in the order. */
-  remove(key: Key): void {
-    const { block, at } = this.#seek(key);
-    const rows = this.#blocks[block] as number[];
-    rows.splice(at, 1);
-    const next = this.#blocks[block + 1];
-    if (rows.length === 0) {
-      this.#blocks.splice(block, 1);
-    } else if (next !== undefined && rows.length + next.length <= blockMaxRows / 2) {
-      rows.push(...next);
-      this.#blocks.splice(block + 1, 1);
-    }
+  /** Must be called when a key was deleted, or exists again. */
+  noteExistence(row: number, index = this.#locate(row)): void {
+    const block = this.#blocks[index] as RowBlock;
+    if (this.#histories.isDeleted(row)) block.markDeleted(row, this.#histories.at(row).modRevision);
+    else block.markExisting(row, this.#indexIn(block.existing, this.#keys.keyOf(row)));
+    this.#groupsEmptySince[Math.floor(index / groupBlocks)] = undefined;
   }
 
-  /** The rows of a range of keys, some hundred at a time. The order must not change meanwhile. */
-  *within({ start, end }: KeyRange): Generator<readonly number[], void> {
-    let { block, at } = this.#seek(start);
-    for (; block < this.#blocks.length; block += 1) {
-      const rows = this.#blocks[block] as number[];
-      if (end !== null && this.#keys.compare(rows.at(-1) as number, end) >= 0) {
+  /** Removes a row, which must be in the order. */
+  remove(row: number): void {
+    const index = this.#locate(row);
+    const block = this.#blocks[index] as RowBlock;
+    block.replace(row);
+    if (block.rows.length === 0) this.#replaceBlocks(index, 1);
+    else this.#mergeIfSmall(index);
+    // Compaction goes through the keys in order, so it has thinned out the previous block, and not yet the next one.
+    if (index > 0) this.#mergeIfSmall(index - 1);
+  }
+
+  /** Gives the key of a row another row. Call it just before the KeyTable does the same. */
+  move(from: number, to: number): void {
+    (this.#blocks[this.#blockIndexOf(this.#keys.keyOf(from))] as RowBlock).replace(from, to);
+  }
+
+  /**
+   * The rows of a range of keys, at most some hundred at a time. The order must not change meanwhile. Keys that were
+   * deleted at `revision` or before are left out, except in blocks that also have a later deletion.
+   */
+  *within({ start, end }: KeyRange, revision = 0): Generator<readonly number[], void> {
+    const first = this.#blockIndexOf(start);
+    for (let index = first; index < this.#blocks.length; index = this.#skipEmpty(index + 1, revision)) {
+      const block = this.#blocks[index] as RowBlock;
+      const rows = block.rowsAt(revision);
+      const at = index === first ? this.#indexIn(rows, start) : 0;
+      if (end !== null && this.#keys.compare(block.rows.at(-1) as number, end) >= 0) {
         yield rows.slice(at, this.#indexIn(rows, end));
         return;
       }
       yield at === 0 ? rows : rows.slice(at);
-      at = 0;
     }
   }
 
-  /** Finds the first key that is not less than `key`, in the last block that begins before it or with it. */
-  #seek(key: Key): Cursor {
+  /** The index of the first block from `start` on that may have had a key at a revision, or one beyond the blocks. */
+  #skipEmpty(start: number, revision: number): number {
+    let index = start;
+    while (index < this.#blocks.length && (this.#blocks[index] as RowBlock).emptySince <= revision) {
+      const isGroupEmpty = index % groupBlocks === 0 && this.#groupEmptySince(index) <= revision;
+      index += isGroupEmpty ? groupBlocks : 1;
+    }
+    return index;
+  }
+
+  #groupEmptySince(first: number): number {
+    return (this.#groupsEmptySince[first / groupBlocks] ??= this.#blocks
+      .slice(first, first + groupBlocks)
+      .reduce((highest, { emptySince }) => Math.max(highest, emptySince), 0));
+  }
+
+  /** Merges a block with the next one. */
+  #mergeIfSmall(index: number): void {
+    const lower = this.#blocks[index]?.rows;
+    const upper = this.#blocks[index + 1]?.rows;
+    if (lower === undefined || upper === undefined || lower.length + upper.length > blockMaxRows / 2) return;
+    this.#replaceBlocks(index, 2, lower.concat(upper));
+  }
+
+  #replaceBlocks(index: number, count: number, ...added: number[][]): void {
+    this.#blocks.splice(index, count, ...added.map((rows) => new RowBlock(rows, this.#histories)));
+    this.#groupsEmptySince.length = Math.floor(index / groupBlocks);
+  }
+
+  /** The index of a row's block. Deletions of ranges and compaction ask for neighbours, which need no search. */
+  #locate(row: number): number {
+    if (this.#blocks[this.#lastLocated]?.rows.includes(row) !== true) {
+      this.#lastLocated = this.#blockIndexOf(this.#keys.keyOf(row));
+    }
+    return this.#lastLocated;
+  }
+
+  /** The index of the last block that begins before `key` or with it, or else 0. */
+  #blockIndexOf(key: Key): number {
     const blocks = this.#blocks;
-    const firstRowOf = (block: number): number => (blocks[block] as number[])[0] as number;
+    const firstRowOf = (index: number): number => (blocks[index] as RowBlock).rows[0] as number;
     const next = this.#search(key, blocks.length, firstRowOf);
-    if (next < blocks.length && this.#keys.compare(firstRowOf(next), key) === 0)
-      return { block: next, at: 0 };
-    const block = Math.max(0, next - 1);
-    return { block, at: this.#indexIn(blocks[block] ?? [], key) };
+    const isFirstOfNext = next < blocks.length && this.#keys.compare(firstRowOf(next), key) === 0;
+    return isFirstOfNext ? next : Math.max(0, next - 1);
   }
 
   #indexIn(rows: readonly number[], key: Key): number {

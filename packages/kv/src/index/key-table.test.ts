@@ -12,12 +12,24 @@ test('a table that outgrows its single shard keeps the rows of its keys', () => 
       if (number % 3 !== 2) continue;
       const removed = `key/${number - 1}`;
       assert.equal(table.remove(removed), rows.get(removed));
+      rows.set(`key/${number}`, rows.get(removed) ?? noRow);
       rows.set(removed, noRow);
     }
     for (const [key, row] of rows) {
       assert.equal(table.find(key), row, key);
       assert.equal(table.find(toBytes(key)), row, key);
     }
+  }
+});
+
+test('a table that shrinks has its keys in the first rows', () => {
+  for (const table of [new KeyTable(), new KeyTable(1)]) {
+    const keys = Array.from({ length: 9000 }, (_, number) => `key/${number}`);
+    for (const key of keys) table.add(key);
+    for (const key of keys) if (!key.endsWith('77')) table.remove(key);
+    const left = Array.from({ length: table.size }, (_, row) => table.keyOf(row));
+    assert.deepEqual(new Set(left), new Set(keys.filter((key) => key.endsWith('77'))));
+    for (const key of keys) assert.equal(table.find(key), left.indexOf(key));
   }
 });
 

@@ -19,7 +19,7 @@ export const noRow = -1;
 
 /**
  * Gives each key a *row*: a small number, under which other data of the key is kept in lists and typed arrays. The rows
- * of removed keys are used again.
+ * have no gaps: when a key is removed, the key of the last row gets its row.
  *
  * A row is found by a hash table. When it is large, it consists of many small tables, so that it never pauses for long
  * when it grows. One large table would copy all entries each time it doubles.
@@ -31,9 +31,7 @@ export class KeyTable {
   #shards: readonly Shard[];
   readonly #reach: number;
   readonly #keys = new KeyList();
-  readonly #freeRows: number[] = [];
-  /** One more than the highest row that was ever used. */
-  #end = 0;
+  #size = 0;
 
   /** `reach` is the number of slots, from its first one on, in which an entry may be. */
   constructor(reach = defaultReach) {
@@ -43,7 +41,7 @@ export class KeyTable {
 
   /** The number of keys. */
   get size(): number {
-    return this.#end - this.#freeRows.length;
+    return this.#size;
   }
 
   /** The row of a key, or `noRow`. It is quicker to look for bytes than for a string. */
@@ -65,7 +63,7 @@ export class KeyTable {
   /** Adds a key that is not in the table, and returns its row. */
   add(key: Key): number {
     if (this.#shards.length === 1 && this.size === singleShardMaxKeys) this.#divide();
-    const row = this.#freeRows.pop() ?? this.#end++;
+    const row = this.#size++;
     this.#keys.set(row, key);
     const hash = hashOf(key);
     this.#shardOf(hash).add(key, hash, row);
@@ -77,8 +75,13 @@ export class KeyTable {
     const hash = hashOf(key);
     const row = this.#shardOf(hash).remove(key, hash);
     if (row === noRow) return noRow;
-    this.#keys.remove(row);
-    this.#freeRows.push(row);
+    this.#size -= 1;
+    if (row !== this.#size) {
+      const moved = this.#keys.get(this.#size);
+      const movedHash = hashOf(moved);
+      this.#shardOf(movedHash).setRow(moved, movedHash, row);
+    }
+    this.#keys.remove(row, this.#size);
     return row;
   }
 
@@ -86,10 +89,10 @@ export class KeyTable {
     return this.#shards[hash & (this.#shards.length - 1)] as Shard;
   }
 
-  /** Replaces the single shard. The table has never had more keys, so all rows are in use. */
+  /** Replaces the single shard. */
   #divide(): void {
     this.#shards = Array.from({ length: shardCount }, () => new Shard(this.#keys, this.#reach));
-    for (let row = 0; row < this.#end; row++) {
+    for (let row = 0; row < this.#size; row++) {
       const key = this.#keys.get(row);
       const hash = hashOf(key);
       this.#shardOf(hash).add(key, hash, row);
@@ -133,7 +136,14 @@ class Shard {
     }
     this.#fill(slot, hash, row);
     this.#count += 1;
-    if (this.#count * 4 > (this.#mask + 1) * 3) this.#double();
+    if (this.#count * 4 > (this.#mask + 1) * 3) this.#resize(2);
+  }
+
+  /** Changes the row of a key that is in the shard. */
+  setRow(key: Key, hash: number, row: number): void {
+    const slot = this.#slotOf(key, hash);
+    if (this.#isTaken(slot)) this.#fill(slot, hash, row);
+    else this.#addToOverflow(key, row);
   }
 
   /** Moves later entries up, as if the removed one had never existed. */
@@ -156,6 +166,7 @@ class Shard {
       }
     }
     this.#fill(gap, free, 0);
+    if (this.#mask >= slotsMin && this.#count * 8 <= this.#mask) this.#resize(1 / 2);
     return removed;
   }
 
@@ -213,10 +224,10 @@ class Shard {
     this.#slots[2 * slot + 1] = row;
   }
 
-  #double(): void {
+  #resize(factor: number): void {
     const old = this.#slots;
-    this.#slots = new Int32Array(old.length * 2);
-    this.#mask = old.length - 1;
+    this.#slots = new Int32Array(old.length * factor);
+    this.#mask = this.#slots.length / 2 - 1;
     for (let from = 0; from < old.length; from += 2) {
       const hash = old[from] as number;
       if (hash === free) continue;

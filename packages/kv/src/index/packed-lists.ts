@@ -2,6 +2,12 @@
 export const partRows = 4096;
 export const partBits = 12;
 
+/** Frees the parts that so many rows do not need. One spare part stays, because the number may rise again at once. */
+export function trimParts(parts: unknown[], rows: number): void {
+  const kept = Math.ceil(rows / partRows) + 1;
+  if (parts.length > kept) parts.length = kept;
+}
+
 /** A list that needs more room than this has an array of its own. */
 const sharingMaxBytes = 1024;
 /** The numbers for each row: where its list starts, where it ends, and where its room ends. */
@@ -66,6 +72,24 @@ export class PackedLists<Items extends Uint8Array | Float64Array> {
     }
   }
 
+  /** Moves the list of a row of `source`, which may be this object, to a row whose list is empty. A long one is not copied. */
+  take(row: number, source: PackedLists<Items>, from: number): void {
+    const length = source.endOf(from) - source.startOf(from);
+    if (source.itemsOf(from) === source.#shared) {
+      const at = this.extend(row, length);
+      copy(source.#shared, source.startOf(from), length, this.itemsOf(row), at);
+    } else {
+      this.#setOwn(row, source.itemsOf(from));
+      this.#setBounds(row, source.startOf(from), length, source.#limitOf(from) - source.startOf(from));
+    }
+    source.dropBefore(from, source.endOf(from));
+  }
+
+  #setOwn(row: number, items: Items): void {
+    this.#own ??= new Array<Items | null>(partRows).fill(null);
+    this.#own[row] = items;
+  }
+
   #limitOf(row: number): number {
     return this.#bounds[row * boundsWidth + 2] as number;
   }
@@ -90,8 +114,7 @@ export class PackedLists<Items extends Uint8Array | Float64Array> {
       this.#used += room;
       this.#live += room;
     } else {
-      this.#own ??= new Array<Items | null>(partRows).fill(null);
-      this.#own[row] = this.#allocate(room);
+      this.#setOwn(row, this.#allocate(room));
       this.#setBounds(row, 0, length, room);
     }
     copy(source, start, length, this.itemsOf(row), this.startOf(row));

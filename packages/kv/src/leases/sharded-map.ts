@@ -1,6 +1,6 @@
 import type { Key } from '../key-range.ts';
 import { KeyTable, noRow } from '../index/key-table.ts';
-import { partBits, partRows } from '../index/packed-lists.ts';
+import { partBits, partRows, trimParts } from '../index/packed-lists.ts';
 
 /** A map from keys to values that never pauses for long when it grows. */
 export class ShardedMap<Value> {
@@ -26,7 +26,12 @@ export class ShardedMap<Value> {
 
   delete(key: Key): void {
     const row = this.#table.remove(key);
-    if (row !== noRow) this.#partOf(row)[row % partRows] = undefined;
+    if (row === noRow) return;
+    // The table has moved the key of its last row into the gap.
+    const last = this.#table.size;
+    this.#partOf(row)[row % partRows] = this.#partOf(last)[last % partRows];
+    this.#partOf(last)[last % partRows] = undefined;
+    trimParts(this.#parts, last);
   }
 
   #partOf(row: number): (Value | undefined)[] {

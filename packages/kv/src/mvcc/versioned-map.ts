@@ -4,7 +4,7 @@ import { CountCache } from './count-cache.ts';
 import type { Engine, PositionedRecord, StoredRecord } from '../engine/engine.ts';
 import { EngineError } from '../engine/engine-error.ts';
 import type { KeyHistory, KeyVersion } from '../index/key-history.ts';
-import type { KeyIndex } from '../index/key-index.ts';
+import { type KeyIndex, latestRevision } from '../index/key-index.ts';
 import { type Key, type KeyRange, keysAfter, toBytes, toKey } from '../key-range.ts';
 import type { LeaseTable } from '../leases/lease-table.ts';
 import { ListCache } from './list-cache.ts';
@@ -116,7 +116,7 @@ export class VersionedMap {
 
   /** The number of keys that exist. The first use goes through the index, and changes keep the number from then on. */
   get existingKeys(): number {
-    this.#keyCount ??= this.index.count(keysAfter(null), Infinity, Infinity).count;
+    this.#keyCount ??= this.index.sizeOf(keysAfter(null), Infinity);
     return this.#keyCount;
   }
 
@@ -195,7 +195,7 @@ export class VersionedMap {
       this.index.insert(toKey(key), { modRevision, createRevision, version, position });
     } else {
       assert(history.modRevision < modRevision, 'a key changes at most once in a revision');
-      history.append(modRevision, createRevision, version, position);
+      this.index.append(history, { modRevision, createRevision, version, position });
     }
     if (!exists && this.#keyCount !== null) this.#keyCount += 1;
     if (lease !== 0n || this.leases.hasKeys) this.leases.attach(toKey(key), lease);
@@ -204,14 +204,14 @@ export class VersionedMap {
   /** Deletes all keys of a range. Before each pause and at the end, `deleted` gets the next ones that existed, in order. */
   *delete({ start, end }: KeyRange, deleted: (keys: readonly DeletedKey[]) => void): SlicedRead<void> {
     for (let next: Key | null = start; next !== null; ) {
-      const found: DeletedKey[] = [];
-      next = this.index.visitHistories({ start: next, end }, (key, history) => {
+      const found: (DeletedKey & { readonly history: KeyHistory })[] = [];
+      const collect = (key: Key, history: KeyHistory): boolean => {
         if (this.#isSliceOver()) return false;
-        if (history.isDeleted) return true;
-        found.push({ key, version: history.newest() });
-        this.#addDeletion(key, history);
+        found.push({ key, version: history.newest(), history });
         return true;
-      });
+      };
+      next = this.index.visitHistories({ start: next, end }, collect, latestRevision);
+      for (const { key, history } of found) this.#addDeletion(key, history);
       deleted(found);
       if (next !== null) yield;
     }
@@ -261,7 +261,8 @@ export class VersionedMap {
     const modRevision = this.#currentRevision + 1;
     assert(history.modRevision < modRevision, 'a key changes at most once in a revision');
     const header = encodeHeader({ modRevision, createRevision: 0, version: 0, lease: 0n }, toBytes(key));
-    history.append(modRevision, 0, 0, this.#append(header, noBytes));
+    const position = this.#append(header, noBytes);
+    this.index.append(history, { modRevision, createRevision: 0, version: 0, position });
     this.leases.detach(key);
     this.#deletionCount += 1;
     if (this.#keyCount !== null) this.#keyCount -= 1;

@@ -118,7 +118,8 @@ export function* listDeleted(reader: Reader, request: DeletedRequest): SlicedRea
   const { compactedRevision } = reader.map;
   const limit = request.limit || defaultLimit;
   const keys: DeletedResponse['keys'] = [];
-  const stoppedAt = yield* reader.walkAll(toKeyRange(request.key, request.rangeEnd), (key, history) => {
+  const range = toKeyRange(request.key, request.rangeEnd);
+  const stoppedAt = yield* reader.walkHistories(range, compactedRevision, (key, history) => {
     if (keys.length === limit) return false;
     const { modRevision, isDeleted } = history;
     const isReadable = modRevision > compactedRevision && modRevision <= reader.revision;

@@ -144,24 +144,29 @@ export class Reader {
     revision: number,
     visit: (key: Key, version: KeyVersion) => boolean,
   ): SlicedRead<Key | null> {
-    return yield* this.walkAll(range, (key, history) => {
+    return yield* this.walkHistories(range, revision, (key, history) => {
       const version = history.at(revision);
       return version === null || visit(key, version);
     });
   }
 
-  /** The same for all keys in the index, even deleted ones, and with all of their versions. */
-  *walkAll(range: KeyRange, visit: (key: Key, history: KeyHistory) => boolean): SlicedRead<Key | null> {
+  /** The same with all versions, for at least the keys that have existed at any time from a revision on. */
+  *walkHistories(
+    range: KeyRange,
+    revision: number,
+    visit: (key: Key, history: KeyHistory) => boolean,
+  ): SlicedRead<Key | null> {
     let { start } = range;
     this.#totalCost += singleKeyCost;
     for (;;) {
       let isRefused = false;
-      const stoppedAt = this.map.index.visitHistories({ start, end: range.end }, (key, history) => {
+      const visitInSlice = (key: Key, history: KeyHistory): boolean => {
         if (this.#isSliceOver) return false;
         this.#totalCost += 1;
         isRefused = !visit(key, history);
         return !isRefused;
-      });
+      };
+      const stoppedAt = this.map.index.visitHistories({ start, end: range.end }, visitInSlice, revision);
       if (stoppedAt === null || isRefused) return stoppedAt;
       yield* this.pause();
       start = stoppedAt;

@@ -1,0 +1,63 @@
+import type { HistoryTable } from './key-history.ts';
+
+/** Neighbouring rows of a KeyOrder. It knows which of their keys exist, so that reads need not look at the others. */
+export class RowBlock {
+  readonly rows: number[];
+  /** The rows whose keys exist, in order. It is the array `rows` itself until a key is deleted. */
+  #existing: number[];
+  /** No key of the other rows existed at this revision or later. */
+  #lastDeletion = 0;
+
+  constructor(rows: number[], histories: HistoryTable) {
+    this.rows = rows;
+    for (const row of rows) {
+      if (!histories.isDeleted(row)) continue;
+      this.#lastDeletion = Math.max(this.#lastDeletion, histories.at(row).modRevision);
+    }
+    this.#existing = this.#lastDeletion === 0 ? rows : rows.filter((row) => !histories.isDeleted(row));
+  }
+
+  /** The rows whose keys exist, in order. */
+  get existing(): readonly number[] {
+    return this.#existing;
+  }
+
+  /** A revision since which no key of the block has existed. Infinity if one exists. */
+  get emptySince(): number {
+    return this.#existing.length > 0 ? Infinity : this.#lastDeletion;
+  }
+
+  /** Whether a row that is added to `rows` is in `existing` without `markExisting`. */
+  get isAllExisting(): boolean {
+    return this.#existing === this.rows;
+  }
+
+  /** The rows whose keys may have existed at a revision. At revision 0 these are all rows. */
+  rowsAt(revision: number): readonly number[] {
+    return revision >= this.#lastDeletion ? this.#existing : this.rows;
+  }
+
+  /** `at` is the index that the row gets in `existing`. */
+  markExisting(row: number, at: number): void {
+    this.#existing.splice(at, 0, row);
+  }
+
+  markDeleted(row: number, revision: number): void {
+    if (this.isAllExisting) this.#existing = this.rows.slice();
+    replaceIn(this.#existing, row);
+    this.#lastDeletion = Math.max(this.#lastDeletion, revision);
+  }
+
+  /** Puts another row in the place of a row, or none. */
+  replace(row: number, other?: number): void {
+    replaceIn(this.rows, row, other);
+    if (!this.isAllExisting) replaceIn(this.#existing, row, other);
+  }
+}
+
+function replaceIn(rows: number[], row: number, other?: number): void {
+  const at = rows.indexOf(row);
+  if (at === -1) return;
+  if (other === undefined) rows.splice(at, 1);
+  else rows[at] = other;
+}
