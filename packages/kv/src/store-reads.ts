@@ -21,7 +21,7 @@ import { listDeleted, listFolders, listVersions } from './reads/browse.ts';
 import type { CommandBody } from './commands/command.ts';
 import { executeRange, type RangePart, readPart } from './reads/range.ts';
 import { Reader, type ReadLimits } from './reads/reader.ts';
-import { measureUsage, type WriteWindow } from './reads/usage.ts';
+import { measureUsage, type RestOfStore, type WriteWindow } from './reads/usage.ts';
 import type { SlicedRead } from './sliced-read.ts';
 import { readTransaction } from './apply/transaction.ts';
 import {
@@ -59,6 +59,7 @@ const commandLimits: ReadLimits = { heldMaxBytes: 32 * 1024 * 1024, slicesMax: 1
 export class StoreReads {
   readonly #source: ReadSource;
   readonly #auth: AuthTable;
+  readonly #restOfStore: RestOfStore | undefined;
   readonly #transactionMaxOperations: number;
   readonly #memory: AnswerMemory;
   readonly #readLimits: ReadLimits;
@@ -68,9 +69,11 @@ export class StoreReads {
     source: ReadSource,
     auth: AuthTable,
     options: { readonly transactionMaxOperations: number; readonly readsMaxBytes: number },
+    restOfStore?: RestOfStore,
   ) {
     this.#source = source;
     this.#auth = auth;
+    this.#restOfStore = restOfStore;
     this.#transactionMaxOperations = options.transactionMaxOperations;
     const sharedMaxBytes = options.readsMaxBytes / 5;
     const heldMaxBytes = options.readsMaxBytes - sharedMaxBytes;
@@ -114,7 +117,7 @@ export class StoreReads {
     // Only a new snapshot makes it start again.
     for (;;) {
       const map = this.#source.usableMap();
-      const reading = measureUsage(map, this.#auth.rightsOf(author), request, window);
+      const reading = measureUsage(map, this.#auth.rightsOf(author), request, window, this.#restOfStore);
       do {
         const step = this.#source.read(() => reading.next());
         if (step.done === true) return step.value;

@@ -116,6 +116,7 @@ export class Store {
       { usableMap: () => this.#usableMap(), read: (work) => this.#guard.read(work) },
       this.#tables.auth,
       this.#options,
+      () => ({ sessions: this.#tables.sessions, inUseBytes: this.sizeInUseBytes }),
     );
     this.#watchHub = new WatchHub(this.#options.watch, this.#tables.auth);
     const { listCacheMaxBytes } = this.#options;

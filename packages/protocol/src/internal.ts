@@ -7,4 +7,4 @@ export { editDistance } from './edit-distance.ts';
 export { Inbox } from './inbox.ts';
 // Clients import these from here, because the package's entry also loads the codecs of peers.
 export * from './messages.ts';
-export { describeLargest } from './usage-text.ts';
+export { describeUsage } from './usage-text.ts';

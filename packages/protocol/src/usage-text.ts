@@ -1,9 +1,12 @@
+import type { StoreUsage } from './generated/quorate/v1/browse.ts';
 import { printable } from './printable.ts';
 
 type Row = { readonly prefix: Uint8Array; readonly liveBytes: number; readonly historyBytes: number };
 
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 const shownMaxLength = 100;
+/** Less than this explains no full store. */
+const namedMinBytes = 64 * 1024;
 
 /** A prefix for a terminal. A key can be a megabyte long, so the end of a long one is left out. */
 export function shortName(prefix: Uint8Array): string {
@@ -11,12 +14,37 @@ export function shortName(prefix: Uint8Array): string {
   return name.length > shownMaxLength ? `${name.slice(0, shownMaxLength)}...` : name;
 }
 
-/** The sentence with which logs, errors and advice explain the alarm NOSPACE. Empty without rows. */
+/** A sentence that names these prefixes. Empty without rows. */
 export function describeLargest(rows: readonly Row[]): string {
-  const named = rows.map(({ prefix, liveBytes, historyBytes }) => {
-    const bytes = liveBytes + historyBytes;
-    const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);
-    return `${shortName(prefix)} (${Number((bytes / 1024 ** power).toFixed(1))} ${units[power]})`;
-  });
+  const named = rows.map(
+    ({ prefix, liveBytes, historyBytes }) => `${shortName(prefix)} (${sizeText(liveBytes + historyBytes)})`,
+  );
   return named.length === 0 ? '' : `The largest prefixes: ${named.join(', ')}.`;
+}
+
+/** How logs, errors and advice explain the alarm NOSPACE: the largest prefixes, and what else outweighs the present keys. */
+export function describeUsage(usage: {
+  readonly rows: readonly Row[];
+  readonly total: Omit<Row, 'prefix'> | undefined;
+  readonly store?: StoreUsage | undefined;
+}): string {
+  const { rows, total, store } = usage;
+  const largest = describeLargest(rows);
+  if (store === undefined || total === undefined) return largest;
+  const parts = [
+    { name: 'history', bytes: total.historyBytes },
+    { name: `${store.leases} leases`, bytes: store.leaseBytes },
+    { name: `${store.clientSessions} client sessions`, bytes: store.clientSessionBytes },
+    { name: 'overhead', bytes: store.overheadBytes },
+  ]
+    .filter(({ bytes }) => bytes > Math.max(total.liveBytes, namedMinBytes))
+    .map(({ name, bytes }) => `${name} (${sizeText(bytes)})`);
+  return parts.length === 0
+    ? largest
+    : `${largest} Larger than the present keys: ${parts.join(', ')}.`.trim();
+}
+
+function sizeText(bytes: number): string {
+  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);
+  return `${Number((bytes / 1024 ** power).toFixed(1))} ${units[power]}`;
 }

@@ -40,6 +40,17 @@ export type Usage = {
   /** The sum of the rows beyond the limit, and their number. */
   readonly rest: UsageSum & { readonly rows: number };
   readonly total: UsageSum;
+  /** What else counts toward the quota. Only if the whole store was measured, by a member of 0.3.0 or later. */
+  readonly store?: {
+    readonly leases: number;
+    /** An estimate. */
+    readonly leaseBytes: number;
+    readonly clientSessions: number;
+    /** An estimate, with the answers that are kept for retries. */
+    readonly clientSessionBytes: number;
+    /** The rest of the size in use, such as the headers of versions and the engine's pages. */
+    readonly overheadBytes: number;
+  };
   /** The time in which writes were counted: the last minute, or less after a start or a compaction. */
   readonly windowMs: number;
   /** The user may read only a part of the prefix, and only that part was measured. */
@@ -73,7 +84,7 @@ function inRange(name: string, value: number): number {
   throw new QuorateError('invalid-argument', `${name} must be a whole number from 1 to 1000, got ${value}`);
 }
 
-function toUsage({ header, rows, rest, restRows, total, windowMs, isPartial }: UsageResponse): Usage {
+function toUsage({ header, rows, rest, restRows, total, store, windowMs, isPartial }: UsageResponse): Usage {
   const sumOf = ({ keys, liveBytes, historyBytes, writes }: UsageRow = UsageRow.create()): UsageSum => ({
     keys,
     liveBytes,
@@ -89,6 +100,7 @@ function toUsage({ header, rows, rest, restRows, total, windowMs, isPartial }: U
     })),
     rest: { rows: restRows, ...sumOf(rest) },
     total: sumOf(total),
+    ...(store && { store }),
     windowMs,
     isPartial,
     revision: header?.revision ?? 0,

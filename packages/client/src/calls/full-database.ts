@@ -1,4 +1,4 @@
-import { browseService, describeLargest } from '@quorate/protocol/internal';
+import { browseService, describeUsage } from '@quorate/protocol/internal';
 import { QuorateError } from '../quorate-error.ts';
 import type { Settings } from './client-options.ts';
 import { PreparedCall, timeLimitOf } from './prepared-call.ts';
@@ -49,7 +49,7 @@ export class FullDatabase {
     const cancelTimer = settings.clock.setTimer(waitMaxMs, () => late.abort());
     try {
       const call = new PreparedCall(unary, limit, late.signal, settings.requestMaxBytes);
-      return describeLargest((await tryUntilDone(this.#sender, call)).rows);
+      return describeUsage(await tryUntilDone(this.#sender, call));
     } catch (error) {
       // The user may not know them, the server is etcd or older, or it still measures. The refusal is the error to report.
       if (error instanceof QuorateError) return '';

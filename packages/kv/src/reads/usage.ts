@@ -19,6 +19,12 @@ const itemBytes = 2 * 1024;
 /** Writes are counted after `revision`, which was the latest `windowMs` ago. */
 export type WriteWindow = { readonly revision: number; readonly windowMs: number };
 
+/** Tells what a store has besides its map, and the size that counts toward its quota. */
+export type RestOfStore = () => {
+  readonly sessions: { readonly size: number; readonly bytes: number };
+  readonly inUseBytes: number;
+};
+
 type Sum = Pick<UsageRow, 'keys' | 'liveBytes' | 'historyBytes' | 'writes'>;
 type Row = Sum & { readonly name: Key; readonly isKey: boolean };
 
@@ -34,6 +40,7 @@ export function* measureUsage(
   rights: Rights,
   request: UsageRequest,
   window: WriteWindow,
+  restOfStore?: RestOfStore,
 ): SlicedRead<UsageResponse> {
   const prefix = toKey(request.prefix);
   const range = { start: prefix || '\0', end: afterPrefix(prefix) };
@@ -45,7 +52,23 @@ export function* measureUsage(
   for (const part of parts) yield* walk.through(part);
   // A compaction may have removed writes before they were counted.
   const windowMs = map.compactedRevision > window.revision ? 0 : window.windowMs;
-  return { header: responseHeader(revision), ...rows.end(), windowMs, isPartial: !rights.mayRead(range) };
+  const usage = {
+    header: responseHeader(revision),
+    ...rows.end(),
+    windowMs,
+    isPartial: !rights.mayRead(range),
+  };
+  if (prefix !== '' || usage.isPartial || restOfStore === undefined) return usage;
+  const { sessions, inUseBytes } = restOfStore();
+  const knownBytes = bytesOf(usage.total ?? emptySum()) + map.leases.bytes + sessions.bytes;
+  const store = {
+    leases: map.leases.size,
+    leaseBytes: map.leases.bytes,
+    clientSessions: sessions.size,
+    clientSessionBytes: sessions.bytes,
+    overheadBytes: Math.max(0, inUseBytes - knownBytes),
+  };
+  return { ...usage, store };
 }
 
 /** Adds the versions of keys to their rows. It can pause within a key, which may have millions of versions. */

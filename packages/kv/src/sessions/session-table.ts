@@ -60,6 +60,11 @@ export class SessionTable {
     return this.#sessions.size;
   }
 
+  /** About how many bytes their metadata entries have. */
+  get bytes(): number {
+    return this.size * entryName(2n ** 63n).length + this.#heldBytes;
+  }
+
   /** The clock by which idle sessions end, in milliseconds. It stands still while there are no sessions. */
   get clockMs(): number {
     return this.#clockMs;

@@ -1,6 +1,6 @@
 import { type CommandBody, StoreError, takesSpace, thisMember } from '@quorate/kv';
 import { type AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
-import { describeLargest } from '@quorate/protocol/usage-text';
+import { describeUsage } from '@quorate/protocol/usage-text';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
@@ -123,7 +123,7 @@ export class Alarms implements Feature {
   async #logLargest(): Promise<void> {
     const { logger } = this.#driver;
     try {
-      const sentence = describeLargest((await this.#largest.read()).rows);
+      const sentence = describeUsage(await this.#largest.read());
       if (sentence !== '') logger.warn({}, `alarm NOSPACE: ${sentence} "quorate usage" shows more.`);
     } catch (error) {
       logger.info({ err: error }, 'could not measure the largest prefixes');

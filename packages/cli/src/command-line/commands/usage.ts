@@ -16,7 +16,7 @@ type UsageOptions = RequestOptions &
 
 const description = `Prints what fills the store, by prefix and the largest first.
 
-LIVE has the bytes of present keys and values, and HISTORY those of replaced versions and deletions that are not compacted. WRITES/S counts puts and deletions in the last minute, or since the member's start or the last compaction. Only keys that you may read are counted.
+LIVE has the bytes of present keys and values, and HISTORY those of replaced versions and deletions that are not compacted. WRITES/S counts puts and deletions in the last minute, or since the member's start or the last compaction. Only keys that you may read are counted. For the whole store, a last line has what else counts toward the quota.
 
 The member reads every version below PREFIX while it serves other requests, so the timeout is 5m by default.`;
 
@@ -50,12 +50,15 @@ export function addUsage(program: Command, cli: Invocation): void {
   });
 }
 
-function toText({ rows, rest, total, isPartial }: Usage): string {
+function toText({ rows, rest, total, store, isPartial }: Usage): string {
   const lines = rows.map((row) => cells(shortName(row.prefix), row));
   if (rest.rows > 0) lines.push(cells(`(${rest.rows} more)`, rest));
   lines.push(cells('(total)', total));
   const table = formatTable(['PREFIX', 'KEYS', 'LIVE', 'HISTORY', 'WRITES/S'], lines, 1);
-  return isPartial ? `${table}${partialNote}\n` : table;
+  if (store === undefined) return isPartial ? `${table}${partialNote}\n` : table;
+  const leases = `leases: ${store.leases} (${formatBytes(store.leaseBytes)})`;
+  const sessions = `client sessions: ${store.clientSessions} (${formatBytes(store.clientSessionBytes)})`;
+  return `${table}${leases}, ${sessions}, overhead: ${formatBytes(store.overheadBytes)}\n`;
 }
 
 function cells(name: string, { keys, liveBytes, historyBytes, writesPerSecond: rate }: UsageSum): string[] {

@@ -1,5 +1,5 @@
 import { type Alarm, type CallOptions, type QuorateClient, QuorateError } from '@quorate/client';
-import { describeLargest } from '@quorate/protocol/usage-text';
+import { describeUsage } from '@quorate/protocol/usage-text';
 
 export const partialNote = 'Only the keys that you may read are counted.';
 
@@ -11,8 +11,9 @@ export async function explainNoSpace(
 ): Promise<string> {
   if (!alarms.some(({ type }) => type === 'NOSPACE')) return '';
   try {
-    const { rows, isPartial } = await client.usage('', { timeoutMs: 30_000, ...call, limit: 3 });
-    return isPartial && rows.length > 0 ? `${describeLargest(rows)} ${partialNote}` : describeLargest(rows);
+    const usage = await client.usage('', { timeoutMs: 30_000, ...call, limit: 3 });
+    const text = describeUsage(usage);
+    return usage.isPartial && text !== '' ? `${text} ${partialNote}` : text;
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code === 'cancelled') throw error;
     if (error.code === 'unimplemented' || error.code === 'permission-denied') return '';

@@ -621,6 +621,8 @@ export type UsageResponse = {
   windowMs: number;
   /** The caller may read only a part of the prefix, and only that part was measured. */
   isPartial: boolean;
+  /** Only if the whole store was measured. */
+  store?: StoreUsage | undefined;
 };
 
 export const UsageResponse: MessageCodec<UsageResponse> = {
@@ -632,12 +634,13 @@ export const UsageResponse: MessageCodec<UsageResponse> = {
     if (message.total !== undefined) UsageRow.encode(message.total, writer.uint32(42).fork()).join();
     if (message.windowMs !== 0) writer.uint32(48).uint32(message.windowMs);
     if (message.isPartial) writer.uint32(56).bool(message.isPartial);
+    if (message.store !== undefined) StoreUsage.encode(message.store, writer.uint32(66).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: UsageResponse = { header: undefined, rows: [], rest: undefined, restRows: 0, total: undefined, windowMs: 0, isPartial: false };
+    const message: UsageResponse = { header: undefined, rows: [], rest: undefined, restRows: 0, total: undefined, windowMs: 0, isPartial: false, store: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -662,6 +665,9 @@ export const UsageResponse: MessageCodec<UsageResponse> = {
         case 56:
           message.isPartial = reader.bool();
           break;
+        case 66:
+          message.store = StoreUsage.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -678,9 +684,71 @@ export const UsageResponse: MessageCodec<UsageResponse> = {
       total: ifPresent(base.total, UsageRow.create),
       windowMs: base.windowMs ?? 0,
       isPartial: base.isPartial ?? false,
+      store: ifPresent(base.store, StoreUsage.create),
     };
   },
   fromPartial: (base) => UsageResponse.create(base),
+};
+
+/** What fills the store besides keys and values. The bytes of leases and client sessions are estimates. */
+export type StoreUsage = {
+  leases: number;
+  leaseBytes: number;
+  clientSessions: number;
+  /** With the answers that are kept for retries. */
+  clientSessionBytes: number;
+  /** The rest of the size in use: headers of versions, compacted versions that wait for removal, users, the engine's pages. */
+  overheadBytes: number;
+};
+
+export const StoreUsage: MessageCodec<StoreUsage> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.leases !== 0) writer.uint32(8).uint64(message.leases);
+    if (message.leaseBytes !== 0) writer.uint32(16).uint64(message.leaseBytes);
+    if (message.clientSessions !== 0) writer.uint32(24).uint64(message.clientSessions);
+    if (message.clientSessionBytes !== 0) writer.uint32(32).uint64(message.clientSessionBytes);
+    if (message.overheadBytes !== 0) writer.uint32(40).uint64(message.overheadBytes);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: StoreUsage = { leases: 0, leaseBytes: 0, clientSessions: 0, clientSessionBytes: 0, overheadBytes: 0 };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.leases = reader.uint64Number();
+          break;
+        case 16:
+          message.leaseBytes = reader.uint64Number();
+          break;
+        case 24:
+          message.clientSessions = reader.uint64Number();
+          break;
+        case 32:
+          message.clientSessionBytes = reader.uint64Number();
+          break;
+        case 40:
+          message.overheadBytes = reader.uint64Number();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      leases: base.leases ?? 0,
+      leaseBytes: base.leaseBytes ?? 0,
+      clientSessions: base.clientSessions ?? 0,
+      clientSessionBytes: base.clientSessionBytes ?? 0,
+      overheadBytes: base.overheadBytes ?? 0,
+    };
+  },
+  fromPartial: (base) => StoreUsage.create(base),
 };
 
 /** Bytes are those of keys and values, without the overhead of the engine. */
