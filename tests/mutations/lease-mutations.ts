@@ -47,7 +47,7 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${leases}/lease-timekeeper.ts`,
-        find: 'deadlineMs: sinceMs + lease.remainingMs,',
+        find: 'deadlineMs: sinceMs + remainingMs,',
         replace: 'deadlineMs: sinceMs + lease.ttlSeconds * 1000,',
       },
     ],
@@ -112,7 +112,7 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${leases}/lease-service.ts`,
-        find: '    // Another member may be the leader and have ended the lease (dissertation, section 6.4).\n    await this.#driver.linearize(call);\n',
+        find: '    // Another member may be the leader and have ended the lease (dissertation, section 6.4).\n    await this.#driver.linearize(call, noKeys);\n',
         replace: '',
       },
     ],
@@ -148,8 +148,8 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${leases}/lease-timekeeper.ts`,
-        find: '} else if (!this.#timed.has(next.value.id)) {',
-        replace: '} else if (this.#timed.has(next.value.id)) {',
+        find: 'this.#checkDate(next.value, this.#timedLease(next.value), nowMs);',
+        replace: '',
       },
     ],
     detectors: [simulate(100), tests(leaseTests)],
@@ -197,9 +197,8 @@ export const leaseMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/apply/lease-commands.ts`,
-        find: '  map.leases.grant(put.lease, ttl);\n  return executePut(map, put, answer);',
-        replace:
-          '  map.leases.grant(put.lease, ttl);\n  return executePut(map, { ...put, lease: 0n }, answer);',
+        find: '  return executePut(map, put, answer);',
+        replace: '  return executePut(map, { ...put, lease: 0n }, answer);',
       },
     ],
     detectors: [simulate(60)],

@@ -128,7 +128,7 @@ export const optionsOf = {
     { notes: withoutTimeout, callback: loop },
   ),
   lease: new OptionNames<LeaseOptions & CallOptions>(
-    { ttlSeconds: true, id: true, ...callNames },
+    { ttlSeconds: true, id: true, forKeys: true, ...callNames },
     {
       spellings: { id: ['leaseId'] },
       instead: { autoKeepAlive: 'grantLease renews its lease, and createLease does not.' },

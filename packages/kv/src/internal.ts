@@ -2,6 +2,7 @@
 export { AuthTable, type StoreAuth } from './auth/auth-table.ts';
 export { KeyTable, noRow } from './index/key-table.ts';
 export { LeaseTable, leaseTtlMaxSeconds } from './leases/lease-table.ts';
+export { datedLeasesVersion, needsDate } from './commands/dated-commands.ts';
 export { encodeHeader } from './mvcc/record.ts';
 export { endChunk, metadataChunks, recordChunks, startChunk } from './snapshot/snapshot-encoder.ts';
 export { encodeState, firstFormatVersion } from './store-state.ts';

@@ -13,6 +13,8 @@ import { CorruptionCheck } from './integrity/corruption-check.ts';
 import { LargestPrefixes } from './integrity/largest-prefixes.ts';
 import { QuotaCompaction } from './integrity/quota-compaction.ts';
 import { StateRepair } from './integrity/state-repair.ts';
+import { ClusterDate } from './leases/cluster-date.ts';
+import { ExpiryGate } from './leases/expiry-gate.ts';
 import { LeaseService } from './leases/lease-service.ts';
 import { Leadership } from './membership/leadership.ts';
 import { Membership } from './membership/membership.ts';
@@ -102,7 +104,8 @@ export class Replica {
     const snapshots = new Snapshots(driver, this.#shipper);
     this.#membership = new Membership(driver);
     this.#leadership = new Leadership(driver, this.#membership);
-    this.leases = new LeaseService(driver);
+    const date = new ClusterDate(driver);
+    this.leases = new LeaseService(driver, date);
     this.sessions = new SessionService(driver);
     this.fastWrites = new FastWrites(driver, durabilityLog);
     this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0);
@@ -121,7 +124,9 @@ export class Replica {
     driver.add(new Alarms(driver, compaction, largest));
     driver.add(new CorruptionCheck(driver, new StateRepair(driver, snapshots, this.#leadership)));
     driver.add(this.#membership);
+    driver.add(date);
     driver.add(this.leases);
+    driver.add(new ExpiryGate(driver, date));
     driver.add(this.sessions);
     driver.add(this.fastWrites);
     driver.add(this.#reports);

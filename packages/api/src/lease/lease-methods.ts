@@ -28,8 +28,8 @@ export const leaseMethods: readonly Method[] = [
     ...changesData,
     metric: 'LeaseGrant',
     routes: ['/v3/lease/grant'],
-    handle: async ({ member }, { ID, TTL }, context) =>
-      completeHeader(member, await member.leases.grant(ID, TTL, context)),
+    handle: async ({ member }, { ID, TTL, forKeys }, context) =>
+      completeHeader(member, await member.leases.grant(ID, TTL, context, forKeys)),
   }),
   unary({
     rpc: methods.leaseRevoke,

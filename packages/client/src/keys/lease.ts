@@ -10,6 +10,11 @@ export type LeaseOptions = {
   readonly ttlSeconds: number;
   /** The lease's id. Default: the cluster chooses one. */
   readonly id?: bigint;
+  /**
+   * The lease is only a time to live that many keys share. It counts the time in which the cluster is stopped, and after its
+   * first minute it may end when it has no keys. Ignored by etcd, and before cluster version 4. Default: false.
+   */
+  readonly forKeys?: boolean;
 };
 
 /** The state of a lease in the cluster. */
@@ -165,8 +170,12 @@ export async function renewLease(
 }
 
 /** Makes the request for a new lease. Throws `invalid-argument`. */
-export function toLeaseRequest({ ttlSeconds, id = 0n }: LeaseOptions): { ID: bigint; TTL: number } {
-  return { ID: id, TTL: integer('ttlSeconds', ttlSeconds, 1) };
+export function toLeaseRequest({ ttlSeconds, id = 0n, forKeys }: LeaseOptions): {
+  ID: bigint;
+  TTL: number;
+  forKeys?: true;
+} {
+  return { ID: id, TTL: integer('ttlSeconds', ttlSeconds, 1), ...(forKeys === true && { forKeys }) };
 }
 
 function notRenewed(cause: Error | null): QuorateError {

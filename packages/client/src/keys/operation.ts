@@ -39,7 +39,8 @@ export type PutOptions = {
 export type ExpiringPutOptions = {
   /**
    * Delete the key after this many seconds, unless it is put again. The cluster grants a new lease for it, atomically
-   * with the put. Cannot be combined with `lease` or `keepLease`. Only Quorate servers support it.
+   * with the put. From cluster version 4 on, that lease ends with its last key, and the time in which the cluster is
+   * stopped counts. Cannot be combined with `lease` or `keepLease`. Only Quorate servers support it.
    */
   readonly ttlSeconds?: number;
 };

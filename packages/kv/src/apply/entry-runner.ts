@@ -66,7 +66,7 @@ export class EntryRunner {
           break;
         }
         keysLeft -= keys;
-        results.push({ index, requestId, command, outcome: readAtOnce(execution) });
+        results.push(this.#withEndedLeases({ index, requestId, command, outcome: readAtOnce(execution) }));
       }
       this.#applied = { index, term };
     }
@@ -83,6 +83,11 @@ export class EntryRunner {
     }
     this.#large = null;
     this.#applied = { index, term };
-    return [{ index, requestId, command, outcome: step.value }];
+    return [this.#withEndedLeases({ index, requestId, command, outcome: step.value })];
+  }
+
+  #withEndedLeases(result: ApplyResult): ApplyResult {
+    const endedLeases = this.#tables.map.leases.takeEnded();
+    return endedLeases === null ? result : { ...result, endedLeases };
   }
 }

@@ -31,7 +31,7 @@ export function executeIncrement(
   { key, ttl }: IncrementRequest,
   { value, lease, grantsLease }: Sum,
 ): IncrementResponse {
-  if (grantsLease) map.leases.grant(lease, ttl);
+  if (grantsLease) map.leases.grant(lease, ttl, 'key');
   map.operations.puts += 1;
   map.put(key, toBytes(String(value)), lease);
   return { value, lease };

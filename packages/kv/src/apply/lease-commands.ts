@@ -18,8 +18,8 @@ import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import { checkPutTo, executePut } from './write.ts';
 
 /** Throws `lease-exists`. */
-export function executeGrant(map: VersionedMap, { ID, TTL }: LeaseGrantRequest): LeaseGrantResponse {
-  map.leases.grant(ID, TTL);
+export function executeGrant(map: VersionedMap, { ID, TTL, forKeys }: LeaseGrantRequest): LeaseGrantResponse {
+  map.leases.grant(ID, TTL, forKeys === true ? 'shared' : 'holder');
   return { header: responseHeader(map.revision), ID, TTL, error: '' };
 }
 
@@ -88,6 +88,6 @@ export function executePutWithTtl(
     throw new StoreError('key-not-provided');
   }
   checkPutTo(map, put);
-  map.leases.grant(put.lease, ttl);
+  map.leases.grant(put.lease, ttl, 'key');
   return executePut(map, put, answer);
 }

@@ -138,7 +138,7 @@ function* execute(
       }
       case 'requestPutWithTtl': {
         const { key, value, ttl, lease, prevKv } = step.requestPutWithTtl;
-        map.leases.grant(lease, ttl);
+        map.leases.grant(lease, ttl, 'key');
         const responsePut = executePut(map, PutRequest.create({ key, value, lease, prevKv }), answer);
         responses.push(respond({ $case: 'responsePut', responsePut }));
         break;

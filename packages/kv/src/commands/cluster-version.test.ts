@@ -13,7 +13,7 @@ const listed = Object.fromEntries(
       .map((field) => [field.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()), Number(version)]),
   ),
 );
-const { requestId, session, author, byMember, ...kinds } = listed;
+const { requestId, session, author, byMember, dateMs, ...kinds } = listed;
 
 test('each kind of command has the version that the list of fields gives it', () => {
   assert.deepEqual(versionOfKind, kinds);
@@ -28,6 +28,7 @@ test('a session and a user need the versions of their fields', () => {
   assert.equal(versionOfCommand(put, { session: null, author: null }), requestId);
   // The one field that version 1 may get: it skips it, and has no users for whom it would matter.
   assert.deepEqual([byMember, versionOfCommand(put, { author: thisMember })], [2, 1]);
+  assert.deepEqual([dateMs, versionOfCommand(put, { dateMs: 1 })], [4, 4]);
 });
 
 test('an increment needs version 3, wherever it is in a command', () => {

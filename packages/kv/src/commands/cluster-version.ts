@@ -1,5 +1,6 @@
 import type { Author, Command, SessionStamp } from '@quorate/protocol';
 import { bcryptCostOf, bcryptVersion } from './bcrypt-format.ts';
+import { datedLeasesVersion } from './dated-commands.ts';
 import { ownOperationsOf, ownOperationsVersion } from './own-operations.ts';
 import { thisMember } from './this-member.ts';
 
@@ -45,6 +46,7 @@ export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
 export type CommandEnvelope = {
   readonly session?: SessionStamp | null | undefined;
   readonly author?: Author | null | undefined;
+  readonly dateMs?: number | undefined;
 };
 
 /**
@@ -52,7 +54,9 @@ export type CommandEnvelope = {
  * know. It skips a field that it does not know, and would then differ from the others. `thisMember` needs no version,
  * because it means nothing without users.
  */
-export function versionOfCommand(body: CommandBody, { session, author }: CommandEnvelope): number {
+export function versionOfCommand(body: CommandBody, { session, author, dateMs }: CommandEnvelope): number {
+  const isForKeys = body.$case === 'leaseGrant' && body.leaseGrant.forKeys !== undefined;
+  if (dateMs !== undefined || isForKeys) return datedLeasesVersion;
   const hasSession = session !== undefined && session !== null;
   const hasUser = author !== undefined && author !== null && author !== thisMember;
   if (ownOperationsOf(body).length > 0) return ownOperationsVersion;

@@ -60,18 +60,19 @@ export type PutOutcome = number | StoreError;
 
 /**
  * Encodes a command for the log. `session` has its client session and sequence number, if any. `author` is the user in
- * whose name it is executed, if users must log in, or `thisMember`.
+ * whose name it is executed, if users must log in, or `thisMember`. See `needsDate` for `dateMs`.
  */
 export function encodeCommand(command: {
   readonly requestId: RequestId | undefined;
   readonly body: CommandBody;
   readonly session?: SessionStamp | undefined;
   readonly author?: Author | undefined;
+  readonly dateMs?: number | undefined;
 }): Uint8Array {
-  const { requestId, body, session, author } = command;
+  const { requestId, body, session, author, dateMs } = command;
   return author === thisMember
-    ? Command.encode({ requestId, body, session, author: undefined, byMember: true }).finish()
-    : Command.encode({ requestId, body, session, author, byMember: false }).finish();
+    ? Command.encode({ requestId, body, session, author: undefined, byMember: true, dateMs }).finish()
+    : Command.encode({ requestId, body, session, author, byMember: false, dateMs }).finish();
 }
 
 const requestIdTag = 10;
@@ -104,6 +105,7 @@ export type DecodedCommand = {
   readonly body: CommandBody;
   readonly session: SessionStamp | null;
   readonly author: Author | null;
+  readonly dateMs?: number | undefined;
 };
 
 /**
@@ -111,7 +113,7 @@ export type DecodedCommand = {
  * skipped the entry would differ from the others.
  */
 export function decodeCommand(data: Uint8Array): DecodedCommand {
-  const { requestId, body, session, author = null, byMember } = Command.decode(data);
+  const { requestId, body, session, author = null, byMember, dateMs } = Command.decode(data);
   if (body === undefined) {
     throw new Error('the log holds a command of a kind that this release does not know');
   }
@@ -120,10 +122,11 @@ export function decodeCommand(data: Uint8Array): DecodedCommand {
       `the cluster has version ${body.raiseVersion.version}, and this release understands up to ${clusterVersionMax}: upgrade this member`,
     );
   }
-  return {
+  const command = {
     requestId: requestId ?? null,
     body,
     session: session ?? null,
     author: byMember ? thisMember : author,
   };
+  return dateMs === undefined ? command : { ...command, dateMs };
 }

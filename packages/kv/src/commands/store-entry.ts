@@ -17,4 +17,6 @@ export type ApplyResult = {
   readonly requestId: RequestId | null;
   readonly command: DecodedCommand;
   readonly outcome: CommandOutcome;
+  /** The leases that the command has ended, if any. */
+  readonly endedLeases?: readonly bigint[];
 };

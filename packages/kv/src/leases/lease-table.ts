@@ -16,6 +16,13 @@ export type Lease = {
   readonly ttlSeconds: number;
   /** The remaining time at the last checkpoint, from which a new leader continues, in milliseconds. */
   readonly remainingMs: number;
+  /**
+   * The date of its end in milliseconds since 1970, if it is *dated*: it only carries the time to live of keys, and does not
+   * outlast them.
+   */
+  readonly endDateMs?: number | undefined;
+  /** Whether a dated lease was granted before its keys. More may come, so it does not end with the last one at once. */
+  readonly isShared?: boolean;
   /** The keys that are deleted when the lease ends, in no order. */
   readonly keys: ReadonlySet<Key>;
   /** How many keys were ever attached, and the last of them. */
@@ -25,6 +32,7 @@ export type Lease = {
 
 type MutableLease = Lease & {
   remainingMs: number;
+  endDateMs: number | undefined;
   readonly keys: Set<Key>;
   attachments: number;
   lastAttached: Key[];
@@ -45,6 +53,9 @@ export function recentKeysOf(lease: Lease, attachments: number | null): Iterable
 
 const entryPrefix = 'lease/';
 const contentBytes = 2 * 8;
+const datedContentBytes = 3 * 8 + 1;
+/** A shared lease waits at least so long for keys. */
+const sharedMinMs = 60_000;
 
 /**
  * All leases and the keys that are attached to them. A key is attached to at most one lease, which is that of its
@@ -58,6 +69,16 @@ export class LeaseTable {
   readonly #owners = new ShardedMap<MutableLease>();
   #attachedKeys = 0;
   readonly #changed = new ChangedMetadata();
+  /** The leases that end with their last key, and have none. */
+  readonly #emptied = new Set<Lease>();
+  #ended: bigint[] | null = null;
+  /** The date of the command that is being executed, if it has one. */
+  dateMs: number | undefined;
+
+  /** About how many bytes their metadata entries have. */
+  get bytes(): number {
+    return this.size * (entryName(-1n).length + contentBytes);
+  }
 
   get size(): number {
     return this.#leases.size;
@@ -92,14 +113,18 @@ export class LeaseTable {
     }
   }
 
-  /** Throws `lease-exists`. */
-  grant(id: bigint, ttlSeconds: number): void {
+  /** A lease for one `key` or for `shared` use by keys is dated if its command is. Throws `lease-exists`. */
+  grant(id: bigint, ttlSeconds: number, purpose: 'holder' | 'key' | 'shared' = 'holder'): void {
     assert(id !== 0n, 'the id of a lease is chosen before it is granted');
     assert(Number.isSafeInteger(ttlSeconds) && ttlSeconds > 0, 'a lease lives for a while');
     if (this.#leases.has(id)) {
       throw new StoreError('lease-exists');
     }
-    const lease = newLease(id, ttlSeconds, ttlSeconds * 1000);
+    const ttlMs = ttlSeconds * 1000;
+    const lease =
+      purpose === 'holder' || this.dateMs === undefined
+        ? newLease(id, ttlSeconds, ttlMs)
+        : newLease(id, ttlSeconds, ttlMs, this.dateMs + ttlMs, purpose === 'shared');
     this.#leases.set(id, lease);
     this.#remember(lease);
   }
@@ -109,16 +134,40 @@ export class LeaseTable {
     const lease = this.#leases.get(id);
     assert(lease !== undefined && lease.keys.size === 0, 'a lease ends after its keys');
     this.#leases.delete(id);
+    this.#emptied.delete(lease);
     this.#changed.remove(entryName(id));
+    (this.#ended ??= []).push(id);
   }
 
-  /** Stores the remaining time of a lease. Does nothing if the lease has ended. */
+  /**
+   * Removes at most `max` leases that have lost their last key, and returns whether more are left. Call it after a revision,
+   * because a transaction may delete one key of a lease and then attach another.
+   */
+  removeEmptied(max: number): boolean {
+    if (this.#emptied.size === 0) return false;
+    for (const { id } of this.#emptied.values().take(max)) this.remove(id);
+    return this.#emptied.size > 0;
+  }
+
+  /** The leases that have ended since the last call, or null. */
+  takeEnded(): readonly bigint[] | null {
+    const ended = this.#ended;
+    this.#ended = null;
+    return ended;
+  }
+
+  /** Stores the remaining time of a lease, or ends a shared one that is unused. Does nothing if the lease has ended. */
   checkpoint(id: bigint, remainingMs: number): void {
     const lease = this.#leases.get(id);
-    if (lease !== undefined) {
-      lease.remainingMs = Math.min(remainingMs, lease.ttlSeconds * 1000);
-      this.#remember(lease);
+    if (lease === undefined) return;
+    const ttlMs = lease.ttlSeconds * 1000;
+    lease.remainingMs = Math.min(remainingMs, ttlMs);
+    if (lease.endDateMs !== undefined && this.dateMs !== undefined) {
+      lease.endDateMs = this.dateMs + lease.remainingMs;
     }
+    const isUnused = lease.isShared === true && lease.keys.size === 0 && ttlMs - remainingMs >= sharedMinMs;
+    if (isUnused) this.remove(id);
+    else this.#remember(lease);
   }
 
   /** Attaches a key to the lease of its new version; 0 means none. A lease that has ended counts as none. */
@@ -128,11 +177,14 @@ export class LeaseTable {
     if (owner === lease) return;
     if (owner !== undefined) {
       owner.keys.delete(key);
+      const endsWithKeys = owner.endDateMs !== undefined && owner.isShared !== true;
+      if (endsWithKeys && owner.keys.size === 0) this.#emptied.add(owner);
       this.#owners.delete(key);
       this.#attachedKeys -= 1;
     }
     if (lease !== undefined) {
       lease.keys.add(key);
+      this.#emptied.delete(lease);
       lease.attachments += 1;
       if (lease.lastAttached.length === lastAttachedMax) {
         lease.lastAttached = lease.lastAttached.slice(lastAttachedMax / 2);
@@ -163,33 +215,54 @@ export class LeaseTable {
   }
 }
 
-function newLease(id: bigint, ttlSeconds: number, remainingMs: number): MutableLease {
-  return { id, ttlSeconds, remainingMs, keys: new Set(), attachments: 0, lastAttached: [] };
+function newLease(
+  id: bigint,
+  ttlSeconds: number,
+  remainingMs: number,
+  endDateMs?: number,
+  isShared = false,
+): MutableLease {
+  return {
+    id,
+    ttlSeconds,
+    remainingMs,
+    endDateMs,
+    isShared,
+    keys: new Set(),
+    attachments: 0,
+    lastAttached: [],
+  };
 }
 
 function entryName(id: bigint): string {
   return `${entryPrefix}${BigInt.asUintN(64, id).toString(16)}`;
 }
 
-function encodeLease({ ttlSeconds, remainingMs }: Lease): Uint8Array {
-  const content = new Uint8Array(contentBytes);
+function encodeLease({ ttlSeconds, remainingMs, endDateMs, isShared }: Lease): Uint8Array {
+  const content = new Uint8Array(endDateMs === undefined ? contentBytes : datedContentBytes);
   const view = new DataView(content.buffer);
   view.setFloat64(0, ttlSeconds, true);
   view.setFloat64(8, remainingMs, true);
+  if (endDateMs !== undefined) {
+    view.setFloat64(16, endDateMs, true);
+    view.setUint8(24, Number(isShared));
+  }
   return content;
 }
 
 function decodeLease(name: string, content: Uint8Array): MutableLease {
   const digits = name.slice(entryPrefix.length);
-  if (content.length !== contentBytes || !/^[\da-f]{1,16}$/.test(digits)) {
+  const isDated = content.length === datedContentBytes;
+  if ((!isDated && content.length !== contentBytes) || !/^[\da-f]{1,16}$/.test(digits)) {
     throw invalidMetadata(name);
   }
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength);
   const id = BigInt.asIntN(64, BigInt(`0x${digits}`));
   const ttlSeconds = view.getFloat64(0, true);
   const remainingMs = view.getFloat64(8, true);
-  if (!(ttlSeconds > 0 && remainingMs >= 0 && remainingMs <= ttlSeconds * 1000)) {
+  const endDateMs = isDated ? view.getFloat64(16, true) : undefined;
+  if (!(ttlSeconds > 0 && (endDateMs ?? 0) >= 0 && remainingMs >= 0 && remainingMs <= ttlSeconds * 1000)) {
     throw invalidMetadata(name);
   }
-  return newLease(id, ttlSeconds, remainingMs);
+  return newLease(id, ttlSeconds, remainingMs, endDateMs, content[24] === 1);
 }

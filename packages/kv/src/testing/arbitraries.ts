@@ -176,7 +176,7 @@ export const commandBody: fc.Arbitrary<CommandBody> = fc.oneof(
   {
     weight: 3,
     arbitrary: fc
-      .record({ ID: leaseId, TTL: ttl })
+      .record({ ID: leaseId, TTL: ttl, forKeys: fc.constantFrom(undefined, true) })
       .map((leaseGrant) => ({ $case: 'leaseGrant', leaseGrant }) as const),
   },
   {
@@ -292,13 +292,16 @@ export type HistoryCommand = {
   readonly body: CommandBody;
   readonly session: SessionStamp | undefined;
   readonly author?: Author | undefined;
+  readonly dateMs?: number | undefined;
 };
+
+const dateMs = fc.constantFrom(undefined, 0, 1_767_225_600_000);
 
 /** Any command, valid or not, often of a client with a session. */
 export const sessionCommand: fc.Arbitrary<HistoryCommand> = fc.oneof(
-  { weight: 6, arbitrary: fc.record({ body: commandBody, session: fc.constant(undefined) }) },
-  { weight: 6, arbitrary: fc.record({ body: clientCommand, session: sessionStamp }) },
-  { weight: 2, arbitrary: fc.record({ body: writeBatch, session: fc.constant(undefined) }) },
+  { weight: 6, arbitrary: fc.record({ body: commandBody, dateMs, session: fc.constant(undefined) }) },
+  { weight: 6, arbitrary: fc.record({ body: clientCommand, dateMs, session: sessionStamp }) },
+  { weight: 2, arbitrary: fc.record({ body: writeBatch, dateMs, session: fc.constant(undefined) }) },
   { weight: 1, arbitrary: fc.record({ body: putMany, session: fc.constant(undefined) }) },
   { weight: 3, arbitrary: fc.record({ body: sessionChange, session: fc.constant(undefined) }) },
 );

@@ -211,7 +211,8 @@ export class HistoryRun {
       const requestId = { member: 1n, sequence: index };
       const data = command === null ? null : encodeCommand({ requestId, ...command });
       this.#log.push({ index, term: 1, data });
-      if (command !== null) expected.push(this.#model.execute(command.body, command.session, command.author));
+      if (command !== null)
+        expected.push(this.#model.execute(command.body, command.session, command.author, command.dateMs));
     }
     const results = this.#store.apply(this.#log.slice(first));
     assert.deepEqual(
@@ -266,7 +267,11 @@ export class HistoryRun {
       [auth.isEnabled, auth.revision],
       [this.#model.auth.isEnabled, this.#model.auth.revision],
     );
-    for (const { id, keys } of this.#store.leases()) {
+    for (const { id, keys, endDateMs, isShared } of this.#store.leases()) {
+      assert.deepEqual(
+        endDateMs === undefined ? undefined : { endDateMs, isShared },
+        this.#model.dated.get(id),
+      );
       assert.deepEqual([...keys].sort(), this.#model.keysOf(id));
     }
   }

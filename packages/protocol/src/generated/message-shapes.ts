@@ -310,6 +310,7 @@ export const messageShapes: MessageShapes = {
   "etcdserverpb.LeaseGrantRequest": [
     {"name":"TTL","property":"TTL","isRepeated":false,"oneof":null,"type":"int64","js":"number"},
     {"name":"ID","property":"ID","isRepeated":false,"oneof":null,"type":"int64","js":"bigint"},
+    {"name":"for_keys","property":"forKeys","isRepeated":false,"oneof":null,"isOptional":true,"type":"bool"},
   ],
   "etcdserverpb.LeaseGrantResponse": [
     {"name":"header","property":"header","isRepeated":false,"oneof":null,"type":"message","message":"etcdserverpb.ResponseHeader"},
@@ -621,6 +622,14 @@ export const messageShapes: MessageShapes = {
     {"name":"total","property":"total","isRepeated":false,"oneof":null,"type":"message","message":"quorate.v1.UsageRow"},
     {"name":"window_ms","property":"windowMs","isRepeated":false,"oneof":null,"type":"uint32"},
     {"name":"is_partial","property":"isPartial","isRepeated":false,"oneof":null,"type":"bool"},
+    {"name":"store","property":"store","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.StoreUsage"},
+  ],
+  "quorate.v1.StoreUsage": [
+    {"name":"leases","property":"leases","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"lease_bytes","property":"leaseBytes","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"client_sessions","property":"clientSessions","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"client_session_bytes","property":"clientSessionBytes","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"overhead_bytes","property":"overheadBytes","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
   ],
   "quorate.v1.UsageRow": [
     {"name":"prefix","property":"prefix","isRepeated":false,"oneof":null,"type":"bytes"},

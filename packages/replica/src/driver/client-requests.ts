@@ -51,10 +51,14 @@ export class ClientRequests {
   }
 
   /** Rejects with `request-too-large`. */
-  encode(body: CommandBody, { session, author }: Pick<Call, 'session' | 'author'>): LoggedRequest {
+  encode(
+    body: CommandBody,
+    { session, author }: Pick<Call, 'session' | 'author'>,
+    dateMs?: number,
+  ): LoggedRequest {
     const { memberId: member, limits } = this.#options;
     const sequence = this.nextId();
-    const data = encodeCommand({ requestId: { member, sequence }, body, session, author });
+    const data = encodeCommand({ requestId: { member, sequence }, body, session, author, dateMs });
     if (data.length > limits.requestMaxBytes) {
       throw new ReplicaError(
         'request-too-large',

@@ -64,6 +64,7 @@ export class Driver {
   /** The features that have a hook, for the hooks that every request passes. To ask the others takes time, too. */
   readonly #with: Record<FrequentHook, Feature[]> = {
     prepares: [],
+    dateOf: [],
     admit: [],
     holds: [],
     delays: [],
@@ -393,7 +394,7 @@ export class Driver {
       this.corruptionGate.check();
       this.applier.checkLag(this.core.commit);
     }
-    const request = this.#requests.encode(body, call);
+    const request = this.#requests.encode(body, call, this.#with.dateOf[0]?.dateOf?.(body));
     this.admit(body, request.data.length);
     const isHeld = this.isHeld(body, request.data.length);
     const answer = this.#requests.write(request, call, repeats, answerBytes);

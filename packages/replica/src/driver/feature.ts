@@ -6,16 +6,21 @@ import type { PeerRequest, ResponseTo } from '../peers/peer-call.ts';
 /** The keys that a read is for. They are looked up only where it matters, because each takes some time. */
 export type ReadKeys = (() => readonly KeyRange[]) | 'everything';
 
+/** For a read that only confirms the leader, or reads something else than keys. */
+export const noKeys: ReadKeys = () => [];
+
 /**
  * A part of a member that the driver does not know. It is created with the driver, added to it, and implements the
- * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `admit`, `holds`, `stop` and `close` are
- * called within a turn.
+ * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `dateOf`, `admit`, `holds`, `stop` and
+ * `close` are called within a turn.
  */
 export interface Feature {
   /** The handlers of peers' requests, by type. A rejection becomes a refusal with the error's code. */
   readonly answers?: PeerAnswers;
   /** Something that must happen before this command is proposed, or null. Rejects if it must not be proposed. */
   prepares?(body: CommandBody, call: Call): Promise<void> | null;
+  /** The date with which this command is proposed, if it needs one. Only one feature has this hook. */
+  dateOf?(body: CommandBody): number | undefined;
   /** Throws if a client's command of this size must not be proposed now. */
   admit?(body: CommandBody, bytes: number): void;
   /** Whether a write of this size must wait. The feature then releases or refuses it in `Driver.writes`. */

@@ -169,6 +169,12 @@ export class PendingReads {
     }
   }
 
+  /** Ends the wait of all, for an owner that waits for something else than a read index. */
+  releaseAll(): void {
+    for (const reader of this.#unasked) if (this.#settle(reader)) reader.resolve();
+    this.#unasked = [];
+  }
+
   failAll(code: ReplicaErrorCode, message: string): void {
     for (const reader of this.#readers()) {
       this.#fail(reader, new ReplicaError(code, message));

@@ -3,6 +3,7 @@ import { versionOfKind } from '@quorate/kv/internal';
 import type { Term } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
+import { noKeys } from '../driver/feature.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { ExpiredLease, LeaseTimekeeper } from './lease-timekeeper.ts';
@@ -87,7 +88,7 @@ export class LeaseExpiry {
 
   async #end(term: Term, expired: readonly ExpiredLease[]): Promise<void> {
     try {
-      await this.#driver.linearize(this.#call());
+      await this.#driver.linearize(this.#call(), noKeys);
     } catch (error) {
       this.#timekeeper.putBack(expired);
       throw error;

@@ -1,15 +1,16 @@
 import { type CommandBody, type CommandResponse, type Lease, thisMember } from '@quorate/kv';
-import { ownOperationsOf } from '@quorate/kv/internal';
+import { datedLeasesVersion, ownOperationsOf } from '@quorate/kv/internal';
 import type { PutRequest, TxnRequest } from '@quorate/protocol';
 import { assert, type Input, type MemberId, type Output, type RaftCore, type Term } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
-import type { AppliedBatch, Feature, PeerAnswers } from '../driver/feature.ts';
+import { type AppliedBatch, type Feature, noKeys, type PeerAnswers } from '../driver/feature.ts';
 import type { ReplicaOptions } from '../options/replica-options.ts';
 import { Pauses } from '../pauses.ts';
 import { type LeaseQuestion, type LeaseTime, PeerCallError } from '../peers/peer-call.ts';
 import { idAfter } from '../random-id.ts';
 import { ReplicaError } from '../replica-error.ts';
+import type { LeaseDate } from './cluster-date.ts';
 import { LeaderWaits } from './leader-waits.ts';
 import { LeaseClock } from './lease-clock.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
@@ -68,11 +69,16 @@ export class LeaseService implements Feature {
   readonly #pauses: Pauses;
   readonly #waits = new LeaderWaits();
   readonly #ttlMinSeconds: number;
+  readonly #date: LeaseDate | null;
+  /** The term in which this member leads, while it waits for the date to time its leases. */
+  #waitingTerm: Term | null = null;
   #lastId: bigint | null = null;
 
-  constructor(driver: LeaseDriver) {
+  /** Without `date`, dated leases are timed like others. */
+  constructor(driver: LeaseDriver, date: LeaseDate | null = null) {
+    this.#date = date;
     this.#driver = driver;
-    this.#timekeeper = new LeaseTimekeeper(driver.store);
+    this.#timekeeper = new LeaseTimekeeper(driver.store, date);
     this.#clock = new LeaseClock(driver.clock, driver.store);
     this.#expiry = new LeaseExpiry(driver, this.#timekeeper, this.#clock);
     this.#pauses = new Pauses(driver.clock);
@@ -82,10 +88,20 @@ export class LeaseService implements Feature {
 
   /**
    * Grants a lease. With `id` 0 the member chooses one. The shortest TTL is one and a half election timeouts, and a
-   * shorter one is raised to it. Rejects with `lease-exists` or `lease-ttl-too-large`.
+   * shorter one is raised to it. Rejects with `lease-exists` or `lease-ttl-too-large`. See lease.proto for `forKeys`.
    */
-  async grant(id: bigint, ttlSeconds: number, call: Call): Promise<ResponseOf<'leaseGrant'>['leaseGrant']> {
-    const leaseGrant = { ID: this.#chosenId(id), TTL: this.#allowedTtl(ttlSeconds) };
+  async grant(
+    id: bigint,
+    ttlSeconds: number,
+    call: Call,
+    forKeys = false,
+  ): Promise<ResponseOf<'leaseGrant'>['leaseGrant']> {
+    const isDated = forKeys && this.#driver.store.versions.clusterVersion >= datedLeasesVersion;
+    const leaseGrant = {
+      ID: this.#chosenId(id),
+      TTL: this.#allowedTtl(ttlSeconds),
+      ...(isDated && { forKeys }),
+    };
     return (await this.#execute({ $case: 'leaseGrant', leaseGrant }, call)).leaseGrant;
   }
 
@@ -138,7 +154,7 @@ export class LeaseService implements Feature {
     const { term } = this.#timekeeper;
     if (term === null) return ttls;
     try {
-      await this.#waits.run(call, async (attempt) => this.#driver.linearize(attempt));
+      await this.#waits.run(call, async (attempt) => this.#driver.linearize(attempt, noKeys));
     } catch (error) {
       const failure = failureOf(error);
       if (failure !== null) throw failure;
@@ -197,9 +213,9 @@ export class LeaseService implements Feature {
     const nowMs = this.#clock.monotonicMs();
     // A leader has applied all earlier grants when it has applied an entry of its own term (Raft, section 5.4.2).
     if (core.role === 'leader' && core.term === last.term && this.#timekeeper.term !== core.term) {
-      this.#timekeeper.begin(core.term, nowMs);
+      if (this.#waitingTerm !== core.term) this.#begin(core.term);
     } else if (this.#timekeeper.term !== null) {
-      for (const { command, outcome } of results) {
+      for (const { command, outcome, endedLeases = noLeases } of results) {
         const { response } = outcome;
         if (response?.$case === 'leaseGrant') this.#timekeeper.granted(response.leaseGrant.ID, nowMs);
         if (response?.$case === 'putWithTtl') this.#timekeeper.granted(response.lease, nowMs, 'put');
@@ -207,14 +223,19 @@ export class LeaseService implements Feature {
         for (const { ttl, lease } of ownOperationsOf(command.body)) {
           if (ttl > 0) this.#timekeeper.granted(lease, nowMs, 'put');
         }
-        for (const id of leasesEndedBy(command.body)) this.#timekeeper.mayHaveEnded(id);
+        for (const id of endedLeases) this.#timekeeper.mayHaveEnded(id);
       }
     }
+  }
+
+  turn(): void {
+    if (this.#waitingTerm !== null && this.#date?.now() !== null) this.#begin(this.#waitingTerm);
   }
 
   stepped(_input: Input, { events }: Output): void {
     const isDeposed = events.some((event) => event.type === 'role-changed' && event.role !== 'leader');
     if (isDeposed) this.#timekeeper.end();
+    if (isDeposed) this.#waitingTerm = null;
     if (events.some((event) => event.type === 'leader-changed')) this.#waits.leaderChanged();
   }
 
@@ -230,6 +251,17 @@ export class LeaseService implements Feature {
 
   async close(): Promise<void> {
     await this.#expiry.close();
+  }
+
+  #begin(term: Term): void {
+    const isDated = ({ endDateMs }: Lease): boolean => endDateMs !== undefined;
+    const hasDated = Iterator.from(this.#driver.store.leases()).some(isDated);
+    if (hasDated) this.#date?.refresh();
+    this.#waitingTerm = hasDated && this.#date?.now() === null ? term : null;
+    if (this.#waitingTerm !== null) return;
+    this.#timekeeper.begin(term, this.#clock.monotonicMs());
+    // Requests may be waiting for the end of overdue leases.
+    if (hasDated) this.#expiry.tick(term);
   }
 
   /**
@@ -273,10 +305,11 @@ export class LeaseService implements Feature {
 
   async #renewHere(id: bigint, term: Term, call: Call): Promise<number> {
     // Another member may be the leader and have ended the lease (dissertation, section 6.4).
-    await this.#driver.linearize(call);
+    await this.#driver.linearize(call, noKeys);
+    let isLogged = false;
     while (this.#timekeeper.term === term) {
       const nowMs = this.#clock.monotonicMs();
-      const ttlSeconds = this.#renewNow(id, term, nowMs);
+      const ttlSeconds = this.#renewNow(id, term, nowMs, isLogged);
       if (ttlSeconds !== null) return ttlSeconds;
       const lease = this.#driver.store.lease(id);
       if (lease === undefined) return 0;
@@ -284,17 +317,20 @@ export class LeaseService implements Feature {
         await this.#pauses.pause(this.#driver.options.tickMs, call);
       } else {
         await this.#restoreWholeTtl(lease, term, call);
+        isLogged = true;
       }
     }
     throw notLeader();
   }
 
   /** Renews a lease after a question whether this member leads. Returns null if that must wait for something else. */
-  #renewNow(id: bigint, term: Term, nowMs: number): number | null {
+  #renewNow(id: bigint, term: Term, nowMs: number, isLogged = false): number | null {
     if (this.#timekeeper.term !== term) return null;
     const lease = this.#driver.store.lease(id);
     if (lease === undefined) return 0;
     if (this.#timekeeper.hasExpired(lease, nowMs) || !this.#timekeeper.hasWholeTtl(lease)) return null;
+    // The next leader goes by the date in the log.
+    if (lease.endDateMs !== undefined && !isLogged) return null;
     this.#timekeeper.renew(lease, nowMs);
     return lease.ttlSeconds;
   }
@@ -350,11 +386,6 @@ export class LeaseService implements Feature {
 }
 
 const noLeases: readonly bigint[] = [];
-
-function leasesEndedBy(body: CommandBody): readonly bigint[] {
-  if (body.$case === 'leaseRevoke') return [body.leaseRevoke.id];
-  return body.$case === 'expireLeases' ? body.expireLeases.ids : noLeases;
-}
 
 function notLeader(): ReplicaError {
   return new ReplicaError('not-leader', 'this member is not the leader');

@@ -1,5 +1,6 @@
 import type { Lease, Store } from '@quorate/kv';
 import { assert, type MonotonicMs, type Term } from '@quorate/raft';
+import { dateToleranceMs, type LeaseDate } from './cluster-date.ts';
 import { LeaseQueue } from './lease-queue.ts';
 import { TimingWheel } from './timing-wheel.ts';
 
@@ -31,7 +32,10 @@ type TimedLease = {
   /** The number of these that precede an applied checkpoint with the whole TTL. */
   lessUndone: number;
   isExpired: boolean;
-  /** The wheel and the queues may still have a lease that has ended. */
+  /** Where it waits for its next check. */
+  wheel: TimingWheel<TimedLease> | null;
+  slot: number;
+  /** The queues, which every round drains, may still have a lease that has ended. */
   hasEnded: boolean;
 };
 
@@ -46,7 +50,8 @@ export type LeaseCheckpoint = { readonly id: bigint; readonly remainingMs: numbe
 /**
  * Knows when leases end. Only the leader needs this, so it is active from the time when this member has applied an
  * entry of its own term until it is deposed. By then, all decisions of earlier leaders are applied. Each lease starts
- * with the remaining time from its last checkpoint, or with its whole TTL.
+ * with the remaining time from its last checkpoint, or with its whole TTL. A dated lease gets no more than the time until
+ * its date. From then on only the monotonic clock counts, and a checkpoint corrects a date that disagrees with it.
  *
  * The cost does not depend on the number of leases. A lease is checked when it may have expired, and when half of its
  * TTL has passed without a renewal. A renewal only sets the deadline.
@@ -55,15 +60,19 @@ export type LeaseCheckpoint = { readonly id: bigint; readonly remainingMs: numbe
  * Then a lock does not wait for the keys of a cache, and no lane starves.
  */
 export class LeaseTimekeeper {
-  readonly #store: Pick<Store, 'lease' | 'leases'>;
-  #leadership: { readonly term: Term; readonly sinceMs: MonotonicMs } | null = null;
+  readonly #store: Pick<Store, 'lease' | 'leases' | 'isWithinEntry'>;
+  readonly #date: LeaseDate | null;
+  #dateChanges = 0;
+  #leadership: { readonly term: Term; readonly sinceMs: MonotonicMs; readonly sinceDateMs: number } | null =
+    null;
   #timed = new Map<bigint, TimedLease>();
   #lanes = new Map<number, Lane>();
-  /** The leases that were not checked since this member became the leader. Null when all were. */
+  /** The leases that were not checked since this member became the leader, or the date jumped. Null when all were. */
   #unchecked: Iterator<Lease> | null = null;
   #checkpoints = new LeaseQueue<TimedLease>();
 
-  constructor(store: Pick<Store, 'lease' | 'leases'>) {
+  constructor(store: Pick<Store, 'lease' | 'leases' | 'isWithinEntry'>, date: LeaseDate | null = null) {
+    this.#date = date;
     this.#store = store;
   }
 
@@ -75,7 +84,8 @@ export class LeaseTimekeeper {
   /** Called when this member leads in `term` and has applied an entry of that term. */
   begin(term: Term, nowMs: MonotonicMs): void {
     this.end();
-    this.#leadership = { term, sinceMs: nowMs };
+    this.#dateChanges = this.#date?.changes ?? 0;
+    this.#leadership = { term, sinceMs: nowMs, sinceDateMs: this.#date?.now()?.earliestMs ?? -Infinity };
     this.#unchecked = this.#store.leases()[Symbol.iterator]();
   }
 
@@ -91,7 +101,7 @@ export class LeaseTimekeeper {
   granted(id: bigint, nowMs: MonotonicMs, use: LeaseUse = 'granted'): void {
     const lease = this.#store.lease(id);
     if (this.#leadership !== null && lease !== undefined) {
-      this.#time(lease, nowMs, use);
+      this.#checkDate(lease, this.#time(lease, nowMs, lease.remainingMs, use), nowMs);
     }
   }
 
@@ -141,7 +151,8 @@ export class LeaseTimekeeper {
 
   /** Advances to `nowMs`, and checks at most `stepMax` leases. */
   step(nowMs: MonotonicMs): void {
-    this.#checkOlderLeases();
+    // A lease that an unfinished entry has granted would be taken for an older one.
+    if (!this.#store.isWithinEntry) this.#checkOlderLeases(nowMs);
     this.#shareAmongLanes(stepMax, ({ wheel }, max) => {
       const due = wheel.take(nowMs, max);
       for (const timed of due) this.#check(timed, nowMs);
@@ -200,17 +211,32 @@ export class LeaseTimekeeper {
     const timed = this.#timed.get(id);
     if (timed === undefined) return;
     timed.hasEnded = true;
+    timed.wheel?.remove(timed, timed.slot);
     this.#timed.delete(id);
   }
 
   #check(timed: TimedLease, nowMs: MonotonicMs): void {
     if (timed.hasEnded || this.#hasExpired(timed, nowMs)) return;
     if (timed.checkpointMs <= nowMs) {
-      if (timed.checkpoint === 'none') this.#checkpoints.add(timed);
-      timed.checkpoint = 'queued';
+      this.#queueCheckpoint(timed);
       timed.checkpointMs = nowMs + checkpointAfterMs(timed);
     }
     this.#schedule(timed);
+  }
+
+  #queueCheckpoint(timed: TimedLease): void {
+    if (timed.checkpoint === 'none') this.#checkpoints.add(timed);
+    timed.checkpoint = 'queued';
+  }
+
+  /** Corrects a date that would mislead the next leader. */
+  #checkDate({ endDateMs }: Lease, timed: TimedLease, nowMs: MonotonicMs): void {
+    if (endDateMs === undefined || this.#hasExpired(timed, nowMs)) return;
+    const date = this.#date?.now() ?? null;
+    if (date === null) return;
+    const impliedMs = endDateMs - (timed.deadlineMs - nowMs);
+    const errorMs = Math.max(date.earliestMs - impliedMs, impliedMs - date.latestMs);
+    if (errorMs > dateToleranceMs) this.#queueCheckpoint(timed);
   }
 
   #hasExpired(timed: TimedLease, nowMs: MonotonicMs): boolean {
@@ -222,7 +248,8 @@ export class LeaseTimekeeper {
   }
 
   #schedule(timed: TimedLease): void {
-    this.#laneOf(timed).wheel.add(timed, Math.min(timed.deadlineMs, timed.checkpointMs));
+    timed.wheel = this.#laneOf(timed).wheel;
+    timed.slot = timed.wheel.add(timed, Math.min(timed.deadlineMs, timed.checkpointMs));
   }
 
   #laneOf({ use, ttlSeconds }: TimedLease): Lane {
@@ -254,32 +281,40 @@ export class LeaseTimekeeper {
   /** A lease may be requested before it was checked for the first time. */
   #timedLease(lease: Lease): TimedLease {
     assert(this.#leadership !== null, 'only a leader knows when leases end');
-    return this.#timed.get(lease.id) ?? this.#time(lease, this.#leadership.sinceMs);
+    const { sinceMs, sinceDateMs } = this.#leadership;
+    const untilDateMs = (lease.endDateMs ?? Infinity) - sinceDateMs;
+    return this.#timed.get(lease.id) ?? this.#time(lease, sinceMs, Math.min(lease.remainingMs, untilDateMs));
   }
 
-  #checkOlderLeases(): void {
+  #checkOlderLeases(nowMs: MonotonicMs): void {
     assert(this.#leadership !== null, 'only a leader looks at leases');
+    if (this.#unchecked === null && this.#date !== null && this.#date.changes !== this.#dateChanges) {
+      this.#dateChanges = this.#date.changes;
+      this.#unchecked = this.#store.leases()[Symbol.iterator]();
+    }
     for (let count = 0; count < stepMax && this.#unchecked !== null; count++) {
       const next = this.#unchecked.next();
       if (next.done === true) {
         this.#unchecked = null;
-      } else if (!this.#timed.has(next.value.id)) {
-        this.#time(next.value, this.#leadership.sinceMs);
+      } else {
+        this.#checkDate(next.value, this.#timedLease(next.value), nowMs);
       }
     }
   }
 
-  #time(lease: Lease, sinceMs: MonotonicMs, use: LeaseUse = 'granted'): TimedLease {
+  #time(lease: Lease, sinceMs: MonotonicMs, remainingMs: number, use: LeaseUse = 'granted'): TimedLease {
     const timed: TimedLease = {
       id: lease.id,
       ttlSeconds: lease.ttlSeconds,
       use,
-      deadlineMs: sinceMs + lease.remainingMs,
+      deadlineMs: sinceMs + remainingMs,
       checkpointMs: sinceMs + checkpointAfterMs(lease),
       checkpoint: 'none',
       lessProposed: 0,
       lessUndone: 0,
       isExpired: false,
+      wheel: null,
+      slot: 0,
       hasEnded: false,
     };
     this.#forget(lease.id); // An earlier lease may have had the same id.

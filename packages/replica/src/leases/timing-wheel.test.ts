@@ -45,3 +45,11 @@ test('the cost of a clock jump depends only on the number of items', () => {
   assert.deepEqual(wheel.take(99 * yearMs, 10), ['first']);
   assert.deepEqual(wheel.take(100 * yearMs, 10), ['second']);
 });
+
+test('an item that is removed is never taken', () => {
+  const wheel = new TimingWheel<string>(100, 0);
+  wheel.add('kept', 500);
+  wheel.remove('beside it', wheel.add('beside it', 500));
+  wheel.remove('alone', wheel.add('alone', 900));
+  assert.deepEqual(wheel.take(1_000, 10), ['kept']);
+});

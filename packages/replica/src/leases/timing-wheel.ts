@@ -6,7 +6,7 @@
  */
 export class TimingWheel<Item> {
   readonly #slotMs: number;
-  readonly #slots = new Map<number, Item[]>();
+  readonly #slots = new Map<number, Set<Item>>();
   /** The first slot that is not empty yet. */
   #next: number;
 
@@ -15,40 +15,41 @@ export class TimingWheel<Item> {
     this.#next = Math.floor(nowMs / slotMs);
   }
 
-  add(item: Item, dueMs: number): void {
+  /** Returns the item's slot, for `remove`. */
+  add(item: Item, dueMs: number): number {
     const slot = Math.max(Math.ceil(dueMs / this.#slotMs), this.#next);
     const items = this.#slots.get(slot);
-    if (items === undefined) this.#slots.set(slot, [item]);
-    else items.push(item);
+    if (items === undefined) this.#slots.set(slot, new Set([item]));
+    else items.add(item);
+    return slot;
+  }
+
+  /** Does nothing if the item was taken. */
+  remove(item: Item, slot: number): void {
+    const items = this.#slots.get(slot);
+    if (items?.delete(item) === true && items.size === 0) this.#slots.delete(slot);
   }
 
   /** Takes at most `max` items that are due. The rest stays for the next call. */
   take(nowMs: number, max: number): readonly Item[] {
     const last = Math.floor(nowMs / this.#slotMs);
-    this.#gather(last);
     const taken: Item[] = [];
-    while (this.#next <= last && taken.length < max) {
-      const items = this.#slots.get(this.#next);
-      if (items === undefined) {
-        this.#next += 1;
-      } else if (items.length <= max - taken.length) {
-        taken.push(...items);
-        this.#slots.delete(this.#next);
-        this.#next += 1;
-      } else {
-        taken.push(...items.splice(items.length - (max - taken.length)));
+    for (const slot of this.#slotsUntil(last)) {
+      this.#next = slot;
+      for (const item of this.#slots.get(slot) ?? []) {
+        if (taken.length >= max) return taken;
+        taken.push(item);
+        this.remove(item, slot);
       }
     }
+    this.#next = Math.max(this.#next, last + 1);
     return taken;
   }
 
-  /** After a jump of the clock, moves all due items into one slot instead of visiting every empty one. */
-  #gather(last: number): void {
-    if (last - this.#next <= this.#slots.size) return;
-    const due = [...this.#slots.keys()].filter((slot) => slot < last).sort((a, b) => a - b);
-    const items = due.flatMap((slot) => this.#slots.get(slot) ?? []);
-    due.forEach((slot) => this.#slots.delete(slot));
-    this.#slots.set(last, [...items, ...(this.#slots.get(last) ?? [])]);
-    this.#next = last;
+  /** After a jump of the clock, it leaves out the empty ones. */
+  #slotsUntil(last: number): readonly number[] {
+    const length = last + 1 - this.#next;
+    if (length <= this.#slots.size) return Array.from({ length }, (_, offset) => this.#next + offset);
+    return [...this.#slots.keys()].filter((slot) => slot <= last).sort((a, b) => a - b);
   }
 }

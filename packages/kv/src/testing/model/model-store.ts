@@ -29,6 +29,8 @@ import { changesKeyTwice } from './transaction-rules.ts';
  */
 export class ModelStore {
   readonly leases = new Map<bigint, { ttlSeconds: number; remainingMs: number }>();
+  /** The leases that only carry the time to live of keys. */
+  readonly dated = new Map<bigint, { endDateMs: number; isShared: boolean }>();
   readonly members = new Map<bigint, { name: string; clientUrls: readonly string[] }>();
   readonly auth = new ModelAuth();
   readonly #alarms = new Set<string>();
@@ -36,6 +38,7 @@ export class ModelStore {
   #state = emptyStore;
   /** While writes are executed that are durable already, and may not be refused for want of space. */
   #isAcknowledged = false;
+  #dateMs: number | undefined;
 
   get revision(): number {
     return this.#state.revision;
@@ -45,12 +48,13 @@ export class ModelStore {
     return this.#state.compactedRevision;
   }
 
-  /** Executes a command with its place in a client's session, and in the name of a user, if it has them. */
-  execute(body: CommandBody, session?: SessionStamp, author?: Author): ModelOutcome {
+  /** Executes a command with its place in a client's session, in the name of a user, and with a date, if it has them. */
+  execute(body: CommandBody, session?: SessionStamp, author?: Author, dateMs?: number): ModelOutcome {
+    this.#dateMs = dateMs;
     if (body.$case === 'writeBatch') {
       this.#isAcknowledged = body.writeBatch.isAcknowledged;
       const outcomes = body.writeBatch.writes.map(({ operation, session: stamp, author: user }) =>
-        operation === undefined ? 'key-not-found' : this.execute(operation, stamp, user),
+        operation === undefined ? 'key-not-found' : this.execute(operation, stamp, user, dateMs),
       );
       this.#isAcknowledged = false;
       return { $case: 'writeBatch', outcomes };
@@ -96,6 +100,7 @@ export class ModelStore {
       case 'leaseGrant': {
         const { ID, TTL } = body.leaseGrant;
         this.#grant(ID, TTL);
+        if (body.leaseGrant.forKeys === true) this.#date(ID, TTL * 1000, true);
         return { $case: 'leaseGrant', leaseGrant: { header: this.#header(), ID, TTL, error: '' } };
       }
       case 'leaseRevoke': {
@@ -110,10 +115,7 @@ export class ModelStore {
         return { $case: 'expireLeases' };
       case 'leaseCheckpoint':
         for (const { id, remainingMs } of body.leaseCheckpoint.leases) {
-          const lease = this.leases.get(id);
-          if (lease !== undefined && body.leaseCheckpoint.term === term) {
-            lease.remainingMs = Math.min(remainingMs, lease.ttlSeconds * 1000);
-          }
+          if (body.leaseCheckpoint.term === term) this.#checkpoint(id, remainingMs);
         }
         return { $case: 'leaseCheckpoint' };
       case 'putWithTtl': {
@@ -198,7 +200,13 @@ export class ModelStore {
     } = execute(this.#state, operation, (lease) => this.leases.has(lease));
     if (result.type === 'refused') throw new StoreError(result.code);
     this.#state = state;
-    for (const [id, ttlSeconds] of granted) this.#grant(id, ttlSeconds);
+    for (const [id, ttlSeconds] of granted) {
+      this.#grant(id, ttlSeconds);
+      this.#date(id, ttlSeconds * 1000, false);
+    }
+    for (const [id, { isShared }] of this.dated) {
+      if (!isShared && this.keysOf(id).length === 0) this.#revoke(id);
+    }
     return result;
   }
 
@@ -208,6 +216,7 @@ export class ModelStore {
     const hasKey = recordsAt(this.#state, this.revision).some(({ key }) => key === text(put.key));
     if ((put.ignoreValue || put.ignoreLease) && !hasKey) throw new StoreError('key-not-found');
     this.#grant(put.lease, ttl);
+    this.#date(put.lease, ttl * 1000, false);
     return { $case: 'putWithTtl', put: this.#executeKeys({ $case: 'put', put }), lease: put.lease, ttl };
   }
 
@@ -245,7 +254,22 @@ export class ModelStore {
     this.leases.set(id, { ttlSeconds, remainingMs: ttlSeconds * 1000 });
   }
 
+  #date(id: bigint, remainingMs: number, isShared: boolean): void {
+    if (this.#dateMs !== undefined) this.dated.set(id, { endDateMs: this.#dateMs + remainingMs, isShared });
+  }
+
+  #checkpoint(id: bigint, remainingMs: number): void {
+    const lease = this.leases.get(id);
+    if (lease === undefined) return;
+    lease.remainingMs = Math.min(remainingMs, lease.ttlSeconds * 1000);
+    const dated = this.dated.get(id);
+    if (dated === undefined) return;
+    this.#date(id, lease.remainingMs, dated.isShared);
+    if (this.keysOf(id).length === 0 && remainingMs <= (lease.ttlSeconds - 60) * 1000) this.#revoke(id);
+  }
+
   #revoke(id: bigint): void {
+    this.dated.delete(id);
     if (!this.leases.delete(id)) throw new StoreError('lease-not-found');
     const { records } = this.#state;
     const left = records.filter(({ lease }) => lease !== id);

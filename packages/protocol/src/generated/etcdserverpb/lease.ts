@@ -10,18 +10,24 @@ export type LeaseGrantRequest = {
   TTL: number;
   /** The client's choice; 0 lets the server choose. */
   ID: bigint;
+  /**
+   * Quorate's own, ignored before cluster version 4. The lease is only a time to live that keys share: it counts the time in
+   * which the cluster is stopped, and after its first minute it may end when it has no keys.
+   */
+  forKeys?: boolean | undefined;
 };
 
 export const LeaseGrantRequest: MessageCodec<LeaseGrantRequest> = {
   encode(message, writer = new BinaryWriter()) {
     if (message.TTL !== 0) writer.uint32(8).int64(message.TTL);
     if (message.ID !== 0n) writer.uint32(16).int64(message.ID);
+    if (message.forKeys !== undefined) writer.uint32(8000).bool(message.forKeys);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: LeaseGrantRequest = { TTL: 0, ID: 0n };
+    const message: LeaseGrantRequest = { TTL: 0, ID: 0n, forKeys: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -30,6 +36,9 @@ export const LeaseGrantRequest: MessageCodec<LeaseGrantRequest> = {
           break;
         case 16:
           message.ID = reader.int64();
+          break;
+        case 8000:
+          message.forKeys = reader.bool();
           break;
         default:
           reader.skip(tag);
@@ -42,6 +51,7 @@ export const LeaseGrantRequest: MessageCodec<LeaseGrantRequest> = {
     return {
       TTL: base.TTL ?? 0,
       ID: ifPresent(base.ID, BigInt) ?? 0n,
+      forKeys: base.forKeys ?? undefined,
     };
   },
   fromPartial: (base) => LeaseGrantRequest.create(base),

@@ -41,6 +41,11 @@ export type Command = {
   author: Author | undefined;
   /** Whether a member proposes the command by itself, and not for a client. */
   byMember: boolean;
+  /**
+   * When the command was proposed, in milliseconds since 1970. The leases that it grants for the TTL of keys are dated, and
+   * its lease checkpoints count from this date.
+   */
+  dateMs?: number | undefined;
 };
 
 export const Command: MessageCodec<Command> = {
@@ -111,12 +116,13 @@ export const Command: MessageCodec<Command> = {
     if (message.session !== undefined) SessionStamp.encode(message.session, writer.uint32(170).fork()).join();
     if (message.author !== undefined) Author.encode(message.author, writer.uint32(178).fork()).join();
     if (message.byMember) writer.uint32(184).bool(message.byMember);
+    if (message.dateMs !== undefined) writer.uint32(192).uint64(message.dateMs);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Command = { requestId: undefined, body: undefined, session: undefined, author: undefined, byMember: false };
+    const message: Command = { requestId: undefined, body: undefined, session: undefined, author: undefined, byMember: false, dateMs: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -192,6 +198,9 @@ export const Command: MessageCodec<Command> = {
         case 184:
           message.byMember = reader.bool();
           break;
+        case 192:
+          message.dateMs = reader.uint64Number();
+          break;
         default:
           reader.skip(tag);
       }
@@ -206,6 +215,7 @@ export const Command: MessageCodec<Command> = {
       session: ifPresent(base.session, SessionStamp.create),
       author: ifPresent(base.author, Author.create),
       byMember: base.byMember ?? false,
+      dateMs: base.dateMs ?? undefined,
     };
   },
   fromPartial: (base) => Command.create(base),

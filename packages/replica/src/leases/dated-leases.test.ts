@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { beforeEach, describe, test } from 'node:test';
+import { toBytes, toKey } from '@quorate/kv';
+import { IncrementRequest, PutRequest, RangeRequest, TxnRequest } from '@quorate/protocol';
+import type { Call } from '../call.ts';
+import type { Replica } from '../replica.ts';
+import { ReplicaCluster } from '../testing/replica-cluster.ts';
+
+const minuteMs = 60_000;
+const yearMs = 365 * 24 * 60 * minuteMs;
+const call: Call = { deadlineMs: Infinity };
+
+/** By how much the date of each member is ahead. */
+const aheadMs = new Map<number, number>();
+const dateAheadMs = (member: number): number => aheadMs.get(member) ?? 0;
+
+async function start(
+  members: number,
+  replication: 'pipelined' | 'nilext' = 'pipelined',
+): Promise<ReplicaCluster> {
+  const cluster = await ReplicaCluster.start({ members, replication, dateAheadMs });
+  const leader = await cluster.awaitLeader();
+  await cluster.clock.finish(leader.clusterVersion.raise(call));
+  await cluster.clock.advance(50);
+  return cluster;
+}
+
+async function put(cluster: ReplicaCluster, key: string, minutes: number): Promise<bigint> {
+  const request = PutRequest.create({ key: toBytes(key) });
+  return (await cluster.clock.finish(cluster.member(1).leases.putWithTtl(request, minutes * 60, call))).lease;
+}
+
+function moveDates(cluster: ReplicaCluster, ms: number, ids = cluster.ids): void {
+  for (const id of ids) aheadMs.set(Number(id), dateAheadMs(Number(id)) + ms);
+}
+
+async function restartAfter(cluster: ReplicaCluster, ms: number, ids = cluster.ids): Promise<void> {
+  for (const id of cluster.ids) await cluster.stop(id);
+  moveDates(cluster, ms);
+  for (const id of ids) await cluster.open(id);
+}
+
+async function read(member: Replica): Promise<string> {
+  await member.linearize(call);
+  const { kvs } = member.store.range(RangeRequest.create({ key: toBytes('a'), rangeEnd: toBytes('z') }));
+  return kvs.map(({ key }) => toKey(key)).join(' ');
+}
+
+async function keysOf(cluster: ReplicaCluster): Promise<string> {
+  return cluster.clock.finish(read(cluster.member(1)));
+}
+
+async function lead(cluster: ReplicaCluster, number: number): Promise<void> {
+  const leader = await cluster.awaitLeader();
+  const next = cluster.member(number);
+  if (next !== leader) await cluster.clock.finish(leader.transferLeadership(next.status().memberId, call));
+  await cluster.clock.advance(150);
+}
+
+describe('the TTL of a key', () => {
+  beforeEach(() => aheadMs.clear());
+
+  test('leaves no lease behind when the key is put again', async () => {
+    await using cluster = await start(1);
+    await put(cluster, 'code', 60);
+    const lease = await put(cluster, 'code', 60);
+    assert.deepEqual(
+      Array.from(cluster.member(1).store.leases(), ({ id }) => id),
+      [lease],
+    );
+  });
+
+  test('keeps its rule if it was set before the raise', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 1, dateAheadMs });
+    const leader = await cluster.awaitLeader();
+    await put(cluster, 'code', 1);
+    await put(cluster, 'code', 1);
+    await cluster.clock.finish(leader.clusterVersion.raise(call));
+    await restartAfter(cluster, yearMs);
+    assert.equal(await keysOf(cluster), 'code');
+    assert.equal(cluster.member(1).store.sizes.leases, 2);
+  });
+
+  for (const replication of ['pipelined', 'nilext'] as const) {
+    test(`passes during a stop, before the first read of any member (${replication})`, async () => {
+      await using cluster = await start(3, replication);
+      await put(cluster, 'code', 1);
+      await put(cluster, 'session', 60);
+      await cluster.clock.finish(cluster.member(1).leases.grant(7n, 60, call));
+      await cluster.clock.finish(cluster.member(1).leases.grant(8n, 60, call, true));
+      await restartAfter(cluster, 2 * minuteMs);
+      const reads = Promise.all([1, 2, 3].map(async (number) => read(cluster.member(number))));
+      assert.deepEqual(await cluster.clock.finish(reads), ['session', 'session', 'session']);
+      assert.deepEqual(
+        [7n, 8n].map((id) => cluster.member(1).store.lease(id)?.id),
+        [7n, undefined],
+      );
+    });
+  }
+
+  test('passes between short runs, also after the date was set back', async () => {
+    await using cluster = await start(1);
+    const sums: number[] = [];
+    for (const pauseMs of [0, 40_000, 40_000, -yearMs, 40_000, 40_000]) {
+      await restartAfter(cluster, pauseMs);
+      const requestIncrement = IncrementRequest.create({ key: toBytes('count'), by: 1, ttl: 60 });
+      const txn = TxnRequest.create({
+        success: [{ request: { $case: 'requestIncrement', requestIncrement } }],
+      });
+      const member = cluster.member(1);
+      member.leases.chooseLeases(txn);
+      await cluster.clock.finish(member.propose({ $case: 'txn', txn }, call));
+      sums.push(member.store.range(RangeRequest.create({ key: toBytes('count') })).kvs[0]?.version ?? 0);
+    }
+    assert.deepEqual(sums, [1, 2, 1, 2, 3, 1]);
+  });
+
+  test('begins again with a renewal, unless it has passed', async () => {
+    await using cluster = await start(1);
+    const lease = await put(cluster, 'code', 3);
+    for (const [minutes, ttlSeconds] of [
+      [2, 180],
+      [2, 180],
+      [4, 0],
+    ] as const) {
+      await restartAfter(cluster, minutes * minuteMs);
+      assert.equal(await cluster.clock.finish(cluster.member(1).leases.renew(lease, call)), ttlSeconds);
+    }
+  });
+
+  for (const offsetMs of [yearMs, -yearMs]) {
+    test(`ignores a member whose date is a year ${offsetMs > 0 ? 'ahead' : 'behind'}`, async () => {
+      await using cluster = await start(3);
+      await lead(cluster, 2);
+      moveDates(cluster, offsetMs, cluster.ids.slice(0, 1));
+      await put(cluster, 'code', 1);
+      await put(cluster, 'session', 60);
+      await cluster.clock.advance(50);
+      await lead(cluster, 1);
+      assert.equal(await keysOf(cluster), 'code session');
+      await restartAfter(cluster, 0, cluster.ids.slice(0, 2));
+      assert.equal(await keysOf(cluster), 'code session');
+      await restartAfter(cluster, 2 * minuteMs);
+      assert.equal(await keysOf(cluster), 'session');
+    });
+  }
+
+  test('stays the same when the date of a running member is set', async () => {
+    await using cluster = await start(1);
+    await put(cluster, 'code', 1);
+    await put(cluster, 'session', 60);
+    moveDates(cluster, yearMs);
+    await cluster.clock.advance(50);
+    await restartAfter(cluster, 2 * minuteMs);
+    assert.equal(await keysOf(cluster), 'session');
+  });
+});
