@@ -15,11 +15,11 @@ export type LeaseClock = Pick<Clock, 'nowMs' | 'dateMs'>;
 type SharedLease = { readonly id: Promise<bigint>; keys: number };
 
 /**
- * Lets keys vanish after a while, without a lease for each: a lease takes about a kilobyte of memory at every member,
- * and remains until its end when its key is overwritten. Keys that should vanish at nearly the same time share one.
+ * Lets keys vanish after a while, without a lease for each: a lease takes about a kilobyte of memory at every member.
+ * Keys that should vanish at nearly the same time share one.
  *
- * A key never vanishes early, and at most 1% of its TTL, or some seconds, too late. After the failure of a leader it
- * may take longer, as with any lease.
+ * A key never vanishes early, and at most 1% of its TTL, or some seconds, too late. Before cluster version 4, the
+ * time without a leader adds to that.
  */
 export class SharedLeases {
   readonly #client: QuorateClient;
@@ -50,7 +50,7 @@ export class SharedLeases {
       return await write(first);
     } catch (error) {
       if (!(error instanceof QuorateError && error.code === 'lease-not-found')) throw error;
-      // Somebody has revoked the lease.
+      // Somebody has revoked the lease, or it has ended without keys.
       this.#open.clear();
       return write(await this.#lease(ttlMs, keys));
     }
@@ -69,7 +69,7 @@ export class SharedLeases {
     }
     for (const pastMs of this.#open.keys()) if (pastMs <= nowMs) this.#open.delete(pastMs);
     const ttlSeconds = Math.min(Math.ceil((endMs - nowMs) / 1_000), leaseMaxSeconds);
-    const id = this.#client.createLease({ ttlSeconds }).then((lease) => lease.id);
+    const id = this.#client.createLease({ ttlSeconds, forKeys: true }).then((lease) => lease.id);
     this.#open.set(endMs, { id, keys });
     try {
       return await id;

@@ -319,14 +319,14 @@ export class ItemStore {
     return { isWritten: false, item: toItem(response.responseRange.kvs[0]) };
   }
 
-  /** Calls `write` with a lease for an item. Does so again if somebody has revoked the lease. */
+  /** Calls `write` with a lease for an item. Does so again if the lease was revoked, or has ended without items. */
   async #withLease<Result>(
     seconds: number,
     call: IncomingCall,
     write: (lease: bigint) => Promise<Result>,
   ): Promise<Result> {
     const grant = async (TTL: number): Promise<bigint> => {
-      const request = LeaseGrantRequest.create({ TTL });
+      const request = LeaseGrantRequest.create({ TTL, forKeys: true });
       return (await this.#call(leaseService.methods.leaseGrant, request, call)).ID;
     };
     const owner = call.login?.user ?? '';

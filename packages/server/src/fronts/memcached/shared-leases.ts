@@ -24,7 +24,7 @@ type SharedLease = {
 
 /**
  * Gives leases to items that should end at nearly the same time. A lease for each item would take a kilobyte of memory at
- * every member, and remain until its end when the item is overwritten.
+ * every member.
  *
  * An item never ends early. If this member fails, or the leader, items may end some seconds late.
  */
