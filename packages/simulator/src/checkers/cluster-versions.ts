@@ -191,7 +191,8 @@ function isRaise(data: Uint8Array): boolean {
 
 /** The field `by_member` does not count: version 1 skips it, and it means nothing without users. */
 function versionOf(data: Uint8Array): number {
-  const { body, session, author } = Command.decode(data);
+  const { body, session, author, dateMs } = Command.decode(data);
+  if (dateMs !== undefined || (body?.$case === 'leaseGrant' && body.leaseGrant.forKeys === true)) return 4;
   return Math.max(versionOfBody(body), session === undefined && author === undefined ? 1 : 2);
 }
 

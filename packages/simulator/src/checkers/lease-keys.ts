@@ -21,7 +21,12 @@ export function checkLeaseKeys(
     }
   }
   let had = 0;
-  for (const { keys } of store.leases()) had += keys.size;
+  for (const { id, keys, endDateMs, isShared } of store.leases()) {
+    had += keys.size;
+    if (endDateMs !== undefined && isShared !== true && keys.size === 0) {
+      return violation(`lease ${id} outlives the key for which it was made`, store.appliedIndex);
+    }
+  }
   return had === attached
     ? null
     : violation(`leases have ${had} keys, and ${attached} keys have leases`, store.appliedIndex);

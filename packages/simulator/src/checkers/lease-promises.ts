@@ -4,17 +4,20 @@ import type { LeaseEnd } from './lease-ends.ts';
 
 /**
  * Checks that no lease ends early. It lasts for its TTL from the time when a successful grant or renewal was requested.
- * Fast clocks may shorten that by their rate. A lease that has ended must not be renewed.
+ * Fast clocks may shorten that by their rate, and jumps of dates may shorten the TTL of keys by `dateErrorMs`.
+ * A lease that has ended must not be renewed.
  */
 export function checkLeasePromises(
   records: readonly LeaseRecord[],
   endOf: (id: bigint) => LeaseEnd | null,
   fastestRate: number,
+  dateErrorMs = 0,
 ): Violation | null {
-  for (const { id, client, ttlSeconds, promisedUs } of records) {
+  for (const { id, client, ttlSeconds, promisedUs, isForKeys = false } of records) {
     const end = endOf(id);
     for (const askedUs of end === null ? [] : promisedUs) {
-      const lastsUntilUs = askedUs + (ttlSeconds * 1_000_000) / fastestRate;
+      const lastsUntilUs =
+        askedUs + (ttlSeconds * 1_000_000) / fastestRate - (isForKeys ? dateErrorMs * 1000 : 0);
       if (end !== null && askedUs > end.atUs) {
         return violation(
           `${client} kept lease ${id} alive at ${askedUs} us, after its end at ${end.atUs} us`,

@@ -3,7 +3,7 @@ import { checkLeasesOverdue } from '../checkers/lease-overdue.ts';
 import { checkLeasePromises } from '../checkers/lease-promises.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Violation } from '../cluster/run-observer.ts';
-import type { LeasePlan } from '../plan/plan.ts';
+import type { LeasePlan, RunPlan } from '../plan/plan.ts';
 import { holdLeases } from '../workload/lease-holder.ts';
 import type { LeaseRecord } from '../workload/lease-record.ts';
 import { Programs, type RunParts } from '../workload/programs.ts';
@@ -15,11 +15,14 @@ export class LeaseWorkload implements Workload {
   readonly #plan: LeasePlan;
   readonly #cluster: Cluster;
   readonly #programs: Programs;
+  readonly #dateErrorMs: number;
   readonly #ends: LeaseEnds;
   readonly #records: LeaseRecord[] = [];
 
-  constructor(plan: LeasePlan, parts: RunParts, ends: LeaseEnds) {
-    this.#plan = plan;
+  constructor({ leases, faults }: RunPlan, parts: RunParts, ends: LeaseEnds) {
+    this.#plan = leases;
+    const jumps = faults.flatMap((fault) => (fault.kind === 'wall-clock-jump' ? [Math.abs(fault.byMs)] : []));
+    this.#dateErrorMs = jumps.reduce((sum, byMs) => sum + byMs, 0);
     this.#cluster = parts.cluster;
     this.#programs = new Programs(parts);
     this.#ends = ends;
@@ -49,6 +52,9 @@ export class LeaseWorkload implements Workload {
 
   judge({ leaseViolation }: LogReplay): Violation | null {
     const fastestRate = Math.max(...this.#cluster.clockRates);
-    return checkLeasePromises(this.#records, (id) => this.#ends.of(id), fastestRate) ?? leaseViolation;
+    return (
+      checkLeasePromises(this.#records, (id) => this.#ends.of(id), fastestRate, this.#dateErrorMs) ??
+      leaseViolation
+    );
   }
 }

@@ -162,7 +162,7 @@ type SingleCommand = DecodedCommand & {
 
 /** The writes of a batch as commands of their own, or the command itself. */
 function singleCommands(command: DecodedCommand): readonly SingleCommand[] {
-  const { requestId, body } = command;
+  const { requestId, body, dateMs } = command;
   if (body.$case === 'expireLeases') {
     return body.expireLeases.ids.map((id) => {
       const leaseRevoke = { id, expiredInTerm: body.expireLeases.term };
@@ -175,15 +175,17 @@ function singleCommands(command: DecodedCommand): readonly SingleCommand[] {
       ? body.writeBatch
       : { writes: batchedWritesOf(body.putMany, command.author ?? undefined), isAcknowledged: false };
   return writes.flatMap(({ operation, session = null, author = null }) => {
-    return operation === undefined ? [] : [{ requestId, body: operation, session, author, isAcknowledged }];
+    return operation === undefined
+      ? []
+      : [{ requestId, body: operation, session, author, dateMs, isAcknowledged }];
   });
 }
 
-function encodeSingle({ body, session, author, isAcknowledged }: SingleCommand): Uint8Array {
+function encodeSingle({ body, session, author, dateMs, isAcknowledged }: SingleCommand): Uint8Array {
   const stamped = { session: session ?? undefined, author: author ?? undefined };
   if (!isAcknowledged || (body.$case !== 'put' && body.$case !== 'deleteRange' && body.$case !== 'txn')) {
-    return encodeCommand({ requestId: undefined, body, ...stamped });
+    return encodeCommand({ requestId: undefined, body, dateMs, ...stamped });
   }
   const writeBatch = { writes: [{ operation: body, ...stamped }], isAcknowledged };
-  return encodeCommand({ requestId: undefined, body: { $case: 'writeBatch', writeBatch } });
+  return encodeCommand({ requestId: undefined, body: { $case: 'writeBatch', writeBatch }, dateMs });
 }

@@ -170,7 +170,7 @@ class Run {
     this.#backup = plan.backup === undefined ? null : new BackupWorkload(plan, plan.backup, parts);
     this.#workloads = [
       new WatchWorkload(plan, parts),
-      new LeaseWorkload(plan.leases, parts, leaseEnds),
+      new LeaseWorkload(plan, parts, leaseEnds),
       this.#locks,
       this.#access,
       this.#jobs,

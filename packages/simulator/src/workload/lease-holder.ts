@@ -19,14 +19,20 @@ async function holdLease(program: Program, plan: LeasePlan, records: LeaseRecord
   const askedUs = kernel.nowUs;
   const keyOf = (number: number): string => `leased/${name}/${askedUs}/${number}`;
   const asked = { ttlSeconds: random.between(1, plan.ttlMaxSeconds) };
-  const kind = random.pick(['renewed', 'plain', 'with-key'] as const);
+  const kind = random.pick(['renewed', 'plain', 'with-key', 'for-keys'] as const);
   const renewed = kind === 'renewed' ? await client.grantLease(asked) : null;
   const { id, ttlSeconds } =
     kind === 'with-key'
       ? { ...asked, id: (await client.put(keyOf(0), 'v', asked)).lease ?? 0n }
-      : (renewed ?? (await client.createLease(asked)));
+      : (renewed ?? (await client.createLease({ ...asked, forKeys: kind === 'for-keys' })));
   const promisedUs = [askedUs];
-  records.push({ id, client: name, ttlSeconds, promisedUs });
+  records.push({
+    id,
+    client: name,
+    ttlSeconds,
+    promisedUs,
+    isForKeys: kind === 'with-key' || kind === 'for-keys',
+  });
   trace.detail(name, () => `has the lease ${id} of ${ttlSeconds} s`);
 
   for (let key = random.integer(4); key > 0; key -= 1) {
@@ -49,7 +55,7 @@ async function holdLease(program: Program, plan: LeasePlan, records: LeaseRecord
 
   const end = random.pick(['silence', 'silence', 'late-put', 'revoke', 'detach'] as const);
   if (end === 'revoke') await client.revokeLease(id);
-  if (end === 'detach') await client.put(keyOf(1), 'v');
+  if (end === 'detach') await client.put(keyOf(kind === 'with-key' ? 0 : 1), 'v');
   if (end === 'late-put') {
     await process.sleep(ttlSeconds * 1000 * random.pick([0.9, 1.2]));
     await client.put(keyOf(1), 'late', { lease: id });

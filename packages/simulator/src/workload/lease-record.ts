@@ -3,6 +3,8 @@ export type LeaseRecord = {
   readonly id: bigint;
   readonly client: string;
   readonly ttlSeconds: number;
+  /** Whether it is the time to live of keys, which a new leader judges by the date. */
+  readonly isForKeys?: boolean;
   /** The times at which the successful requests for the grant and for renewals were sent. */
   readonly promisedUs: number[];
 };
