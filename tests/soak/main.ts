@@ -3,6 +3,7 @@ import { loadavg } from 'node:os';
 import { describeMachine, formatPage } from '@quorate/bench';
 import { checkoutCommit, ProgressBar } from '@quorate/simulator';
 import { table as formatTable } from '../../benchmarks/src/table.ts';
+import { soakByCalendar } from './calendar/calendar-soak.ts';
 import { parseSoakOptions, type SoakOptions } from './soak-options.ts';
 import {
   chartsOf,
@@ -17,8 +18,11 @@ import { type SoakCheck, SoakRun } from './soak-run.ts';
 /** The report is also written while the run goes on. */
 const reportEveryMs = 60_000;
 
+const options = parseSoakOptions(process.argv.slice(2));
 // After an unexpected failure, parts of the load may still wait for something.
-process.exit(await soak(parseSoakOptions(process.argv.slice(2))));
+process.exit(
+  await (options.calendar === null ? soak(options) : soakByCalendar(options.calendar, options.isJson)),
+);
 
 async function soak({ plan, html, isJson, keep }: SoakOptions): Promise<0 | 1> {
   const startedMs = performance.now();
@@ -55,12 +59,12 @@ async function soak({ plan, html, isJson, keep }: SoakOptions): Promise<0 | 1> {
     tell(
       `${(run.elapsedMs / 60_000).toFixed(1)} min: load average ${loadavg()[0]?.toFixed(1)}. ${run.elections.describe()}`,
     );
-    report(trendsOf(run.samples, members), []).catch((error: unknown) => tell(String(error)));
+    report(trendsOf(run.samples, members, plan), []).catch((error: unknown) => tell(String(error)));
   }, reportEveryMs);
   const seen = await run.run();
   clearInterval(ticker);
   clearInterval(reporter);
-  const trends = trendsOf(run.samples, members);
+  const trends = trendsOf(run.samples, members, plan);
   const needless = { property: 'only faults change the leader', problems: run.elections.unexplained };
   const checks = [...seen, needless, checkTrends(trends)].filter((check) => check !== null);
   await report(trends, checks);

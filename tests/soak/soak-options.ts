@@ -2,10 +2,13 @@ import { randomInt } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
+import type { CalendarOptions } from './calendar/calendar-soak.ts';
 import type { SoakPlan } from './soak-run.ts';
 
 export type SoakOptions = {
   readonly plan: SoakPlan;
+  /** Null: the run is in real time, by `plan`. */
+  readonly calendar: CalendarOptions | null;
   readonly html: string;
   readonly isJson: boolean;
   /** Keep data and logs, even if no check failed. */
@@ -15,7 +18,10 @@ export type SoakOptions = {
 type Flags = {
   readonly hours: number;
   readonly minutes?: number;
-  readonly members: string;
+  readonly weeks?: number;
+  readonly svg: string;
+  readonly compact: boolean;
+  readonly members?: string;
   readonly engine: SoakPlan['engine'];
   readonly plaintext: boolean;
   readonly faults: boolean;
@@ -34,13 +40,24 @@ const windowMaxMs = 30_000;
 const disturbEveryMaxMs = 300_000;
 const lightPauseFactor = 20;
 
-/** Parses the arguments. Prints the help or an error and exits if necessary, as commander does. */
-export function parseSoakOptions(argv: readonly string[]): SoakOptions {
-  const command = new Command('soak')
+/** 56,000 writes a day, and more than 20 million in 52 weeks. */
+const calendarLoad = { daysPerWeek: 7, visitors: 250, finalStarts: 5 };
+
+function soakCommand(): Command {
+  return new Command('soak')
     .description('Runs a cluster of real processes under a mixed load, and finds out whether it ages.')
     .option('--hours <hours>', 'how long the load goes on', positive, 1)
     .option('--minutes <minutes>', 'the same in minutes', positive)
-    .addOption(new Option('--members <count>').choices(['1', '3', '5', '7', '9']).default('3'))
+    .addOption(
+      new Option('--weeks <weeks>', 'run so many weeks of a web service with a fast calendar')
+        .argParser((text) => positive(String(natural(text))))
+        .conflicts(['hours', 'minutes', 'compact', 'faults', 'light', 'roundTrip', 'seed', 'html']),
+    )
+    .option('--svg <file>', 'where the plot of --weeks goes', join(tmpdir(), 'quorate-soak.svg'))
+    .option('--compact', 'keep hardly any history and log, so that a leak shows within hours', false)
+    .addOption(
+      new Option('--members <count>', '(default: 3, or 1 with --weeks)').choices(['1', '3', '5', '7', '9']),
+    )
     .addOption(new Option('--engine <engine>').choices(['sqlite', 'lmdb', 'memory']).default('sqlite'))
     .option('--plaintext', 'without TLS, users and roles', false)
     .option('--no-faults', 'leave the members alone, so that every election is needless')
@@ -55,11 +72,18 @@ export function parseSoakOptions(argv: readonly string[]): SoakOptions {
     .option('--html <file>', 'where the report goes', join(tmpdir(), 'quorate-soak.html'))
     .option('--json', 'print the results as JSON', false)
     .option('--keep', 'leave data and logs where they are', false);
-  command.parse([...argv], { from: 'user' });
+}
+
+/** Parses the arguments. Prints the help or an error and exits if necessary, as commander does. */
+export function parseSoakOptions(argv: readonly string[]): SoakOptions {
+  const command = soakCommand().parse([...argv], { from: 'user' });
   const {
     hours,
     minutes = hours * 60,
-    members,
+    weeks,
+    svg,
+    compact,
+    members = weeks === undefined ? '3' : '1',
     engine,
     plaintext,
     faults,
@@ -87,9 +111,14 @@ export function parseSoakOptions(argv: readonly string[]): SoakOptions {
       sampleEveryMs,
       members: Number(members),
       engine,
+      compacts: compact,
       isSecure: !plaintext,
       seed: seed ?? randomInt(1, 1_000_000),
     },
+    calendar:
+      weeks === undefined
+        ? null
+        : { plan: { ...calendarLoad, weeks, members: Number(members), engine, keep }, svg },
     html,
     isJson: json,
     keep,

@@ -2,7 +2,7 @@ import type { Chart, Summary, Table } from '@quorate/bench';
 import { type MeasureName, measureNames, measures } from './samples/measures.ts';
 import type { SampleTable } from './samples/sample-table.ts';
 import { findTrend, type Trend } from './samples/trend.ts';
-import type { SoakCheck, SoakRun } from './soak-run.ts';
+import type { SoakCheck, SoakPlan, SoakRun } from './soak-run.ts';
 
 /** How one measure of one member developed. */
 export type MeasuredTrend = {
@@ -14,12 +14,30 @@ export type MeasuredTrend = {
   readonly trend: Trend | null;
 };
 
-export function trendsOf(samples: SampleTable, members: readonly string[]): readonly MeasuredTrend[] {
+/** By default these grow with the history, until that is a day old and has been compacted. */
+const historyMeasures: readonly MeasureName[] = [
+  'resident',
+  'heap',
+  'external',
+  'keys',
+  'log',
+  'engine',
+  'snapshots',
+];
+const historyFullSeconds = 26 * 3_600;
+
+export function trendsOf(
+  samples: SampleTable,
+  members: readonly string[],
+  { compacts }: SoakPlan,
+): readonly MeasuredTrend[] {
   const held = measureNames.filter((name) => measures[name].kind === 'held');
   return held.flatMap((measure) =>
     members.map((member, position) => {
       const life = samples.longestLife(position, measure);
-      return { member, measure, latest: life.at(-1)?.value ?? null, trend: findTrend(life) };
+      const fromSeconds = !compacts && historyMeasures.includes(measure) ? historyFullSeconds : 0;
+      const trend = findTrend(life.filter(({ seconds }) => seconds >= fromSeconds));
+      return { member, measure, latest: life.at(-1)?.value ?? null, trend };
     }),
   );
 }
@@ -45,7 +63,7 @@ export function summarizeSoak(
 ): Summary {
   const isJudged = trends.some(({ trend }) => trend !== null);
   const legend = isJudged
-    ? 'The percentages are the growth in the second half of the longest life of a process.'
+    ? 'The percentages are the growth in the second half of the longest life of a process. A number without one is not judged: memory and disk need --compact, or more than a day.'
     : 'Growth is judged when a process has lived for 20 minutes.';
   const results = checks.flatMap(({ property, problems }) =>
     problems.length === 0

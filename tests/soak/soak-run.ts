@@ -30,6 +30,8 @@ export type SoakPlan = {
   readonly sampleEveryMs: number;
   readonly members: number;
   readonly engine: 'sqlite' | 'lmdb' | 'memory';
+  /** Compacts the history in every window, and the log often. Otherwise both follow the defaults. */
+  readonly compacts: boolean;
   /** With mutual TLS, users and roles. */
   readonly isSecure: boolean;
   readonly seed: number;
@@ -39,7 +41,7 @@ export type SoakPlan = {
 export type SoakCheck = { readonly property: string; readonly problems: readonly string[] };
 
 /** Makes the members compact their logs and write snapshots every few minutes instead of every few hours. */
-const memberFlags = ['--snapshot-count=10000', '--snapshot-catchup-entries=1000', '--log-level=info'];
+const shortLogFlags = ['--snapshot-count=10000', '--snapshot-catchup-entries=1000'];
 const callTimeoutMs = 10_000;
 
 /** A cluster that lives for long, with its load, its administrator and its measurements. */
@@ -209,7 +211,8 @@ export class SoakRun implements AsyncDisposable {
       revision + 1,
     );
     const work = async (): Promise<void> => {
-      await this.administrator.maintain(revision);
+      if (this.#plan.compacts) await this.administrator.compact(revision);
+      await this.administrator.maintain();
       const deed = isDisturbed ? await this.elections.explainBy(() => this.administrator.disturb()) : null;
       if (deed !== null) this.#tell(`${(this.elapsedMs / 60_000).toFixed(1)} min: ${deed}`);
     };
@@ -240,5 +243,10 @@ function metricsUrl(port = 0): string {
 }
 
 function flagsOf(plan: SoakPlan, metricsPort: number | undefined): readonly string[] {
-  return [...memberFlags, `--engine=${plan.engine}`, `--listen-metrics-urls=${metricsUrl(metricsPort)}`];
+  return [
+    ...(plan.compacts ? shortLogFlags : []),
+    '--log-level=info',
+    `--engine=${plan.engine}`,
+    `--listen-metrics-urls=${metricsUrl(metricsPort)}`,
+  ];
 }

@@ -16,6 +16,7 @@ test('a cluster of three outlives restarts, a crash and the replacement of a mem
       sampleEveryMs: 500,
       members: 3,
       engine: 'sqlite',
+      compacts: true,
       isSecure: true,
       seed: 1,
     },

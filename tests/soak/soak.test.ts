@@ -16,6 +16,7 @@ const plan: SoakPlan = {
   sampleEveryMs: 200,
   members: 1,
   engine: 'memory',
+  compacts: false,
   isSecure: false,
   seed: 1,
 };

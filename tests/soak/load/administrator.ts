@@ -30,11 +30,14 @@ export class Administrator {
     this.#setupOf = setupOf;
   }
 
-  /** Compacts up to this revision, makes a backup, and renews the certificates if there are any. */
-  async maintain(revision: number): Promise<void> {
-    const { client, security, members } = this.#cluster;
-    await client.compact(revision, { timeoutMs });
+  async compact(revision: number): Promise<void> {
+    await this.#cluster.client.compact(revision, { timeoutMs });
     this.#count('compact');
+  }
+
+  /** Makes a backup, and renews the certificates if there are any. */
+  async maintain(): Promise<void> {
+    const { client, security, members } = this.#cluster;
     for await (const part of client.snapshot()) void part;
     this.#count('back-up');
     for (const { name, peerUrl } of members) await security.flagsFor(name, peerUrl);

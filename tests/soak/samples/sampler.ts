@@ -97,7 +97,7 @@ async function diskUse(dataDirectory: string): Promise<Record<'log' | 'engine' |
 }
 
 /** The sizes of the files in a directory. Some of them may disappear meanwhile. */
-async function bytesBelow(directory: string): Promise<number> {
+export async function bytesBelow(directory: string): Promise<number> {
   const files = await readdir(directory, { recursive: true }).catch(() => []);
   const sizes = await Promise.all(
     files.map(async (file) => {

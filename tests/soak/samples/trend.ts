@@ -74,7 +74,7 @@ function risesOfFloor(observations: readonly Observation[]): readonly number[] {
   return floors.slice(1).map((floor, index) => floor - (floors[index] ?? 0));
 }
 
-function median(sorted: Float64Array): number {
+export function median(sorted: Float64Array): number {
   const middle = (sorted.length - 1) / 2;
   return ((sorted[Math.floor(middle)] ?? 0) + (sorted[Math.ceil(middle)] ?? 0)) / 2;
 }

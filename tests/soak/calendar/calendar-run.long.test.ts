@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { quorateArguments } from '../../system/harness/command.ts';
+import { plotLife } from './age-plot.ts';
+import { compareAges } from './age-verdict.ts';
+import { runCalendar } from './calendar-run.ts';
+
+test('under a fast calendar the service gets right answers, and its keys expire across a kill', async () => {
+  const visitors = 50;
+  const lives = await runCalendar(
+    {
+      members: 1,
+      engine: 'sqlite',
+      command: quorateArguments,
+      weeks: 2,
+      daysPerWeek: 3,
+      visitors,
+      finalStarts: 1,
+      keep: false,
+    },
+    () => undefined,
+  );
+  const [old, young] = [lives.old.steps.at(-1), lives.young.steps.at(-1)];
+  assert(old !== undefined && young !== undefined);
+  assert(old.revision > lives.old.steps.length * visitors * 55);
+  // Without expiry there would be twice as many. The records of jobs have not reached their limit in three days.
+  assert(old.keys < young.keys * 1.5, `${old.keys} keys after six days, and ${young.keys} after three`);
+  for (const cost of compareAges(lives))
+    assert(cost.old > 0 && cost.young > 0, `${cost.measure} is measured`);
+  assert.doesNotMatch(plotLife(lives.old), /NaN|Infinity/);
+});
