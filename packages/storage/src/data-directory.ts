@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
+import { copyNumber, emptyCopy, nextCopyName, surplusCopies } from './damaged-copies.ts';
 import {
   commonFormatVersion,
   formatVersionMax,
@@ -187,6 +188,7 @@ export class DataDirectory {
   /**
    * Renames the state machine's directory, which is kept but never used again, and creates an empty one. Nothing in it
    * may be open. Resolves to the new path, or to null if there was no such directory. The change is durable then.
+   * Only the first and the latest two of these directories keep their files.
    */
   setAsideState(): Promise<string | null>;
   /** @deprecated Call it without options. This form can set the snapshots aside too, and resolves to all new paths. */
@@ -200,11 +202,14 @@ export class DataDirectory {
 
   async #setAside(directory: string): Promise<string | null> {
     try {
-      const names = new Set(await this.#fileSystem.list(this.path));
+      const names = await this.#fileSystem.list(this.path);
       const name = directory.slice(this.path.length + 1);
-      if (!names.has(name)) return null;
-      let aside = `${name}.damaged`;
-      for (let count = 2; names.has(aside); count += 1) aside = `${name}.damaged-${count}`;
+      if (!names.includes(name)) return null;
+      const base = `${name}.damaged`;
+      for (const copy of surplusCopies(names.filter((other) => copyNumber(other, base) > 0))) {
+        await emptyCopy(this.#fileSystem, `${this.path}/${copy}`);
+      }
+      const aside = nextCopyName(names, base);
       await this.#fileSystem.rename(directory, `${this.path}/${aside}`);
       await this.#fileSystem.makeDirectory(directory);
       await this.#fileSystem.syncDirectory(this.path);

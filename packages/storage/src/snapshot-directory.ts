@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { copyNumber, nextCopyName, surplusCopies } from './damaged-copies.ts';
 import type { FileSystem } from './file-system.ts';
 import { IncomingSnapshot, type SnapshotOffer } from './incoming-snapshot.ts';
 import { removeIfPresent } from './segment.ts';
@@ -75,18 +76,19 @@ export class SnapshotDirectory {
     }
   }
 
-  /** Renames a snapshot that must not be used again. Resolves to the new path. */
+  /** Renames a snapshot that must not be used again. Only the first and the latest two of these stay. Resolves to the new path. */
   async setAside(name: SnapshotName): Promise<string> {
     const from = this.#path(`${stem(name)}${completeSuffix}`);
-    const names = new Set(await this.#names());
-    let aside = `${stem(name)}${damagedSuffix}`;
-    for (let count = 2; names.has(aside); count += 1) aside = `${stem(name)}${damagedSuffix}-${count}`;
+    const copies = (await this.#names()).filter(isDamagedCopy);
+    const aside = nextCopyName(copies, `${stem(name)}${damagedSuffix}`);
     try {
       await this.#fileSystem.rename(from, this.#path(aside));
       await this.#fileSystem.syncDirectory(this.#directory);
     } catch (error) {
       throw toStorageError(error, 'setting aside', from);
     }
+    const surplus = surplusCopies(copies);
+    if (surplus.length > 0) await this.#remove((other) => surplus.includes(other));
     return this.#path(aside);
   }
 
@@ -152,6 +154,11 @@ const damagedSuffix = '.damaged';
 
 function stem({ index, term }: SnapshotName): string {
   return `${String(index).padStart(16, '0')}-${String(term).padStart(16, '0')}`;
+}
+
+function isDamagedCopy(name: string): boolean {
+  const found = parseStem(name);
+  return found !== null && copyNumber(name, `${stem(found)}${damagedSuffix}`) > 0;
 }
 
 function parseName(name: string): SnapshotName | null {

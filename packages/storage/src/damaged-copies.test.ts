@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { toMemberId } from '@quorate/raft';
+import { seededRandom } from '@quorate/raft/testing';
+import { DataDirectory } from './data-directory.ts';
+import { NodeFileSystem } from './node-file-system.ts';
+import { SnapshotDirectory } from './snapshot-directory.ts';
+import { MemoryDisk } from './testing/memory-disk.ts';
+import { MemoryFileSystem } from './testing/memory-file-system.ts';
+
+test('of many damaged states, the first, the latest two and renamed ones keep their files', async (context) => {
+  const path = await mkdtemp(join(tmpdir(), 'quorate-damaged-'));
+  context.after(() => rm(path, { recursive: true }));
+  const identity = { clusterId: 1n, memberId: toMemberId(1n), name: 'alpha' };
+  const directory = await DataDirectory.open({
+    fileSystem: new NodeFileSystem(),
+    path,
+    identity,
+    random: seededRandom(1),
+    segmentMaxBytes: 4096,
+  });
+  await mkdir(join(path, 'state.damaged-20260101'));
+  await writeFile(join(path, 'state.damaged-20260101/data'), '');
+  for (let repair = 1; repair <= 12; repair += 1) {
+    await mkdir(join(directory.stateDirectory, 'folder'), { recursive: true });
+    await writeFile(join(directory.stateDirectory, 'data'), '');
+    await directory.setAsideState();
+  }
+  await directory.close();
+  assert.deepEqual(
+    (await readdir(path, { recursive: true })).filter((name) => name.endsWith('data')).sort(),
+    ['-11', '-12', '-20260101', ''].map((suffix) => join(`state.damaged${suffix}`, 'data')),
+  );
+});
+
+test('of many damaged snapshots, the first and the latest two stay', async () => {
+  const fileSystem = new MemoryFileSystem(new MemoryDisk({ random: seededRandom(1) }));
+  const directory = await SnapshotDirectory.open(fileSystem, '/snapshot');
+  const paths: string[] = [];
+  for (const index of [1, 2, 3, 3, 3, 3, 4]) {
+    const stem = [index, 1].map((number) => String(number).padStart(16, '0')).join('-');
+    await (await fileSystem.open(`/snapshot/${stem}.snapshot`, 'create')).close();
+    paths.push(await directory.setAside({ index, term: 1 }));
+  }
+  const left = (await fileSystem.list('/snapshot')).map((name) => `/snapshot/${name}`);
+  assert.deepEqual(left.sort(), [paths[0], ...paths.slice(-2)]);
+});

@@ -1,0 +1,36 @@
+import type { FileSystem } from './file-system.ts';
+import { diskErrorCode } from './storage-error.ts';
+
+/** The first copy shows how the damage began, and the latest have the newest data. More would fill a failing disk. */
+const latestKept = 2;
+
+/** `base` the first time, then `base-2`, `base-3` and so on: always after all such names in `names`. */
+export function nextCopyName(names: readonly string[], base: string): string {
+  const last = names.reduce((highest, name) => Math.max(highest, copyNumber(name, base)), 0);
+  return last === 0 ? base : `${base}-${last + 1}`;
+}
+
+/** 0 for a name that `nextCopyName` does not make, such as that of a copy that an operator has renamed. */
+export function copyNumber(name: string, base: string): number {
+  const match = name.startsWith(base) ? /^(?:-(\d{1,6}))?$/.exec(name.slice(base.length)) : null;
+  return match === null ? 0 : Number(match[1] ?? 1);
+}
+
+/** The copies to remove when one more is added. */
+export function surplusCopies(copies: readonly string[]): readonly string[] {
+  const numbersPadded = (name: string): string => name.replace(/\d+$/, (digits) => digits.padStart(6, '0'));
+  const oldestFirst = copies.toSorted((one, other) => (numbersPadded(one) < numbersPadded(other) ? -1 : 1));
+  return oldestFirst.slice(1, 1 - latestKept);
+}
+
+/** Removes the files in a directory. Folders and protected files stay, so that they cannot stop a repair. */
+export async function emptyCopy(fileSystem: FileSystem, directory: string): Promise<void> {
+  const skipForeign = (error: unknown): readonly string[] => {
+    if (['ENOENT', 'ENOTDIR', 'EISDIR', 'EPERM', 'EACCES'].some((code) => code === diskErrorCode(error)))
+      return [];
+    throw error;
+  };
+  for (const name of await fileSystem.list(directory).catch(skipForeign)) {
+    await fileSystem.remove(`${directory}/${name}`).catch(skipForeign);
+  }
+}
