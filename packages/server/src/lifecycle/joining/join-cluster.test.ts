@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { getEventListeners } from 'node:events';
 import { createServer } from 'node:net';
 import { after, describe, test } from 'node:test';
 import { RecordingLogger } from '@quorate/api/testing';
@@ -8,7 +9,7 @@ import { SystemClock } from '../../platform/system-clock.ts';
 import { encodeFrame } from '../../network/peer/frame.ts';
 import { type ClusterDescription, encodeDescription } from '../../network/peer/inquiry.ts';
 import { portOf } from '../../network/peer/testing/peer-host.ts';
-import { joinCluster } from './join-cluster.ts';
+import { joinCluster, pause } from './join-cluster.ts';
 
 const own = 'http://127.0.0.1:9';
 const n1 = toMemberId(1n);
@@ -138,4 +139,10 @@ describe('a member that joins a cluster', () => {
   test('needs the URL of another member', async () => {
     await assert.rejects(join([]), { code: 'cluster-unreachable' });
   });
+});
+
+test('a pause between attempts leaves no listener on the signal', async () => {
+  const { signal } = new AbortController();
+  await pause(new SystemClock(), 0, signal);
+  assert.equal(getEventListeners(signal, 'abort').length, 0);
 });

@@ -178,7 +178,9 @@ function explain(asked: Asked): string {
 export async function pause(clock: Clock, delayMs: number, signal: AbortSignal | undefined): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const timer = clock.setTimer(delayMs, resolve);
-  signal?.addEventListener('abort', () => resolve(), { once: true });
+  const end = (): void => resolve();
+  signal?.addEventListener('abort', end);
   await promise;
+  signal?.removeEventListener('abort', end);
   timer.cancel();
 }
