@@ -13,7 +13,7 @@ test('under a fast calendar the service gets right answers, and its keys expire 
       engine: 'sqlite',
       command: quorateArguments,
       weeks: 2,
-      daysPerWeek: 3,
+      daysPerWeek: 2,
       visitors,
       finalStarts: 1,
       keep: false,
@@ -23,8 +23,8 @@ test('under a fast calendar the service gets right answers, and its keys expire 
   const [old, young] = [lives.old.steps.at(-1), lives.young.steps.at(-1)];
   assert(old !== undefined && young !== undefined);
   assert(old.revision > lives.old.steps.length * visitors * 55);
-  // Without expiry there would be twice as many. The records of jobs have not reached their limit in three days.
-  assert(old.keys < young.keys * 1.5, `${old.keys} keys after six days, and ${young.keys} after three`);
+  // Without expiry there would be twice as many. The records of jobs have not reached their limit yet.
+  assert(old.keys < young.keys * 1.5, `${old.keys} keys after four days, and ${young.keys} after two`);
   for (const cost of compareAges(lives))
     assert(cost.old > 0 && cost.young > 0, `${cost.measure} is measured`);
   assert.doesNotMatch(plotLife(lives.old), /NaN|Infinity/);

@@ -42,8 +42,8 @@ export async function runCalendar(plan: CalendarPlan, tell: (line: string) => vo
   stack.defer(() => void (Date.now = realNow));
   let aheadMs = 0;
   Date.now = () => realNow() + aheadMs;
-  // Steps begin at fixed hours, so that none meets the end of a window of the rate limit.
-  const untilNextMs = (periodMs: number): number => periodMs - (Date.now() % periodMs);
+  // Steps begin at 3, 9, 15 and 21 o'clock, so that none meets the end of the rate limit's window at midnight.
+  const untilNextMs = (periodMs: number): number => periodMs - ((Date.now() + stepMs / 2) % periodMs);
   aheadMs += untilNextMs(stepsPerDay * stepMs);
 
   const lives: Lives = { old: { steps: [], starts: [] }, young: { steps: [], starts: [] } };
