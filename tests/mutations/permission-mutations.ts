@@ -146,9 +146,9 @@ export const permissionMutations: readonly Mutation[] = [
     fault: 'a member that installs a snapshot, or starts again, knows no users',
     edits: [
       {
-        file: `${kv}/store.ts`,
-        find: 'this.#sessionTable, this.#authTable]',
-        replace: 'this.#sessionTable]',
+        file: `${kv}/store-tables.ts`,
+        find: 'this.sessions, this.auth,',
+        replace: 'this.sessions,',
       },
     ],
     detectors: [simulate(60)],

@@ -31,8 +31,8 @@ export const snapshotContentMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/store.ts`,
-        find: "this.#snapshotsInNeed > 0 || this.#engine.upkeep !== 'done') return;",
-        replace: "this.#engine.upkeep !== 'done') return;",
+        find: 'if (!snapshot.isComplete) filters.add(filter);',
+        replace: '',
       },
     ],
     detectors: [tests(...kvTests)],

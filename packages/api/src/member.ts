@@ -48,7 +48,8 @@ export type Member = Pick<
     | 'sizes'
     | 'lease'
     | 'sessions'
-  >;
+  > &
+    Partial<Pick<Store, 'defragment'>>;
 };
 
 /**

@@ -349,6 +349,12 @@ export class Store {
     });
   }
 
+  /** See `Engine.defragment`. The store stays in use, also after a rejection. */
+  async defragment(pause: () => Promise<void>): Promise<void> {
+    this.#guard.check();
+    await this.#engine.defragment?.(pause);
+  }
+
   /** Whether the engine still has records that are compacted. */
   get isRemoving(): boolean {
     return !this.#compactor.isDone || this.#removedPositions.length > 0;

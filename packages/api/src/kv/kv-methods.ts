@@ -6,24 +6,14 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '@quorate/protocol';
-import { Pace } from '../calls/pace.ts';
 import { serverStream, unary, type Method, type UnaryMethod } from '../method.ts';
 import { changesData, readsData, root } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
-import { replicaFailure } from '../errors/error-table.ts';
 import { execute } from '../execute.ts';
 import { keysOf, readRange, readTransaction } from './kv-reads.ts';
 import { completeHeader, type Member } from '../member.ts';
 import { answerRangeStream } from './range-stream.ts';
-
-/** The number of records that a compaction removes before it pauses. */
-const removalMaxRecords = 256;
-/**
- * The shortest such pause in milliseconds. Removing records is quick, but the changed pages must be written to the
- * disk, and the log's writes would queue behind them. The pause allows 25,000 records a second, about as many as etcd
- * removes.
- */
-const removalRestMs = 10;
+import { removeCompacted } from '../maintenance/free-space.ts';
 
 const { methods } = kvService;
 
@@ -109,16 +99,6 @@ async function compact(
   context: CallContext,
 ): Promise<CompactionResponse> {
   const answer = await execute(member, { $case: 'compaction', compaction: request }, context);
-  if (request.physical) {
-    const { clock, store } = member;
-    const pace = new Pace(clock, { restMinMs: removalRestMs });
-    for (let startedMs = clock.monotonicMs(); !store.removeCompacted(removalMaxRecords); ) {
-      // The compaction itself is complete, and only its space is not free yet. So the client's deadline applies.
-      const isGivenUp = context.signal.aborted || clock.monotonicMs() >= context.clientDeadlineMs;
-      if (isGivenUp) throw replicaFailure('unknown-outcome');
-      await pace.restAfter(startedMs);
-      startedMs = clock.monotonicMs();
-    }
-  }
+  if (request.physical) await removeCompacted(member, context);
   return answer.compaction;
 }

@@ -6,6 +6,7 @@ import {
 } from '@quorate/protocol';
 import { isVoter, toMemberId } from '@quorate/raft';
 import { alarmName } from './alarm-name.ts';
+import { defragment } from './free-space.ts';
 import { hungDiskProblem } from '../reports/hung-disk.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { unary, type Method } from '../method.ts';
@@ -47,7 +48,10 @@ export const maintenanceMethods: readonly Method[] = [
     rpc: methods.defragment,
     ...administers,
     routes: ['/v3/maintenance/defragment'],
-    handle: async () => ({ header: undefined }),
+    handle: async ({ member }, _request, context) => {
+      await defragment(member, context);
+      return { header: undefined };
+    },
   }),
   unary({
     rpc: methods.downgrade,

@@ -20,7 +20,7 @@ const hints: ReadonlyMap<string, string> = new Map([
   ['observe', 'Write "elect NAME --listen".'],
   ['expire', 'Write "put KEY VALUE --ttl 60s".'],
   ['ttl', 'Write "lease timetolive ID".'],
-  ['defrag', 'Quorate needs no defragmentation: "compact" frees space.'],
+  ['defrag', '"compact" frees space. To rewrite the file of a member, use "etcdctl defrag".'],
   ['restore', 'Write "snapshot restore FILE" or "backup restore URL".'],
   ['version', 'Write "quorate --version", or "status" for the versions of the members.'],
   ['start', 'Write "up" for a cluster on this machine, or "serve" for one member.'],

@@ -8,16 +8,24 @@ const canSyncDirectories = process.platform !== 'win32';
 
 /** Makes the names in a directory durable. Throws an EngineError. */
 export function syncDirectory(directory: string): void {
-  if (!canSyncDirectories) return;
+  if (canSyncDirectories) flush(directory, 'r');
+}
+
+/** Like `syncFile`, but blocks. Throws an EngineError. */
+export function syncFileNow(file: string): void {
+  flush(file, 'r+');
+}
+
+function flush(file: string, flags: 'r' | 'r+'): void {
   try {
-    const descriptor = openSync(directory, 'r');
+    const descriptor = openSync(file, flags);
     try {
       fsyncSync(descriptor);
     } finally {
       closeSync(descriptor);
     }
   } catch (error) {
-    throw fileSystemError(error, directory);
+    throw fileSystemError(error, file);
   }
 }
 

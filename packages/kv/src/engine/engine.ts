@@ -79,6 +79,12 @@ export interface Engine {
    */
   shrink(): boolean;
 
+  /**
+   * Rewrites the files without free space while the engine stays in use, and awaits `pause` between slices. It ends only
+   * when no view is open. After a crash or a rejection with an EngineError, no data is lost. Absent if there are no files.
+   */
+  defragment?(pause: () => Promise<void>): Promise<void>;
+
   /** Closes the engine, whose views must be closed. The files may be opened again when the promise resolves. */
   close(): Promise<void>;
 }

@@ -1,7 +1,9 @@
+import assert from 'node:assert/strict';
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import path from 'node:path';
 import { type Database, open, type RootDatabase } from 'lmdb';
 import type { Engine, EngineBatch, EngineView, Fact, PositionedRecord, StoredRecord } from './engine.ts';
+import { Defragmenter, removeUnfinishedCopy } from './defragmenter.ts';
 import { DiskIndexFile } from './disk-index-file.ts';
 import { ensureDirectory, freeBytes, syncDirectory, syncFile } from './engine-directory.ts';
 import { diskFull, EngineError } from './engine-error.ts';
@@ -34,22 +36,20 @@ export class LmdbEngine implements Engine {
   readonly indexFile: IndexFile;
   readonly upkeep = 'done';
   readonly #directory: string;
-  readonly #root: RootDatabase;
-  readonly #records: RecordDatabase;
-  readonly #metadata: MetadataDatabase;
+  readonly #defragmenter: Defragmenter<LmdbEngine>;
+  #root: RootDatabase;
+  #records: RecordDatabase;
+  #metadata: MetadataDatabase;
 
   /** Throws an EngineError. */
   static open(options: LmdbEngineOptions): LmdbEngine {
     const { directory } = options;
     ensureDirectory(directory);
+    removeUnfinishedCopy(directory);
     checkFile(path.join(directory, dataFileName), directory);
     try {
-      const root = open({ path: directory, noSubdir: false, maxDbs: 2 });
-      const records: RecordDatabase = root.openDB({ name: 'record', encoding: 'binary' });
-      const facts: MetadataDatabase = root.openDB({ name: 'fact', encoding: 'binary' });
-      const engine = new LmdbEngine(directory, root, records, facts);
+      const engine = new LmdbEngine(directory, ...connect(directory));
       engine.#checkFormat();
-      syncDirectory(directory);
       return engine;
     } catch (error) {
       throw lmdbError(error, directory);
@@ -67,6 +67,18 @@ export class LmdbEngine implements Engine {
     this.#root = root;
     this.#records = records;
     this.#metadata = facts;
+    this.#defragmenter = new Defragmenter<LmdbEngine>(this, {
+      path: path.join(directory, dataFileName),
+      openCopy: (copyDirectory) => LmdbEngine.open({ directory: copyDirectory }),
+      disconnect: (engine) => {
+        void engine.#root.close();
+        assert(isClosed(engine.#root), 'LMDB closes at once if all its transactions were synchronous');
+      },
+      reconnect: () => {
+        [this.#root, this.#records, this.#metadata] = connect(directory);
+      },
+      withoutThreads: async (work) => work(),
+    });
   }
 
   commit(batch: EngineBatch): void {
@@ -90,6 +102,7 @@ export class LmdbEngine implements Engine {
           this.#metadata.removeSync(name);
         }
       });
+      this.#defragmenter.committed(batch);
     } catch (error) {
       throw lmdbError(error, this.#directory);
     }
@@ -115,7 +128,12 @@ export class LmdbEngine implements Engine {
 
   openView(): EngineView {
     try {
-      return new LmdbView(this.#root.useReadTransaction(), this.#records, this.#metadata);
+      return new LmdbView(
+        this.#root.useReadTransaction(),
+        this.#records,
+        this.#metadata,
+        this.#defragmenter.hold(),
+      );
     } catch (error) {
       throw lmdbError(error, this.#directory);
     }
@@ -123,7 +141,7 @@ export class LmdbEngine implements Engine {
 
   async sync(): Promise<void> {
     // On Windows, commits only write through, which a drive may ignore. This also flushes the cache of the drive.
-    await syncFile(path.join(this.#directory, dataFileName));
+    await syncFile(path.join(this.#directory, dataFileName)).finally(this.#defragmenter.hold());
   }
 
   size(): { totalBytes: number; inUseBytes: number } {
@@ -135,13 +153,18 @@ export class LmdbEngine implements Engine {
     };
   }
 
-  /** Does nothing: LMDB reuses pages, but its file never shrinks. */
+  /** Does nothing: LMDB reuses pages, but only `defragment` shrinks its file. */
   shrink(): boolean {
     return false;
   }
 
+  defragment(pause: () => Promise<void>): Promise<void> {
+    return this.#defragmenter.run(pause);
+  }
+
   async close(): Promise<void> {
-    await this.#root.close();
+    if (this.#defragmenter.isRunning) await this.#defragmenter.close();
+    if (!isClosed(this.#root)) await this.#root.close();
     this.indexFile.close();
   }
 
@@ -159,6 +182,18 @@ export class LmdbEngine implements Engine {
   }
 }
 
+function connect(directory: string): [RootDatabase, RecordDatabase, MetadataDatabase] {
+  const root = open({ path: directory, noSubdir: false, maxDbs: 2 });
+  const records: RecordDatabase = root.openDB({ name: 'record', encoding: 'binary' });
+  const facts: MetadataDatabase = root.openDB({ name: 'fact', encoding: 'binary' });
+  syncDirectory(directory);
+  return [root, records, facts];
+}
+
+function isClosed(root: RootDatabase): boolean {
+  return 'status' in root && root.status === 'closed';
+}
+
 type LmdbStats = {
   readonly pageSize: number;
   readonly lastPageNumber: number;
@@ -174,8 +209,15 @@ class LmdbView implements EngineView {
   readonly #transaction: ReadTransaction;
   readonly #recordDatabase: RecordDatabase;
   readonly #metadataDatabase: MetadataDatabase;
+  readonly #released: () => void;
 
-  constructor(transaction: ReadTransaction, records: RecordDatabase, facts: MetadataDatabase) {
+  constructor(
+    transaction: ReadTransaction,
+    records: RecordDatabase,
+    facts: MetadataDatabase,
+    released: () => void,
+  ) {
+    this.#released = released;
     this.#transaction = transaction;
     this.#recordDatabase = records;
     this.#metadataDatabase = facts;
@@ -200,6 +242,7 @@ class LmdbView implements EngineView {
 
   close(): void {
     this.#transaction.done();
+    this.#released();
   }
 }
 

@@ -7,10 +7,10 @@ import { startThread } from './start-thread.ts';
 const checkpointBytes = 1024 * 1024;
 /** The thread is behind if so many bytes are committed during one checkpoint. */
 const behindBytes = 4 * 1024 * 1024;
-/** A log longer than this, 16 MiB, should start again from its beginning. */
-const longLogPages = 2048;
-/** The file of a log longer than this, 64 MiB, should also be truncated. */
-const veryLongLogPages = 8192;
+/** By default a log longer than this, 16 MiB, should start again from its beginning. */
+export const defaultLongLogPages = 2048;
+/** The file of a log that is so many times as long should also be truncated. */
+const veryLongFactor = 4;
 /** After so many threads in a row have died without an answer, no other is started. */
 const deathsMax = 3;
 
@@ -48,12 +48,14 @@ export function mayCheckpointInThread(sqliteVersion: string): boolean {
 export class SqliteCheckpointer {
   readonly #file: string;
   readonly #connection: CheckpointedConnection;
+  readonly #longLogPages: number;
   #worker: Worker | null = null;
   #phase: Phase = 'idle';
   #bytes = 0;
   #deaths = 0;
 
-  constructor(file: string, connection: CheckpointedConnection) {
+  constructor(file: string, connection: CheckpointedConnection, longLogPages = defaultLongLogPages) {
+    this.#longLogPages = longLogPages;
     this.#file = file;
     this.#connection = connection;
   }
@@ -85,8 +87,9 @@ export class SqliteCheckpointer {
 
   /** Ends the thread. */
   async close(): Promise<void> {
-    if (this.#worker === null || this.#phase === 'over') return;
+    if (this.#phase === 'over') return;
     this.#phase = 'over';
+    if (this.#worker === null) return;
     const exited = new Promise((resolve) => this.#worker?.once('exit', resolve));
     this.#worker.ref();
     this.#worker.postMessage('close' satisfies CheckpointRequest);
@@ -148,11 +151,12 @@ export class SqliteCheckpointer {
   #checkpointed({ logPages }: Checkpointed): void {
     if (this.#phase === 'over') return;
     this.#deaths = 0;
+    const longLogPages = this.#longLogPages;
     // A short log should go on, because the commit with which it starts again waits for a flush.
     if (this.#phase !== 'copying' || logPages > longLogPages) this.#connection.endReading();
     if (this.#phase === 'copying' && logPages > longLogPages) {
       this.#ask('finishing', 'checkpoint');
-    } else if (this.#phase === 'finishing' && logPages > veryLongLogPages) {
+    } else if (this.#phase === 'finishing' && logPages > longLogPages * veryLongFactor) {
       this.#ask('truncating', 'truncate');
     } else {
       this.#phase = 'idle';

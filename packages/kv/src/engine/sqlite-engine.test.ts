@@ -136,7 +136,7 @@ test('the space of removed records is returned to the file system in steps, exce
     assert.ok(statSync(path.join(directory, fileName)).size <= after.totalBytes);
   }));
 
-test('a file of an earlier release is used as it is, and keeps its size', () =>
+test('a file of an earlier release is used as it is, and keeps its size until it is defragmented', () =>
   withDirectory(async (directory) => {
     const old = new DatabaseSync(path.join(directory, fileName));
     old.exec('PRAGMA page_size = 8192; PRAGMA auto_vacuum = NONE; CREATE TABLE x (y); DROP TABLE x');
@@ -157,6 +157,9 @@ test('a file of an earlier release is used as it is, and keeps its size', () =>
     assert.equal(engine.shrink(), false);
     engine.commit(largeBatch(1001, 900));
     assert.equal(engine.size().totalBytes, before, 'what is free is used again');
+    await engine.defragment(setImmediate);
+    engine.commit(batchOf(1901, 0, { removedPositions: positions(1001, 1900) }));
+    assert.equal(engine.shrink(), true);
     await engine.close();
   }));
 

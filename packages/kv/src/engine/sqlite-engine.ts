@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import type {
@@ -8,12 +9,13 @@ import type {
   PositionedRecord,
   StoredRecord,
 } from './engine.ts';
+import { Defragmenter, removeUnfinishedCopy } from './defragmenter.ts';
 import { DiskIndexFile } from './disk-index-file.ts';
 import { ensureDirectory, syncDirectory, syncFile } from './engine-directory.ts';
 import { EngineError } from './engine-error.ts';
 import type { IndexFile } from './index-file.ts';
 import type { RecordThread } from './record-thread.ts';
-import { mayCheckpointInThread, SqliteCheckpointer } from './sqlite-checkpointer.ts';
+import { defaultLongLogPages, mayCheckpointInThread, SqliteCheckpointer } from './sqlite-checkpointer.ts';
 import { sqliteError } from './sqlite-error.ts';
 import { asArrays, SqliteView } from './sqlite-view.ts';
 
@@ -24,6 +26,8 @@ export type SqliteEngineOptions = {
   readonly cacheBytes?: number;
   /** The largest size of the data. Beyond it commits fail with `disk-full`. No limit by default. */
   readonly maxBytes?: number;
+  /** The length at which SQLite's write-ahead log should start again. Default 16 MiB. */
+  readonly logBytes?: number;
   /** How long to wait for a lock of another connection. Default: 5 s to open, a minute to commit. */
   readonly busyTimeoutMs?: number;
   /** With false, commits make the WAL checkpoints. They always do with SQLite before 3.51.3. Default true. */
@@ -35,11 +39,11 @@ const fileName = 'store.sqlite';
 const defaultCacheBytes = 4 * 1024 * 1024;
 const pageBytes = 8192;
 /**
- * The length of SQLite's log, in pages, at which a commit itself copies it into the file. That blocks everything else,
+ * At so many times `logBytes`, a commit itself copies SQLite's log into the file. That blocks everything else,
  * and happens only if the checkpoint thread does not copy the log earlier.
  */
-const checkpointPages = 32_768;
-/** The same without that thread: 4 MiB, so that each copy is short. */
+const checkpointFactor = 16;
+/** Without that thread it does so at 4 MiB, so that each copy is short. */
 const threadlessCheckpointPages = 512;
 /** Without that thread, a log that a view has made longer than this is truncated when it starts again. */
 const threadlessLogMaxBytes = 16 * 1024 * 1024;
@@ -75,10 +79,12 @@ export class SqliteEngine implements Engine {
   readonly isPersistent = true;
   readonly indexFile: IndexFile;
   readonly #file: string;
-  readonly #database: DatabaseSync;
-  readonly #statements: ReturnType<typeof prepareStatements>;
+  readonly #options: SqliteEngineOptions;
+  readonly #defragmenter: Defragmenter<SqliteEngine>;
+  #database: DatabaseSync;
+  #statements: ReturnType<typeof prepareStatements>;
   /** Null if commits make the WAL checkpoints from the start. */
-  readonly #checkpointer: SqliteCheckpointer | null = null;
+  #checkpointer: SqliteCheckpointer | null = null;
   #warn = (warning: Error): void => process.emitWarning(warning);
   /** Those that read the file for a snapshot. */
   readonly #threads = new Set<RecordThread>();
@@ -90,41 +96,46 @@ export class SqliteEngine implements Engine {
   /** Kept until the next write, because a member asks at every tick. */
   #size: ReturnType<Engine['size']> | null = null;
   /** Whether the file was created with `auto_vacuum`, so that it can shrink. */
-  readonly #canShrink: boolean;
+  #canShrink: boolean;
 
   /** Throws an EngineError. */
   static open(options: SqliteEngineOptions): SqliteEngine {
     ensureDirectory(options.directory);
+    removeUnfinishedCopy(options.directory);
     const file = path.join(options.directory, fileName);
-    let database: DatabaseSync | null = null;
-    try {
-      database = new DatabaseSync(file, { timeout: options.busyTimeoutMs ?? defaultBusyTimeoutMs });
-      prepareDatabase(database, file, options);
-      if (options.busyTimeoutMs === undefined) database.exec(`PRAGMA busy_timeout = ${commitTimeoutMs}`);
-      syncDirectory(options.directory);
-      return new SqliteEngine(file, database, options);
-    } catch (error) {
-      database?.close();
-      throw sqliteError(error, file);
-    }
+    return new SqliteEngine(file, connect(file, options), options);
   }
 
-  private constructor(file: string, database: DatabaseSync, options: SqliteEngineOptions) {
+  private constructor(file: string, connection: Connection, options: SqliteEngineOptions) {
     this.#file = file;
+    this.#options = options;
     this.indexFile = new DiskIndexFile(path.dirname(file));
-    this.#database = database;
-    this.#statements = prepareStatements(database);
-    this.#canShrink = readPragma(database, 'auto_vacuum') === incrementalVacuum;
+    [this.#database, this.#statements, this.#canShrink] = connection;
+    this.#defragmenter = new Defragmenter<SqliteEngine>(this, {
+      path: file,
+      openCopy: (directory) => SqliteEngine.open({ ...options, directory, checkpointThread: false }),
+      disconnect: (engine) => engine.#disconnect(),
+      reconnect: () => {
+        [this.#database, this.#statements, this.#canShrink] = connect(file, options);
+      },
+      withoutThreads: (work) => this.#withoutThreads(work),
+    });
+    this.#startCheckpoints();
+  }
+
+  #startCheckpoints(): void {
+    const database = this.#database;
     const version = String(database.prepare('SELECT sqlite_version() AS version').get()?.['version']);
-    if (options.checkpointThread === false || !mayCheckpointInThread(version)) {
+    if (this.#options.checkpointThread === false || !mayCheckpointInThread(version)) {
       checkpointInCommits(database);
       return;
     }
-    this.#checkpointer = new SqliteCheckpointer(file, {
+    const connection = {
       endReading: () => this.#endReading(),
       checkpointInCommits: () => checkpointInCommits(database),
-      warn: (warning) => this.#warn(warning),
-    });
+      warn: (warning: Error) => this.#warn(warning),
+    };
+    this.#checkpointer = new SqliteCheckpointer(this.#file, connection, longLogPages(this.#options));
   }
 
   onWarning(listener: (warning: Error) => void): void {
@@ -151,6 +162,7 @@ export class SqliteEngine implements Engine {
       commit.run();
       this.#isReading = false;
       this.#checkpointer?.committed(bytes);
+      this.#defragmenter.committed(batch);
     } catch (error) {
       this.#rollBack();
       throw sqliteError(error, this.#file);
@@ -219,16 +231,18 @@ export class SqliteEngine implements Engine {
   }
 
   openView(): EngineView {
-    return SqliteView.open(this.#file, this.#threads);
+    const view = SqliteView.open(this.#file, this.#threads);
+    view.released = this.#defragmenter.hold();
+    return view;
   }
 
   async sync(): Promise<void> {
     // Commits are in SQLite's log or were copied into the file, which a WAL checkpoint flushes. So only the log must be
     // flushed, and that does not block the event loop.
-    await syncFile(`${this.#file}-wal`);
+    await syncFile(`${this.#file}-wal`).finally(this.#defragmenter.hold());
   }
 
-  /** Does nothing for a file of an earlier release, which was created without `auto_vacuum`. */
+  /** Does nothing for a file of an earlier release, which was created without `auto_vacuum`, until it is defragmented. */
   shrink(): boolean {
     try {
       this.#beginWriting();
@@ -258,12 +272,37 @@ export class SqliteEngine implements Engine {
     }
   }
 
+  defragment(pause: () => Promise<void>): Promise<void> {
+    return this.#defragmenter.run(pause);
+  }
+
   async close(): Promise<void> {
+    if (this.#defragmenter.isRunning) await this.#defragmenter.close();
     if (this.#threads.size > 0) await Promise.all([...this.#threads].map(async (thread) => thread.close()));
     // Await only if the thread runs. Otherwise the file can be opened again as soon as this returns.
     if (this.#checkpointer?.isRunning === true) await this.#checkpointer.close();
-    this.#database.close();
+    if (this.#database.isOpen) this.#database.close();
     this.indexFile.close();
+  }
+
+  async #withoutThreads(work: () => void): Promise<void> {
+    if (this.upkeep !== 'done' || this.#threads.size > 0) return;
+    await this.#checkpointer?.close();
+    try {
+      if (this.#threads.size === 0) work();
+    } finally {
+      if (this.#database.isOpen) this.#startCheckpoints();
+    }
+  }
+
+  /** The last connection copies SQLite's log into the file and removes it. SQLite does not report if that fails. */
+  #disconnect(): void {
+    this.#database.close();
+    this.#isReading = false;
+    this.#size = null;
+    if (!existsSync(`${this.#file}-wal`)) return;
+    const message = `another program has ${this.#file} open, or the disk is full`;
+    throw new EngineError('locked', message, { path: this.#file });
   }
 
   #beginReading(): void {
@@ -295,6 +334,31 @@ export class SqliteEngine implements Engine {
       // The original error is the one to report.
     }
   }
+}
+
+type Connection = [
+  database: DatabaseSync,
+  statements: ReturnType<typeof prepareStatements>,
+  canShrink: boolean,
+];
+
+/** Throws an EngineError. */
+function connect(file: string, options: SqliteEngineOptions): Connection {
+  let database: DatabaseSync | null = null;
+  try {
+    database = new DatabaseSync(file, { timeout: options.busyTimeoutMs ?? defaultBusyTimeoutMs });
+    prepareDatabase(database, file, options);
+    if (options.busyTimeoutMs === undefined) database.exec(`PRAGMA busy_timeout = ${commitTimeoutMs}`);
+    syncDirectory(options.directory);
+    return [database, prepareStatements(database), readPragma(database, 'auto_vacuum') === incrementalVacuum];
+  } catch (error) {
+    database?.close();
+    throw sqliteError(error, file);
+  }
+}
+
+function longLogPages({ logBytes }: SqliteEngineOptions): number {
+  return logBytes === undefined ? defaultLongLogPages : Math.ceil(logBytes / pageBytes);
 }
 
 /** With OR FAIL, SQLite keeps no journal to undo a single statement. A failure rolls back the whole transaction. */
@@ -336,7 +400,7 @@ function prepareDatabase(database: DatabaseSync, file: string, options: SqliteEn
     PRAGMA journal_mode = WAL;
     PRAGMA synchronous = NORMAL;
     PRAGMA checkpoint_fullfsync = ON; -- On macOS, fsync leaves data in the cache of the drive.
-    PRAGMA wal_autocheckpoint = ${checkpointPages};
+    PRAGMA wal_autocheckpoint = ${longLogPages(options) * checkpointFactor};
     PRAGMA cache_size = -${cacheKibibytes};
   `);
   if (options.maxBytes !== undefined) {

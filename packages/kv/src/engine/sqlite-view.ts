@@ -26,6 +26,8 @@ const joinRecords = `
 
 /** A separate connection whose read transaction sees one state of the database. */
 export class SqliteView implements EngineView {
+  /** Called when the view is closed. */
+  released: (() => void) | null = null;
   readonly #file: string;
   readonly #database: DatabaseSync;
   readonly #metadata: readonly Fact[];
@@ -130,6 +132,7 @@ export class SqliteView implements EngineView {
 
   close(): void {
     this.#database.close();
+    this.released?.();
   }
 }
 

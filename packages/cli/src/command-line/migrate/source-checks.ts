@@ -51,7 +51,7 @@ function checkUse(facts: SourceFacts): readonly Finding[] {
   }
   const differences = {
     Downgrade: 'Quorate lacks this method: see docs/upgrades.md.',
-    Defragment: 'In Quorate it does nothing: you can remove the job.',
+    Defragment: 'Quorate reuses free space by itself: you can remove the job.',
     Snapshot:
       'If backup jobs use etcdutl, add --client-snapshot-format etcd after --. Runs of this command count too.',
   };

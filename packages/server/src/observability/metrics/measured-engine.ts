@@ -54,6 +54,10 @@ export class MeasuredEngine implements Engine {
     return this.#inner.shrink();
   }
 
+  async defragment(pause: () => Promise<void>): Promise<void> {
+    await this.#inner.defragment?.(pause);
+  }
+
   async close(): Promise<void> {
     return this.#inner.close();
   }
