@@ -16,6 +16,7 @@ import {
 import { defaultVersionPolicy } from '@quorate/replica/internal';
 import type { FileSystem, Identity } from '@quorate/storage';
 import { foundingConfiguration } from '../configuration/cluster-identity.ts';
+import { logSizes } from '../configuration/log-sizes.ts';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { retentionOf } from '../configuration/retention.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
@@ -65,13 +66,14 @@ export async function openConfiguredMember(
   host: MemberHost,
 ): Promise<Replica> {
   const { fileSystem, clock, random, logger, version, metrics, signal, budget } = host;
+  const { bytes, tailBytes, segmentMaxBytes, engineLogBytes } = logSizes(configuration);
   try {
     return await openMember({
       fileSystem: measuredFileSystem(fileSystem, clock, metrics, 'log'),
       path: configuration.dataDir,
       identity: async (found) => identityOf(configuration, found, founders, host),
       founding: async (identity) => foundingOf(identity, founders),
-      openStore: async (directory) => openStore(configuration, directory, host),
+      openStore: async (directory) => openStore(configuration, directory, engineLogBytes, host),
       version,
       versionPolicy: {
         ...defaultVersionPolicy,
@@ -80,6 +82,7 @@ export async function openConfiguredMember(
       },
       raft: raftOptions(configuration, budget),
       health: healthOptions(configuration),
+      segmentMaxBytes,
       recoveredCacheMaxBytes: budget.bytes.replication,
       nilext: configuration.replication === 'nilext',
       tickMs: configuration.heartbeatInterval,
@@ -90,9 +93,9 @@ export async function openConfiguredMember(
       corruptionCheckIntervalMs: configuration.corruptionCheckInterval,
       compaction: {
         entries: configuration.snapshotCount,
-        bytes: configuration.snapshotLogBytes,
+        bytes,
         tailEntries: configuration.snapshotCatchupEntries,
-        tailBytes: configuration.snapshotCatchupBytes,
+        tailBytes,
       },
       transfer: defaultTransferLimits,
       backup: host.backup,
@@ -140,9 +143,10 @@ async function foundingOf(
 async function openStore(
   { engine: name, maxTxnOps }: ServerConfiguration,
   directory: string,
+  engineLogBytes: number,
   { clock, logger, metrics, budget: { bytes, counts } }: MemberHost,
 ): Promise<Store> {
-  const opened = await openEngine(name, directory);
+  const opened = await openEngine(name, directory, { logBytes: engineLogBytes });
   opened.onWarning?.((warning) => logger.warn({ err: warning.cause }, warning.message));
   const engine = new MeasuredEngine(opened, clock, metrics);
   try {

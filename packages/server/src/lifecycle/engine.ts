@@ -6,13 +6,17 @@ import { ServerError } from '../server-error.ts';
  * Opens the configured engine in the member's state directory, and loads only that engine's code. Rejects with a
  * `ServerError` or an `EngineError`.
  */
-export async function openEngine(engine: ServerConfiguration['engine'], directory: string): Promise<Engine> {
+export async function openEngine(
+  engine: ServerConfiguration['engine'],
+  directory: string,
+  sqliteOptions: { readonly logBytes?: number } = {},
+): Promise<Engine> {
   switch (engine) {
     case 'memory':
       return new MemoryEngine();
     case 'sqlite': {
       const { SqliteEngine } = await import('@quorate/kv/sqlite');
-      return SqliteEngine.open({ directory });
+      return SqliteEngine.open({ directory, ...sqliteOptions });
     }
     case 'lmdb': {
       const { LmdbEngine } = await importLmdb();
