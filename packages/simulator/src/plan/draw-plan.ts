@@ -99,8 +99,7 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
   const { members, reads, durationMs } = shape;
   const access = drawAccess(seededRandom(seed, 'plan.access'), choices);
   const versions = drawVersions(seededRandom(seed, 'plan.versions'), shape, choices.versions, access.users);
-  const swarm = drawSwarm(seed, choices, versions !== undefined);
-  const { kinds } = swarm;
+  const { kinds, intensity } = drawSwarm(seed, choices, versions !== undefined);
   const spares = kinds.has('membership') ? 6 : 0;
   const drawnWorkload = drawWorkload(seededRandom(seed, 'plan.workload'), choices.workload ?? null);
   const workload = limitWorkload(drawnWorkload, choices);
@@ -113,7 +112,7 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
     hopMs: (network.delayMeanUs + drawn.disk.syncMeanUs) / 1000,
     electionTimeoutMs: electionTimeoutTicks * drawn.tickMs,
     reads,
-    intensity: swarm.intensity,
+    intensity,
   };
   return {
     seed,
