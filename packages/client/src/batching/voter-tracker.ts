@@ -61,7 +61,7 @@ export class VoterTracker {
 
   close(): void {
     this.#forgetVoters();
-    for (const connection of this.#connections.values()) connection.close();
+    this.#closeConnectionsExcept([]);
   }
 
   /** A client with a `connect` of its own reaches only its endpoints, unless its connections say otherwise. */
@@ -97,11 +97,11 @@ export class VoterTracker {
     const description = voters.map(({ id }, position) => `${id} ${addresses[position]}`).join();
     if (isOffered && this.#voters?.description === description) return;
     this.#forgetVoters();
+    const connections = isOffered ? addresses.map((address) => this.#connectionTo(address)) : [];
+    this.#closeConnectionsExcept(connections);
     if (!isOffered) return;
     const ids = voters.map(({ id }) => id);
-    const streams = addresses.map(
-      (address) => new RecordStream(this.#connectionTo(address), this.#settings.clock),
-    );
+    const streams = connections.map((each) => new RecordStream(each, this.#settings.clock));
     this.#voters = { description, ids, streams, needed, token };
     // This connects, so that the next write can use them.
     this.ready();
@@ -110,6 +110,14 @@ export class VoterTracker {
   #forgetVoters(): void {
     for (const stream of this.#voters?.streams ?? []) stream.close();
     this.#voters = null;
+  }
+
+  #closeConnectionsExcept(used: readonly Connection[]): void {
+    for (const [address, connection] of this.#connections) {
+      if (used.includes(connection)) continue;
+      connection.close();
+      this.#connections.delete(address);
+    }
   }
 
   #connectionTo(url: string): Connection {
