@@ -11,13 +11,15 @@ import { Pipeline, type PipelineOptions } from './pipeline/pipeline.ts';
 import type { ReadyGate } from './pipeline/ready-gate.ts';
 import type { ClusterReports } from './reports/cluster-reports.ts';
 import type { Diagnostician } from './reports/diagnostics-methods.ts';
+import { BookmarkTimer } from './watch/bookmark-timer.ts';
+import { LargeResponseGate } from './watch/large-response-gate.ts';
 import type { WatchParts } from './watch/watch-responder.ts';
 
 export type ApiOptions = PipelineOptions &
   SnapshotOptions &
   Omit<ClusterParts, 'answers'> &
   Omit<BatchParts, 'pipeline' | 'memory' | 'answers'> &
-  Omit<WatchParts, 'messageMaxBytes' | 'answers'> & {
+  Omit<WatchParts, 'messageMaxBytes' | 'answers' | 'bookmarks' | 'largeResponses'> & {
     /** The size of `Api.memory`. Default: no limit. */
     readonly memoryMaxBytes?: number;
     readonly diagnosis: Diagnostician;
@@ -57,6 +59,8 @@ export class Api {
       pipeline,
       memory: this.memory,
       answers: new AnswerTurns(options.clock),
+      bookmarks: new BookmarkTimer(options.clock),
+      largeResponses: new LargeResponseGate(options.clock),
       messageMaxBytes: this.messageMaxBytes,
       stopping: this.stopping,
       waitingCalls: new WaitingCalls(options.member, this.stopping),

@@ -12,7 +12,9 @@ import type { Member } from '../member.ts';
 import type { MemberParts } from '../method.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { Wakeup } from '../calls/wakeup.ts';
-import { sliceEvents } from './large-notice.ts';
+import type { BookmarkTimer } from './bookmark-timer.ts';
+import { encodeInPieces } from './large-notice.ts';
+import type { LargeResponseGate } from './large-response-gate.ts';
 import { type EventsNotice, type MakeHeader, WatchResponses } from './watch-responses.ts';
 
 export type WatchParts = MemberParts & {
@@ -21,6 +23,8 @@ export type WatchParts = MemberParts & {
   /** Events of this size or more are split, for watchers that allow fragments. */
   readonly messageMaxBytes: number;
   readonly random: Random;
+  readonly bookmarks: BookmarkTimer;
+  readonly largeResponses: LargeResponseGate;
   /** Hears of watchers that are refused. */
   readonly audit?: Auditor | undefined;
 };
@@ -67,6 +71,7 @@ export class WatchResponder {
       this.#fault = { error };
       this.#sender.wake();
     });
+    if (this.#context.metadata('quorate-bookmarks') === 'true') this.#parts.bookmarks.add(this.#stream);
     try {
       while (!signal.aborted) {
         if (this.#fault !== null) throw this.#fault.error;
@@ -77,11 +82,12 @@ export class WatchResponder {
         const made = this.#parts.answers.run(() => this.#takeBatch(), sizeOf);
         const responses = made instanceof Promise ? await made : made;
         if (responses !== null) yield responses;
-        if (this.#large !== null) yield await this.#encodeLarge(this.#large);
+        if (this.#large !== null) yield* this.#sendLarge();
       }
     } finally {
       signal.removeEventListener('abort', this.#onAbort);
       this.#progressTimer?.cancel();
+      this.#parts.bookmarks.delete(this.#stream);
       this.#stream.close();
     }
   }
@@ -97,7 +103,7 @@ export class WatchResponder {
         this.#fault = { error: authFailure('login-ended') };
         break;
       }
-      if (notice.type === 'events' && notice.events.length > sliceEvents) {
+      if (notice.type === 'events' && notice.runs !== undefined) {
         this.#large = notice;
         break;
       }
@@ -108,14 +114,44 @@ export class WatchResponder {
     return responses.finish();
   }
 
-  async #encodeLarge(notice: EventsNotice): Promise<JoinedMessages> {
+  /** Sends `#large` in small fragments if the watcher allows that, and otherwise as one response when it is its turn. */
+  async *#sendLarge(): AsyncGenerator<JoinedMessages> {
+    const notice = this.#large;
+    if (notice === null) return;
     this.#large = null;
-    const responses = this.#newResponses();
-    for (const _ of responses.addInSlices(notice)) {
-      await new Promise<void>((resolve) => this.#member.clock.defer(resolve));
-    }
     if (this.#stream.hasRoom) this.#receiver.wake();
+    const { signal } = this.#context;
+    const { allowsFragments } = notice.watcher;
+    const parts: Uint8Array[] = [];
+    let bytes = 0;
+    for (const piece of encodeInPieces(notice)) {
+      if (allowsFragments) yield await this.#join(notice, piece.parts, !piece.isLast);
+      else parts.push(...piece.parts);
+      bytes += piece.bytes;
+      await this.#pause();
+      if (signal.aborted) return;
+    }
+    if (allowsFragments) return;
+    const leave = await this.#parts.largeResponses.enter(bytes, signal);
+    try {
+      if (!signal.aborted) yield await this.#join(notice, parts, false);
+    } finally {
+      leave();
+    }
+  }
+
+  async #join(
+    notice: EventsNotice,
+    parts: readonly Uint8Array[],
+    isFragment: boolean,
+  ): Promise<JoinedMessages> {
+    const responses = this.#newResponses();
+    for (const _ of responses.addInSlices(notice, parts, isFragment)) await this.#pause();
     return this.#parts.answers.run(() => responses.finish(), sizeOf);
+  }
+
+  #pause(): Promise<void> {
+    return new Promise((resolve) => this.#member.clock.defer(resolve));
   }
 
   #newResponses(): WatchResponses {

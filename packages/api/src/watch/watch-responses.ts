@@ -7,13 +7,14 @@ import {
   WatchResponse,
 } from '@quorate/protocol';
 import { storeErrors } from '../errors/error-table.ts';
-import { encodeInParts } from './large-notice.ts';
 
 /** Makes the header of a response for a revision. */
 export type MakeHeader = (revision: number) => ResponseHeader;
 
 /** The watcher id in responses about no particular watcher: refusals, and the progress of a whole stream. */
 const noWatcher = -1n;
+/** The watcher id in bookmarks. */
+const bookmarkId = -2n;
 
 /** The exact texts of etcd, where it has one. */
 const refusalReasons: Readonly<Record<WatchRefusal, string>> = {
@@ -26,6 +27,7 @@ const refusalReasons: Readonly<Record<WatchRefusal, string>> = {
 
 /** The most bytes of a watcher's id and of the mark of a fragment. */
 const ownMaxBytes = 13;
+const sliceBytes = 1024 * 1024;
 
 export type EventsNotice = Extract<WatchNotice, { readonly type: 'events' }>;
 
@@ -62,18 +64,21 @@ export class WatchResponses {
     this.#count += 1;
   }
 
-  /** Adds a notice with many events. It pauses after each part of a response, or after each fragment. */
-  *addInSlices({ watcher, events, revision }: EventsNotice): SlicedRead<void> {
+  /** Adds one response with encoded events of a notice. It pauses after each `sliceBytes`. */
+  *addInSlices(
+    { watcher, revision }: EventsNotice,
+    parts: readonly Uint8Array[],
+    isFragment: boolean,
+  ): SlicedRead<void> {
     const header = encodePart({ header: this.#makeHeader(revision) });
-    const parts = encodeInParts(events, this.#fragmentBytes);
-    if (watcher.allowsFragments) {
-      yield* this.#addFragments(header, watcher.id, parts);
-      return;
-    }
-    const writer = this.#beginResponse(header, watcher.id, false);
+    const writer = this.#beginResponse(header, watcher.id, isFragment);
+    let pauseAt = sliceBytes;
     for (const part of parts) {
+      if (writer.length >= pauseAt) {
+        pauseAt = writer.length + sliceBytes;
+        yield;
+      }
       writer.encoded(part);
-      yield;
     }
     writer.endMessage();
   }
@@ -89,12 +94,12 @@ export class WatchResponses {
       this.#shared = { events, revision, header, parts: events.map(eventPart) };
     }
     const { header, parts } = this.#shared;
-    if (watcher.allowsFragments) Array.from(this.#addFragments(header, watcher.id, parts));
+    if (watcher.allowsFragments) this.#addFragments(header, watcher.id, parts);
     else this.#addResponse(header, watcher.id, parts, false);
   }
 
-  /** Pauses between fragments. A part that is larger than a fragment gets one of its own. */
-  *#addFragments(header: Uint8Array, watchId: bigint, parts: Iterable<Uint8Array>): SlicedRead<void> {
+  /** A part that is larger than a fragment gets one of its own. */
+  #addFragments(header: Uint8Array, watchId: bigint, parts: readonly Uint8Array[]): void {
     const maxBytes = this.#fragmentBytes - header.length - ownMaxBytes;
     let fragment: Uint8Array[] = [];
     let bytes = 0;
@@ -103,7 +108,6 @@ export class WatchResponses {
         this.#addResponse(header, watchId, fragment, true);
         fragment = [];
         bytes = 0;
-        yield;
       }
       fragment.push(part);
       bytes += part.length;
@@ -163,7 +167,9 @@ function toResponse(
         cancelReason: refusalReasons[notice.reason],
       });
     case 'progress':
-      return response(makeHeader(notice.revision), { watchId: notice.watcher?.id ?? noWatcher });
+      return response(makeHeader(notice.revision), {
+        watchId: notice.watcher?.id ?? (notice.isBookmark === true ? bookmarkId : noWatcher),
+      });
     case 'cancelled':
       return response(makeHeader(notice.revision), { watchId: notice.watcher.id, canceled: true });
     case 'forbidden':

@@ -2,13 +2,24 @@ import assert from 'node:assert/strict';
 import type { Key } from '../key-range.ts';
 import { decodeHeader } from '../mvcc/record.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
+import { ChangeRun } from './change-run.ts';
 import { Change } from './change.ts';
+
+const runMaxChanges = 256;
+/** Shorter runs are read again for each cohort. */
+const sharedRunMinChanges = 32;
+/** Enough for a deletion of four million keys. */
+const sharedRunsMax = 16_384;
 
 /** The store's records as a log of changes, which is complete from the compacted revision on. */
 export class ChangeLog {
   readonly #map: VersionedMap;
+  readonly #runMaxChanges: number;
+  /** Long runs by position, as long as some notice has them. Watchers that come later then share their events, too. */
+  readonly #sharedRuns = new Map<number, WeakRef<ChangeRun>>();
 
-  constructor(map: VersionedMap) {
+  constructor(map: VersionedMap, sliceMaxChanges: number = runMaxChanges) {
+    this.#runMaxChanges = Math.min(runMaxChanges, sliceMaxChanges);
     this.#map = map;
   }
 
@@ -25,6 +36,43 @@ export class ChangeLog {
   /** The position after the last change. */
   get end(): number {
     return this.#map.nextPosition;
+  }
+
+  /** Reads runs from `begin`, where a revision that is not compacted starts, to the end of the log. */
+  *runsFrom(begin: number): Generator<ChangeRun, void, undefined> {
+    /** The change at `position`, if it has ended the run before. */
+    let ahead: Change | null = null;
+    for (let position = begin; position < this.end; ) {
+      let run = this.#sharedRuns.get(position)?.deref();
+      const first: Change = run?.first ?? ahead ?? this.read(position);
+      ahead = null;
+      if (run === undefined) {
+        const changes: Change[] = [first];
+        while (
+          ahead === null &&
+          changes.length < this.#runMaxChanges &&
+          position + changes.length < this.end
+        ) {
+          const change = this.read(position + changes.length);
+          if (continues(changes.at(-1) ?? first, change)) changes.push(change);
+          else ahead = change;
+        }
+        run = new ChangeRun(changes);
+        if (changes.length >= sharedRunMinChanges) this.#share(position, run);
+      }
+      position += run.changes.length;
+      yield run;
+    }
+  }
+
+  /** Call it after a compaction: events must not have previous states or lack them as the garbage collector decides. */
+  forgetRuns(): void {
+    this.#sharedRuns.clear();
+  }
+
+  #share(position: number, run: ChangeRun): void {
+    if (this.#sharedRuns.size >= sharedRunsMax) this.forgetRuns();
+    this.#sharedRuns.set(position, new WeakRef(run));
   }
 
   /** Reads the change at a position, whose revision must not be compacted. */
@@ -54,4 +102,8 @@ export class ChangeLog {
     const version = this.#map.index.get(key)?.at(revision - 1) ?? null;
     return version === null ? null : this.#map.load(key, version);
   };
+}
+
+function continues(last: Change, next: Change): boolean {
+  return next.revision === last.revision && next.isDeletion === last.isDeletion && next.key > last.key;
 }

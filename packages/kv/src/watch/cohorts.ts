@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
-import type { Event } from '@quorate/protocol';
 import type { SlicedRead } from '../sliced-read.ts';
 import type { ChangeLog } from './change-log.ts';
-import type { SingleEvent } from './change.ts';
+import { Delivery } from './delivery.ts';
 import type { Watcher } from './watcher.ts';
 import { WatcherIndex } from './watcher-index.ts';
 
@@ -28,11 +27,11 @@ export type SliceLimits = {
 /** Slices end before multiples of this revision, so that cohorts that are close to each other meet and merge. */
 const sliceRevisions = 512;
 
-/** To read a change takes about as long as to add its event to the lists of so many watchers. */
+/** To read a change takes about as long as to add a run to the lists of so many groups of watchers. */
 const workPerChange = 64;
 
 type Slice = {
-  readonly told: ReadonlyMap<Watcher, readonly Event[]>;
+  readonly delivery: Delivery;
   readonly end: number;
   readonly reached: number;
 };
@@ -119,16 +118,10 @@ export class Cohorts {
   }
 
   *#turn(log: ChangeLog, cohort: Cohort): SlicedRead<readonly Watcher[]> {
-    const { told, end, reached } = yield* this.#read(log, cohort);
-    for (const [watcher, events] of told) {
-      // It may have ended in a pause.
-      if (this.#cohortOf.get(watcher) !== cohort) continue;
-      if (watcher.stream.hasRoom) {
-        watcher.stream.tell(watcher, events, reached);
-      } else {
-        this.#leave(watcher, cohort);
-        watcher.stream.hold(watcher, cohort.next);
-      }
+    const { delivery, end, reached } = yield* this.#read(log, cohort);
+    for (const watcher of delivery.send(reached)) {
+      this.#leave(watcher, cohort);
+      watcher.stream.hold(watcher, cohort.next);
     }
     if (reached === log.revision) return this.#disband(cohort);
     cohort.next = reached + 1;
@@ -139,31 +132,29 @@ export class Cohorts {
 
   *#read(log: ChangeLog, cohort: Cohort): SlicedRead<Slice> {
     const boundary = (Math.floor(cohort.next / sliceRevisions) + 1) * sliceRevisions;
-    const told = new Map<Watcher, SingleEvent | Event[]>();
+    const delivery = new Delivery(cohort.watchers, this.#limits.maxChanges);
     const begin = cohort.position ?? log.locate(cohort.next);
     let reached = cohort.next - 1;
     let bytes = 0;
     /** The changes that were read and the events that were made since the last pause. */
     let work = 0;
-    for (let position = begin; position < log.end; position += 1) {
-      const change = log.read(position);
+    let position = begin;
+    for (const run of log.runsFrom(begin)) {
+      const change = run.first;
       const isFull = position - begin >= this.#limits.maxChanges || bytes >= this.#limits.maxBytes;
       if (change.revision > reached) {
-        if (change.revision >= boundary || isFull) return { told, end: position, reached };
+        if (change.revision >= boundary || isFull) return { delivery, end: position, reached };
         reached = change.revision;
       }
-      bytes += change.bytes;
+      bytes += run.bytes;
+      position += run.changes.length;
       if (isFull && work >= workPerChange * this.#limits.maxChanges) {
         work = 0;
         yield;
       }
-      work += workPerChange;
-      cohort.watchers.visit(change.key, (watcher) => {
-        work += 1;
-        tell(told, watcher, change);
-      });
+      work += workPerChange * run.changes.length + delivery.add(run);
     }
-    return { told, end: log.end, reached: log.revision };
+    return { delivery, end: log.end, reached: log.revision };
   }
 
   /** Puts a cohort at the end of the queue, or merges it with the one at the same revision. */
@@ -193,23 +184,4 @@ export class Cohorts {
     cohort.watchers.delete(watcher);
     this.#cohortOf.delete(watcher);
   }
-}
-
-/** Adds a change to a watcher's events if the watcher wants it. */
-export function tell(
-  told: Map<Watcher, SingleEvent | Event[]>,
-  watcher: Watcher,
-  change: Parameters<Watcher['wants']>[0],
-): void {
-  if (!watcher.wants(change)) return;
-  const events = told.get(watcher);
-  const event = watcher.eventOf(change);
-  // Watchers with one event share a list. So it is encoded once for all of them, and must not grow.
-  if (events === undefined) told.set(watcher, event);
-  else if (isSingle(events)) told.set(watcher, [...events, ...event]);
-  else events.push(...event);
-}
-
-function isSingle(events: SingleEvent | Event[]): events is SingleEvent {
-  return events.length === 1;
 }

@@ -37,17 +37,22 @@ export class IntervalTree<Value> {
     this.#root = remove(this.#root, range);
   }
 
-  /** Calls `visit` with the value of each range that contains the key. */
-  visit(key: Key, visit: (value: Value) => void): void {
-    visitFrom(this.#root, key, visit);
+  /** Calls `visit` with the value of each range that contains the key, or any from `key` to `last`. */
+  visit(key: Key, visit: (value: Value) => void, last: Key = key): void {
+    visitFrom(this.#root, key, last, visit);
   }
 }
 
-function visitFrom<Value>(from: Node<Value> | null, key: Key, visit: (value: Value) => void): void {
+function visitFrom<Value>(
+  from: Node<Value> | null,
+  key: Key,
+  last: Key,
+  visit: (value: Value) => void,
+): void {
   let node = from;
   while (node !== null && isBefore(key, node.maxEnd)) {
-    visitFrom(node.left, key, visit);
-    if (key < node.range.start) return;
+    visitFrom(node.left, key, last, visit);
+    if (last < node.range.start) return;
     if (isBefore(key, node.range.end)) visit(node.value);
     node = node.right;
   }

@@ -1,12 +1,12 @@
-import type { Author, Event } from '@quorate/protocol';
+import type { Author } from '@quorate/protocol';
 import type { AuthTable } from '../auth/auth-table.ts';
 import type { Rights } from '../auth/rights.ts';
 import type { SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
-import type { SingleEvent } from './change.ts';
 import { ChangeLog } from './change-log.ts';
-import { Cohorts, type SliceLimits, tell } from './cohorts.ts';
+import { Cohorts, type SliceLimits } from './cohorts.ts';
+import { Delivery } from './delivery.ts';
 import { WatchStream } from './watch-stream.ts';
 import type { Watcher } from './watcher.ts';
 import { WatcherIndex } from './watcher-index.ts';
@@ -55,6 +55,7 @@ export class WatchHub {
    * installed, or the engine has failed.
    */
   #revision = 0;
+  #compactedRevision = 0;
   #count = 0;
   #longRangesBytes = 0;
   /** The size of all notices that wait for clients. */
@@ -172,12 +173,16 @@ export class WatchHub {
     if (rangeBytes > longRangeBytes) this.#longRangesBytes += change * rangeBytes;
   }
 
-  /** For the store: sends a new revision, whose records are from `begin` to before `end`. */
+  /** For the store, after each command: sends the newest revision, whose records are from `begin` to before `end`. */
   changed(begin: number, end: number): void {
     const log = this.#log;
     if (log === null) return;
-    if (this.#synced.size > 0) this.#tellSynced(log, begin, end);
+    if (this.#synced.size > 0 && begin < end) this.#tellSynced(log, begin);
     this.#revision = log.revision;
+    if (log.compactedRevision === this.#compactedRevision) return;
+    this.#compactedRevision = log.compactedRevision;
+    log.forgetRuns();
+    for (const stream of this.#streams) stream.historyCompacted();
   }
 
   /**
@@ -201,20 +206,13 @@ export class WatchHub {
     }
   }
 
-  #tellSynced(log: ChangeLog, begin: number, end: number): void {
-    const told = new Map<Watcher, SingleEvent | Event[]>();
-    for (let position = begin; position < end; position += 1) {
-      const change = log.read(position);
-      this.#synced.visit(change.key, (watcher) => tell(told, watcher, change));
-    }
+  #tellSynced(log: ChangeLog, begin: number): void {
+    const delivery = new Delivery(this.#synced, this.#options.slice.maxChanges);
+    for (const run of log.runsFrom(begin)) delivery.add(run);
     const { revision } = log;
-    for (const [watcher, events] of told) {
-      if (watcher.stream.hasRoom) {
-        watcher.stream.tell(watcher, events, revision);
-      } else {
-        this.#synced.delete(watcher);
-        watcher.stream.hold(watcher, revision);
-      }
+    for (const watcher of delivery.send(revision)) {
+      this.#synced.delete(watcher);
+      watcher.stream.hold(watcher, revision);
     }
   }
 
@@ -234,8 +232,9 @@ export class WatchHub {
   /** For the store: continues after the content was replaced, and reads the changes in between from it. */
   resume(map: VersionedMap): void {
     const toldRevision = this.#revision;
-    this.#log = new ChangeLog(map);
+    this.#log = new ChangeLog(map, this.#options.slice.maxChanges);
     this.#revision = this.#log.revision;
+    this.#compactedRevision = this.#log.compactedRevision;
     const behind = this.#cohorts.takeAll();
     for (const watcher of [...this.#synced.watchers]) {
       this.#synced.delete(watcher);

@@ -1,5 +1,5 @@
 import type { Event } from '@quorate/protocol';
-import type { Watcher } from './watcher.ts';
+import type { EventRun, Watcher } from './watcher.ts';
 
 /**
  * The notices of a stream, which must be sent in their order.
@@ -7,8 +7,9 @@ import type { Watcher } from './watcher.ts';
  * - `created`: a watcher was created. It comes before all other notices about the watcher.
  * - `refused`: a request to create a watcher was refused.
  * - `events`: at least one event, and all events of each revision in it. The watcher has received all events up to
- *   `revision`.
+ *   `revision`. Many events come as `runs`, which `events` copies into a new list each time that it is read.
  * - `progress`: the watcher, or all watchers of the stream if it is null, have received all events up to `revision`.
+ *   A bookmark is such a notice that nobody has requested. Some watchers may start after it.
  * - `cancelled`: the watcher was cancelled on request.
  * - `forbidden`: the watcher was ended, because its user may no longer read its keys.
  * - `login-ended`: the user has to log in again, and all watchers of the stream were ended.
@@ -22,9 +23,15 @@ export type WatchNotice =
       readonly type: 'events';
       readonly watcher: Watcher;
       readonly events: readonly Event[];
+      readonly runs?: readonly EventRun[];
       readonly revision: number;
     }
-  | { readonly type: 'progress'; readonly watcher: Watcher | null; readonly revision: number }
+  | {
+      readonly type: 'progress';
+      readonly watcher: Watcher | null;
+      readonly revision: number;
+      readonly isBookmark?: boolean;
+    }
   | { readonly type: 'cancelled'; readonly watcher: Watcher; readonly revision: number }
   | { readonly type: 'forbidden'; readonly watcher: Watcher; readonly revision: number }
   | { readonly type: 'login-ended' }
@@ -50,13 +57,18 @@ const sampleEvents = 4096;
 /** The approximate memory for a notice, in bytes. */
 export function sizeOf(notice: WatchNotice): number {
   if (notice.type !== 'events') return noticeBytes;
-  const { events } = notice;
-  const stride = Math.ceil(events.length / sampleEvents);
+  const { runs, watcher } = notice;
+  if (runs === undefined) return noticeBytes + sizeOfEvents(notice.events, sampleEvents);
+  return runs.reduce((sum, run) => sum + sizeOfEvents(run.events(watcher.wantsPrevious), 1), noticeBytes);
+}
+
+function sizeOfEvents(events: readonly Event[], samples: number): number {
+  const stride = Math.ceil(events.length / samples);
   let bytes = 0;
   for (let index = 0; index < events.length; index += stride) {
     const { kv, prevKv } = events[index] as Event;
     if (kv !== undefined) bytes += kv.key.length + kv.value.length;
     if (prevKv !== undefined) bytes += prevKv.key.length + prevKv.value.length;
   }
-  return noticeBytes + events.length * eventBytes + stride * bytes;
+  return events.length * eventBytes + stride * bytes;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Author, Event, WatchCreateRequest } from '@quorate/protocol';
 import { allRights, type Rights } from '../auth/rights.ts';
 import { sizeOf, type WatchNotice, type WatchRefusal } from './watch-notice.ts';
-import { Watcher, type WatcherOutlet, watchedRange } from './watcher.ts';
+import { type EventRun, Watcher, type WatcherOutlet, watchedRange } from './watcher.ts';
 
 /** The most taken notices that remain at the start of the queue before the others are moved. */
 const takenMax = 64;
@@ -48,6 +48,8 @@ export class WatchStream implements WatcherOutlet {
   #queuedBytes = 0;
   #nextId = 0n;
   #isClosed = false;
+  /** The revision of the last bookmark; 0 if a watcher has had none. Null if the client takes no bookmarks. */
+  #bookmark: number | null = null;
 
   /** `notify` is called when the queue is no longer empty. It must not call the stream. */
   constructor(hub: StreamHub, bufferMaxBytes: number, notify: () => void, author?: Author) {
@@ -99,6 +101,7 @@ export class WatchStream implements WatcherOutlet {
     const id = request.watchId === 0n ? this.#unusedId() : request.watchId;
     const watcher = new Watcher(this, id, request);
     this.#watchers.set(id, watcher);
+    this.#bookmark &&= 0;
     this.#push({ type: 'created', watcher, revision });
     this.#hub.begin(watcher, request.startRevision === 0 ? revision + 1 : request.startRevision);
   }
@@ -152,6 +155,33 @@ export class WatchStream implements WatcherOutlet {
     }
   }
 
+  /**
+   * Adds a bookmark if all watchers are synced and the last one is out of date. From the first call on, each compaction
+   * does so, too. Returns whether the latest bookmark has the current revision.
+   */
+  tellBookmark(): boolean {
+    const { revision } = this.#hub;
+    this.#bookmark ??= 0;
+    if (this.#bookmark === revision) return true;
+    if (this.#watchers.size === 0 || !this.hasRoom) return false;
+    for (const { state } of this.#watchers.values()) if (state.type !== 'synced') return false;
+    this.#bookmark = revision;
+    this.#push({ type: 'progress', watcher: null, revision, isBookmark: true });
+    return true;
+  }
+
+  /** For the hub: reports progress, because the revision at which the client would resume a quiet watcher may be gone. */
+  historyCompacted(): void {
+    if (this.#bookmark !== null && this.tellBookmark()) return;
+    const { revision } = this.#hub;
+    // Ask once, or the last of very many watchers would never get their turn.
+    if (!this.hasRoom) return;
+    for (const watcher of this.#watchers.values()) {
+      if (watcher.wantsProgress && hasSeen(watcher, revision))
+        this.#push({ type: 'progress', watcher, revision });
+    }
+  }
+
   /** Ends all watchers and empties the queue. */
   close(): void {
     this.#isClosed = true;
@@ -164,11 +194,24 @@ export class WatchStream implements WatcherOutlet {
     this.#account(-this.#queuedBytes);
   }
 
-  /** For the hub, like the next two methods. */
+  /** For the hub, like the next three methods. */
   tell(watcher: Watcher, events: readonly Event[], revision: number): void {
     assert(this.hasRoom && events.length > 0, 'a stream is told of events while it has room');
     watcher.hasRecentEvents = true;
     this.#push({ type: 'events', watcher, events, revision });
+  }
+
+  tellRuns(watcher: Watcher, runs: readonly EventRun[], revision: number): void {
+    watcher.hasRecentEvents = true;
+    this.#push({
+      type: 'events',
+      watcher,
+      runs,
+      revision,
+      get events(): readonly Event[] {
+        return runs.flatMap((run) => run.events(watcher.wantsPrevious));
+      },
+    });
   }
 
   hold(watcher: Watcher, next: number): void {

@@ -1,11 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { WatchCreateRequest_FilterType as FilterType } from '@quorate/protocol';
+import {
+  DeleteRangeRequest,
+  type Event,
+  WatchCreateRequest_FilterType as FilterType,
+} from '@quorate/protocol';
 import type { StoredRecord } from '../engine/engine.ts';
 import { EngineError } from '../engine/engine-error.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { Store } from '../store.ts';
-import { operation, StoreDriver } from '../testing/store-driver.ts';
+import { bytes, operation, StoreDriver } from '../testing/store-driver.ts';
 import { WatchDriver } from '../testing/watch-driver.ts';
 import type { WatchOptions } from './watch-hub.ts';
 
@@ -391,4 +395,50 @@ test('nobody hears of progress past a change that the engine could not read', as
   assert.throws(() => driver.put('a', 'new'), EngineError);
   watch.stream.requestProgress();
   assert.deepEqual(watch.told(), ['all progress@2']);
+});
+
+test('the events of a large deletion are built once for all ranges, for held watchers and for later ones', () => {
+  const { driver, watch } = setUp({ bufferMaxBytes: 10_000, slice: { maxChanges: 50, maxBytes: 1_000_000 } });
+  for (let index = 100; index < 400; index++) driver.put(`k${index}`, 'v');
+  for (let index = 0; index < 10; index++) watch.create(`k10${index}`, { rangeEnd: 'l', prevKv: index < 5 });
+  driver.execute({
+    $case: 'deleteRange',
+    deleteRange: DeleteRangeRequest.create({ key: bytes('k'), rangeEnd: bytes('l') }),
+  });
+  watch.create('k110', { rangeEnd: 'l', startRevision: driver.store.revision });
+  const lists: (readonly Event[])[] = [];
+  do {
+    for (let notice = watch.stream.take(); notice !== null; notice = watch.stream.take()) {
+      if (notice.type !== 'events') continue;
+      assert.equal(notice.events.length, 300 - Number(notice.watcher.id));
+      for (const run of notice.runs ?? []) lists.push(run.events(notice.watcher.wantsPrevious));
+    }
+  } while (driver.store.feedWatchers() || !watch.stream.isEmpty);
+  assert.equal(new Set(lists.flat().map(({ kv }) => kv)).size, 300);
+  assert.equal(new Set(lists).size, 11 + 2 * 5, 'only the run at the edge of a range is not shared');
+});
+
+test('a compaction reports progress to the synced watchers that want it', () => {
+  const { driver, watch } = setUp();
+  for (const value of ['2', '3']) driver.put('other', value);
+  watch.create('a', { progressNotify: true });
+  watch.create('a');
+  watch.create('a', { progressNotify: true, startRevision: 1 });
+  watch.queued();
+  driver.compact(3);
+  driver.put('other', '4');
+  assert.deepEqual(watch.told(), ['0 progress@3', '2 compacted 3']);
+});
+
+test('a bookmark waits for watchers that are behind, is not repeated, and follows a compaction', () => {
+  const { driver, watch } = setUp();
+  driver.put('a', '2');
+  watch.create('a', { startRevision: 1, progressNotify: true });
+  watch.stream.tellBookmark();
+  assert.deepEqual(watch.told(), ['0 created@2', '0 events@2: put a=2@2']);
+  watch.stream.tellBookmark();
+  watch.stream.tellBookmark();
+  driver.put('other', '3');
+  driver.compact(3);
+  assert.deepEqual(watch.told(), ['all progress@2', 'all progress@3']);
 });

@@ -1,47 +1,83 @@
 import type { Key } from '../key-range.ts';
+import { ChangeRun } from './change-run.ts';
 import { IntervalTree } from './interval-tree.ts';
 import type { Watcher } from './watcher.ts';
 
+/** Watchers that get the same events. */
+export type WatcherGroup = Pick<Watcher, 'range' | 'wantsPuts' | 'wantsDeletions' | 'wantsPrevious'> & {
+  readonly watchers: Set<Watcher>;
+};
+
 /** A set of watchers with an index by key: a hash map for single keys, and an interval tree for ranges. */
 export class WatcherIndex {
-  readonly #points = new Map<Key, Set<Watcher>>();
-  readonly #ranges = new IntervalTree<Set<Watcher>>();
-  readonly #all = new Set<Watcher>();
+  readonly #points = new Map<Key, readonly WatcherGroup[]>();
+  readonly #ranges = new IntervalTree<readonly WatcherGroup[]>();
+  readonly #groupOf = new Map<Watcher, WatcherGroup>();
 
   get size(): number {
-    return this.#all.size;
+    return this.#groupOf.size;
   }
 
   /** All watchers, in the order of their addition. */
   get watchers(): Iterable<Watcher> {
-    return this.#all;
+    return this.#groupOf.keys();
   }
 
   add(watcher: Watcher): void {
-    this.#all.add(watcher);
-    const { range, isSingleKey } = watcher;
-    const sharing = isSingleKey ? this.#points.get(range.start) : this.#ranges.get(range);
-    if (sharing !== undefined) sharing.add(watcher);
-    else if (isSingleKey) this.#points.set(range.start, new Set([watcher]));
-    else this.#ranges.set(range, new Set([watcher]));
+    const { range, wantsPuts, wantsDeletions, wantsPrevious } = watcher;
+    const groups = this.#groupsAt(watcher);
+    let group = groups.find(
+      (other) =>
+        other.wantsPuts === wantsPuts &&
+        other.wantsDeletions === wantsDeletions &&
+        other.wantsPrevious === wantsPrevious,
+    );
+    if (group === undefined) {
+      group = { range, wantsPuts, wantsDeletions, wantsPrevious, watchers: new Set() };
+      this.#setGroupsAt(watcher, groups.concat(group));
+    }
+    group.watchers.add(watcher);
+    this.#groupOf.set(watcher, group);
   }
 
   delete(watcher: Watcher): void {
-    if (!this.#all.delete(watcher)) return;
-    const { range, isSingleKey } = watcher;
-    const sharing = isSingleKey ? this.#points.get(range.start) : this.#ranges.get(range);
-    sharing?.delete(watcher);
-    if (sharing?.size !== 0) return;
-    if (isSingleKey) this.#points.delete(range.start);
-    else this.#ranges.delete(range);
+    const group = this.#groupOf.get(watcher);
+    if (group === undefined) return;
+    this.#groupOf.delete(watcher);
+    group.watchers.delete(watcher);
+    if (group.watchers.size > 0) return;
+    const others = this.#groupsAt(watcher).filter((other) => other !== group);
+    this.#setGroupsAt(watcher, others);
   }
 
-  /** Calls `visit` for each watcher of the key. Do not change the set meanwhile. */
-  visit(key: Key, visit: (watcher: Watcher) => void): void {
-    const point = this.#points.get(key);
-    if (point !== undefined) for (const watcher of point) visit(watcher);
-    this.#ranges.visit(key, (sharing) => {
-      for (const watcher of sharing) visit(watcher);
-    });
+  /** Calls `visit` for each group that watches keys of the run, with their changes. Do not change the set meanwhile. */
+  visit(run: ChangeRun, visit: (group: WatcherGroup, part: ChangeRun) => void): void {
+    if (this.#points.size > 0) {
+      for (const change of run.changes) {
+        const groups = this.#points.get(change.key);
+        if (groups === undefined) continue;
+        const part = run.first === run.last ? run : new ChangeRun([change]);
+        for (const group of groups) visit(group, part);
+      }
+    }
+    const visitRange = (groups: readonly WatcherGroup[]): void => {
+      for (const group of groups) {
+        const part = run.within(group.range);
+        if (part !== null) visit(group, part);
+      }
+    };
+    this.#ranges.visit(run.first.key, visitRange, run.last.key);
+  }
+
+  #groupsAt({ range, isSingleKey }: Watcher): readonly WatcherGroup[] {
+    return (isSingleKey ? this.#points.get(range.start) : this.#ranges.get(range)) ?? [];
+  }
+
+  #setGroupsAt({ range, isSingleKey }: Watcher, groups: readonly WatcherGroup[]): void {
+    if (groups.length === 0) {
+      if (isSingleKey) this.#points.delete(range.start);
+      else this.#ranges.delete(range);
+    } else if (isSingleKey) this.#points.set(range.start, groups);
+    else this.#ranges.set(range, groups);
   }
 }

@@ -20,12 +20,17 @@ export type WatcherState =
   | { readonly type: 'held'; readonly next: number }
   | { readonly type: 'ended' };
 
+/** Successive events. Each call returns the same list, which many watchers share. */
+export type EventRun = { events(withPrevious: boolean): readonly Event[] };
+
 /** The receiver of a watcher's events. */
 export type WatcherOutlet = {
   /** Whether it accepts events now. */
   readonly hasRoom: boolean;
   /** Accepts at least one event. The watcher has then received all events up to `revision`. */
   tell(watcher: Watcher, events: readonly Event[], revision: number): void;
+  /** The same for many events, which need no list of their own then. */
+  tellRuns?(watcher: Watcher, runs: readonly EventRun[], revision: number): void;
   /** Holds a watcher, which has received all events before `next`, until there is room. */
   hold(watcher: Watcher, next: number): void;
   /** Ends a watcher whose next revision is compacted. */

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { ManualClock } from '@quorate/replica/testing';
+import { LargeResponseGate } from './large-response-gate.ts';
+
+test('a large response waits until another one has left, was abandoned or has stalled', async () => {
+  const clock = new ManualClock();
+  const gate = new LargeResponseGate(clock);
+  const streams = Array.from({ length: 5 }, () => new AbortController());
+  const admitted: (() => void)[] = [];
+  const all = streams.map(async ({ signal }) => admitted.push(await gate.enter(3 * 1024 * 1024, signal)));
+  await setImmediate();
+  assert.equal(admitted.length, 2);
+  admitted[0]?.();
+  streams[1]?.abort();
+  await setImmediate();
+  assert.equal(admitted.length, 4);
+  await clock.finish(Promise.all(all));
+  assert.equal(admitted.length, 5);
+});

@@ -1,0 +1,51 @@
+import type { Event } from '@quorate/protocol';
+import type { Key, KeyRange } from '../key-range.ts';
+import type { Change } from './change.ts';
+
+/**
+ * Successive changes of one revision and one kind, at least one, with ascending keys. A large deletion consists of such
+ * runs, so the work and the memory for a watcher follow the number of runs, not that of keys.
+ */
+export class ChangeRun {
+  readonly changes: readonly Change[];
+  readonly first: Change;
+  readonly last: Change;
+  /** The size of keys and values. */
+  readonly bytes: number;
+  #plain: readonly Event[] | null = null;
+  #full: readonly Event[] | null = null;
+
+  constructor(changes: readonly Change[]) {
+    this.changes = changes;
+    this.first = changes[0] as Change;
+    this.last = changes[changes.length - 1] as Change;
+    this.bytes = changes.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  /** The events, in a list that all watchers share. */
+  events(withPrevious: boolean): readonly Event[] {
+    if (this.first === this.last) return this.first.event(withPrevious);
+    if (withPrevious) return (this.#full ??= this.changes.map((change) => change.event(true)[0]));
+    return (this.#plain ??= this.changes.map((change) => change.event(false)[0]));
+  }
+
+  /** The part whose keys are in a range; null if there is none. */
+  within({ start, end }: KeyRange): ChangeRun | null {
+    const from = this.#countBefore(start);
+    const to = end === null ? this.changes.length : this.#countBefore(end);
+    if (to - from === this.changes.length) return this;
+    return from < to ? new ChangeRun(this.changes.slice(from, to)) : null;
+  }
+
+  #countBefore(key: Key): number {
+    if (key <= this.first.key) return 0;
+    let high = this.changes.length;
+    let low = key > this.last.key ? high : 0;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.changes[middle] as Change).key < key) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
