@@ -80,7 +80,8 @@ export class LocalConnection implements Connection, OperationConnection {
   }
 
   openStream(path: string, requireLeader: boolean): MessageStream {
-    return this.#open(path, requireLeader ? { hasleader: 'true' } : {}, new CallSignal(this.#closing));
+    const fields = { 'quorate-bookmarks': 'true', ...(requireLeader && { hasleader: 'true' }) };
+    return this.#open(path, fields, new CallSignal(this.#closing));
   }
 
   openOperations(token: string | null): MessageStream {

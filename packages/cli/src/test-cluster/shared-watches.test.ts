@@ -35,3 +35,18 @@ test('a watch gets progress although another one starts in the future, and that 
   await client.put('key', '');
   assert.equal((await event).value?.events.length, 1);
 });
+
+test('a quiet watch outlasts a compaction and the death of all members, and yields no progress', async () => {
+  await using cluster = await openTestCluster();
+  const { client } = cluster;
+  await using watch = client.watch('quiet');
+  const batch = watch.batches().next();
+  await cluster.advance(1_000);
+  for (const value of ['1', '2']) await client.put('other', value);
+  await client.compact((await client.put('other', '3')).revision);
+  await cluster.advance(1_000);
+  for (const member of cluster.members) cluster.kill(member);
+  await Promise.all(cluster.members.map(async (member) => cluster.restart(member)));
+  await client.put('quiet', 'news', { timeoutMs: 60_000 });
+  assert.equal((await batch).value?.events[0]?.text(), 'news');
+});

@@ -77,6 +77,7 @@ export class NetworkConnection implements Connection {
     if (token !== null) fields.push(tokenKey, token);
     const { responseMaxBytes } = this.#settings;
     const isShared = path === watchService.methods.watch.path;
+    if (isShared) fields.push('quorate-bookmarks', 'true');
     const maxBytes = isShared ? Math.max(responseMaxBytes, watchResponseMaxBytes) : responseMaxBytes;
     return http2.openStream(path, fields, maxBytes);
   }

@@ -89,7 +89,12 @@ export class SimulatedConnection implements Connection {
   openStream(path: string, requireLeader: boolean, token = this.#credentials.token): MessageStream {
     const socket = this.#socket;
     if (socket?.state !== 'ready') return failedStream(notConnected);
-    const metadata = { ...userAgent, [tokenKey]: token, hasleader: requireLeader ? 'true' : null };
+    const metadata = {
+      ...userAgent,
+      [tokenKey]: token,
+      hasleader: requireLeader ? 'true' : null,
+      'quorate-bookmarks': 'true',
+    };
     return new SimulatedCall(socket, path, metadata, null);
   }
 

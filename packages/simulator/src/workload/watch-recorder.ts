@@ -21,6 +21,8 @@ import {
 
 /** The id in responses about all watchers of a stream. */
 const allWatchers = -1n;
+/** The id in bookmarks, which are about all watchers that have started. */
+const bookmarkId = -2n;
 
 /**
  * Records the watch streams of a client as the members send them. The client drops duplicates and regroups events, so what
@@ -95,10 +97,12 @@ export class WatchRecorder implements Interceptor {
 
   #note(response: WatchResponse, sessions: Map<bigint, WatchSession>): void {
     const { watchId, created, canceled } = response;
+    const revision = response.header?.revision ?? 0;
     const notice = toNotice(response);
     for (const [id, session] of sessions) {
-      if (id !== watchId && (watchId !== allWatchers || session.start === null || created)) continue;
-      if (created) session.start = session.asked === 0 ? (response.header?.revision ?? 0) + 1 : session.asked;
+      const isForAll = watchId === allWatchers || (watchId === bookmarkId && session.asked <= revision);
+      if (id !== watchId && (!isForAll || session.start === null || created)) continue;
+      if (created) session.start = session.asked === 0 ? revision + 1 : session.asked;
       if (canceled) sessions.delete(id);
       if (notice === null) continue;
       session.told.push(notice);

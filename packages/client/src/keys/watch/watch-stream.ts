@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { type Event, WatchRequest, WatchResponse } from '@quorate/protocol/internal';
+import { WatchRequest, WatchResponse } from '@quorate/protocol/internal';
 import type { Caller } from '../../calls/caller.ts';
 import { decodeAnswer } from '../../calls/prepared-call.ts';
 import type { OpenedStream } from '../../calls/streams.ts';
@@ -17,6 +17,8 @@ const progressRetryMs = 250;
 const progressRetriesMax = 20;
 /** The id in responses about the whole stream. */
 const noWatcher = -1n;
+/** The id in bookmarks. Unlike etcd's reports about a whole stream, they never overtake another response. */
+const bookmarkId = -2n;
 
 export interface WatchStreamOwner {
   /** The member has refused or ended a watcher because of its user. The stream as such goes on. */
@@ -31,8 +33,8 @@ type Subscription = {
   /** So many reports of progress may be older than the watcher. etcd's answer to a creation can overtake a report. */
   readonly olderReports: number;
   id: bigint;
-  /** The events of a response whose last fragment has not arrived yet, and the bytes of the fragments. */
-  fragments: Event[] | null;
+  /** The fragments of an incomplete response, and their bytes. As events they would take twenty times the memory. */
+  fragments: Uint8Array[] | null;
   fragmentBytes: number;
 };
 
@@ -184,16 +186,24 @@ export class WatchStream {
       this.#progressed(revision);
       return;
     }
+    if (response.watchId === bookmarkId) {
+      for (const { watcher } of this.#byId.values()) this.#advance(watcher, revision);
+      return;
+    }
     const subscription = this.#byId.get(response.watchId);
     if (subscription === undefined) return;
     if (response.canceled) {
       this.#byId.delete(subscription.id);
       this.#refused(subscription.watcher, response);
+    } else if (isProgress(response, subscription) && !subscription.watcher.request.progressNotify) {
+      this.#advance(subscription.watcher, revision);
     } else if (this.#restoreCheck.admits(subscription.watcher, revision)) {
-      // The keys and values are views of the message. In a queue, they would keep all bytes that arrived with it.
-      const kept = subscription.watcher.isAwaited ? response : this.#decode(copyOf(message));
-      this.#collect(subscription, kept, message.length);
+      this.#collect(subscription, response, message);
     }
+  }
+
+  #advance(watcher: Watcher, revision: number): void {
+    if (this.#restoreCheck.admits(watcher, revision)) watcher.advance(revision);
   }
 
   /** Handles the answer to the oldest request for a watcher. */
@@ -237,21 +247,23 @@ export class WatchStream {
   }
 
   /** Joins fragments, and gives the watcher each complete response. */
-  #collect(subscription: Subscription, response: WatchResponse, bytes: number): void {
+  #collect(subscription: Subscription, response: WatchResponse, encoded: Uint8Array): void {
     const { watcher, fragments } = subscription;
     const { responseMaxBytes } = this.#caller.settings;
-    const totalBytes = subscription.fragmentBytes + bytes;
+    const totalBytes = subscription.fragmentBytes + encoded.length;
     if (totalBytes > responseMaxBytes) {
       const message = `the events of one response take more than ${responseMaxBytes} bytes`;
       watcher.fail(new QuorateError('response-too-large', message, { endpoint: this.#endpoint }));
       return;
     }
-    // Push them one by one: as arguments of a single call, many events would overflow the stack.
-    if (fragments !== null) for (const event of response.events) fragments.push(event);
-    const events = fragments ?? response.events;
-    subscription.fragments = response.fragment ? (fragments ?? [...events]) : null;
+    subscription.fragments = response.fragment ? (fragments ?? []) : null;
+    subscription.fragments?.push(copyOf(encoded));
     subscription.fragmentBytes = response.fragment ? totalBytes : 0;
-    if (!response.fragment) watcher.receive(events, response.header?.revision ?? 0, totalBytes);
+    if (response.fragment) return;
+    // The keys and values are views of the message. In a queue, they would keep all bytes that arrived with it.
+    const last = watcher.isAwaited ? response : this.#decode(copyOf(encoded));
+    const events = fragments?.flatMap((each) => this.#decode(each).events).concat(last.events) ?? last.events;
+    watcher.receive(events, response.header?.revision ?? 0, totalBytes);
   }
 
   /** The member has refused or ended a watcher. */
@@ -276,6 +288,10 @@ export class WatchStream {
   #decode(message: Uint8Array): WatchResponse {
     return decodeAnswer(WatchResponse, message, this.#endpoint);
   }
+}
+
+function isProgress({ events, fragment }: WatchResponse, { fragments }: Subscription): boolean {
+  return events.length === 0 && !fragment && fragments === null;
 }
 
 /** A copy that shares its memory with nothing else. */

@@ -91,7 +91,7 @@ test('the request has all options, and events are delivered one by one', async (
 
 test('a batch has all events of a revision, even if the server sends them in fragments', async (context) => {
   const { client, cluster } = await startClient(context);
-  const reader = new Reader(client.watch('a'));
+  const reader = new Reader(client.watch('a', { progress: true }));
   const stream = await opened(cluster, 1);
   stream.respond(3, { created: true });
   stream.tell('a@4', 'a@5');
@@ -105,7 +105,7 @@ test('a batch has all events of a revision, even if the server sends them in fra
 
 test('after a failure, the watch continues at another endpoint after the last event', async (context) => {
   const { client, cluster, clock } = await startClient(context);
-  const watch = client.watch('a');
+  const watch = client.watch('a', { progress: true });
   const reader = new Reader(watch);
   const first = await opened(cluster, 1);
   // The third member lags behind, and the cluster does not.
@@ -135,6 +135,24 @@ test('after a failure, the watch continues at another endpoint after the last ev
   assert.deepEqual(reader.told, ['11: a', '12: a', '13: a', '15: ']);
   assert.ok(clock.delays.length <= 1, 'only after the lack of a leader there is a pause');
 });
+
+for (const [name, response, resumed] of [
+  ['at the last bookmark', { watchId: -2n }, 15],
+  ['at the last periodic progress', {}, 15],
+  ["not at etcd's report about the stream, which may overtake events", { watchId: -1n }, 11],
+] as const) {
+  test(`a quiet watch resumes ${name}`, async (context) => {
+    const { client, cluster } = await startClient(context);
+    const reader = new Reader(client.watch('a'));
+    const first = await opened(cluster, 1);
+    assert.ok(first.created.progressNotify);
+    first.respond(10, { created: true });
+    first.respond(15, response);
+    first.end();
+    assert.equal((await opened(cluster, 2)).created.startRevision, resumed);
+    assert.deepEqual(reader.told, []);
+  });
+}
 
 test('events of incomplete fragments are delivered once, by the next stream', async (context) => {
   const { client, cluster } = await startClient(context);
@@ -244,7 +262,7 @@ test('requestProgress requests a progress report', async (context) => {
 
 test('events that a progress report has overtaken are delivered, as etcd 3.4 needs', async (context) => {
   const { client, cluster } = await startClient(context);
-  const watch = client.watch('a', { startRevision: 2 });
+  const watch = client.watch('a', { startRevision: 2, progress: true });
   const reader = new Reader(watch);
   const stream = await opened(cluster, 1);
   stream.respond(7, { created: true });

@@ -40,7 +40,7 @@ export type WatchOptions = {
  *
  * The watch fails with `compacted` if the next changes have been compacted. `compactedRevision` of the error is then
  * the oldest revision at which a new watch can start. A member that has not applied a compaction yet still delivers
- * the changes before it.
+ * the changes before it. A watch on keys that do not change keeps up with the store's revision while it is connected.
  *
  * The watch fails with `cluster-restored` if the cluster has another id than before, or its revision went back. Read
  * the keys again then, and start a new watch.

@@ -93,9 +93,9 @@ export class Watcher {
     });
   }
 
-  /** The request that creates the watcher at `next`. */
+  /** The request that creates the watcher at `next`. It always asks for progress, to stay ahead of compactions. */
   createRequest(watchId: bigint): Uint8Array {
-    const createRequest = { ...this.request, watchId, startRevision: this.next };
+    const createRequest = { ...this.request, progressNotify: true, watchId, startRevision: this.next };
     return WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest } }).finish();
   }
 
@@ -129,6 +129,14 @@ export class Watcher {
     this.#queue.push(queued);
     this.#count(queued.bytes);
     if (this.#queuedBytes >= queueMaxBytes) this.group?.remove(this);
+  }
+
+  /**
+   * Takes progress that the consumer has not asked for. The watcher would resume at `revision`, not after it, because a
+   * member answers no request for progress while a watcher starts in the future.
+   */
+  advance(revision: number): void {
+    this.next = Math.max(this.next, revision);
   }
 
   /** Empties the queue and leaves the stream. The watcher receives the same again when its consumer returns. */
