@@ -1,6 +1,7 @@
 import type { Bytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from '../keys/compare.ts';
+import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { type LockOptions, own, type QueueClient } from './ownership.ts';
 
@@ -32,11 +33,11 @@ export async function runLocked<Result>(
 ): Promise<Result> {
   const ownership = await own(client, caller, name, options.holder ?? '', options);
   const { fencingToken, held, lease } = ownership;
-  const ended = new AbortController();
-  const lost = AbortSignal.any([lease.lost, ended.signal]);
+  const ended = new LinkedSignal(lease.lost);
+  const lost = ended.signal;
   // The lease does not tell that somebody has deleted the key, and tells of its revocation only at the next renewal.
   const guarding = ownership.guard(lost).catch((error: unknown) => ended.abort(error));
-  const signal = options.signal ? AbortSignal.any([lost, options.signal]) : lost;
+  const signal = options.signal ? new LinkedSignal(lost, options.signal).signal : lost;
   const release = async (): Promise<void> => {
     ended.abort(new QuorateError('not-owner', 'the lock was released, because its function has ended'));
     await guarding;

@@ -9,6 +9,7 @@ import type { KeyValue } from '../keys/key-value.ts';
 import type { Lease, LeaseOptions } from '../keys/lease.ts';
 import { operation } from '../keys/operation.ts';
 import { isGiven } from '../options/option-names.ts';
+import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 import type { PageOptions, RangePage } from '../keys/read-options.ts';
@@ -95,13 +96,15 @@ function notOwned({ waitMs }: WaitOptions): string {
 class WaitLimit implements Disposable {
   readonly signal: AbortSignal;
   readonly #reached = new AbortController();
+  readonly #link: LinkedSignal;
   readonly #cancelTimer: () => void;
 
   constructor(clock: Clock, { waitMs, signal }: WaitOptions) {
-    this.signal = signal ? AbortSignal.any([this.#reached.signal, signal]) : this.#reached.signal;
     this.#cancelTimer = isGiven(waitMs)
       ? clock.setTimer(integer('waitMs', waitMs, 0), () => this.#reached.abort())
       : () => undefined;
+    this.#link = new LinkedSignal(this.#reached.signal, signal);
+    this.signal = this.#link.signal;
   }
 
   get isReached(): boolean {
@@ -110,6 +113,7 @@ class WaitLimit implements Disposable {
 
   [Symbol.dispose](): void {
     this.#cancelTimer();
+    this.#link[Symbol.dispose]();
   }
 }
 
@@ -155,7 +159,8 @@ export class Ownership {
    * the key was deleted, or with `cancelled`. The key may still exist afterwards.
    */
   async acquire(value: Bytes, stopped: AbortSignal): Promise<void> {
-    const signal = AbortSignal.any([this.lease.lost, stopped]);
+    using link = new LinkedSignal(this.lease.lost, stopped);
+    const { signal } = link;
     try {
       await this.#caller.sender.pauses.throughOutages(async () => this.#enter(value, signal), signal);
       await this.#awaitOwnership(signal);

@@ -13,6 +13,7 @@ import { type Claim, type JobRecords, type JobState, textOf } from './job-record
 import type { Lease } from '../keys/lease.ts';
 import { noOptions, OptionNames } from '../options/option-names.ts';
 import type { QueueClient } from '../coordination/ownership.ts';
+import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 
@@ -255,7 +256,7 @@ export class ScheduledJob implements AsyncDisposable {
       await this.#settle(lease, async () => this.#records.unclaim(claim, state));
       return;
     }
-    const signal = AbortSignal.any([lease.lost, this.#closing.signal]);
+    const { signal } = new LinkedSignal(lease.lost, this.#closing.signal);
     const failure = await this.#perform(claim, signal);
     // Leave an interrupted run as it is. The next process finds that it is over when the lease has ended.
     if (failure !== null && signal.aborted) return;

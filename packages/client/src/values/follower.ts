@@ -9,6 +9,7 @@ import { readPages } from '../keys/range-pages.ts';
 import type { PageOptions, RangePage } from '../keys/read-options.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
+import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { type Change, Mirror, type Step } from './mirror.ts';
 import type { Decoded } from './schema.ts';
@@ -55,7 +56,7 @@ export class Follower<Value> {
   readonly #caller: Caller;
   readonly #source: Source<Value>;
   readonly #silenceMs: number;
-  readonly #closing = new AbortController();
+  readonly #closing: LinkedSignal;
   readonly #call: CallOptions & { readonly signal: AbortSignal };
   /** The entries behind the mirror. They tell what has changed when the range is read again. */
   readonly #entries = new Map<string, KeyValue>();
@@ -69,13 +70,16 @@ export class Follower<Value> {
     this.#caller = caller;
     this.#source = source;
     this.#silenceMs = integer('silenceMs', options.silenceMs ?? 5_000, 100);
-    const signal = AbortSignal.any([this.#closing.signal, ...(options.signal ? [options.signal] : [])]);
-    this.#call = { ...toCallOptions(options), signal };
+    this.#closing = new LinkedSignal(options.signal);
+    this.#call = { ...toCallOptions(options), signal: this.#closing.signal };
   }
 
   /** Rejects like any read. */
   async start(): Promise<void> {
-    const watch = await this.#read();
+    const watch = await this.#read().catch((error: unknown) => {
+      this.#closing.abort();
+      throw error;
+    });
     this.#loops = Promise.all([this.#follow(watch), this.#checkSilence()]);
   }
 

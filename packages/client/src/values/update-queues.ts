@@ -1,6 +1,7 @@
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { integer } from '../calls/client-options.ts';
+import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 
 /** The updates that wait for one key, in order, and how many the cluster has finished. */
@@ -41,13 +42,13 @@ export class UpdateQueues {
       throw new QuorateError('client-overloaded', `${this.#waiting} updates are waiting already`, { key });
     const turn = new AbortController();
     // One signal with the listeners of many updates would warn of a leak.
-    const own = signal === undefined ? undefined : AbortSignal.any([signal]);
+    using own = new LinkedSignal(signal);
     queue.turns.add(turn);
     this.#waiting += 1;
     try {
       for (;;) {
         const { finished } = queue;
-        if (!this.#caller.isClosed) await sender.pauses.wait(limitMs, turn.signal, own);
+        if (!this.#caller.isClosed) await sender.pauses.wait(limitMs, turn.signal, own.signal);
         if (turn.signal.aborted) return;
         const message = `no earlier update of ${JSON.stringify(key)} has succeeded within ${limitMs} ms`;
         const hint = 'Check the cluster, and that no update awaits another update of its own key.';

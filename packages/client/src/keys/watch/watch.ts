@@ -7,6 +7,7 @@ import type { Bytes } from '../../bytes.ts';
 import type { Caller } from '../../calls/caller.ts';
 import { type KeyRange, toKeyRange, toWireRange } from '../key-range.ts';
 import { noOptions } from '../../options/option-names.ts';
+import { LinkedSignal } from '../../linked-signal.ts';
 import { QuorateError } from '../../quorate-error.ts';
 import { natural } from '../read-options.ts';
 import type { WatchBatch, WatchEvent } from './watch-event.ts';
@@ -127,9 +128,9 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   async *#run(pool: WatchPool): AsyncGenerator<WatchBatch, void, undefined> {
     const watcher = this.#watcher;
     // A signal of its own, because one signal with the listeners of many watches is slow, and warns of a leak.
-    const signal = this.#signal === undefined ? undefined : AbortSignal.any([this.#signal]);
+    const link = this.#signal === undefined ? undefined : new LinkedSignal(this.#signal);
     const onAbort = (): void => pool.closeSoon(watcher);
-    signal?.addEventListener('abort', onAbort);
+    link?.signal.addEventListener('abort', onAbort);
     try {
       while (this.#goesOn()) {
         const batches = await watcher.take();
@@ -140,7 +141,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
         }
       }
     } finally {
-      signal?.removeEventListener('abort', onAbort);
+      link?.[Symbol.dispose]();
       watcher.close();
     }
   }
