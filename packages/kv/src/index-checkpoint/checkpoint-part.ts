@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { type KeyHistory, type KeyVersion, versionBytes } from '../index/key-history.ts';
+import { type KeyHistory, versionBytes } from '../index/key-history.ts';
 import { type Key, toKey } from '../key-range.ts';
 
 const crcBytes = 4;
@@ -80,25 +80,27 @@ export function checkPart(part: Uint8Array, previousCrc: number): number | null 
 
 /** Takes the content of parts: the keys in their order, and the versions of each, oldest first. */
 export interface VersionReceiver {
-  add(key: Key, lease: bigint, version: KeyVersion): void;
+  /** `versions` begins with the fields of `count` versions, and is valid during the call. */
+  add(key: Key, lease: bigint, versions: Float64Array, count: number): void;
 }
 
 /** Decodes a part that `checkPart` has accepted. */
 export function decodePart(part: Uint8Array, receiver: VersionReceiver): void {
   const view = new DataView(part.buffer, part.byteOffset, part.length);
+  const bytes = Buffer.from(part.buffer, part.byteOffset, part.length);
+  let versions = new Float64Array(0);
   for (let start = crcBytes; start < part.length; ) {
-    const keyAt = start + entryBytes + view.getUint32(start + 4, true) * versionBytes;
+    const count = view.getUint32(start + 4, true);
+    const keyAt = start + entryBytes + count * versionBytes;
     const end = keyAt + view.getUint32(start, true);
-    const key = toKey(part, keyAt, end);
+    const key = toKey(bytes, keyAt, end);
     const lease = view.getBigInt64(start + 8, true);
-    for (let at = start + entryBytes; at < keyAt; at += versionBytes) {
-      receiver.add(key, lease, {
-        modRevision: view.getFloat64(at, true),
-        createRevision: view.getFloat64(at + 8, true),
-        version: view.getFloat64(at + 16, true),
-        position: view.getFloat64(at + 24, true),
-      });
+    const fields = (count * versionBytes) / 8;
+    if (versions.length < fields) versions = new Float64Array(fields);
+    for (let field = 0; field < fields; field++) {
+      versions[field] = view.getFloat64(start + entryBytes + field * 8, true);
     }
+    receiver.add(key, lease, versions, count);
     start = end;
   }
 }

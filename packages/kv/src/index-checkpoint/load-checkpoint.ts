@@ -1,5 +1,5 @@
 import type { IndexFile } from '../engine/index-file.ts';
-import { HistoryTable, type KeyHistory, type KeyVersion } from '../index/key-history.ts';
+import { HistoryTable } from '../index/key-history.ts';
 import { KeyIndex } from '../index/key-index.ts';
 import { KeyOrder } from '../index/key-order.ts';
 import type { Key } from '../key-range.ts';
@@ -35,7 +35,7 @@ class IndexLoader implements VersionReceiver {
   readonly #histories = new HistoryTable();
   readonly #leases: LeaseTable;
   /** The last key, to which the next entry may add more versions. */
-  #last: { readonly key: Key; readonly history: KeyHistory } | null = null;
+  #last: Key | null = null;
 
   constructor(leases: LeaseTable) {
     this.#leases = leases;
@@ -50,13 +50,10 @@ class IndexLoader implements VersionReceiver {
     return new KeyIndex(this.#keys, this.#histories, order);
   }
 
-  add(key: Key, lease: bigint, added: KeyVersion): void {
-    if (this.#last?.key === key) {
-      this.#last.history.append(added.modRevision, added.createRevision, added.version, added.position);
-    } else {
-      const row = this.#keys.add(key);
-      this.#last = { key, history: this.#histories.begin(row, added) };
-    }
+  add(key: Key, lease: bigint, versions: Float64Array, count: number): void {
+    const isNew = key !== this.#last;
+    this.#histories.load(isNew ? this.#keys.add(key) : this.#keys.size - 1, isNew, versions, count);
+    this.#last = key;
     if (lease !== 0n) this.#leases.attach(key, lease);
   }
 }

@@ -6,12 +6,20 @@ export const width = 4;
 /** The most replaced versions that wait. It is small, because all move to their lists without a pause. */
 export const waitingMax = 2048;
 
-function allocate(length: number): Float64Array {
+/** Older versions have numbers of 32 bits, which take half the memory, until one in their part needs more. */
+export type VersionNumbers = Uint32Array | Float64Array;
+const narrowMax = 2 ** 32 - 1;
+
+function allocateNarrow(length: number): VersionNumbers {
+  return new Uint32Array(length);
+}
+
+function allocateWide(length: number): VersionNumbers {
   return new Float64Array(length);
 }
 
 /** Stands for the older versions of all parts that never had any. It is not changed. */
-const noOlderVersions = new PackedLists(allocate);
+const noOlderVersions = new PackedLists(allocateNarrow);
 
 /** The histories of some rows. */
 export class HistoryPart {
@@ -19,13 +27,14 @@ export class HistoryPart {
   readonly newest = new Float64Array(partRows * width);
   readonly #replaced: ReplacedVersions;
   #older = noOlderVersions;
+  #isWide = false;
 
   constructor(replaced: ReplacedVersions) {
     this.#replaced = replaced;
   }
 
   /** The versions before the newest one of each row, oldest first, `width` numbers each. */
-  get older(): PackedLists<Float64Array> {
+  get older(): PackedLists<VersionNumbers> {
     this.#replaced.flush();
     return this.#older;
   }
@@ -48,15 +57,34 @@ export class HistoryPart {
     copyVersion(source.newest, from * width, this.newest, row * width);
     const { older } = source;
     if (older.startOf(from) === older.endOf(from)) return;
-    if (this.#older === noOlderVersions) this.#older = new PackedLists(allocate);
+    this.#prepareOlder(source.#isWide);
     this.#older.take(row, older, from);
   }
 
   /** Appends the version at `start` of `versions` to the list of a row. For `ReplacedVersions`. */
   appendOlder(row: number, versions: Float64Array, start: number): void {
-    if (this.#older === noOlderVersions) this.#older = new PackedLists(allocate);
+    this.#prepareOlder(needsWide(versions, start, start + width));
     const at = this.#older.extend(row, width);
     copyVersion(versions, start, this.#older.itemsOf(row), at);
+  }
+
+  /** Appends the first `count` of some versions to the older ones of a row, and makes the next one its newest. */
+  load(row: number, versions: Float64Array, count: number): void {
+    const length = count * width;
+    copyVersion(versions, length, this.newest, row * width);
+    if (count === 0) return;
+    this.#prepareOlder(needsWide(versions, 0, length));
+    const at = this.older.extend(row, length);
+    const items = this.#older.itemsOf(row);
+    for (let index = 0; index < length; index++) items[at + index] = versions[index] as number;
+    this.#replaced.total += count;
+  }
+
+  #prepareOlder(isWide: boolean): void {
+    if (this.#older === noOlderVersions) this.#older = new PackedLists(allocateNarrow);
+    if (!isWide || this.#isWide) return;
+    this.#isWide = true;
+    this.#older.convert(allocateWide);
   }
 }
 
@@ -94,6 +122,11 @@ export class ReplacedVersions {
   }
 }
 
-function copyVersion(source: Float64Array, start: number, target: Float64Array, at: number): void {
+function needsWide(numbers: Float64Array, start: number, end: number): boolean {
+  for (let at = start; at < end; at++) if ((numbers[at] as number) > narrowMax) return true;
+  return false;
+}
+
+function copyVersion(source: Float64Array, start: number, target: VersionNumbers, at: number): void {
   for (let field = 0; field < width; field++) target[at + field] = source[start + field] as number;
 }

@@ -1,4 +1,4 @@
-import { HistoryPart, ReplacedVersions, width } from './history-part.ts';
+import { HistoryPart, ReplacedVersions, type VersionNumbers, width } from './history-part.ts';
 import { partBits, partRows, trimParts } from './packed-lists.ts';
 
 /** The index's data of one version of a key. `version` 0 marks a deletion, and `createRevision` is 0 then. */
@@ -55,6 +55,14 @@ export class HistoryTable {
     return history;
   }
 
+  /** Adds `count` versions to a row, which is the next unused one if `isNew`. Their fields are in the order of KeyVersion. */
+  load(row: number, isNew: boolean, versions: Float64Array, count: number): void {
+    const part = (this.#parts[row >>> partBits] ??= new HistoryPart(this.#replaced));
+    const slot = row & (partRows - 1);
+    if (!isNew) part.keepNewest(slot);
+    part.load(slot, versions, count - 1);
+  }
+
   /** Removes the history of a row, and moves that of the last row there. */
   remove(row: number, last: number): void {
     const part = this.#parts[row >>> partBits] as HistoryPart;
@@ -98,7 +106,7 @@ export class KeyHistory implements KeyVersion {
   }
 
   /** The older versions are in this array, from `#start` to before `#end`. */
-  get #older(): Float64Array {
+  get #older(): VersionNumbers {
     return this.#part.older.itemsOf(this.#slot);
   }
 
@@ -263,7 +271,7 @@ export class KeyHistory implements KeyVersion {
   }
 }
 
-function writeVersion(numbers: Float64Array, start: number, target: DataView, offset: number): void {
+function writeVersion(numbers: VersionNumbers, start: number, target: DataView, offset: number): void {
   for (let field = 0; field < width; field++)
     target.setFloat64(offset + field * 8, numbers[start + field] as number, true);
 }

@@ -226,3 +226,23 @@ test('the keys that outlive a burst keep their short and long histories', () => 
     }
   }
 });
+
+test('histories keep numbers beyond 32 bits, also when they move to a part that has none or from one', () => {
+  const small = Array.from({ length: 100 }, (_, at) => at + 2);
+  const large = [2 ** 32 - 1, 2 ** 32, 2 ** 52, 2 ** 52 + 1];
+  for (const first of [1, 5000]) {
+    const index = new KeyIndex();
+    const writeAll = (number: number, revisions: readonly number[]): void => {
+      for (const revision of revisions) write(index, keyOf(number), revision, true);
+    };
+    for (let number = 0; number <= 5000; number++) writeAll(number, [1]);
+    writeAll(5001 - first, small);
+    writeAll(first, [...small, ...large]);
+    index.delete(keyOf(0));
+    writeAll(5001 - first, large);
+    for (const revision of [1, ...small, ...large]) {
+      for (const key of [keyOf(1), keyOf(5000)])
+        assert.deepEqual(index.get(key)?.before(revision + 1), versionAt(revision));
+    }
+  }
+});

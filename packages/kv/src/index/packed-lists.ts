@@ -19,8 +19,8 @@ const boundsWidth = 3;
  *
  * Any change may move all lists. So ask again for `itemsOf`, `startOf` and `endOf` after it.
  */
-export class PackedLists<Items extends Uint8Array | Float64Array> {
-  readonly #allocate: (length: number) => Items;
+export class PackedLists<Items extends Uint8Array | Uint32Array | Float64Array> {
+  #allocate: (length: number) => Items;
   readonly #bounds = new Int32Array(partRows * boundsWidth);
   #shared: Items;
   /** How much of the shared array was given out, and how much of that still belongs to a list. */
@@ -51,7 +51,8 @@ export class PackedLists<Items extends Uint8Array | Float64Array> {
   extend(row: number, count: number): number {
     if (this.endOf(row) + count > this.#limitOf(row)) {
       const length = this.endOf(row) - this.startOf(row);
-      this.#move(row, length + Math.max(count, length));
+      const isLong = this.itemsOf(row) !== this.#shared;
+      this.#move(row, length + Math.max(count, isLong ? length >>> 1 : length));
     }
     const end = this.endOf(row);
     this.#bounds[row * boundsWidth + 1] = end + count;
@@ -72,17 +73,29 @@ export class PackedLists<Items extends Uint8Array | Float64Array> {
     }
   }
 
-  /** Moves the list of a row of `source`, which may be this object, to a row whose list is empty. A long one is not copied. */
+  /** Moves the list of a row of `source`, which may be this object, to a row whose list is empty. */
   take(row: number, source: PackedLists<Items>, from: number): void {
     const length = source.endOf(from) - source.startOf(from);
-    if (source.itemsOf(from) === source.#shared) {
+    if (source.itemsOf(from) === source.#shared || source.#allocate !== this.#allocate) {
       const at = this.extend(row, length);
-      copy(source.#shared, source.startOf(from), length, this.itemsOf(row), at);
+      copy(source.itemsOf(from), source.startOf(from), length, this.itemsOf(row), at);
     } else {
       this.#setOwn(row, source.itemsOf(from));
       this.#setBounds(row, source.startOf(from), length, source.#limitOf(from) - source.startOf(from));
     }
     source.dropBefore(from, source.endOf(from));
+  }
+
+  /** Moves all lists to another kind of array. */
+  convert(allocate: (length: number) => Items): void {
+    const converted = (items: Items): Items => {
+      const target = allocate(items.length);
+      target.set(items);
+      return target;
+    };
+    this.#allocate = allocate;
+    this.#shared = converted(this.#shared);
+    this.#own &&= this.#own.map((items) => items && converted(items));
   }
 
   #setOwn(row: number, items: Items): void {
@@ -145,7 +158,7 @@ export class PackedLists<Items extends Uint8Array | Float64Array> {
 }
 
 /** For few items a loop is quicker than `set`. */
-function copy<Items extends Uint8Array | Float64Array>(
+function copy<Items extends Uint8Array | Uint32Array | Float64Array>(
   source: Items,
   start: number,
   length: number,
