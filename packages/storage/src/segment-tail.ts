@@ -44,6 +44,7 @@ export class SegmentTail {
   readonly writer = new RecordWriter();
   readonly #options: SegmentTailOptions;
   readonly #image: LogImage;
+  readonly #openedSequence: number;
   #segment: Segment;
   /** The file for the next segment. Its preparation starts when the current segment is half full. */
   #spare: Promise<SpareSegment | StorageError> | null = null;
@@ -52,6 +53,7 @@ export class SegmentTail {
   private constructor(options: SegmentTailOptions, image: LogImage, segment: Segment) {
     this.#options = options;
     this.#image = image;
+    this.#openedSequence = segment.header.sequence;
     this.#segment = segment;
   }
 
@@ -72,7 +74,8 @@ export class SegmentTail {
 
   static async #create(options: SegmentTailOptions, image: LogImage): Promise<SegmentTail> {
     const first = new NextSegment(options, image, 1, 0);
-    const spare = await prepareSpare(options.fileSystem, options.directory, first.capacity);
+    const capacity = Math.max(regularCapacity(options, 0), first.leastCapacity);
+    const spare = await prepareSpare(options.fileSystem, options.directory, capacity);
     return new SegmentTail(options, image, await first.install(spare, null));
   }
 
@@ -138,12 +141,21 @@ export class SegmentTail {
   async #changeSegment(recordLength: number): Promise<void> {
     const full = this.#segment;
     const next = new NextSegment(this.#options, this.#image, this.sequence + 1, recordLength);
-    this.#segment = await next.install(await this.#takeSpare(next.capacity), full);
+    const capacity = Math.max(this.#nextCapacity, next.leastCapacity);
+    this.#segment = await next.install(await this.#takeSpare(capacity), full);
     try {
       await writeSeal(full);
     } finally {
       await full.file.close();
     }
+  }
+
+  /**
+   * Sizes begin small again at each start. Otherwise an old log would cost a program that runs for a moment the largest
+   * spare each time, and every torn write would leave a segment of that size almost empty.
+   */
+  get #nextCapacity(): number {
+    return regularCapacity(this.#options, this.sequence + 1 - this.#openedSequence);
   }
 
   async #takeSpare(capacity: number): Promise<SpareSegment> {
@@ -160,7 +172,7 @@ export class SegmentTail {
   /** Never rejects. An error is ignored until the spare is needed. */
   #prepareSpare(): Promise<SpareSegment | StorageError> {
     const { fileSystem, directory } = this.#options;
-    const capacity = regularCapacity(this.#options, this.sequence + 1);
+    const capacity = this.#nextCapacity;
     return prepareSpare(fileSystem, directory, capacity, this.#closing.signal).catch((error: unknown) =>
       toStorageError(error, 'preparing a segment in', directory),
     );
@@ -180,8 +192,8 @@ export class SegmentTail {
 
 /** Creates the segment after the current one. */
 class NextSegment {
-  /** The size of the new segment. */
-  readonly capacity: number;
+  /** The smallest size that the new segment may have. */
+  readonly leastCapacity: number;
   readonly #options: SegmentTailOptions;
   readonly #image: LogImage;
   readonly #sequence: number;
@@ -198,7 +210,7 @@ class NextSegment {
     this.#checkpoint.start(this.#salt, segmentHeaderBytes);
     this.#checkpoint.checkpoint(image.checkpoint());
     const least = segmentHeaderBytes + this.#checkpoint.length + recordLength + sealBytes;
-    this.capacity = Math.max(regularCapacity(options, sequence), wholeBlocks(least));
+    this.leastCapacity = wholeBlocks(least);
   }
 
   async install(spare: SpareSegment, previous: Segment | null): Promise<Segment> {
@@ -232,9 +244,9 @@ class NextSegment {
 }
 
 /** The size of a segment, which doubles with each one up to the maximum. */
-function regularCapacity(options: SegmentTailOptions, sequence: number): number {
+function regularCapacity(options: SegmentTailOptions, doublings: number): number {
   const maxBytes = wholeBlocks(options.segmentMaxBytes);
-  return Math.min(maxBytes, firstSegmentMaxBytes * 2 ** Math.min(sequence - 1, 20));
+  return Math.min(maxBytes, firstSegmentMaxBytes * 2 ** Math.min(doublings, 20));
 }
 
 function wholeBlocks(bytes: number): number {

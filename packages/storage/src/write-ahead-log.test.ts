@@ -440,6 +440,18 @@ describe('opening', () => {
     assert(![...(await readFiles(disk)).keys()].includes('spare.tmp'));
   });
 
+  test('makes small segments again, however many the log has had', async () => {
+    const options = { segmentMaxBytes: 8 * 2 ** 20 };
+    const { disk } = await emptyDisk();
+    for (let run = 1; run <= 4; run += 1) {
+      const log = await openLog(disk, options);
+      await log.append([entriesWrite([command(1, run, 1_000_000)], hardState(1))]);
+      await log.close();
+    }
+    const sizesMiB = [...(await readFiles(disk)).values()].map(({ length }) => length / 2 ** 20);
+    assert.deepEqual(sizesMiB, [1, 2, 2]);
+  });
+
   test('gives the same result for the same bytes at any time', async () => {
     const contents = async () => {
       const { disk, log } = await newLog();
