@@ -63,6 +63,7 @@ export class Replica {
   readonly #leadership: Leadership;
   readonly #shipper: Shipper | null;
   readonly #times: RevisionTimes;
+  readonly #snapshots: Snapshots;
   readonly #reports = new Reports();
   #closing: Promise<void> | null = null;
 
@@ -102,6 +103,7 @@ export class Replica {
 
     this.#shipper = options.backup === undefined ? null : new Shipper(driver, options.backup);
     const snapshots = new Snapshots(driver, this.#shipper);
+    this.#snapshots = snapshots;
     this.#membership = new Membership(driver);
     this.#leadership = new Leadership(driver, this.#membership);
     const date = new ClusterDate(driver);
@@ -252,6 +254,8 @@ export class Replica {
   async #close(): Promise<void> {
     if (this.#shipper !== null) await this.#shipper.drain();
     this.#times.flush();
+    const compaction = this.#driver.isStopped ? null : this.#snapshots.compactOverdue();
+    if (compaction !== null) await compaction;
     await this.#driver.close();
     const { options, failure } = this.#driver;
     await (options.data?.close(failure) ?? closeParts(options));

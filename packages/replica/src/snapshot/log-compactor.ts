@@ -42,12 +42,20 @@ export class LogCompactor {
   #snapshotBytes = 0;
   #pausedUntilMs: MonotonicMs = 0;
   #closed = false;
+  #isOverdue: boolean;
 
   constructor(driver: SnapshotDriver, snapshots: CompactionSnapshots, backup: LogHolder | null) {
     this.#backup = backup;
     this.#driver = driver;
     this.#snapshots = snapshots;
     this.#lastIndex = driver.log.recovered.snapshot?.index ?? 0;
+    const { lastIndex, entryBytes } = driver.log;
+    this.#isOverdue = lastIndex - this.#lastIndex >= this.#policy.entries || entryBytes >= this.#policy.bytes;
+  }
+
+  /** Whether the member's last run ended before a compaction that was due, and this one has not finished it either. */
+  get isOverdue(): boolean {
+    return this.#isOverdue;
   }
 
   /** Starts a compaction if it is time for one. */
@@ -67,6 +75,7 @@ export class LogCompactor {
       })
       .finally(() => {
         this.#running = null;
+        this.#isOverdue = false;
       });
   }
 

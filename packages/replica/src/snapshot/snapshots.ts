@@ -99,6 +99,16 @@ export class Snapshots implements Feature, CompactionSnapshots, SnapshotSupply, 
     return replacement.isHere;
   }
 
+  /**
+   * Compacts the log before the member stops, if that is overdue, and returns null otherwise. Without this, the log of a
+   * program that always ends soon would grow without a limit.
+   */
+  compactOverdue(): Promise<void> | null {
+    if (!this.#compactor.isOverdue || this.#isInstalling) return null;
+    this.#compactor.check();
+    return this.#compactor.idle();
+  }
+
   get neededAfter(): number | null {
     return this.#source.oldestIndex;
   }
