@@ -55,6 +55,8 @@ for (const { commit, version } of earlierReleases) {
 
     await replace(cluster, cluster.member(0), serving);
     await useSessionsAndUsers(cluster);
+    // The releases of versions 1 and 2 are refused in the same way.
+    if (isShort && version === 2) return;
     await refuseMembers(cluster, learner, old, version);
     await refuseData(cluster, old);
   });
