@@ -17,7 +17,9 @@ const commandOfVersion = {
 for (const { commit, version } of earlierReleases) {
   test(`the store of ${commit} executes its commands alike`, { skip: missingRelease(commit) }, async () => {
     const old = await (await Release.of(commit)).import<typeof current>('kv');
-    const known = commandOfVersion[version].filter(({ body }) => versionOfCommand(body, {}) <= version);
+    const known = commandOfVersion[version].filter(
+      (command) => versionOfCommand(command.body, command) <= version,
+    );
     const raise = {
       body: { $case: 'raiseVersion', raiseVersion: { version, isNilext: false } },
       session: undefined,

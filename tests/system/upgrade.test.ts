@@ -181,5 +181,7 @@ async function checkContent(
   const { revision } = content;
   assert.deepEqual(await readContent(client, { compactedRevision, revision }, hasUsers), content);
   await rejectsWithCode(client.get('bytes', { revision: compactedRevision - 1 }), 'compacted');
+  const { history } = await client.diagnose(member.clientUrls[0]);
+  assert.equal(history?.rule, 'unset', 'the history has no default age');
   return client;
 }

@@ -192,13 +192,16 @@ function isRaise(data: Uint8Array): boolean {
 /** The field `by_member` does not count: version 1 skips it, and it means nothing without users. */
 function versionOf(data: Uint8Array): number {
   const { body, session, author, dateMs } = Command.decode(data);
-  if (dateMs !== undefined || (body?.$case === 'leaseGrant' && body.leaseGrant.forKeys === true)) return 4;
+  if (dateMs !== undefined) return 4;
   return Math.max(versionOfBody(body), session === undefined && author === undefined ? 1 : 2);
 }
 
 /** The workloads nest no transactions. */
 function versionOfBody(body: Command['body']): number {
-  if (body?.$case === 'raiseVersion') return body.raiseVersion.version;
+  if (body?.$case === 'leaseGrant' && body.leaseGrant.forKeys !== undefined) return 4;
+  if (body?.$case === 'raiseVersion') {
+    return Math.max(body.raiseVersion.version, body.raiseVersion.hasDefaultRetention === undefined ? 3 : 4);
+  }
   if (body?.$case === 'writeBatch') {
     return Math.max(2, ...body.writeBatch.writes.map(({ operation }) => versionOfBody(operation)));
   }
