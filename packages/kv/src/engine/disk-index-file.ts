@@ -52,15 +52,17 @@ export class DiskIndexFile implements IndexFile {
     this.#closeNew();
   }
 
-  *parts(): Iterable<Uint8Array> {
+  *parts(scratch: Uint8Array = new Uint8Array(0)): Iterable<Uint8Array> {
     const descriptor = openIfPossible(this.#file);
     if (descriptor === null) return;
     try {
       for (;;) {
-        const length = readFully(descriptor, lengthBytes);
+        const length = readFully(descriptor, new Uint8Array(lengthBytes));
         if (length === null) return;
         const partBytes = new DataView(length.buffer).getUint32(0, true);
-        const part = partBytes > partMaxBytes ? null : readFully(descriptor, partBytes);
+        if (partBytes > partMaxBytes) return;
+        const buffer = partBytes > scratch.length ? new Uint8Array(partBytes) : scratch;
+        const part = readFully(descriptor, buffer.subarray(0, partBytes));
         if (part === null) return;
         yield part;
       }
@@ -129,9 +131,9 @@ function openIfPossible(file: string): number | null {
   }
 }
 
-/** Reads so many bytes, or null if the file ends before or cannot be read. */
-function readFully(descriptor: number, length: number): Uint8Array | null {
-  const bytes = new Uint8Array(length);
+/** Fills and returns `bytes`. Null if the file ends before or cannot be read. */
+function readFully(descriptor: number, bytes: Uint8Array): Uint8Array | null {
+  const { length } = bytes;
   try {
     for (let found = 0; found < length; ) {
       const more = readSync(descriptor, bytes, found, length - found, null);
