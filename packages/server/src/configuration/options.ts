@@ -372,7 +372,7 @@ export const options = {
   backupDir: derivedOption({
     name: 'backup-dir',
     type: text('DIR'),
-    derivedDefault: 'none: no backups are made',
+    derivedDefault: 'none: no periodic snapshots are saved',
     summary: 'The member saves regular backups to this directory.',
     reason:
       'Use another disk: a backup beside the data is lost with it. One member of a cluster is enough; a second one covers its absence.',
@@ -397,7 +397,7 @@ export const options = {
     derivedDefault: '`quorate`',
     summary: 'Chooses the format that `etcdctl snapshot save` gets: `quorate` or `etcd`.',
     reason:
-      "With `etcd`, backup jobs that check the file with `etcdutl` go on working. Such a file [lacks scrypt passwords and client sessions](backup.md#save-a-snapshot). Quorate's own clients and `backup-dir` always get Quorate's format.",
+      "With `etcd`, backup jobs that check the file with `etcdutl` go on working. Such a file [lacks scrypt passwords and client sessions](etcd-snapshots.md#export-to-etcd). Quorate's own clients and `backup-dir` always get Quorate's format.",
   }),
   authToken: option({
     name: 'auth-token',

@@ -6,7 +6,7 @@ import test from 'node:test';
 import { buildProgram } from '../program.ts';
 import { referencePage } from './reference-page.ts';
 
-test('docs/cli.md is up to date: npm run generate --workspace=quorate', async () => {
+test('docs/cli.md is up to date: npm run generate', async () => {
   const stream = new PassThrough();
   const context = {
     stdin: stream,
