@@ -191,11 +191,12 @@ test('the guide works, with "quorate up" for its member', async () => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(2);
   const guide = new Guide('docs/backup.md', directory.path);
-  const [begin = '', check = '', goBack = ''] = guide
-    .blocks('openssl rand', 'backup verify', 'backup restore')
-    .map((block) =>
-      block.replaceAll('file:///mnt', pathToFileURL(directory.path).href).replace('/var/lib/quorate/', ''),
-    );
+  const [begin = '', check = '', goBack = ''] = [
+    guide.block('openssl rand'),
+    ...new Guide('docs/restore.md').blocks('backup verify', 'backup restore'),
+  ].map((block) =>
+    block.replaceAll('file:///mnt', pathToFileURL(directory.path).href).replace('/var/lib/quorate/', ''),
+  );
   const [makeKey = '', serve = ''] = begin.split('\n');
   await guide.succeeds(makeKey);
   await using cluster = guide.start(serve.replace('serve', `up --members 1 --base-port ${base}`));

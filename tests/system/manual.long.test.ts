@@ -164,7 +164,8 @@ test('operate a cluster', async () => {
       .replaceAll('/var/lib/quorate/', '');
   const guide = new Guide('docs/operations.md', directory.path);
   const [replace, recover, makeRoom] = guide.blocks('member remove', 'quorate recover', 'quorate del');
-  const [backUp, restore] = new Guide('docs/backup.md').blocks('snapshot save', 'snapshot restore');
+  const backUp = new Guide('docs/backup.md').block('snapshot save');
+  const restore = new Guide('docs/restore.md').block('snapshot restore');
   {
     await using cluster = guide.start(`quorate up --members 1 --base-port ${base}`);
     await cluster.prints(/Ready: /);

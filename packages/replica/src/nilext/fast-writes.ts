@@ -51,7 +51,7 @@ type WaitingRead = {
 /**
  * One-round-trip writes (Skyros, SOSP 2021). A client sends a write without a result to all voters, and it is complete
  * when enough of them have it in their durability logs. The leader appends it to the Raft log later, before
- * anything can observe it. docs/one-round-trip-writes.md explains why that is safe.
+ * anything can observe it. docs/internals/nilext.md explains why that is safe.
  *
  * - If the mode is on at the end of its log, a leader first recovers the writes that were complete before its term. Until
  *   they are applied it serves nothing, and does not change the mode.

@@ -3,7 +3,7 @@ import type { Driver } from '../driver/driver.ts';
 
 /**
  * Whether the cluster takes nilext writes. From the cluster version 3 on the log says so, and each leader makes it follow
- * its own option. docs/one-round-trip-writes.md, "Why a change of the mode is safe", has the argument.
+ * its own option. docs/internals/nilext.md, "Why a change of the mode is safe", has the argument.
  */
 export class NilextMode {
   /** Whether this member has the option. */

@@ -29,7 +29,7 @@ describe('the order of arrival', () => {
     const { violation } = search(arrivalBounds, arrivalRules);
     assert(violation !== null);
     const story = tellStory(violation);
-    const page = readFileSync(join(import.meta.dirname, '../../../../docs/one-round-trip-writes.md'), 'utf8');
+    const page = readFileSync(join(import.meta.dirname, '../../../../docs/internals/nilext.md'), 'utf8');
     assert(page.includes(story), `the page must have this story: ${story}`);
   });
 
