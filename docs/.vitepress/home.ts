@@ -7,18 +7,22 @@ export const home = {
     tagline: 'For leaders, locks, jobs and settings: beside your services, or inside them.',
     actions: [
       { theme: 'brand', text: 'Run it', link: '/#install-and-run-it' },
-      { theme: 'alt', text: 'Compare it', link: '/#beside-others' },
+      { theme: 'alt', text: 'Compare it', link: '/#comparison' },
       { theme: 'alt', text: 'Play with Raft', link: '/playground/index.html', target: '_self' },
     ],
   },
   features: [
-    { title: 'I have etcd', details: 'Replace it under the same clients.', link: '/from-etcd' },
-    { title: 'I write Node.js', details: 'Leaders, locks, jobs and tests in your service.', link: '/nodejs' },
+    { title: 'Migrate from etcd', details: 'Keep your clients and your data.', link: '/from-etcd' },
     {
-      title: 'I run machines',
-      details: 'Install, secure, watch, back up, upgrade, recover.',
+      title: 'Use it in Node.js',
+      details: 'Leaders, locks, jobs and tests in your service.',
+      link: '/nodejs',
+    },
+    {
+      title: 'Operate a cluster',
+      details: 'Install, secure, monitor, back up, upgrade, recover.',
       link: '/running',
     },
-    { title: 'I learn Raft', details: 'Read it, play with it, and try to break it.', link: '/learn-raft' },
+    { title: 'Learn Raft', details: 'Read it, play with it, and try to break it.', link: '/learn-raft' },
   ],
 };
