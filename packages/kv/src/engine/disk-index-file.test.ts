@@ -21,10 +21,6 @@ test('an index file returns its parts until it is replaced', () =>
     file.begin();
     file.append(Uint8Array.of(9));
     assert.deepEqual([...new DiskIndexFile(directory).parts()], parts);
-    assert.deepEqual(
-      Array.from(file.parts(new Uint8Array(3)), (part) => part.slice()),
-      parts,
-    );
     file.close();
     write(file, [Uint8Array.of(8)]);
     assert.deepEqual([...file.parts()], [Uint8Array.of(8)]);

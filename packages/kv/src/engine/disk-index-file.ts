@@ -52,17 +52,15 @@ export class DiskIndexFile implements IndexFile {
     this.#closeNew();
   }
 
-  *parts(scratch: Uint8Array = new Uint8Array(0)): Iterable<Uint8Array> {
+  *parts(): Iterable<Uint8Array> {
     const descriptor = openIfPossible(this.#file);
     if (descriptor === null) return;
     try {
       for (;;) {
-        const length = readFully(descriptor, new Uint8Array(lengthBytes));
+        const length = readFully(descriptor, lengthBytes);
         if (length === null) return;
         const partBytes = new DataView(length.buffer).getUint32(0, true);
-        if (partBytes > partMaxBytes) return;
-        const buffer = partBytes > scratch.length ? new Uint8Array(partBytes) : scratch;
-        const part = readFully(descriptor, buffer.subarray(0, partBytes));
+        const part = partBytes > partMaxBytes ? null : readFully(descriptor, partBytes);
         if (part === null) return;
         yield part;
       }
@@ -131,9 +129,9 @@ function openIfPossible(file: string): number | null {
   }
 }
 
-/** Fills and returns `bytes`. Null if the file ends before or cannot be read. */
-function readFully(descriptor: number, bytes: Uint8Array): Uint8Array | null {
-  const { length } = bytes;
+/** Reads so many bytes, or null if the file ends before or cannot be read. */
+function readFully(descriptor: number, length: number): Uint8Array | null {
+  const bytes = new Uint8Array(length);
   try {
     for (let found = 0; found < length; ) {
       const more = readSync(descriptor, bytes, found, length - found, null);

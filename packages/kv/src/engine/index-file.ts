@@ -8,11 +8,8 @@ export interface IndexFile {
   append(part: Uint8Array): void;
   /** Replaces the old content by the new one. */
   finish(): void;
-  /**
-   * The parts of the finished content. It ends early where the file does, or where it cannot be read. With `scratch`, a part
-   * may be a view of that buffer, and is valid only until the next one.
-   */
-  parts(scratch?: Uint8Array): Iterable<Uint8Array>;
+  /** The parts of the finished content. It ends early where the file does, or where it cannot be read. */
+  parts(): Iterable<Uint8Array>;
   /** Forgets a content that was not finished. */
   close(): void;
 }

@@ -9,9 +9,6 @@ import type { LeaseTable } from '../leases/lease-table.ts';
 import type { CheckpointEntry } from './checkpoint-metadata.ts';
 import { checkPart, decodePart, type VersionReceiver } from './checkpoint-part.ts';
 
-/** Most parts fit into this. With a buffer for each part, the process would grow by the size of the file. */
-const scratchBytes = 512 * 1024;
-
 /**
  * Loads the index of a checkpoint, and attaches the keys to their leases. Returns null if the file does not have exactly
  * the content of the checkpoint. Then `leases` must not be used any more.
@@ -23,7 +20,7 @@ export function loadCheckpoint(
 ): KeyIndex | null {
   const loader = new IndexLoader(leases);
   let foundCrc = 0;
-  for (const part of file.parts(new Uint8Array(scratchBytes))) {
+  for (const part of file.parts()) {
     const next = checkPart(part, foundCrc);
     if (next === null) return null;
     decodePart(part, loader);
