@@ -49,7 +49,7 @@ export type Member = Pick<
     | 'lease'
     | 'sessions'
   > &
-    Partial<Pick<Store, 'defragment'>>;
+    Partial<Pick<Store, 'defragment' | 'writtenBytes'>>;
 };
 
 /**

@@ -212,6 +212,7 @@ async function serveClients(running: RunningMember, ports: Ports): Promise<Api> 
     electionTimeoutMs: configuration.electionTimeout,
     watchProgressIntervalMs: configuration.watchProgressNotifyInterval,
     etcdDatabase: configuration.clientSnapshotFormat === 'etcd' ? await loadEtcdDatabase(logger) : undefined,
+    scratch: { fileSystem: host.fileSystem, path: `${configuration.dataDir}/snapshot` },
     authentication: {
       tokens: await openTokens(configuration, keys, clock, logger),
       passwords,

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { maintenanceService, type SnapshotResponse } from '@quorate/protocol';
 import type { Clock, Timer } from '@quorate/replica';
 import { type BackupEncoding, openBackup } from './backup-stream.ts';
+import { readAhead, type ScratchDirectory } from './read-ahead.ts';
 import { serverStream, type MemberParts, type Method } from '../method.ts';
 import { administers, rootWithoutLeader } from '../rules.ts';
 import { ApiError } from '../errors/api-error.ts';
@@ -22,6 +23,12 @@ const snapshotsMax = 8;
  */
 const stallMaxMs = 60_000;
 const addedMsPerByte = 1_000 / (64 * 1024);
+/**
+ * The engine's files grow with every write while a snapshot is open. So the rest of it goes into a file when it has been open
+ * for this time, and the store has written this part of its size meanwhile.
+ */
+const readAheadAfterMs = 2_000;
+const readAheadWrittenPart = 1 / 8;
 /** etcd's clients check that a complete stream is a multiple of this size plus a checksum. */
 const alignmentBytes = 512;
 const paddingLengthBytes = 2;
@@ -32,6 +39,8 @@ export type SnapshotOptions = {
    * Quorate's own clients always do.
    */
   readonly etcdDatabase?: BackupEncoding | undefined;
+  /** Holds the snapshots of slow clients. Default: they are read from the engine to the end. */
+  readonly scratch?: ScratchDirectory;
 };
 
 /** `snapshots` is taken from only after the authorization, so that nobody else keeps backups from running. */
@@ -53,10 +62,10 @@ export const snapshotMethods: readonly Method<SnapshotParts>[] = [
     learner: 'serves',
     pool: 'streams',
     routes: ['/v3/maintenance/snapshot'],
-    handle: async function* ({ member, snapshots, etcdDatabase }, _request, context) {
+    handle: async function* ({ member, snapshots, etcdDatabase, scratch }, _request, context) {
       if (!snapshots.take(context.connection)) throw replicaFailure('overloaded');
       try {
-        yield* streamSnapshot(member, context, isOwnClient(context) ? undefined : etcdDatabase);
+        yield* streamSnapshot(member, context, isOwnClient(context) ? undefined : etcdDatabase, scratch);
       } finally {
         snapshots.giveBack(context.connection);
       }
@@ -73,9 +82,11 @@ async function* streamSnapshot(
   member: Member,
   context: StreamContext,
   encoding: BackupEncoding | undefined,
+  scratch: ScratchDirectory | undefined,
 ): AsyncGenerator<SnapshotResponse> {
   const estimateBytes = member.store.sizeInUseBytes;
   const backup = openBackup(member, encoding);
+  const blobs = scratch === undefined ? backup.bytes : readAhead(backup.bytes, scratch, watchGrowth(member));
   // An encoding may work for long without sending anything.
   context.signal.addEventListener('abort', backup.close);
   const stallTimer = new StallTimer(member.clock, () => {
@@ -90,7 +101,7 @@ async function* streamSnapshot(
     return { header, remainingBytes, blob, version: etcdVersion };
   };
   try {
-    for await (const blob of backup.bytes) {
+    for await (const blob of blobs) {
       if (context.signal.aborted) return;
       hash.update(blob);
       sentBytes += blob.length;
@@ -111,6 +122,13 @@ async function* streamSnapshot(
     context.signal.removeEventListener('abort', backup.close);
     backup.close();
   }
+}
+
+/** Returns a function that tells whether a snapshot that is opened now has become a burden. */
+function watchGrowth({ clock, store }: Member): () => boolean {
+  const fromMs = clock.monotonicMs() + readAheadAfterMs;
+  const maxBytes = (store.writtenBytes ?? 0) + store.sizeInUseBytes * readAheadWrittenPart;
+  return () => clock.monotonicMs() >= fromMs && (store.writtenBytes ?? 0) > maxBytes;
 }
 
 /** The padding has at least two bytes, which hold its length. */

@@ -1,0 +1,63 @@
+import { randomUUID } from 'node:crypto';
+import { type File, type FileSystem, StorageError } from '@quorate/storage';
+import { crc32 } from '@quorate/storage/internal';
+
+/** A directory whose files that end in `.tmp` are removed at a start. */
+export type ScratchDirectory = { readonly fileSystem: FileSystem; readonly path: string };
+
+const pieceBytes = 64 * 1024;
+/** How much of the source goes into the file for each piece that the reader takes. */
+const aheadBytes = 256 * pieceBytes;
+
+/**
+ * Yields the bytes of `source`. From when `isUrgent` says so, it reads the source much faster than its own reader does, and
+ * keeps the rest in a temporary file.
+ */
+export async function* readAhead(
+  source: AsyncIterator<Uint8Array, void>,
+  { fileSystem, path }: ScratchDirectory,
+  isUrgent: () => boolean,
+): AsyncGenerator<Uint8Array, void> {
+  try {
+    while (!isUrgent()) {
+      const next = await source.next();
+      if (next.done === true) return;
+      yield next.value;
+    }
+    const name = `${path}/${randomUUID()}.tmp`;
+    const file = await fileSystem.open(name, 'create');
+    try {
+      yield* throughFile(source, file, name);
+    } finally {
+      await file.close().finally(() => fileSystem.remove(name));
+    }
+  } finally {
+    await source.return?.();
+  }
+}
+
+async function* throughFile(
+  source: AsyncIterator<Uint8Array, void>,
+  file: File,
+  name: string,
+): AsyncGenerator<Uint8Array, void> {
+  const written = { bytes: 0, crc: 0 };
+  const read = { bytes: 0, crc: 0 };
+  for (;;) {
+    for (const end = written.bytes + aheadBytes; written.bytes < end; ) {
+      const next = await source.next();
+      if (next.done === true) break;
+      await file.write(next.value, written.bytes);
+      written.bytes += next.value.length;
+      written.crc = crc32(next.value, written.crc);
+    }
+    if (read.bytes === written.bytes) break;
+    const piece = new Uint8Array(Math.min(pieceBytes, written.bytes - read.bytes));
+    await file.read(piece, read.bytes);
+    read.bytes += piece.length;
+    read.crc = crc32(piece, read.crc);
+    yield piece;
+  }
+  if (read.crc !== written.crc)
+    throw new StorageError('damaged', `${name} does not have the bytes that were written to it`);
+}
