@@ -50,8 +50,8 @@ export const sessionMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/kv/src/store-tables.ts',
-        find: ', this.sessions]) table.restore(facts);',
-        replace: ']) table.restore(facts);',
+        find: 'table.restore(facts);',
+        replace: 'table.restore(table === this.sessions ? [] : facts);',
       },
     ],
     detectors: [sessionTests, simulate(100)],

@@ -68,6 +68,7 @@ export class MemberData {
     const log = await WriteAheadLog.open({
       fileSystem,
       directory: directory.logDirectory,
+      clock: options.clock,
       random,
       ...segments,
       ...(recoveredCacheMaxBytes === undefined ? {} : { recoveredCacheMaxBytes }),

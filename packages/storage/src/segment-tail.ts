@@ -13,16 +13,16 @@ import {
   segmentName,
 } from './segment.ts';
 import { scanRecords } from './segment-reader.ts';
+import type { SegmentSizes } from './segment-sizes.ts';
 import { damaged, StorageError, toStorageError } from './storage-error.ts';
 
 type SegmentTailOptions = {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly random: { integer(bound: number): number };
-  readonly segmentMaxBytes: number;
+  readonly sizes: SegmentSizes;
 };
 
-const firstSegmentMaxBytes = 1024 * 1024;
 const copyBytes = 1024 * 1024;
 
 /** The segment that is being written. */
@@ -243,10 +243,8 @@ class NextSegment {
   }
 }
 
-/** The size of a segment, which doubles with each one up to the maximum. */
-function regularCapacity(options: SegmentTailOptions, doublings: number): number {
-  const maxBytes = wholeBlocks(options.segmentMaxBytes);
-  return Math.min(maxBytes, firstSegmentMaxBytes * 2 ** Math.min(doublings, 20));
+function regularCapacity(options: SegmentTailOptions, earlierSegments: number): number {
+  return wholeBlocks(options.sizes.of(earlierSegments + 1));
 }
 
 function wholeBlocks(bytes: number): number {

@@ -8,6 +8,7 @@ import { LogImage } from './log-image.ts';
 import type { SnapshotMarker } from './record.ts';
 import { findLog, type FoundLog, type TornTail } from './recovery.ts';
 import { removeIfPresent, segmentLimitBytes, segmentName } from './segment.ts';
+import { SegmentSizes } from './segment-sizes.ts';
 import { SegmentTail } from './segment-tail.ts';
 import { StorageError, toStorageError } from './storage-error.ts';
 
@@ -23,6 +24,8 @@ export type WriteAheadLogOptions = {
    * 64 MiB.
    */
   readonly segmentMaxBytes?: number;
+  /** With a clock, segments grow only while they fill within seconds, and shrink otherwise. */
+  readonly clock?: { monotonicMs(): number };
   /** The most bytes of data in `recovered.entries`. Default 64 MiB. */
   readonly recoveredCacheMaxBytes?: number;
 };
@@ -103,7 +106,8 @@ export class WriteAheadLog {
         throw toStorageError(error, 'removing', `${directory}/${name}`);
       });
     }
-    const tail = await SegmentTail.open({ fileSystem, directory, random, segmentMaxBytes }, found);
+    const sizes = new SegmentSizes(segmentMaxBytes, options.clock);
+    const tail = await SegmentTail.open({ fileSystem, directory, random, sizes }, found);
     try {
       const reader = new EntryReader(fileSystem, directory, found.image.entries);
       const cacheMaxBytes = options.recoveredCacheMaxBytes ?? defaultRecoveredCacheMaxBytes;

@@ -11,6 +11,8 @@ export type CompactionPolicy = {
    */
   readonly tailEntries: number;
   readonly tailBytes: number;
+  /** Whether both sizes shrink with a small state machine, whose snapshot is cheap. Default false. */
+  readonly followsState?: boolean;
 };
 
 /** The limits of snapshot transfers between members. */

@@ -23,6 +23,12 @@ export interface LogHolder {
 const retryMs = 10_000;
 /** While a follower fetches a snapshot the log stays behind it, unless it has grown to so many times the limit. */
 const heldMaxRatio = 4;
+/** With `followsState`, the parts of the state machine's size at which the log is compacted, and that its tail may take. */
+const dueStatePart = 1 / 8;
+const tailStatePart = 1 / 4;
+const statePartMinBytes = 4 * 1024 * 1024;
+/** Such early compactions are at least this far apart, so that they cost nothing under load. */
+const earlyIntervalMs = 5_000;
 
 /**
  * Drops the beginning of the log (Raft, section 7) once a durable snapshot holds it. An engine that is
@@ -41,6 +47,7 @@ export class LogCompactor {
   /** What the last snapshot file took: rewriting the same data for a few entries would be a waste. */
   #snapshotBytes = 0;
   #pausedUntilMs: MonotonicMs = 0;
+  #nextEarlyMs: MonotonicMs = 0;
   #closed = false;
   #isOverdue: boolean;
 
@@ -69,6 +76,7 @@ export class LogCompactor {
     ) {
       return;
     }
+    this.#nextEarlyMs = clock.monotonicMs() + earlyIntervalMs;
     this.#running = this.#run()
       .catch((error: unknown) => {
         if (!(error instanceof ReplicaError && error.code === 'stopped')) this.#driver.fail(error);
@@ -100,13 +108,21 @@ export class LogCompactor {
   }
 
   #isDue(): boolean {
-    const { log, store } = this.#driver;
+    const { log, store, clock } = this.#driver;
     const policy = this.#policy;
     const entries = store.appliedIndex - this.#lastIndex;
     const bytes = log.entryBytes - this.#lastBytes;
     // A file costs as much as the state machine is large: it is written again when the log has grown by half of that.
     const isWorthIt = entries > 0 && bytes >= this.#snapshotBytes / 2;
-    return isWorthIt && (entries >= policy.entries || bytes >= policy.bytes);
+    if (!isWorthIt) return false;
+    if (entries >= policy.entries || bytes >= policy.bytes) return true;
+    const mayBeEarly = bytes >= statePartMinBytes && clock.monotonicMs() >= this.#nextEarlyMs;
+    return mayBeEarly && bytes >= this.#partOfState(dueStatePart);
+  }
+
+  #partOfState(part: number): number {
+    if (this.#policy.followsState !== true) return Infinity;
+    return Math.max(statePartMinBytes, this.#driver.store.sizeInUseBytes * part);
   }
 
   async #run(): Promise<void> {
@@ -158,7 +174,8 @@ export class LogCompactor {
   #removableThrough(durable: number): LogIndex {
     const { log } = this.#driver;
     const policy = this.#policy;
-    const tail = Math.max(durable - policy.tailEntries, log.firstWithin(policy.tailBytes) - 1);
+    const tailBytes = Math.min(policy.tailBytes, this.#partOfState(tailStatePart));
+    const tail = Math.max(durable - policy.tailEntries, log.firstWithin(tailBytes) - 1);
     const needed = this.#snapshots.neededAfter;
     const isHeld = needed !== null && log.entryBytes < policy.bytes * heldMaxRatio;
     const shipped = Math.max(this.#backup?.removableThrough ?? durable, log.firstIndex - 1);

@@ -140,3 +140,15 @@ test('a transfer goes on where it was when the member that receives it is starte
   const again = reads().slice(before);
   assert.ok(again.length > 0 && Math.min(...again) > 60_000, 'what had come is not fetched again');
 });
+
+test('the log of a small store is compacted long before its limits', async () => {
+  const compaction = { entries: 1e5, bytes: 1e9, tailEntries: 1e5, tailBytes: 1e9, followsState: true };
+  const limits = { requestMaxBytes: 1e7, pendingProposalsMaxBytes: 1e7, spaceQuotaBytes: 1e9 };
+  await using cluster = await ReplicaCluster.start({ members: 1, compaction, limits });
+  const leader = await cluster.awaitLeader();
+  await write(cluster, leader, 4, 1_000_000);
+  await cluster.clock.advance(100);
+  assert.equal(leader.status().firstIndex, 1);
+  await write(cluster, leader, 1, 1_000_000);
+  await cluster.clock.until(() => leader.status().firstIndex > 1);
+});

@@ -10,7 +10,9 @@ function sizesInMib(quota: number, log = 256, tail = 64): number[] {
     snapshotLogBytes: log * mib,
     snapshotCatchupBytes: tail * mib,
   });
-  return Object.values(sizes).map((bytes) => bytes / mib);
+  return [sizes.bytes, sizes.tailBytes, sizes.segmentMaxBytes, sizes.engineLogBytes].map(
+    (bytes) => bytes / mib,
+  );
 }
 
 test('the default sizes of the logs follow a small quota, and chosen ones stay', () => {

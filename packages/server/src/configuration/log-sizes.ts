@@ -9,6 +9,7 @@ type LogSizes = {
   /** See `CompactionPolicy`. */
   readonly bytes: number;
   readonly tailBytes: number;
+  readonly followsState: boolean;
   readonly segmentMaxBytes: number;
   /** The usual length of the engine's own log. */
   readonly engineLogBytes: number;
@@ -22,6 +23,7 @@ export function logSizes({ quotaBackendBytes, snapshotLogBytes, snapshotCatchupB
   return {
     bytes: snapshotLogBytes === bytes ? partOfQuota(4, bytes) : snapshotLogBytes,
     tailBytes: snapshotCatchupBytes === tailBytes ? partOfQuota(4, tailBytes) : snapshotCatchupBytes,
+    followsState: snapshotLogBytes === bytes && snapshotCatchupBytes === tailBytes,
     segmentMaxBytes: partOfQuota(16, 64 * mib),
     engineLogBytes: partOfQuota(16, 16 * mib),
   };

@@ -263,7 +263,7 @@ export const options = {
     default: defaultCompactionPolicy.bytes,
     summary: 'Compacts the log after this many bytes of entries, if that comes first.',
     reason:
-      'The log takes about this much disk space, plus the entries that a compaction keeps, plus two segments of up to 64 MiB. The default value shrinks to a quarter of a small quota.',
+      'The log takes about this much disk space, plus the entries that a compaction keeps, plus two segments of up to 64 MiB. The default value shrinks with a small store or quota.',
   }),
   snapshotCatchupEntries: option({
     name: 'snapshot-catchup-entries',
@@ -278,7 +278,7 @@ export const options = {
     default: defaultCompactionPolicy.tailBytes,
     summary: 'Limits the bytes of the entries that a compaction keeps.',
     reason:
-      'Without it, large entries would keep the log large. The default value shrinks to a quarter of a small quota.',
+      'Without it, large entries would keep the log large. The default value shrinks with a small store or quota.',
   }),
   maxRequestBytes: option({
     name: 'max-request-bytes',

@@ -66,7 +66,7 @@ export async function openConfiguredMember(
   host: MemberHost,
 ): Promise<Replica> {
   const { fileSystem, clock, random, logger, version, metrics, signal, budget } = host;
-  const { bytes, tailBytes, segmentMaxBytes, engineLogBytes } = logSizes(configuration);
+  const { segmentMaxBytes, engineLogBytes, ...compactionSizes } = logSizes(configuration);
   try {
     return await openMember({
       fileSystem: measuredFileSystem(fileSystem, clock, metrics, 'log'),
@@ -93,9 +93,8 @@ export async function openConfiguredMember(
       corruptionCheckIntervalMs: configuration.corruptionCheckInterval,
       compaction: {
         entries: configuration.snapshotCount,
-        bytes,
         tailEntries: configuration.snapshotCatchupEntries,
-        tailBytes,
+        ...compactionSizes,
       },
       transfer: defaultTransferLimits,
       backup: host.backup,
