@@ -6,7 +6,8 @@ import type { CommandBody } from './commands/command.ts';
 import type { AnswerReceiver } from './apply/command-answer.ts';
 import type { IndexCheckpoint } from './index-checkpoint/checkpoint-metadata.ts';
 import { IndexCheckpointer } from './index-checkpoint/index-checkpointer.ts';
-import { Compactor, removalsAfter } from './compaction/compactor.ts';
+import { Compactor } from './compaction/compactor.ts';
+import { closeMaxRecords, removalMaxKeys, removalsAfter, tidyMaxRecords } from './compaction/pace.ts';
 import { RevisionFilter } from './compaction/revision-filter.ts';
 import { stateDigest } from './checksums/digest.ts';
 import type { Engine } from './engine/engine.ts';
@@ -55,12 +56,6 @@ const everyone: AnswerReceiver = { awaits: () => true };
 const waitingSlicesMax = 8;
 /** The factor by which batches may be larger while the engine finishes its upkeep. */
 const upkeepFactor = 2;
-/** The most keys that compaction may visit in one call, unless it may remove more records. */
-const removalMaxKeys = 2048;
-/** The most records that one call of `tidy` removes. */
-const tidyMaxRecords = 512;
-/** The same for `close`, so that a program that runs only for a moment makes progress, too. */
-const closeMaxRecords = 8192;
 
 /**
  * The replicated state machine: a versioned map of keys with etcd's semantics, leases, alarms and the members'

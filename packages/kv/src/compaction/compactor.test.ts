@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readAtOnce } from '../sliced-read.ts';
-import { Compactor, removalsAfter } from './compactor.ts';
+import { Compactor } from './compactor.ts';
+import { removalsAfter } from './pace.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { KeyIndex } from '../index/key-index.ts';
 import { LeaseTable } from '../leases/lease-table.ts';

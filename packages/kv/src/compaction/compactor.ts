@@ -2,22 +2,8 @@ import type { Key } from '../key-range.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import type { RevisionFilter } from './revision-filter.ts';
 
-const removalsPerEntry = 4;
-const removalsPerRecord = 2;
-const smallBatchMaxRemovals = 256;
-const removalMaxRecords = 16_384;
 /** The records and the keys of one step of `skipRemoved`. */
 const skipStepSize = 256;
-
-/**
- * How many records may be removed after a batch was applied: some for each entry, and twice as many as were written, so
- * that compaction is faster than writes. The limits keep a single put fast.
- */
-export function removalsAfter(entries: number, writtenRecords: number): number {
-  const forRecords = writtenRecords * removalsPerRecord;
-  const forEntries = Math.min(entries * removalsPerEntry + forRecords, smallBatchMaxRemovals);
-  return Math.min(Math.max(forEntries, forRecords), removalMaxRecords);
-}
 
 /**
  * Removes the records that no readable revision needs after a compaction, a few at a time. Readers do not notice its

@@ -1,0 +1,21 @@
+/** The most keys that compaction may visit in one call, unless it may remove more records. */
+export const removalMaxKeys = 2048;
+/** The most records that one call of `Store.tidy` removes. */
+export const tidyMaxRecords = 512;
+/** The same for `close`, so that a program that runs only for a moment makes progress, too. */
+export const closeMaxRecords = 8192;
+
+const removalsPerEntry = 4;
+const removalsPerRecord = 2;
+const smallBatchMaxRemovals = 256;
+const removalMaxRecords = 16_384;
+
+/**
+ * How many records may be removed after a batch was applied: some for each entry, and twice as many as were written, so
+ * that compaction is faster than writes. The limits keep a single put fast.
+ */
+export function removalsAfter(entries: number, writtenRecords: number): number {
+  const forRecords = writtenRecords * removalsPerRecord;
+  const forEntries = Math.min(entries * removalsPerEntry + forRecords, smallBatchMaxRemovals);
+  return Math.min(Math.max(forEntries, forRecords), removalMaxRecords);
+}
