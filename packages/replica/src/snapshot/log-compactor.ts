@@ -57,7 +57,9 @@ export class LogCompactor {
     this.#snapshots = snapshots;
     this.#lastIndex = driver.log.recovered.snapshot?.index ?? 0;
     const { lastIndex, entryBytes } = driver.log;
-    this.#isOverdue = lastIndex - this.#lastIndex >= this.#policy.entries || entryBytes >= this.#policy.bytes;
+    const usualMaxBytes = this.#partOfState(tailStatePart) + this.#partOfState(dueStatePart);
+    const maxBytes = Math.min(this.#policy.bytes, usualMaxBytes);
+    this.#isOverdue = lastIndex - this.#lastIndex >= this.#policy.entries || entryBytes >= maxBytes;
   }
 
   /** Whether the member's last run ended before a compaction that was due, and this one has not finished it either. */
