@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UsageRequest, type UsageResponse } from '@quorate/protocol';
+import { describeUsage } from '@quorate/protocol/usage-text';
 import { readAtOnce } from '../sliced-read.ts';
 import { bytes, StoreDriver, text } from '../testing/store-driver.ts';
 
@@ -47,4 +48,15 @@ test('usage pauses within a key, and goes on although each pause has a compactio
     while (!driver.store.removeCompacted(1_000));
   }
   assert.deepEqual([step.value.total?.keys, step.value.windowMs], [10, 0]);
+});
+
+test('the usage of the whole store has its leases and client sessions', () => {
+  const driver = new StoreDriver();
+  driver.put('a', 'b');
+  for (let id = 1n; id <= 2_000n; id++) driver.grant(id);
+  driver.apply({ $case: 'openSession', openSession: { id: 1n, idleMs: 1_000 } });
+  const usage = readAtOnce(begin(driver));
+  assert.partialDeepStrictEqual(usage.store, { leases: 2_000, clientSessions: 1 });
+  assert.match(describeUsage(usage), /a \(2 B\)\. Larger than the present keys: 2000 leases \(/);
+  assert.equal(readAtOnce(begin(driver, { prefix: bytes('a') })).store, undefined);
 });

@@ -8,11 +8,16 @@ export type RowJson = Partial<
   readonly is_key?: boolean;
 };
 
+type StoreJson = Partial<
+  Record<'leases' | 'lease_bytes' | 'client_sessions' | 'client_session_bytes' | 'overhead_bytes', string>
+>;
+
 type UsageJson = {
   readonly rows?: readonly RowJson[];
   readonly rest?: RowJson;
   readonly rest_rows?: string;
   readonly total?: RowJson;
+  readonly store?: StoreJson;
   readonly window_ms?: number;
   readonly is_partial?: boolean;
 };
@@ -36,5 +41,21 @@ export function toRow(row: RowJson = {}): Row {
     liveBytes: numberOf(row.live_bytes),
     historyBytes: numberOf(row.history_bytes),
     writes: numberOf(row.writes),
+  };
+}
+
+/** What counts toward the quota besides keys and values. */
+type StoreUsage = Record<
+  'leases' | 'leaseBytes' | 'clientSessions' | 'clientSessionBytes' | 'overheadBytes',
+  number
+>;
+
+export function toStoreUsage(store: StoreJson): StoreUsage {
+  return {
+    leases: numberOf(store.leases),
+    leaseBytes: numberOf(store.lease_bytes),
+    clientSessions: numberOf(store.client_sessions),
+    clientSessionBytes: numberOf(store.client_session_bytes),
+    overheadBytes: numberOf(store.overhead_bytes),
   };
 }

@@ -12,7 +12,7 @@ import { foldersAround } from '../data/tree/folders.ts';
 import { addressOfView } from '../data/workspace/data-address.ts';
 import { separator } from '../data/workspace/separator.ts';
 import type { PageProps } from '../page.ts';
-import { type Row, toRow, usage } from './usage-api.ts';
+import { type Row, toRow, toStoreUsage, usage } from './usage-api.ts';
 
 const addressOfPrefix = (prefix: Key): string => addressOf('usage', { prefix: shownKey(prefix) });
 
@@ -50,6 +50,7 @@ function Measurement({ api, prefix }: { readonly api: Api; readonly prefix: Key 
   if (error !== null) return <Notice title="Cannot measure the usage" error={error} />;
   if (value === null) return <p role="status">Measuring…</p>;
   const total = toRow(value.total);
+  const store = value.store && toStoreUsage(value.store);
   const restRows = numberOf(value.rest_rows);
   const rows = [...(value.rows ?? []), ...(restRows > 0 ? [value.rest] : [])].map(toRow);
   const widestBytes = Math.max(1, ...rows.map((row) => row.liveBytes + row.historyBytes));
@@ -82,6 +83,13 @@ function Measurement({ api, prefix }: { readonly api: Api; readonly prefix: Key 
         live, <span class="usage-swatch usage-history" /> {formatBytes(total.historyBytes)} of history.
         {value.is_partial === true && ' Only the keys that you may read are counted.'}
       </p>
+      {store && (
+        <p>
+          Also stored: {counted(store.leases, 'lease')} ({formatBytes(store.leaseBytes)}),{' '}
+          {counted(store.clientSessions, 'client session')} ({formatBytes(store.clientSessionBytes)}), and{' '}
+          {formatBytes(store.overheadBytes)} of overhead.
+        </p>
+      )}
       <Table
         caption="Usage by prefix"
         columns={columns}
