@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { RangeRequest } from '@quorate/protocol';
+import { RangeRequest, TxnRequest } from '@quorate/protocol';
 import { type CommandBody, encodeCommand } from '../commands/command.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { Store } from '../store.ts';
@@ -218,4 +218,35 @@ test('the digest depends on every property of a lease', () => {
     return driver.store.digest();
   });
   assert.equal(new Set(digests).size, digests.length);
+});
+
+describe('a dated lease', () => {
+  /** Applies a command with a date, and returns the leases that it has ended. */
+  function apply(store: Store, body: CommandBody): readonly bigint[] {
+    const data = encodeCommand({ requestId: undefined, body, dateMs: 1_000 });
+    const [result] = store.apply([{ index: store.appliedIndex + 1, term: 1, data }]);
+    assert.equal(result?.outcome.ok, true);
+    return result.endedLeases ?? [];
+  }
+
+  test('ends with its last key, but not in the middle of a transaction', () => {
+    const store = Store.open(new MemoryEngine());
+    apply(store, { $case: 'putWithTtl', putWithTtl: { put: putRequest('a', '', { lease: 7n }), ttl: 60 } });
+    assert.equal(store.lease(7n)?.endDateMs, 61_000);
+    const success = [operation.delete('a'), operation.put('b', '', { lease: 7n })];
+    assert.deepEqual(apply(store, { $case: 'txn', txn: TxnRequest.create({ success }) }), []);
+    assert.deepEqual(apply(store, { $case: 'put', put: putRequest('b') }), [7n]);
+  });
+
+  test('that is shared waits a minute for keys, and then ends at a checkpoint', () => {
+    const store = Store.open(new MemoryEngine());
+    for (const ID of [7n, 8n])
+      apply(store, { $case: 'leaseGrant', leaseGrant: { ID, TTL: 600, forKeys: true } });
+    for (const lease of [7n, 8n]) apply(store, { $case: 'put', put: putRequest('a', '', { lease }) });
+    const ended = [599_000, 300_000].map((remainingMs) => {
+      const leases = [7n, 8n].map((id) => ({ id, remainingMs }));
+      return apply(store, { $case: 'leaseCheckpoint', leaseCheckpoint: { term: 1, leases } });
+    });
+    assert.deepEqual(ended, [[], [7n]]);
+  });
 });
