@@ -10,9 +10,11 @@ import { type DateRange, dateToleranceMs, type LeaseDate } from './cluster-date.
 const turnMaxLeases = 20_000;
 /** After so many election timeouts without a leader the cluster counts as stopped. */
 const outageTimeouts = 5;
-/** The gate waits for the leader for so many election timeouts, and so long for each lease. */
-const waitTimeouts = 3;
-const waitPerLeaseMs = 0.2;
+/** The gate waits for progress for so many election timeouts, and for the leader's look at each lease. */
+const waitTimeouts = 5;
+const waitPerLeaseMs = 0.02;
+/** While the leases become fewer, it waits up to so many times as long. */
+const waitsMax = 30;
 
 /** The commands that see keys, and the one after which a member is ready. */
 const heldKinds: ReadonlySet<CommandBody['$case']> = new Set([
@@ -28,7 +30,10 @@ const heldKinds: ReadonlySet<CommandBody['$case']> = new Set([
 /** A walk through the leases, which stops at each that the leader has yet to deal with. */
 type Walk = {
   readonly leases: Iterator<Lease, undefined>;
-  readonly untilMs: MonotonicMs;
+  readonly beganMs: MonotonicMs;
+  readonly waitMs: number;
+  /** The fewest leases that the store has had, and since when. */
+  fewest: { readonly leases: number; readonly sinceMs: MonotonicMs };
   current: Lease | undefined;
   /** The leases that end later are not waited for. */
   dueMs: number | null;
@@ -102,17 +107,19 @@ export class ExpiryGate implements Feature {
     const { store, clock, electionTimeoutMs } = this.#driver;
     const leases: Iterator<Lease, undefined> = store.leases()[Symbol.iterator]();
     const waitMs = waitTimeouts * electionTimeoutMs + waitPerLeaseMs * store.sizes.leases;
-    return { leases, untilMs: clock.monotonicMs() + waitMs, current: leases.next().value, dueMs: null };
+    const beganMs = clock.monotonicMs();
+    const fewest = { leases: store.sizes.leases, sinceMs: beganMs };
+    return { leases, beganMs, waitMs, fewest, current: leases.next().value, dueMs: null };
   }
 
   /** Returns whether the walk is over. */
   #advance(walk: Walk): boolean {
-    const { store, clock, logger } = this.#driver;
+    const { store, logger } = this.#driver;
     const date = this.#date.now();
     for (let count = 0; count < turnMaxLeases; count++) {
       if (walk.current === undefined) return true;
       if (this.#mustWait(store.lease(walk.current.id), walk, date)) {
-        if (clock.monotonicMs() < walk.untilMs) return false;
+        if (this.#mayWait(walk)) return false;
         logger.warn(
           {},
           'serving requests although some keys may have expired; "quorate doctor" compares the clocks',
@@ -123,6 +130,13 @@ export class ExpiryGate implements Feature {
     }
     this.#driver.wake();
     return false;
+  }
+
+  #mayWait(walk: Walk): boolean {
+    const nowMs = this.#driver.clock.monotonicMs();
+    const { leases } = this.#driver.store.sizes;
+    if (leases < walk.fewest.leases) walk.fewest = { leases, sinceMs: nowMs };
+    return nowMs < Math.min(walk.fewest.sinceMs + walk.waitMs, walk.beganMs + waitsMax * walk.waitMs);
   }
 
   #mustWait(lease: Lease | undefined, walk: Walk, date: DateRange | null): boolean {
