@@ -87,7 +87,7 @@ export class EntryRunner {
   }
 
   #withEndedLeases(result: ApplyResult): ApplyResult {
-    const endedLeases = this.#tables.map.leases.takeEnded();
-    return endedLeases === null ? result : { ...result, endedLeases };
+    const ends = this.#tables.map.leases.takeEnds();
+    return ends === null ? result : { ...result, ...ends };
   }
 }

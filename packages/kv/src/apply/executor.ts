@@ -87,7 +87,7 @@ export class Executor {
   *execute(command: DecodedCommand, execution: Execution): SlicedRead<CommandOutcome> {
     const { body, session, author } = command;
     this.#tables.versions.note(command);
-    this.#tables.map.leases.dateMs = command.dateMs;
+    this.#tables.map.leases.beginCommand(command.dateMs);
     if (body.$case === 'putMany') {
       const outcomes = this.#refusesNone(body, author)
         ? this.#putAll(body.putMany)
@@ -127,10 +127,10 @@ export class Executor {
       const position = map.nextPosition;
       map.put(keys[index] as Uint8Array, values[index] as Uint8Array, 0n);
       map.endStep();
+      map.leases.removeEmptied();
       watches.changed(position, position + 1);
       revisions.push(map.revision);
     }
-    map.leases.removeEmptied(keys.length);
     map.operations.puts += keys.length;
     sessions.keepAll(request, revisions);
     return revisions;
@@ -199,7 +199,7 @@ export class Executor {
     this.#firstRecord = map.nextPosition;
     if (isLarge && map.nextPosition - firstRecord > map.sliceKeys) yield* watches.changedMany();
     else watches.changed(firstRecord, map.nextPosition);
-    while (map.leases.removeEmptied(map.sliceKeys)) yield;
+    map.leases.removeEmptied();
   }
 
   *#run(body: CommandBody, { term, isLarge }: Execution, answer: CommandAnswer): SlicedRead<CommandResponse> {

@@ -19,4 +19,6 @@ export type ApplyResult = {
   readonly outcome: CommandOutcome;
   /** The leases that the command has ended, if any. */
   readonly endedLeases?: readonly bigint[];
+  /** Whether it took the last key of too many dated leases to end them. Their next lease checkpoints do that. */
+  readonly leavesEmptyLeases?: boolean;
 };

@@ -56,6 +56,11 @@ const contentBytes = 2 * 8;
 const datedContentBytes = 3 * 8 + 1;
 /** A shared lease waits at least so long for keys. */
 const sharedMinMs = 60_000;
+/** The most leases that end with one revision, in some 10 ms. It is a constant, because all members must end the same. */
+const emptiedMax = 4096;
+
+/** See `ApplyResult`. */
+type LeaseEnds = { readonly endedLeases: bigint[]; leavesEmptyLeases?: boolean };
 
 /**
  * All leases and the keys that are attached to them. A key is attached to at most one lease, which is that of its
@@ -71,9 +76,9 @@ export class LeaseTable {
   readonly #changed = new ChangedMetadata();
   /** The leases that end with their last key, and have none. */
   readonly #emptied = new Set<Lease>();
-  #ended: bigint[] | null = null;
+  #ends: LeaseEnds | null = null;
   /** The date of the command that is being executed, if it has one. */
-  dateMs: number | undefined;
+  #dateMs: number | undefined;
 
   /** About how many bytes their metadata entries have. */
   get bytes(): number {
@@ -122,9 +127,9 @@ export class LeaseTable {
     }
     const ttlMs = ttlSeconds * 1000;
     const lease =
-      purpose === 'holder' || this.dateMs === undefined
+      purpose === 'holder' || this.#dateMs === undefined
         ? newLease(id, ttlSeconds, ttlMs)
-        : newLease(id, ttlSeconds, ttlMs, this.dateMs + ttlMs, purpose === 'shared');
+        : newLease(id, ttlSeconds, ttlMs, this.#dateMs + ttlMs, purpose === 'shared');
     this.#leases.set(id, lease);
     this.#remember(lease);
   }
@@ -136,37 +141,45 @@ export class LeaseTable {
     this.#leases.delete(id);
     this.#emptied.delete(lease);
     this.#changed.remove(entryName(id));
-    (this.#ended ??= []).push(id);
+    (this.#ends ??= { endedLeases: [] }).endedLeases.push(id);
+  }
+
+  /** Called before each command, with its date if it has one. */
+  beginCommand(dateMs: number | undefined): void {
+    this.#dateMs = dateMs;
+    // Loading the index attaches and detaches keys, too, and that must end no lease.
+    if (this.#emptied.size > 0) this.#emptied.clear();
   }
 
   /**
-   * Removes at most `max` leases that have lost their last key, and returns whether more are left. Call it after a revision,
-   * because a transaction may delete one key of a lease and then attach another.
+   * Removes the leases that have lost their last key, unless they are too many. Call it after a revision, because a
+   * transaction may delete one key of a lease and then attach another.
    */
-  removeEmptied(max: number): boolean {
-    if (this.#emptied.size === 0) return false;
-    for (const { id } of this.#emptied.values().take(max)) this.remove(id);
-    return this.#emptied.size > 0;
+  removeEmptied(): void {
+    if (this.#emptied.size === 0) return;
+    if (this.#emptied.size > emptiedMax) (this.#ends ??= { endedLeases: [] }).leavesEmptyLeases = true;
+    else for (const { id } of this.#emptied) this.remove(id);
+    this.#emptied.clear();
   }
 
-  /** The leases that have ended since the last call, or null. */
-  takeEnded(): readonly bigint[] | null {
-    const ended = this.#ended;
-    this.#ended = null;
-    return ended;
+  /** What has happened since the last call, or null. */
+  takeEnds(): LeaseEnds | null {
+    const ends = this.#ends;
+    this.#ends = null;
+    return ends;
   }
 
-  /** Stores the remaining time of a lease, or ends a shared one that is unused. Does nothing if the lease has ended. */
+  /** Stores the remaining time of a lease, or ends a dated one without keys. Does nothing if the lease has ended. */
   checkpoint(id: bigint, remainingMs: number): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) return;
     const ttlMs = lease.ttlSeconds * 1000;
     lease.remainingMs = Math.min(remainingMs, ttlMs);
-    if (lease.endDateMs !== undefined && this.dateMs !== undefined) {
-      lease.endDateMs = this.dateMs + lease.remainingMs;
+    if (lease.endDateMs !== undefined && this.#dateMs !== undefined) {
+      lease.endDateMs = this.#dateMs + lease.remainingMs;
     }
-    const isUnused = lease.isShared === true && lease.keys.size === 0 && ttlMs - remainingMs >= sharedMinMs;
-    if (isUnused) this.remove(id);
+    const awaitsKeys = lease.isShared === true && ttlMs - remainingMs < sharedMinMs;
+    if (lease.endDateMs !== undefined && lease.keys.size === 0 && !awaitsKeys) this.remove(id);
     else this.#remember(lease);
   }
 

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { beforeEach, describe, test } from 'node:test';
 import { toBytes, toKey } from '@quorate/kv';
-import { IncrementRequest, PutRequest, RangeRequest, TxnRequest } from '@quorate/protocol';
+import {
+  DeleteRangeRequest,
+  IncrementRequest,
+  PutRequest,
+  RangeRequest,
+  TxnRequest,
+} from '@quorate/protocol';
 import type { Call } from '../call.ts';
 import type { Replica } from '../replica.ts';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
@@ -18,7 +24,9 @@ async function start(
   members: number,
   replication: 'pipelined' | 'nilext' = 'pipelined',
 ): Promise<ReplicaCluster> {
-  const cluster = await ReplicaCluster.start({ members, replication, dateAheadMs });
+  // A round of lease checkpoints must fit into a request.
+  const limits = { requestMaxBytes: 16_384 };
+  const cluster = await ReplicaCluster.start({ members, replication, limits, dateAheadMs });
   const leader = await cluster.awaitLeader();
   await cluster.clock.finish(leader.clusterVersion.raise(call));
   await cluster.clock.advance(50);
@@ -68,6 +76,25 @@ describe('the TTL of a key', () => {
       Array.from(cluster.member(1).store.leases(), ({ id }) => id),
       [lease],
     );
+  });
+
+  test('leaves no lease behind after a large deletion, which does not end them in one step', async () => {
+    await using cluster = await start(1);
+    const member = cluster.member(1);
+    for (let part = 0; part < 129; part++) {
+      const success = Array.from({ length: 32 }, (_, index) => {
+        const requestIncrement = IncrementRequest.create({ key: toBytes(`k${part}/${index}`), ttl: 3_600 });
+        return { request: { $case: 'requestIncrement', requestIncrement } } as const;
+      });
+      const txn = TxnRequest.create({ success });
+      member.leases.chooseLeases(txn);
+      await cluster.clock.finish(member.propose({ $case: 'txn', txn }, call));
+    }
+    await cluster.clock.advance(50);
+    const deleteRange = DeleteRangeRequest.create({ key: toBytes('a'), rangeEnd: toBytes('z') });
+    await cluster.clock.settling(member.propose({ $case: 'deleteRange', deleteRange }, call));
+    assert.equal(member.store.sizes.leases, 129 * 32);
+    await cluster.clock.until(() => member.store.sizes.leases === 0);
   });
 
   test('keeps its rule if it was set before the raise', async () => {

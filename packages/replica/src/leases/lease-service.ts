@@ -215,7 +215,7 @@ export class LeaseService implements Feature {
     if (core.role === 'leader' && core.term === last.term && this.#timekeeper.term !== core.term) {
       if (this.#waitingTerm !== core.term) this.#begin(core.term);
     } else if (this.#timekeeper.term !== null) {
-      for (const { command, outcome, endedLeases = noLeases } of results) {
+      for (const { command, outcome, endedLeases = noLeases, leavesEmptyLeases } of results) {
         const { response } = outcome;
         if (response?.$case === 'leaseGrant') this.#timekeeper.granted(response.leaseGrant.ID, nowMs);
         if (response?.$case === 'putWithTtl') this.#timekeeper.granted(response.lease, nowMs, 'put');
@@ -224,6 +224,7 @@ export class LeaseService implements Feature {
           if (ttl > 0) this.#timekeeper.granted(lease, nowMs, 'put');
         }
         for (const id of endedLeases) this.#timekeeper.mayHaveEnded(id);
+        if (leavesEmptyLeases === true) this.#timekeeper.checkAllAgain();
       }
     }
   }

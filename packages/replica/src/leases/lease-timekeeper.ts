@@ -63,6 +63,7 @@ export class LeaseTimekeeper {
   readonly #store: Pick<Store, 'lease' | 'leases' | 'isWithinEntry'>;
   readonly #date: LeaseDate | null;
   #dateChanges = 0;
+  #mustCheckAll = false;
   #leadership: { readonly term: Term; readonly sinceMs: MonotonicMs; readonly sinceDateMs: number } | null =
     null;
   #timed = new Map<bigint, TimedLease>();
@@ -207,6 +208,11 @@ export class LeaseTimekeeper {
     if (this.#store.lease(id) === undefined) this.#forget(id);
   }
 
+  /** Called when many dated leases have lost their keys. */
+  checkAllAgain(): void {
+    this.#mustCheckAll = true;
+  }
+
   #forget(id: bigint): void {
     const timed = this.#timed.get(id);
     if (timed === undefined) return;
@@ -229,9 +235,10 @@ export class LeaseTimekeeper {
     timed.checkpoint = 'queued';
   }
 
-  /** Corrects a date that would mislead the next leader. */
-  #checkDate({ endDateMs }: Lease, timed: TimedLease, nowMs: MonotonicMs): void {
+  /** A checkpoint ends a dated lease that has lost its keys, and corrects a date that would mislead the next leader. */
+  #checkDate({ endDateMs, keys, isShared }: Lease, timed: TimedLease, nowMs: MonotonicMs): void {
     if (endDateMs === undefined || this.#hasExpired(timed, nowMs)) return;
+    if (keys.size === 0 && isShared !== true) this.#queueCheckpoint(timed);
     const date = this.#date?.now() ?? null;
     if (date === null) return;
     const impliedMs = endDateMs - (timed.deadlineMs - nowMs);
@@ -288,8 +295,10 @@ export class LeaseTimekeeper {
 
   #checkOlderLeases(nowMs: MonotonicMs): void {
     assert(this.#leadership !== null, 'only a leader looks at leases');
-    if (this.#unchecked === null && this.#date !== null && this.#date.changes !== this.#dateChanges) {
-      this.#dateChanges = this.#date.changes;
+    const dateChanges = this.#date?.changes ?? 0;
+    if (this.#unchecked === null && (this.#mustCheckAll || dateChanges !== this.#dateChanges)) {
+      this.#dateChanges = dateChanges;
+      this.#mustCheckAll = false;
       this.#unchecked = this.#store.leases()[Symbol.iterator]();
     }
     for (let count = 0; count < stepMax && this.#unchecked !== null; count++) {

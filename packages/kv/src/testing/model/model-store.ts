@@ -204,6 +204,7 @@ export class ModelStore {
       this.#grant(id, ttlSeconds);
       this.#date(id, ttlSeconds * 1000, false);
     }
+    // No history has the thousands of leases that the store would leave to the leader.
     for (const [id, { isShared }] of this.dated) {
       if (!isShared && this.keysOf(id).length === 0) this.#revoke(id);
     }
