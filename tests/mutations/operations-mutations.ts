@@ -26,7 +26,7 @@ export const operationsMutations: readonly Mutation[] = [
     name: 'alarms-not-restored',
     fault: 'after a restart alarms are forgotten',
     edits: [
-      { file: `${kv}/store-tables.ts`, find: 'this.alarms, this.versions,', replace: 'this.versions,' },
+      { file: `${kv}/metadata-tables.ts`, find: 'this.alarms, this.versions,', replace: 'this.versions,' },
     ],
     detectors: [tests(`${kv}/cluster/alarm-table.test.ts`), tests(`${kv}/store-model.property.test.ts`)],
   },

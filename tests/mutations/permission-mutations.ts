@@ -146,7 +146,7 @@ export const permissionMutations: readonly Mutation[] = [
     fault: 'a member that installs a snapshot, or starts again, knows no users',
     edits: [
       {
-        file: `${kv}/store-tables.ts`,
+        file: `${kv}/metadata-tables.ts`,
         find: 'this.sessions, this.auth,',
         replace: 'this.sessions,',
       },

@@ -49,7 +49,7 @@ export const sessionMutations: readonly Mutation[] = [
     fault: 'a member that installs a snapshot forgets which writes were executed',
     edits: [
       {
-        file: 'packages/kv/src/store-tables.ts',
+        file: 'packages/kv/src/metadata-tables.ts',
         find: 'table.restore(facts);',
         replace: 'table.restore(table === this.sessions ? [] : facts);',
       },

@@ -31,7 +31,7 @@ import { readAtOnce } from './sliced-read.ts';
 import { StoreGuard } from './store-guard.ts';
 import { StoreReads } from './store-reads.ts';
 import type { StoreSizes } from './store-sizes.ts';
-import { StoreTables } from './store-tables.ts';
+import { MetadataTables } from './metadata-tables.ts';
 import { StoreSnapshot } from './snapshot/store-snapshot.ts';
 import type { ApplyResult, StoreEntry } from './commands/store-entry.ts';
 import { defaultStoreOptions, type StoreOptions } from './store-options.ts';
@@ -69,7 +69,7 @@ export class Store {
   readonly #engine: Engine;
   readonly #options: Required<StoreOptions>;
   #map: VersionedMap;
-  readonly #tables = new StoreTables();
+  readonly #tables = new MetadataTables();
   #compactor: Compactor;
   #historyMeter: HistoryMeter | null = null;
   #checkpointer: IndexCheckpointer;
@@ -146,16 +146,8 @@ export class Store {
 
   #createRunner({ appliedIndex, appliedTerm }: StoreState): EntryRunner {
     const { members, alarms, sessions, auth, versions, times } = this.#tables;
-    const tables = {
-      map: this.#map,
-      members,
-      alarms,
-      sessions,
-      auth,
-      versions,
-      times,
-      watches: this.#watchHub,
-    };
+    const [map, watches] = [this.#map, this.#watchHub];
+    const tables = { map, members, alarms, sessions, auth, versions, times, watches };
     return new EntryRunner(tables, { index: appliedIndex, term: appliedTerm });
   }
 
@@ -506,8 +498,8 @@ export class Store {
   digest(): string {
     assert(!this.isWithinEntry, 'a digest is made between two entries');
     this.#guard.change(() => this.#commit());
-    const { members, alarms, sessions, auth, versions } = this.#tables;
-    const facts = [...sessions.facts(), ...versions.facts(), ...this.#tables.times.facts()];
+    const { members, alarms, sessions, auth, versions, times } = this.#tables;
+    const facts = [...sessions.facts(), ...versions.facts(), ...times.facts()];
     return stateDigest(this.#engine, this.#map, members.all, alarms.all, facts, auth);
   }
 

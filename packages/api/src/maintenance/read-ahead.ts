@@ -29,7 +29,11 @@ export async function* readAhead(
     try {
       yield* throughFile(source, file, name);
     } finally {
-      await file.close().finally(() => fileSystem.remove(name));
+      try {
+        await file.close();
+      } finally {
+        await fileSystem.remove(name);
+      }
     }
   } finally {
     await source.return?.();

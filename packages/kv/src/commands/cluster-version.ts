@@ -60,6 +60,8 @@ export function versionOfCommand(body: CommandBody, { session, author, dateMs }:
   const hasSession = session !== undefined && session !== null;
   const hasUser = author !== undefined && author !== null && author !== thisMember;
   if (ownOperationsOf(body).length > 0) return ownOperationsVersion;
+  if (body.$case === 'raiseVersion' && body.raiseVersion.hasDefaultRetention === true)
+    return versionOfKind.markTimes;
   if (setsBcryptHash(body)) return bcryptVersion;
   return Math.max(versionOfKind[body.$case], hasSession || hasUser ? 2 : 1);
 }

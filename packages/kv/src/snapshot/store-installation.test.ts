@@ -168,7 +168,7 @@ describe('installing a snapshot', () => {
     const { store } = target();
     const digest = store.digest();
     await assert.rejects(store.install(asSource([]), noPause), isDamaged);
-    await assert.rejects(store.install(asSource([Uint8Array.of(1, 4, 0, 0, 0)]), noPause), {
+    await assert.rejects(store.install(asSource([Uint8Array.of(1, 99, 0, 0, 0)]), noPause), {
       code: 'newer-format',
     });
     assert.equal(store.digest(), digest);

@@ -83,7 +83,7 @@ export async function openConfiguredMember(
       raft: raftOptions(configuration, budget),
       health: healthOptions(configuration),
       segmentMaxBytes,
-      recoveredCacheMaxBytes: budget.bytes.replication,
+      recoveredCacheMaxBytes,
       nilext: configuration.replication === 'nilext',
       tickMs: configuration.heartbeatInterval,
       clock,
@@ -219,7 +219,10 @@ function healthOptions({ electionTimeoutMin, leaderPriority = 0 }: ServerConfigu
   return { leaderPriority, ...(electionTimeoutMin !== undefined && { silenceMinMs: electionTimeoutMin }) };
 }
 
-/** A replaced version takes 32 to 128 bytes of the index, so the history gets at most a quarter of the memory. */
+/** Most of the log is applied already at a start. What is needed beyond this is read from the disk. */
+const recoveredCacheMaxBytes = 2 * 1024 * 1024;
+
+/** A replaced version takes 16 to 128 bytes of the index, so the history gets at most a quarter of the memory. */
 const memoryBytesPerVersion = 512;
 
 function replicaLimits(

@@ -8,7 +8,7 @@ import { SessionTable } from './sessions/session-table.ts';
 import { TimeTable } from './time/time-table.ts';
 
 /** The replicated state besides keys and leases. Each table is stored as metadata entries of the engine. */
-export class StoreTables {
+export class MetadataTables {
   members = new MemberAttributesTable();
   sessions = new SessionTable();
   readonly alarms = new AlarmTable();
