@@ -15,6 +15,8 @@ export type IncomingCall = {
   readonly connection: Connection;
   /** The user who has logged in for the whole connection, in a protocol where clients can do so. */
   readonly login?: Author | undefined;
+  /** Whether the front also sends the `rest` of a stream's messages. Otherwise there is none. */
+  readonly sendsParts?: boolean;
   /** Returns a metadata value. `name` is in lower case. */
   metadata(name: string): string | null;
 };

@@ -42,6 +42,10 @@ export class StreamContext {
     return this.#incoming.connection;
   }
 
+  get sendsParts(): boolean {
+    return this.#incoming.sendsParts === true;
+  }
+
   metadata(name: string): string | null {
     return this.#incoming.metadata(name);
   }

@@ -16,6 +16,7 @@ test('a large response waits until another one has left, was abandoned or has st
   streams[1]?.abort();
   await setImmediate();
   assert.equal(admitted.length, 4);
-  await clock.finish(Promise.all(all));
+  await clock.advance(30_000);
+  await Promise.all(all);
   assert.equal(admitted.length, 5);
 });

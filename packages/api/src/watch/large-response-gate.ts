@@ -3,13 +3,13 @@ import type { Clock, Timer } from '@quorate/replica';
 /** So much fits into the share of one connection in the smallest memory budget. A single response may be larger. */
 const sendingMaxBytes = 8 * 1024 * 1024;
 /** If no response has left for so long, their clients do not read, and the next ones need not wait for them. */
-const stallMs = 1_000;
+const stallMs = 30_000;
 
 type Response = { readonly bytes: number; readonly admit: () => void };
 
 /**
- * Lets the streams of a member send their large responses a few at a time. Each is a copy of the shared events. All at
- * once would exceed the memory budget, and the fronts would end streams whose clients do read.
+ * Lets streams whose front needs a copy of the shared events, as for JSON, send their large responses a few at a time.
+ * All at once would exceed the memory budget, and the fronts would end streams whose clients do read.
  */
 export class LargeResponseGate {
   readonly #clock: Clock;

@@ -35,7 +35,7 @@ const progressJitter = 0.1;
 /** Ready responses are sent together until they reach this size. */
 const batchMaxBytes = 64 * 1024;
 
-const sizeOf = (responses: JoinedMessages | null): number => responses?.bytes.length ?? 0;
+const sizeOf = (responses: JoinedMessages | null): number => responses?.contentBytes ?? 0;
 
 /**
  * One client's watch stream. It passes requests to the state machine, and sends notices as fast as the client reads
@@ -114,7 +114,7 @@ export class WatchResponder {
     return responses.finish();
   }
 
-  /** Sends `#large` in small fragments if the watcher allows that, and otherwise as one response when it is its turn. */
+  /** Sends `#large` in small fragments if the watcher allows that, and otherwise as one response. */
   async *#sendLarge(): AsyncGenerator<JoinedMessages> {
     const notice = this.#large;
     if (notice === null) return;
@@ -132,11 +132,11 @@ export class WatchResponder {
       if (signal.aborted) return;
     }
     if (allowsFragments) return;
-    const leave = await this.#parts.largeResponses.enter(bytes, signal);
+    const leave = this.#context.sendsParts ? null : await this.#parts.largeResponses.enter(bytes, signal);
     try {
       if (!signal.aborted) yield await this.#join(notice, parts, false);
     } finally {
-      leave();
+      leave?.();
     }
   }
 
@@ -146,8 +146,11 @@ export class WatchResponder {
     isFragment: boolean,
   ): Promise<JoinedMessages> {
     const responses = this.#newResponses();
-    for (const _ of responses.addInSlices(notice, parts, isFragment)) await this.#pause();
-    return this.#parts.answers.run(() => responses.finish(), sizeOf);
+    const { sendsParts } = this.#context;
+    const slices = responses.addInSlices(notice, sendsParts ? [] : parts, isFragment);
+    for (const _ of slices) await this.#pause();
+    const joined = sendsParts ? responses.finish().append(parts) : responses.finish();
+    return this.#parts.answers.run(() => joined, sizeOf);
   }
 
   #pause(): Promise<void> {

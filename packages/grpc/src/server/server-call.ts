@@ -225,6 +225,24 @@ export class ServerCall implements StreamUser {
     this.#hold(this.#requestBytes, 0);
   }
 
+  /** Tells a handler that there is `sendParts`. */
+  get sendsParts(): boolean {
+    return true;
+  }
+
+  /**
+   * Sends one of several answers, with its head, part by part as the client reads. It is never compressed, and does not
+   * count as memory of this call, because many calls share the parts.
+   */
+  async sendParts(parts: readonly Uint8Array[]): Promise<void> {
+    this.begin();
+    for (const part of parts) {
+      if (this.#isOver) return;
+      this.#http2.sendData(this.stream, part);
+      await this.#http2.sent(this.stream);
+    }
+  }
+
   /** Ends the call with a status, whatever was sent before. */
   end({ code, message, metadata }: ServerStatus): void {
     if (this.#isOver) return;

@@ -6,6 +6,7 @@ import {
   CompactionRequest,
   DeleteRangeRequest,
   PutRequest,
+  TxnRequest,
   WatchCreateRequest_FilterType as FilterType,
   watchService,
 } from '@quorate/protocol';
@@ -148,6 +149,30 @@ test('large responses are split for watchers that allow it, but a single event n
       '2@7: delete a@7, delete b@7, delete c@7, delete d@7, delete e@7',
     ].toSorted(),
   );
+});
+
+test('the shared events of a large deletion arrive as one response, or as fragments', async () => {
+  await using frontend = await TestFrontend.open();
+  const keys = Array.from({ length: 2_500 }, (_, index) => `k${1_000 + index}`);
+  for (let start = 0; start < keys.length; start += 125) {
+    const success = keys
+      .slice(start, start + 125)
+      .map((key) => ({ request: { $case: 'requestPut' as const, requestPut: { key: Buffer.from(key) } } }));
+    await frontend.client.kv.txn(TxnRequest.create({ success }));
+  }
+  const watch = new WatchTester(frontend.client);
+  for (const fragment of [false, true]) watch.create('k', { rangeEnd: 'l', fragment });
+  await watch.next(2);
+  await frontend.client.kv.deleteRange(
+    DeleteRangeRequest.create({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') }),
+  );
+  await watch.next(3);
+  const responses = watch.responses.slice(2);
+  assert.equal(responses.map(({ fragment }) => fragment).join(), 'false,true,false');
+  const told = responses.flatMap(({ events }) =>
+    events.map(({ kv }) => Buffer.from(kv?.key ?? []).toString()),
+  );
+  assert.deepEqual(told, [...keys, ...keys]);
 });
 
 test('a client that requires a leader is refused without one, and its stream ends when there is none for too long', async () => {

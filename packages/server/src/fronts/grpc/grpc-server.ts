@@ -117,7 +117,8 @@ async function answer(call: ServerCall, response: Promise<Uint8Array>): Promise<
 async function sendAll(call: ServerCall, answers: AsyncIterable<JoinedMessages>): Promise<void> {
   try {
     for await (const messages of answers) {
-      await call.send(messages.bytes);
+      if (messages.rest === null) await call.send(messages.bytes);
+      else await call.sendParts([messages.bytes, ...messages.rest]);
       messages.release();
       if (call.isOver) return;
     }
