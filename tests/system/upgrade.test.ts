@@ -101,7 +101,7 @@ for (const name of names.filter((each) => formatOf(each) > 1)) {
         const replication = expected.content.users === null ? 'pipelined' : 'nilext';
         const options = { name: 'm1', dataDir: join(directory.path, 'data'), engine, replication } as const;
         await checkDirectory(options, expected, formatOf(name));
-        await checkRaised(options, expected);
+        await checkRaised(options, expected, formatOf(name));
 
         const restored = { ...options, dataDir: join(directory.path, 'restored') };
         await restoreMember(restored, { file: join(directory.path, 'backup') });
@@ -139,7 +139,7 @@ for (const name of (await readdir(fixtures)).filter((each) => each.startsWith('c
 async function checkDirectory(options: OpenMemberOptions, expected: Expected, format: number): Promise<void> {
   const hasUsers = expected.content.users !== null;
   await using member = await open(options);
-  await using client = await checkContent(member, expected);
+  await using client = await checkContent(member, expected, format >= 4);
   // A higher version would let commands into the log at which the other members of that release stop.
   assert.equal((await client.clusterVersion()).version, hasUsers ? format : 1);
   if (hasUsers) {
@@ -161,9 +161,9 @@ async function checkDirectory(options: OpenMemberOptions, expected: Expected, fo
 }
 
 /** The rules of a newer version take nothing from what the store had. */
-async function checkRaised(options: OpenMemberOptions, expected: Expected): Promise<void> {
+async function checkRaised(options: OpenMemberOptions, expected: Expected, format: number): Promise<void> {
   await using member = await open(options);
-  await using client = await checkContent(member, expected);
+  await using client = await checkContent(member, expected, format >= 4);
   assert.equal((await client.clusterVersion()).version, formatVersionMax);
 }
 
@@ -171,6 +171,7 @@ async function checkRaised(options: OpenMemberOptions, expected: Expected): Prom
 async function checkContent(
   member: EmbeddedMember,
   { compactedRevision, content }: Expected,
+  hasDefaultRetention = false,
 ): Promise<QuorateClient> {
   const hasUsers = content.users !== null;
   if (hasUsers) {
@@ -182,6 +183,6 @@ async function checkContent(
   assert.deepEqual(await readContent(client, { compactedRevision, revision }, hasUsers), content);
   await rejectsWithCode(client.get('bytes', { revision: compactedRevision - 1 }), 'compacted');
   const { history } = await client.diagnose(member.clientUrls[0]);
-  assert.equal(history?.rule, 'unset', 'the history has no default age');
+  assert.equal(history?.rule, hasDefaultRetention ? 'default' : 'unset');
   return client;
 }

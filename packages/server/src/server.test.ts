@@ -471,7 +471,9 @@ test('a repair keeps the members that were added after force-new-cluster', async
   const directory = await newDirectory();
   await (await start(alone(directory))).close();
   const logger = new RecordingLogger();
-  const server = await start(alone(directory, { 'force-new-cluster': 'true' }), logger);
+  // A lone voter can be repaired only while it has its whole log.
+  const settings = { 'force-new-cluster': 'true', 'snapshot-log-bytes': '128MiB' };
+  const server = await start(alone(directory, settings), logger);
   const client = clientOf(server);
   // More than the engine keeps in memory, so that it has to read the damaged files.
   const keys = Array.from({ length: 24 }, (_, index) => `key/${index}`);

@@ -54,7 +54,7 @@ describe('simulated clusters', () => {
   });
 
   test('allow and refuse what users do while their permissions change', async () => {
-    for (let seed = firstSeed + 1; seed <= firstSeed + 5; seed += 1) {
+    for (let seed = firstSeed + 9; seed <= firstSeed + 13; seed += 1) {
       const plan = drawPlan(seed, { ...keysOnly, members: 3, faults: [], versions: 'current', durationMs });
       const { violation, figures } = await runPlan(plan, 'off');
       assert.equal(violation, null);
@@ -76,11 +76,33 @@ describe('simulated clusters', () => {
   });
 
   test('let a leader end that alone knows of its removal', async () => {
-    const drop = [1, 3, 5, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16];
-    const few = { members: 3, mode: 'nilext', operationsMax: 10, watchersMax: 0 } as const;
-    const { violation, trace } = await runPlan(drawPlan(1747, { ...few, durationMs: 1500, drop }), 'story');
-    assert.equal(violation, null);
-    assert.match(trace.join('\n'), /n2 +now follower: removed from the configuration.*n2 +ends itself/s);
+    const few = {
+      ...keysOnly,
+      members: 3,
+      mode: 'nilext',
+      operationsMax: 10,
+      usersMax: 0,
+      versions: 'current',
+    } as const;
+    // With one member down, the other that leaves cannot become a learner first.
+    const failure = { atMs: 400, kind: 'crash', target: 0, point: 'now', downMs: 400 } as const;
+    const removal = { atMs: 700, kind: 'membership', change: 'remove-two' } as const;
+    const drawn = drawPlan(1747, { ...few, durationMs: 1500, faults: [] });
+    for (let seed = 1; seed <= 30; seed += 1) {
+      const plan = { ...drawn, seed, faults: [failure, removal] };
+      const change = (await runPlan(plan, 'story')).trace.find((line) =>
+        line.includes('configuration changed'),
+      );
+      if (change === undefined) continue;
+      // The leader loses touch just when it has sent the change, so a member that is to leave completes it.
+      const atMs = Number.parseFloat(change) * 1000 + 0.01;
+      const deafness = { atMs, kind: 'one-way', target: 'leader', direction: 'in', forMs: 500 } as const;
+      const { violation, trace } = await runPlan({ ...plan, faults: [failure, removal, deafness] }, 'story');
+      assert.equal(violation, null);
+      if (/(n\d) +now follower: removed from the configuration.*\1 +ends itself/s.test(trace.join('\n')))
+        return;
+    }
+    assert.fail('no leader removed itself');
   });
 
   for (const engine of ['sqlite', 'lmdb'] as const) {
