@@ -1,3 +1,4 @@
+import { datedLeasesVersion } from '@quorate/kv/internal';
 import { printable } from '@quorate/protocol/printable';
 import { Check, type Finding, type Severity } from '../doctor/examination.ts';
 import { hasCode, type Side } from './side.ts';
@@ -5,6 +6,7 @@ import { hasCode, type Side } from './side.ts';
 /**
  * Finds out whether the source has writes after `revision`, which the new cluster lacks. Deletions of keys whose lease
  * has ended do not count: they go on when all programs have stopped, and the same leases expire in the new cluster.
+ * They are a warning if the deletion itself may have ended the lease.
  */
 export async function checkLaterWrites(source: Side, revision: number, severity: Severity): Promise<Finding> {
   const check = new Check('later writes');
@@ -17,6 +19,7 @@ export async function checkLaterWrites(source: Side, revision: number, severity:
       'The new cluster lacks these writes. Stop the programs that write, and migrate again.',
     );
   let endedLease = 0n;
+  let firstKey: string | undefined;
   try {
     for await (const { type, key, previous } of source.changes(revision + 1, present, true)) {
       const lease = type === 'put' ? 0n : (previous?.lease ?? 0n);
@@ -26,10 +29,28 @@ export async function checkLaterWrites(source: Side, revision: number, severity:
           (await source.read((client, call) => client.leaseStatus(lease, call))) === null);
       if (!hasEnded) return lost(`; first key: ${printable(key)}`);
       endedLease = lease;
+      firstKey ??= printable(key);
     }
   } catch (error) {
     if (!hasCode(error, 'compacted')) throw error;
     return lost('');
   }
+  if (firstKey !== undefined && (await endsLeasesWithKeys(source))) {
+    return check.found(
+      'warning',
+      `after revision ${revision}, keys with a TTL expired or were deleted in the source; first key: ${firstKey}`,
+      'The new cluster keeps them until their TTL has passed. If a program may have deleted them, stop it and migrate again.',
+    );
+  }
   return check.ok(`after revision ${revision}, the source has only deleted keys whose lease has ended`);
+}
+
+async function endsLeasesWithKeys(source: Side): Promise<boolean> {
+  try {
+    const { version } = await source.read((client, call) => client.clusterVersion(call));
+    return version >= datedLeasesVersion;
+  } catch (error) {
+    if (hasCode(error, 'unimplemented')) return false;
+    throw error;
+  }
 }
