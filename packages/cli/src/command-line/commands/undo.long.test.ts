@@ -132,6 +132,25 @@ describe('undo', () => {
     assert.match((await undo('d/', revision, '--make-permanent')).stdout, /nothing to change/);
   });
 
+  test('a deleted or overwritten key with a TTL comes back with a new one', async () => {
+    await client.put('ttl/a', '1', { ttlSeconds: 3_600 });
+    await client.put('ttl/b', '2', { ttlSeconds: 3_600 });
+    const { revision } = await client.put('ttl/c', '3');
+    await client.deleteRange({ prefix: 'ttl/' });
+    await client.put('ttl/b', 'wrong', { ttlSeconds: 3_600 });
+    assert.match((await undo('ttl/a', revision, '--yes')).stdout, /nothing was brought back: add --ttl/);
+    assert.match((await undo('ttl/', revision, '--yes --ttl 10m')).stdout, /Back with a new TTL.*2 keys/);
+    for (const [key, ...expected] of [
+      ['ttl/a', '1', true],
+      ['ttl/b', '2', true],
+      ['ttl/c', '3', false],
+    ] as const) {
+      const entry = await client.get(key);
+      assert.deepEqual([entry?.text(), entry?.lease !== 0n], expected);
+    }
+    assert.match((await undo('ttl/', revision, '--ttl 10m')).stdout, /nothing to change/);
+  });
+
   test('a time becomes the revision that was the latest then', async () => {
     const to = await fill('e/', 'x');
     const taken = async (time: string) => JSON.parse((await undo('e/', time, '--dry-run --json')).stdout);

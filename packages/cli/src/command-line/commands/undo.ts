@@ -8,7 +8,7 @@ import { toBytes, withEscapes } from './key-range.ts';
 
 const description = `Puts the keys with a prefix back as they were at a time or a revision, in the running cluster. It reads the cluster's own history, or the backup if that is compacted.
 
-It shows the difference and asks first. The changes are new revisions, which watchers see. If a key that it would write has changed since the preview, it names the key and fails. Keys whose lease has ended do not come back.
+It shows the difference and asks first. The changes are new revisions, which watchers see. If a key that it would write has changed since the preview, it names the key and fails. Keys whose lease has ended come back only with --ttl or --make-permanent. That includes a deleted or overwritten key that had a TTL.
 
 What fits into one transaction is atomic. More takes several, and if the command stops between them, a second run completes it. It prints the revision that undoes the undo.`;
 
@@ -24,6 +24,12 @@ export function addUndo(program: Command, cli: Invocation): void {
     .option('--dry-run', 'only show the difference')
     .option('--yes', 'do not ask for confirmation')
     .option('--limit <n>', 'show so many keys of each kind of change (default: 20)')
+    .addOption(
+      new Option(
+        '--ttl <duration>',
+        'bring back keys whose lease has ended, for this time: 60s or 1h',
+      ).conflicts('makePermanent'),
+    )
     .option('--make-permanent', 'bring back keys whose lease has ended, without a lease')
     .option('--skip-changed', 'leave keys that have changed since the preview, and write the others')
     .option('--json', 'print JSON');

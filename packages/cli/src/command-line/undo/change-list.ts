@@ -10,11 +10,13 @@ export type Change = {
   /** Null deletes the key. */
   readonly value: Uint8Array | null;
   readonly lease: bigint;
+  /** A new time to live, in place of a lease. 0 for none. */
+  readonly ttlSeconds: number;
   /** The revision of the key's last change when the preview was made. 0 if it did not exist. */
   readonly seenRevision: number;
 };
 
-const headerBytes = 24;
+const headerBytes = 32;
 const blockBytes = 1024 * 1024;
 
 /**
@@ -74,12 +76,13 @@ async function openUnnamed(): Promise<FileHandle> {
   return file;
 }
 
-function encode({ key, value, lease, seenRevision }: Change): Buffer {
+function encode({ key, value, lease, ttlSeconds, seenRevision }: Change): Buffer {
   const record = Buffer.allocUnsafe(headerBytes + key.length + (value?.length ?? 0));
   record.writeUInt32LE(key.length, 0);
   record.writeInt32LE(value?.length ?? -1, 4);
   record.writeBigInt64LE(lease, 8);
   record.writeDoubleLE(seenRevision, 16);
+  record.writeDoubleLE(ttlSeconds, 24);
   record.set(key, headerBytes);
   if (value !== null) record.set(value, headerBytes + key.length);
   return record;
@@ -95,6 +98,7 @@ function* decode(block: Buffer): Generator<Change, void> {
       value: valueBytes < 0 ? null : block.subarray(keyEnd, end),
       lease: block.readBigInt64LE(start + 8),
       seenRevision: block.readDoubleLE(start + 16),
+      ttlSeconds: block.readDoubleLE(start + 24),
     };
     start = end;
   }

@@ -91,8 +91,10 @@ export class ChangeWriter {
     const transaction = this.#transaction()
       .if(...batch.map(({ key, seenRevision }) => compare(key, 'modRevision', '=', seenRevision)))
       .then(
-        ...batch.map(({ key, value, lease }) =>
-          value === null ? operation.delete(key) : operation.put(key, value, { lease }),
+        ...batch.map(({ key, value, lease, ttlSeconds }) =>
+          value === null
+            ? operation.delete(key)
+            : operation.put(key, value, ttlSeconds > 0 ? { ttlSeconds } : { lease }),
         ),
       );
     try {

@@ -16,8 +16,11 @@ export type ShownValue = { readonly start: Uint8Array; readonly bytes: number; r
 
 export type Difference = {
   readonly counts: Record<Action, number>;
-  /** Keys that come back with a lease that still lives; that lose an ended one; that have a lease now, and are written. */
-  readonly leases: { kept: number; dropped: number; disturbed: number };
+  /**
+   * Keys that come back with a lease that still lives; that lose an ended one; that get a new TTL for it; that have a lease
+   * now, and are written.
+   */
+  readonly leases: { kept: number; dropped: number; replaced: number; disturbed: number };
   /** The first keys of each action. */
   readonly shown: Shown[];
 };
@@ -27,6 +30,8 @@ export type DifferenceOptions = {
   readonly limit: number;
   /** Keys whose lease has ended come back without one. */
   readonly makePermanent: boolean;
+  /** Unless it is 0, they come back with this time to live. */
+  readonly newTtlSeconds: number;
 };
 
 const shownValueBytes = 256;
@@ -38,10 +43,10 @@ export async function findDifference(
   cluster: Cluster,
   pairs: AsyncIterable<Pair>,
   changes: ChangeList,
-  { limit, makePermanent }: DifferenceOptions,
+  { limit, makePermanent, newTtlSeconds }: DifferenceOptions,
 ): Promise<Difference> {
   const counts = { create: 0, update: 0, delete: 0, skip: 0 };
-  const leases = { kept: 0, dropped: 0, disturbed: 0 };
+  const leases = { kept: 0, dropped: 0, replaced: 0, disturbed: 0 };
   const shown: Shown[] = [];
   for await (const differing of groupsThatDiffer(pairs)) {
     const pastLeases = differing.map(({ past }) => past?.lease ?? 0n);
@@ -49,18 +54,24 @@ export async function findDifference(
     for (const { key, past, present } of differing) {
       const hasEnded = past !== null && ended.has(past.lease);
       const lease = hasEnded ? 0n : (past?.lease ?? 0n);
-      // An earlier run has made it permanent.
-      if (past !== null && present !== null && isSame({ value: past.value, lease }, present)) continue;
-      const action = hasEnded && !makePermanent ? 'skip' : actionFor(past, present);
+      const ttlSeconds = hasEnded ? newTtlSeconds : 0;
+      if (hasEnded && isBack(past, present, ttlSeconds)) continue;
+      const action = hasEnded && !makePermanent && ttlSeconds === 0 ? 'skip' : actionFor(past, present);
       counts[action] += 1;
       if (counts[action] <= limit) {
         shown.push({ action, key: Uint8Array.from(key), past: toShown(past), present: toShown(present) });
       }
       if (action === 'skip') continue;
-      if (hasEnded) leases.dropped += 1;
+      if (hasEnded) leases[makePermanent ? 'dropped' : 'replaced'] += 1;
       if (lease !== 0n) leases.kept += 1;
       if (present !== null && present.lease !== 0n) leases.disturbed += 1;
-      await changes.add({ key, value: past?.value ?? null, lease, seenRevision: present?.modRevision ?? 0 });
+      await changes.add({
+        key,
+        value: past?.value ?? null,
+        lease,
+        ttlSeconds,
+        seenRevision: present?.modRevision ?? 0,
+      });
     }
   }
   return { counts, leases, shown };
@@ -96,7 +107,13 @@ function copyOf(entry: Entry | null): Entry | null {
   return { key: Buffer.from(key), value: Buffer.from(value), lease, createRevision, modRevision };
 }
 
-function isSame(a: Pick<Entry, 'value' | 'lease'>, b: Entry): boolean {
+/** Whether an earlier run has brought back a key whose lease has ended. */
+function isBack(past: Entry, present: Entry | null, ttlSeconds: number): boolean {
+  if (present === null || Buffer.compare(past.value, present.value) !== 0) return false;
+  return ttlSeconds === 0 ? present.lease === 0n : present.lease !== 0n;
+}
+
+function isSame(a: Entry, b: Entry): boolean {
   return a.lease === b.lease && Buffer.compare(a.value, b.value) === 0;
 }
 

@@ -29,7 +29,13 @@ export async function runUndo(prefix: Uint8Array, options: UndoOptions, cli: Inv
     }
     const finish = (status: Status, text: string): Promise<void> =>
       cli.print(options, { status, ...previewToJson(preview), ...resultToJson(writer, isAtomic) }, text);
-    if (changes.count === 0) return await finish('nothing-to-do', 'nothing to change\n');
+    if (changes.count === 0) {
+      const hasSkipped = preview.difference.counts.skip > 0;
+      const text = hasSkipped
+        ? 'nothing was brought back: add --ttl or --make-permanent'
+        : 'nothing to change';
+      return await finish('nothing-to-do', `${text}\n`);
+    }
     if (options.dryRun === true) return await finish('dry-run', 'dry run: nothing was changed\n');
     if (asks && (!(await confirm(context)) || context.signal?.aborted === true)) {
       throw new CliError('nothing was changed');

@@ -1,6 +1,6 @@
 import type { BackupOptions } from '../backup/backup-options.ts';
 import { parseTime } from '../backup/parse-time.ts';
-import { parseCount } from '../format/units.ts';
+import { parseCount, parseTtl } from '../format/units.ts';
 import type { RequestOptions } from '../invocation.ts';
 import type { DifferenceOptions } from './difference.ts';
 
@@ -15,6 +15,7 @@ export type UndoOptions = RequestOptions &
     readonly yes?: boolean;
     readonly limit?: string;
     readonly makePermanent?: boolean;
+    readonly ttl?: string;
     readonly skipChanged?: boolean;
   };
 
@@ -32,6 +33,7 @@ export function toRequest(prefix: Uint8Array, options: UndoOptions): UndoRequest
     to: targetOf(options.to.trim()),
     limit: parseCount('--limit', options.limit ?? '20', 0, 100_000),
     makePermanent: options.makePermanent === true,
+    newTtlSeconds: options.ttl === undefined ? 0 : parseTtl('--ttl', options.ttl),
     options,
   };
 }

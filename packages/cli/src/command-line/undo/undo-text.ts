@@ -41,9 +41,13 @@ function differenceText({ counts, leases, shown }: Difference): string {
   const notes = [
     [
       counts.skip,
-      'Not brought back (!), because the lease has ended. --make-permanent does it without a lease',
+      'Not brought back (!), because the lease has ended, as a TTL does with its key. --ttl does it with a new TTL, --make-permanent without one',
     ],
     [leases.dropped, 'Permanent from now on, because the lease has ended'],
+    [
+      leases.replaced,
+      'Back with a new TTL, even if the old one has passed. A lock among them is taken for that long',
+    ],
     [leases.kept, 'Back with a lease that still lives. A lock among them is taken again'],
     [leases.disturbed, 'Overwritten or deleted in spite of a live lease. A lock among them is lost'],
   ] as const;
