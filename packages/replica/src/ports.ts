@@ -4,6 +4,8 @@ export interface Clock {
   monotonicMs(): number;
   /** Milliseconds since 1970 on the host's clock, which may be wrong. Never used for safety. */
   wallMs(): number;
+  /** Like `monotonicMs`, but it goes on while the host is suspended. It may be coarse, and slow to read. */
+  uptimeMs?(): number;
   /** Calls `callback` once, not before `delayMs` have passed. The result cancels it. */
   setTimer(delayMs: number, callback: () => void): Timer;
   /**

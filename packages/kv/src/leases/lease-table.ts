@@ -21,6 +21,8 @@ export type Lease = {
    * outlast them.
    */
   readonly endDateMs?: number | undefined;
+  /** The latest `endDateMs` that it has had, if checkpoints have lowered it. Their date may have been the wrong one. */
+  readonly formerEndDateMs?: number | undefined;
   /** Whether a dated lease was granted before its keys. More may come, so it does not end with the last one at once. */
   readonly isShared?: boolean;
   /** The keys that are deleted when the lease ends, in no order. */
@@ -33,6 +35,7 @@ export type Lease = {
 type MutableLease = Lease & {
   remainingMs: number;
   endDateMs: number | undefined;
+  formerEndDateMs: number | undefined;
   readonly keys: Set<Key>;
   attachments: number;
   lastAttached: Key[];
@@ -54,6 +57,7 @@ export function recentKeysOf(lease: Lease, attachments: number | null): Iterable
 const entryPrefix = 'lease/';
 const contentBytes = 2 * 8;
 const datedContentBytes = 3 * 8 + 1;
+const redatedContentBytes = datedContentBytes + 8;
 /** A shared lease waits at least so long for keys. */
 const sharedMinMs = 60_000;
 /** The most leases that end with one revision, in some 10 ms. It is a constant, because all members must end the same. */
@@ -176,7 +180,9 @@ export class LeaseTable {
     const ttlMs = lease.ttlSeconds * 1000;
     lease.remainingMs = Math.min(remainingMs, ttlMs);
     if (lease.endDateMs !== undefined && this.#dateMs !== undefined) {
+      const formerMs = lease.formerEndDateMs ?? lease.endDateMs;
       lease.endDateMs = this.#dateMs + lease.remainingMs;
+      lease.formerEndDateMs = formerMs > lease.endDateMs ? formerMs : undefined;
     }
     const awaitsKeys = lease.isShared === true && ttlMs - remainingMs < sharedMinMs;
     if (lease.endDateMs !== undefined && lease.keys.size === 0 && !awaitsKeys) this.remove(id);
@@ -240,6 +246,7 @@ function newLease(
     ttlSeconds,
     remainingMs,
     endDateMs,
+    formerEndDateMs: undefined,
     isShared,
     keys: new Set(),
     attachments: 0,
@@ -251,21 +258,24 @@ function entryName(id: bigint): string {
   return `${entryPrefix}${BigInt.asUintN(64, id).toString(16)}`;
 }
 
-function encodeLease({ ttlSeconds, remainingMs, endDateMs, isShared }: Lease): Uint8Array {
-  const content = new Uint8Array(endDateMs === undefined ? contentBytes : datedContentBytes);
+function encodeLease({ ttlSeconds, remainingMs, endDateMs, formerEndDateMs, isShared }: Lease): Uint8Array {
+  const datedBytes = formerEndDateMs === undefined ? datedContentBytes : redatedContentBytes;
+  const content = new Uint8Array(endDateMs === undefined ? contentBytes : datedBytes);
   const view = new DataView(content.buffer);
   view.setFloat64(0, ttlSeconds, true);
   view.setFloat64(8, remainingMs, true);
   if (endDateMs !== undefined) {
     view.setFloat64(16, endDateMs, true);
     view.setUint8(24, Number(isShared));
+    if (formerEndDateMs !== undefined) view.setFloat64(datedContentBytes, formerEndDateMs, true);
   }
   return content;
 }
 
 function decodeLease(name: string, content: Uint8Array): MutableLease {
   const digits = name.slice(entryPrefix.length);
-  const isDated = content.length === datedContentBytes;
+  const isRedated = content.length === redatedContentBytes;
+  const isDated = isRedated || content.length === datedContentBytes;
   if ((!isDated && content.length !== contentBytes) || !/^[\da-f]{1,16}$/.test(digits)) {
     throw invalidMetadata(name);
   }
@@ -277,5 +287,7 @@ function decodeLease(name: string, content: Uint8Array): MutableLease {
   if (!(ttlSeconds > 0 && (endDateMs ?? 0) >= 0 && remainingMs >= 0 && remainingMs <= ttlSeconds * 1000)) {
     throw invalidMetadata(name);
   }
-  return newLease(id, ttlSeconds, remainingMs, endDateMs, content[24] === 1);
+  const lease = newLease(id, ttlSeconds, remainingMs, endDateMs, content[24] === 1);
+  if (isRedated) lease.formerEndDateMs = view.getFloat64(datedContentBytes, true);
+  return lease;
 }

@@ -6,6 +6,7 @@ import { MemoryEngine } from '../engine/memory-engine.ts';
 import { Store } from '../store.ts';
 import { assertRefused } from '../testing/assert-refused.ts';
 import { compare, operation, putRequest, StoreDriver, text } from '../testing/store-driver.ts';
+import { LeaseTable } from './lease-table.ts';
 
 function keysOf(driver: StoreDriver, id: bigint): string[] | undefined {
   const lease = driver.store.lease(id);
@@ -236,6 +237,17 @@ describe('a dated lease', () => {
     const success = [operation.delete('a'), operation.put('b', '', { lease: 7n })];
     assert.deepEqual(apply(store, { $case: 'txn', txn: TxnRequest.create({ success }) }), []);
     assert.deepEqual(apply(store, { $case: 'put', put: putRequest('b') }), [7n]);
+  });
+
+  test('stores the end that it had before the date was set back', () => {
+    const table = new LeaseTable();
+    table.beginCommand(900_000);
+    table.grant(7n, 60, 'shared');
+    table.beginCommand(1_000);
+    table.checkpoint(7n, 50_000);
+    const restored = new LeaseTable();
+    restored.restore(table.takeMetadata().facts);
+    assert.partialDeepStrictEqual(restored.get(7n), { endDateMs: 51_000, formerEndDateMs: 960_000 });
   });
 
   test('that is shared waits a minute for keys, and then ends at a checkpoint', () => {

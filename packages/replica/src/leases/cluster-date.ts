@@ -1,4 +1,4 @@
-import type { CommandBody } from '@quorate/kv';
+import type { CommandBody, Lease } from '@quorate/kv';
 import { datedLeasesVersion, needsDate } from '@quorate/kv/internal';
 import { askClockSkew, type ClockSkew, type SkewDriver } from '../clock-skew.ts';
 import type { Driver } from '../driver/driver.ts';
@@ -13,7 +13,20 @@ const keptMs = 60_000;
 export type DateRange = { readonly earliestMs: number; readonly latestMs: number };
 
 /** What leases need to know about the date. */
-export type LeaseDate = Pick<ClusterDate, 'now' | 'changes' | 'refresh'>;
+export type LeaseDate = Pick<ClusterDate, 'now' | 'changes' | 'refresh' | 'suspendedMs'>;
+
+/**
+ * The date at which a lease ends, as judged at `dateMs`. If the date was set back and has returned, the end from before
+ * that counts again. Infinity if the lease is not dated.
+ */
+export function endDateAt(
+  { endDateMs = Infinity, formerEndDateMs, ttlSeconds }: Lease,
+  dateMs: number,
+): number {
+  if (formerEndDateMs === undefined) return endDateMs;
+  const hasReturned = dateMs >= formerEndDateMs - ttlSeconds * 1000 - dateToleranceMs;
+  return hasReturned ? formerEndDateMs : endDateMs;
+}
 
 type DateDriver = SkewDriver & Pick<Driver, 'store' | 'wake' | 'fail' | 'isStopped'>;
 
@@ -30,6 +43,9 @@ export class ClusterDate implements Feature {
   #asking: Promise<void> | null = null;
   #isWanted = false;
   #changes = 0;
+  /** This host's uptime minus its monotonic clock, at the last jump of its date. */
+  #uptimeLeadMs: number | null = null;
+  #suspendedMs = 0;
 
   constructor(driver: DateDriver) {
     this.#driver = driver;
@@ -38,6 +54,12 @@ export class ClusterDate implements Feature {
   /** How often the date has become known, or was found to have jumped. */
   get changes(): number {
     return this.#changes;
+  }
+
+  /** For how long this host has been suspended, which its monotonic clock has missed. */
+  suspendedMs(): number {
+    this.#readClock();
+    return this.#suspendedMs;
   }
 
   /** Null until a majority has answered after `refresh`. */
@@ -79,13 +101,25 @@ export class ClusterDate implements Feature {
   #readClock(): number {
     const { clock } = this.#driver;
     const wallMs = clock.wallMs();
-    const jumpMs = wallMs - clock.monotonicMs() - this.#originMs;
+    let jumpMs = wallMs - clock.monotonicMs() - this.#originMs;
     this.#originMs += jumpMs;
+    if (this.#uptimeLeadMs === null || jumpMs > dateToleranceMs) jumpMs -= this.#noteSuspension(jumpMs);
     if (this.#skew !== null && Math.abs(jumpMs) > dateToleranceMs / 2) {
       this.#skew = { lowMs: this.#skew.lowMs - jumpMs, highMs: this.#skew.highMs - jumpMs };
       this.#isWanted = true;
     }
     return wallMs;
+  }
+
+  /** Returns how much of a jump of the date has really passed. */
+  #noteSuspension(jumpMs: number): number {
+    const { clock } = this.#driver;
+    const leadMs = clock.uptimeMs === undefined ? 0 : clock.uptimeMs() - clock.monotonicMs();
+    const passedMs = Math.min(jumpMs, leadMs - (this.#uptimeLeadMs ?? leadMs));
+    this.#uptimeLeadMs = leadMs;
+    if (passedMs < dateToleranceMs) return 0;
+    this.#suspendedMs += passedMs;
+    return passedMs;
   }
 
   async #ask(): Promise<void> {

@@ -19,6 +19,8 @@ const call: Call = { deadlineMs: Infinity };
 /** By how much the date of each member is ahead. */
 const aheadMs = new Map<number, number>();
 const dateAheadMs = (member: number): number => aheadMs.get(member) ?? 0;
+let sleptMs = 0;
+const suspendedMs = (): number => sleptMs;
 
 async function start(
   members: number,
@@ -26,7 +28,7 @@ async function start(
 ): Promise<ReplicaCluster> {
   // A round of lease checkpoints must fit into a request.
   const limits = { requestMaxBytes: 16_384 };
-  const cluster = await ReplicaCluster.start({ members, replication, limits, dateAheadMs });
+  const cluster = await ReplicaCluster.start({ members, replication, limits, dateAheadMs, suspendedMs });
   const leader = await cluster.awaitLeader();
   await cluster.clock.finish(leader.clusterVersion.raise(call));
   await cluster.clock.advance(50);
@@ -171,6 +173,39 @@ describe('the TTL of a key', () => {
       assert.equal(await keysOf(cluster), 'session');
     });
   }
+
+  for (const when of ['at a start', 'in a running member']) {
+    test(`stays the same when the date was behind ${when}, and has returned`, async () => {
+      await using cluster = await start(1);
+      await put(cluster, 'code', 1);
+      await put(cluster, 'session', 60);
+      for (let step = 0; step < 2; step++) {
+        if (when === 'at a start') await restartAfter(cluster, -yearMs);
+        else moveDates(cluster, -yearMs);
+        assert.equal(await keysOf(cluster), 'code session');
+        await cluster.clock.advance(50);
+      }
+      await restartAfter(cluster, 2 * yearMs + 2 * minuteMs);
+      assert.equal(await keysOf(cluster), 'session');
+      await restartAfter(cluster, 60 * minuteMs);
+      assert.equal(await keysOf(cluster), '');
+    });
+  }
+
+  test('passes while the host is suspended, unlike that of a granted lease', async () => {
+    await using cluster = await start(1);
+    await put(cluster, 'code', 5);
+    await put(cluster, 'session', 600);
+    await cluster.clock.finish(cluster.member(1).leases.grant(7n, 60, call));
+    sleptMs += 480 * minuteMs;
+    moveDates(cluster, 480 * minuteMs);
+    await put(cluster, 'new', 5);
+    await cluster.clock.advance(150);
+    assert.equal(await keysOf(cluster), 'new session');
+    assert.equal(cluster.member(1).store.lease(7n)?.id, 7n);
+    await restartAfter(cluster, 121 * minuteMs);
+    assert.equal(await keysOf(cluster), '');
+  });
 
   test('stays the same when the date of a running member is set', async () => {
     await using cluster = await start(1);

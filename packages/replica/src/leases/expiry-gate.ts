@@ -4,7 +4,7 @@ import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature, ReadKeys } from '../driver/feature.ts';
 import { PendingReads } from '../driver/pending-reads.ts';
-import { type DateRange, dateToleranceMs, type LeaseDate } from './cluster-date.ts';
+import { type DateRange, dateToleranceMs, endDateAt, type LeaseDate } from './cluster-date.ts';
 
 /** The most leases that one turn looks at. */
 const turnMaxLeases = 20_000;
@@ -147,7 +147,8 @@ export class ExpiryGate implements Feature {
     }
     walk.dueMs ??= date.earliestMs;
     return (
-      lease.endDateMs <= walk.dueMs || lease.endDateMs > date.latestMs + lease.remainingMs + dateToleranceMs
+      endDateAt(lease, walk.dueMs) <= walk.dueMs ||
+      lease.endDateMs > date.latestMs + lease.remainingMs + dateToleranceMs
     );
   }
 }

@@ -1,6 +1,6 @@
 import type { Lease, Store } from '@quorate/kv';
 import { assert, type MonotonicMs, type Term } from '@quorate/raft';
-import { dateToleranceMs, type LeaseDate } from './cluster-date.ts';
+import { dateToleranceMs, endDateAt, type LeaseDate } from './cluster-date.ts';
 import { LeaseQueue } from './lease-queue.ts';
 import { TimingWheel } from './timing-wheel.ts';
 
@@ -51,7 +51,7 @@ export type LeaseCheckpoint = { readonly id: bigint; readonly remainingMs: numbe
  * Knows when leases end. Only the leader needs this, so it is active from the time when this member has applied an
  * entry of its own term until it is deposed. By then, all decisions of earlier leaders are applied. Each lease starts
  * with the remaining time from its last checkpoint, or with its whole TTL. A dated lease gets no more than the time until
- * its date. From then on only the monotonic clock counts, and a checkpoint corrects a date that disagrees with it.
+ * its date. From then on only the monotonic clock and suspensions count, and a checkpoint corrects a date that disagrees.
  *
  * The cost does not depend on the number of leases. A lease is checked when it may have expired, and when half of its
  * TTL has passed without a renewal. A renewal only sets the deadline.
@@ -63,9 +63,9 @@ export class LeaseTimekeeper {
   readonly #store: Pick<Store, 'lease' | 'leases' | 'isWithinEntry'>;
   readonly #date: LeaseDate | null;
   #dateChanges = 0;
+  #suspendedMs = 0;
   #mustCheckAll = false;
-  #leadership: { readonly term: Term; readonly sinceMs: MonotonicMs; readonly sinceDateMs: number } | null =
-    null;
+  #leadership: { readonly term: Term; readonly sinceMs: MonotonicMs; sinceDateMs: number } | null = null;
   #timed = new Map<bigint, TimedLease>();
   #lanes = new Map<number, Lane>();
   /** The leases that were not checked since this member became the leader, or the date jumped. Null when all were. */
@@ -85,6 +85,7 @@ export class LeaseTimekeeper {
   /** Called when this member leads in `term` and has applied an entry of that term. */
   begin(term: Term, nowMs: MonotonicMs): void {
     this.end();
+    this.#suspendedMs = this.#date?.suspendedMs() ?? 0;
     this.#dateChanges = this.#date?.changes ?? 0;
     this.#leadership = { term, sinceMs: nowMs, sinceDateMs: this.#date?.now()?.earliestMs ?? -Infinity };
     this.#unchecked = this.#store.leases()[Symbol.iterator]();
@@ -102,6 +103,7 @@ export class LeaseTimekeeper {
   granted(id: bigint, nowMs: MonotonicMs, use: LeaseUse = 'granted'): void {
     const lease = this.#store.lease(id);
     if (this.#leadership !== null && lease !== undefined) {
+      this.#countSuspension();
       this.#checkDate(lease, this.#time(lease, nowMs, lease.remainingMs, use), nowMs);
     }
   }
@@ -152,6 +154,7 @@ export class LeaseTimekeeper {
 
   /** Advances to `nowMs`, and checks at most `stepMax` leases. */
   step(nowMs: MonotonicMs): void {
+    this.#countSuspension();
     // A lease that an unfinished entry has granted would be taken for an older one.
     if (!this.#store.isWithinEntry) this.#checkOlderLeases(nowMs);
     this.#shareAmongLanes(stepMax, ({ wheel }, max) => {
@@ -163,6 +166,7 @@ export class LeaseTimekeeper {
 
   /** Takes at most `max` leases to checkpoint. They must be proposed at once, before any renewal. */
   takeCheckpoints(max: number, nowMs: MonotonicMs): LeaseCheckpoint[] {
+    this.#countSuspension();
     const checkpoints: LeaseCheckpoint[] = [];
     while (checkpoints.length < max) {
       const timed = this.#checkpoints.take();
@@ -211,6 +215,20 @@ export class LeaseTimekeeper {
   /** Called when many dated leases have lost their keys. */
   checkAllAgain(): void {
     this.#mustCheckAll = true;
+  }
+
+  /** Takes the time for which the host was suspended from dated leases. The holders of others could not renew them. */
+  #countSuspension(): void {
+    const passedMs = (this.#date?.suspendedMs() ?? 0) - this.#suspendedMs;
+    if (passedMs === 0 || this.#leadership === null) return;
+    this.#suspendedMs += passedMs;
+    this.#leadership.sinceDateMs += passedMs;
+    for (const timed of this.#timed.values()) {
+      if (timed.isExpired || this.#store.lease(timed.id)?.endDateMs === undefined) continue;
+      timed.wheel?.remove(timed, timed.slot);
+      timed.deadlineMs -= passedMs;
+      this.#schedule(timed);
+    }
   }
 
   #forget(id: bigint): void {
@@ -288,8 +306,9 @@ export class LeaseTimekeeper {
   /** A lease may be requested before it was checked for the first time. */
   #timedLease(lease: Lease): TimedLease {
     assert(this.#leadership !== null, 'only a leader knows when leases end');
+    if (lease.endDateMs !== undefined) this.#countSuspension();
     const { sinceMs, sinceDateMs } = this.#leadership;
-    const untilDateMs = (lease.endDateMs ?? Infinity) - sinceDateMs;
+    const untilDateMs = endDateAt(lease, sinceDateMs) - sinceDateMs;
     return this.#timed.get(lease.id) ?? this.#time(lease, sinceMs, Math.min(lease.remainingMs, untilDateMs));
   }
 

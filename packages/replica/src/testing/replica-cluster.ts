@@ -54,6 +54,8 @@ export type ReplicaClusterOptions = {
   readonly retention?: RetentionPolicy;
   /** How far the date of a member is ahead at the moment. */
   readonly dateAheadMs?: (member: number) => number;
+  /** How much of that has passed while the hosts were suspended. */
+  readonly suspendedMs?: () => number;
   readonly nilext?: (member: number) => boolean;
   readonly versionPolicy?: (member: number) => Partial<VersionPolicy>;
 };
@@ -246,11 +248,12 @@ export class ReplicaCluster implements AsyncDisposable {
 
   #clockOf(id: MemberId): Clock {
     const { clock } = this;
-    const { dateAheadMs } = this.#options;
+    const { dateAheadMs, suspendedMs } = this.#options;
     if (dateAheadMs === undefined) return clock;
     return {
       monotonicMs: () => clock.monotonicMs(),
       wallMs: () => clock.wallMs() + dateAheadMs(Number(id)),
+      uptimeMs: () => clock.monotonicMs() + (suspendedMs?.() ?? 0),
       setTimer: (delayMs, callback) => clock.setTimer(delayMs, callback),
       defer: (callback) => clock.defer(callback),
     };

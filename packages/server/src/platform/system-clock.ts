@@ -1,3 +1,4 @@
+import { uptime } from 'node:os';
 import type { Clock, Timer } from '@quorate/replica';
 
 /** The longest delay of Node's timers. A longer one would fire at once. */
@@ -11,6 +12,10 @@ export class SystemClock implements Clock {
 
   wallMs(): number {
     return Date.now();
+  }
+
+  uptimeMs(): number {
+    return uptime() * 1000;
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
