@@ -50,3 +50,30 @@ test('a quiet watch outlasts a compaction and the death of all members, and yiel
   await client.put('quiet', 'news', { timeoutMs: 60_000 });
   assert.equal((await batch).value?.events[0]?.text(), 'news');
 });
+
+test('a compaction during a break spares only the watch of a key that exists unchanged', async () => {
+  await using cluster = await openTestCluster();
+  const { client } = cluster;
+  const watching = cluster.startProcess('watching').client;
+  for (const key of ['quiet', 'changed', 'deleted']) await client.put(key, '');
+  await cluster.advance(1_000);
+  const outcomes = ['quiet', 'changed', 'deleted', 'quiet/passing', { prefix: 'quiet' }].map(async (keys) => {
+    await using watch = watching.watch(keys);
+    return await watch
+      .batches()
+      .next()
+      .then(
+        ({ value }) => value?.events[0]?.text(),
+        (error: unknown) => (error as { code: string }).code,
+      );
+  });
+  await cluster.advance(1_000);
+  cluster.partition('watching');
+  for (const member of cluster.members) await cluster.restart(member);
+  for (const key of ['changed', 'quiet/passing']) await client.put(key, '', { timeoutMs: 60_000 });
+  for (const key of ['deleted', 'quiet/passing']) await client.delete(key);
+  await client.compact((await client.put('other', '')).revision);
+  await client.put('quiet', 'news');
+  cluster.heal();
+  assert.deepEqual(await Promise.all(outcomes), ['news', 'compacted', 'compacted', 'compacted', 'compacted']);
+});

@@ -55,6 +55,10 @@ export class RestoreCheck {
     return true;
   }
 
+  isForeign(watcher: Watcher): boolean {
+    return this.#foreign.has(watcher);
+  }
+
   forget(watcher: Watcher): void {
     this.#foreign.delete(watcher);
     this.#suspects.delete(watcher);

@@ -7,6 +7,7 @@ import type { MessageStream } from '../../transport/connection.ts';
 import { QuorateError } from '../../quorate-error.ts';
 import { RestoreCheck } from './restore-check.ts';
 import { isForUser, type TransportFailure } from '../../transport/transport-failure.ts';
+import { findSafeStart } from './unchanged-key.ts';
 import type { Watcher } from './watcher.ts';
 
 /** The most requests for new watchers that wait for their answers, and their bytes. A single one may be larger. */
@@ -66,6 +67,9 @@ export class WatchStream {
   /** The highest revision in a response. */
   #revision = 0;
   #startRevisionMax = 0;
+  #hasBookmarks = false;
+  /** Compacted watchers read their keys one at a time, which leaves room for the program's calls. */
+  #keyReads: Promise<void> = Promise.resolve();
 
   constructor(caller: Caller, opened: OpenedStream & { stream: MessageStream }, owner: WatchStreamOwner) {
     this.#caller = caller;
@@ -187,14 +191,18 @@ export class WatchStream {
       return;
     }
     if (response.watchId === bookmarkId) {
-      for (const { watcher } of this.#byId.values()) this.#advance(watcher, revision);
+      this.#hasBookmarks = true;
+      for (const { watcher } of this.#byId.values()) {
+        watcher.isAtQuorate = true;
+        this.#advance(watcher, revision);
+      }
       return;
     }
     const subscription = this.#byId.get(response.watchId);
     if (subscription === undefined) return;
     if (response.canceled) {
       this.#byId.delete(subscription.id);
-      this.#refused(subscription.watcher, response);
+      this.#cancelled(subscription, response);
     } else if (isProgress(response, subscription) && !subscription.watcher.request.progressNotify) {
       this.#advance(subscription.watcher, revision);
     } else if (this.#restoreCheck.admits(subscription.watcher, revision)) {
@@ -227,6 +235,7 @@ export class WatchStream {
     this.#byId.set(subscription.id, subscription);
     const { clusterId = 0n, revision = 0 } = response.header ?? {};
     watcher.created(revision);
+    watcher.isAtQuorate ||= this.#hasBookmarks;
     this.#restoreCheck.created(watcher, { clusterId, revision });
   }
 
@@ -264,6 +273,34 @@ export class WatchStream {
     const last = watcher.isAwaited ? response : this.#decode(copyOf(encoded));
     const events = fragments?.flatMap((each) => this.#decode(each).events).concat(last.events) ?? last.events;
     watcher.receive(events, response.header?.revision ?? 0, totalBytes);
+  }
+
+  /** The member has ended a watcher. After a compaction it continues if it has provably missed nothing. */
+  #cancelled(subscription: Subscription, response: WatchResponse): void {
+    const { watcher, startRevision } = subscription;
+    const { compactRevision } = response;
+    const { signal } = this.#ended;
+    const isWanted = (): boolean => !signal.aborted && this.#byWatcher.get(watcher) === subscription;
+    const resumeAt = (revision: number | null): void => {
+      if (!isWanted()) return;
+      if (revision === null) {
+        this.#refused(watcher, response);
+        return;
+      }
+      watcher.next = Math.max(watcher.next, revision);
+      this.add(watcher);
+    };
+    const mayResume =
+      compactRevision > startRevision && watcher.firstUnseen > 0 && !this.#restoreCheck.isForeign(watcher);
+    if (mayResume && compactRevision <= watcher.firstUnseen) {
+      resumeAt(compactRevision);
+    } else if (mayResume && watcher.isAtQuorate && watcher.request.rangeEnd.length === 0) {
+      this.#keyReads = this.#keyReads
+        .then(async () => (isWanted() ? findSafeStart(this.#caller, watcher, compactRevision, signal) : null))
+        .then(resumeAt);
+    } else {
+      this.#refused(watcher, response);
+    }
   }
 
   /** The member has refused or ended a watcher. */

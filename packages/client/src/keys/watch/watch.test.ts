@@ -154,6 +154,27 @@ for (const [name, response, resumed] of [
   });
 }
 
+for (const compactRevision of [16, 17]) {
+  test(`after a bookmark at 15, a compaction at ${compactRevision} ends a watch only if it hides a revision`, async (context) => {
+    const { client, cluster } = await startClient(context);
+    const reader = new Reader(client.watch({ prefix: 'a' }));
+    const first = await opened(cluster, 1);
+    first.respond(10, { created: true });
+    first.respond(15, { watchId: -2n });
+    first.end();
+    const second = await opened(cluster, 2);
+    second.respond(20, { created: true });
+    second.respond(0, { canceled: true, compactRevision });
+    if (compactRevision === 17) {
+      assert.equal(((await reader.end) as { code: string }).code, 'compacted');
+      return;
+    }
+    await until('the watcher is created again', () => second.requests.length === 2);
+    const request = second.requests[1]?.requestUnion;
+    assert.equal(request?.$case === 'createRequest' && request.createRequest.startRevision, 16);
+  });
+}
+
 test('events of incomplete fragments are delivered once, by the next stream', async (context) => {
   const { client, cluster } = await startClient(context);
   const reader = new Reader(client.watch('a', { startRevision: 4 }));

@@ -47,12 +47,17 @@ export class Watcher {
   /** Since when it waits for a member. Null while one serves it. */
   unservedSinceMs: number | null = null;
   wasServed = false;
+  /** Set by bookmarks, which only Quorate sends. etcd may keep its id in a restore, so an old key proves nothing there. */
+  isAtQuorate = false;
   /** Whether a member has refused its token since it was last served, and how many logins that has caused. */
   needsNewToken = false;
   logins = 0;
   readonly #owner: WatcherOwner;
   /** Earlier events are duplicates. Progress does not raise it, because etcd 3.4 may report that ahead of the events. */
   #eventsFrom = 0;
+  /** The last revision that `advance` was given. */
+  #advancedTo = 0;
+  #wasUpToDate = false;
   #queue: Queued[] = [];
   #queuedBytes = 0;
   #consumer: ((batches: readonly WatchBatch[]) => void) | null = null;
@@ -71,6 +76,12 @@ export class Watcher {
   /** Whether the consumer waits, so that the next response does not enter the queue. */
   get isAwaited(): boolean {
     return this.#consumer !== null;
+  }
+
+  /** The first revision that may have events for it. 0 while no member has confirmed that its start is in the history. */
+  get firstUnseen(): number {
+    const first = Math.max(this.next, this.#advancedTo + 1);
+    return this.#wasUpToDate || first > this.firstRevision ? first : 0;
   }
 
   get queuedBytes(): number {
@@ -107,6 +118,7 @@ export class Watcher {
     this.logins = 0;
     this.next ||= revision + 1;
     this.firstRevision ||= this.next;
+    this.#wasUpToDate ||= this.next === revision + 1;
     this.#eventsFrom = this.next;
   }
 
@@ -137,12 +149,14 @@ export class Watcher {
    */
   advance(revision: number): void {
     this.next = Math.max(this.next, revision);
+    this.#advancedTo = revision;
   }
 
   /** Empties the queue and leaves the stream. The watcher receives the same again when its consumer returns. */
   rewind(): void {
     this.group?.remove(this);
     this.next = this.#queue[0]?.from ?? this.next;
+    this.#advancedTo = 0;
     this.#queue = [];
     this.#count(-this.#queuedBytes);
   }
