@@ -20,3 +20,21 @@ test('a large response waits until another one has left, was abandoned or has st
   await Promise.all(all);
   assert.equal(admitted.length, 5);
 });
+
+test('many stalled streams get ever shorter turns, and later streams a whole one', async () => {
+  const clock = new ManualClock();
+  const gate = new LargeResponseGate(clock);
+  let admitted = 0;
+  const enter = async (): Promise<void> => {
+    await gate.enter(3 * 1024 * 1024, new AbortController().signal);
+    admitted += 1;
+  };
+  const all = Array.from({ length: 502 }, enter);
+  await clock.advance(75_000);
+  assert.equal(admitted, 502);
+  all.push(enter());
+  await clock.advance(29_000);
+  assert.equal(admitted, 502);
+  await clock.advance(1_000);
+  await Promise.all(all);
+});

@@ -3,7 +3,9 @@ import type { Clock, Timer } from '@quorate/replica';
 /** So much fits into the share of one connection in the smallest memory budget. A single response may be larger. */
 const sendingMaxBytes = 8 * 1024 * 1024;
 /** If no response has left for so long, their clients do not read, and the next ones need not wait for them. */
-const stallMs = 30_000;
+const stallMaxMs = 30_000;
+/** Each stall halves that time down to this, until nobody waits, so that many such clients add little to the delay. */
+const stallMinMs = 50;
 
 type Response = { readonly bytes: number; readonly admit: () => void };
 
@@ -16,6 +18,7 @@ export class LargeResponseGate {
   readonly #waiting = new Set<Response>();
   readonly #sending = new Set<Response>();
   #sendingBytes = 0;
+  #stallMs = stallMaxMs;
   #stallTimer: Timer | null = null;
 
   constructor(clock: Clock) {
@@ -53,7 +56,10 @@ export class LargeResponseGate {
   #admit(): void {
     for (const response of this.#waiting) {
       if (this.#sending.size > 0 && this.#sendingBytes + response.bytes > sendingMaxBytes) {
-        this.#stallTimer ??= this.#clock.setTimer(stallMs, () => this.#release(this.#sending));
+        this.#stallTimer ??= this.#clock.setTimer(this.#stallMs, () => {
+          this.#stallMs = Math.max(this.#stallMs / 2, stallMinMs);
+          this.#release(this.#sending);
+        });
         return;
       }
       this.#waiting.delete(response);
@@ -61,5 +67,8 @@ export class LargeResponseGate {
       this.#sendingBytes += response.bytes;
       response.admit();
     }
+    this.#stallMs = stallMaxMs;
+    this.#stallTimer?.cancel();
+    this.#stallTimer = null;
   }
 }
