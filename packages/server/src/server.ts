@@ -34,7 +34,7 @@ import { compareWithLog } from './lifecycle/joining/compare-with-log.ts';
 import { discardFalseStart } from './lifecycle/joining/discard-false-start.ts';
 import { MemberSecurity } from './network/member-security.ts';
 import { MemberRegistry } from './observability/metrics/member-registry.ts';
-import { DiskSpace, type Space } from './platform/disk-space.ts';
+import { DiskSpace, readSpace, type Space } from './platform/disk-space.ts';
 import { memoryLimitBytes } from './platform/memory-limit.ts';
 import { SystemClock } from './platform/system-clock.ts';
 import { SystemRandom } from './platform/system-random.ts';
@@ -212,7 +212,11 @@ async function serveClients(running: RunningMember, ports: Ports): Promise<Api> 
     electionTimeoutMs: configuration.electionTimeout,
     watchProgressIntervalMs: configuration.watchProgressNotifyInterval,
     etcdDatabase: configuration.clientSnapshotFormat === 'etcd' ? await loadEtcdDatabase(logger) : undefined,
-    scratch: { fileSystem: host.fileSystem, path: `${configuration.dataDir}/snapshot` },
+    scratch: {
+      fileSystem: host.fileSystem,
+      path: `${configuration.dataDir}/snapshot`,
+      space: async () => readSpace(`${configuration.dataDir}/snapshot`),
+    },
     authentication: {
       tokens: await openTokens(configuration, keys, clock, logger),
       passwords,

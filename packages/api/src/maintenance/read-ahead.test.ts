@@ -18,7 +18,8 @@ for (const takenMax of [3, Infinity]) {
     const taken: Uint8Array[] = [];
     for await (const piece of readAhead(
       source(),
-      { fileSystem, path: '/scratch' },
+      { fileSystem, path: '/scratch', space: async () => null },
+      0,
       () => taken.length >= 2,
     )) {
       assert.equal(hasEnded, taken.length >= 2);
@@ -28,3 +29,20 @@ for (const takenMax of [3, Infinity]) {
     assert.deepEqual(await fileSystem.list('/scratch'), []);
   });
 }
+
+test('the snapshot ends before its file takes the reserve of the disk', async () => {
+  const fileSystem = new MemoryFileSystem(new MemoryDisk({ random: seededRandom(1) }));
+  await fileSystem.makeDirectory('/scratch');
+  let written = 0;
+  async function* chunks(): AsyncGenerator<Uint8Array, void> {
+    for (; written < 8_000; written += 1_000) yield new Uint8Array(1_000);
+  }
+  const source = chunks();
+  const scratch = { fileSystem, path: '/scratch', space: async () => ({ freeBytes: 20_003_500 - written }) };
+  await assert.rejects(readAhead(source, scratch, 20_000_000, () => true).next(), {
+    status: 'resource-exhausted',
+  });
+  assert.equal(written, 3_000);
+  assert.equal((await source.next()).done, true);
+  assert.deepEqual(await fileSystem.list('/scratch'), []);
+});

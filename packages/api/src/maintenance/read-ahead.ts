@@ -1,23 +1,39 @@
 import { randomUUID } from 'node:crypto';
 import { type File, type FileSystem, StorageError } from '@quorate/storage';
 import { crc32 } from '@quorate/storage/internal';
+import { ApiError } from '../errors/api-error.ts';
 
 /** A directory whose files that end in `.tmp` are removed at a start. */
-export type ScratchDirectory = { readonly fileSystem: FileSystem; readonly path: string };
+export type ScratchDirectory = {
+  readonly fileSystem: FileSystem;
+  readonly path: string;
+  /** The space on its disk, or null if that is not known. */
+  readonly space: () => Promise<{ readonly freeBytes: number } | null>;
+};
 
+/** The file leaves as much of the disk free as the store uses, within these limits. A full disk stops the member. */
+const reserveMinBytes = 16 * 1024 * 1024;
+const reserveMaxBytes = 128 * 1024 * 1024;
 const pieceBytes = 64 * 1024;
 /** How much of the source goes into the file for each piece that the reader takes. */
 const aheadBytes = 256 * pieceBytes;
 
 /**
  * Yields the bytes of `source`. From when `isUrgent` says so, it reads the source much faster than its own reader does, and
- * keeps the rest in a temporary file.
+ * keeps the rest in a temporary file. Without room for that it fails, because an open source would fill the disk, too.
  */
 export async function* readAhead(
   source: AsyncIterator<Uint8Array, void>,
-  { fileSystem, path }: ScratchDirectory,
+  { fileSystem, path, space }: ScratchDirectory,
+  inUseBytes: number,
   isUrgent: () => boolean,
 ): AsyncGenerator<Uint8Array, void> {
+  const reserveBytes = Math.min(Math.max(inUseBytes, reserveMinBytes), reserveMaxBytes);
+  const checkRoom = async (bytes: number): Promise<void> => {
+    if (((await space())?.freeBytes ?? Infinity) - bytes >= reserveBytes) return;
+    const message = "quorate: the member's disk has no room to keep the snapshot for a slow client";
+    throw new ApiError('resource-exhausted', message, 'none');
+  };
   try {
     while (!isUrgent()) {
       const next = await source.next();
@@ -27,7 +43,7 @@ export async function* readAhead(
     const name = `${path}/${randomUUID()}.tmp`;
     const file = await fileSystem.open(name, 'create');
     try {
-      yield* throughFile(source, file, name);
+      yield* throughFile(source, file, name, checkRoom);
     } finally {
       try {
         await file.close();
@@ -44,6 +60,7 @@ async function* throughFile(
   source: AsyncIterator<Uint8Array, void>,
   file: File,
   name: string,
+  checkRoom: (bytes: number) => Promise<void>,
 ): AsyncGenerator<Uint8Array, void> {
   const written = { bytes: 0, crc: 0 };
   const read = { bytes: 0, crc: 0 };
@@ -51,6 +68,7 @@ async function* throughFile(
     for (const end = written.bytes + aheadBytes; written.bytes < end; ) {
       const next = await source.next();
       if (next.done === true) break;
+      await checkRoom(next.value.length);
       await file.write(next.value, written.bytes);
       written.bytes += next.value.length;
       written.crc = crc32(next.value, written.crc);

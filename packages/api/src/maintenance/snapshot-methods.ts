@@ -86,7 +86,10 @@ async function* streamSnapshot(
 ): AsyncGenerator<SnapshotResponse> {
   const estimateBytes = member.store.sizeInUseBytes;
   const backup = openBackup(member, encoding);
-  const blobs = scratch === undefined ? backup.bytes : readAhead(backup.bytes, scratch, watchGrowth(member));
+  const blobs =
+    scratch === undefined
+      ? backup.bytes
+      : readAhead(backup.bytes, scratch, estimateBytes, watchGrowth(member));
   // An encoding may work for long without sending anything.
   context.signal.addEventListener('abort', backup.close);
   const stallTimer = new StallTimer(member.clock, () => {

@@ -16,6 +16,11 @@ export function toSpace({ bavail, blocks, bsize, frsize = 0 }: BlockCounts): Spa
   return { freeBytes: bavail * blockBytes, sizeBytes: blocks * blockBytes };
 }
 
+/** Null if the file system does not tell. */
+export async function readSpace(directory: string): Promise<Space | null> {
+  return statfs(directory).then(toSpace, () => null);
+}
+
 /**
  * Remembers how much space a disk has. Nobody waits for the disk, which may hang: a reader gets the space at the reading
  * before.
@@ -43,9 +48,6 @@ export class DiskSpace {
       this.#last = space;
       this.#isAsking = false;
     };
-    statfs(this.#directory).then(
-      (counts) => answered(toSpace(counts)),
-      () => answered(null),
-    );
+    void readSpace(this.#directory).then(answered);
   }
 }
