@@ -362,7 +362,7 @@ export class Store {
     if (this.#guard.phase !== 'serving' || this.isWithinEntry) return false;
     if (this.#mayShrink || this.isRemoving) this.removeCompacted(tidyMaxRecords);
     if (this.#engine.upkeep !== 'done') return false;
-    const isDue = this.#checkpointer.isDue(this.#map) || (!this.isRemoving && this.#isIndexFileBloated);
+    const isDue = this.#checkpointer.isDue(this.#map);
     const isWriting = isDue && this.#guard.change(() => !this.#stepIndexCheckpoint());
     return isWriting || this.isRemoving || this.#mayShrink;
   }
@@ -514,7 +514,7 @@ export class Store {
         this.#commit();
         if (this.isWithinEntry) {
           for (const _ of discardUnfinishedEntry(this.#engine)) await pause();
-        } else if (this.#checkpointer.isDue(this.#map, 0) || this.#isIndexFileBloated) {
+        } else if (this.#checkpointer.isDue(this.#map, 0)) {
           while (!this.#stepIndexCheckpoint()) await pause();
         }
       }
@@ -528,16 +528,9 @@ export class Store {
     this.#removedPositions.push(...this.#compactor.step(maxRecords, Math.max(maxRecords, removalMaxKeys)));
   }
 
-  /** Whether a start would load many versions from the index file that are removed by now. */
-  get #isIndexFileBloated(): boolean {
-    const { minRecords } = this.#options.checkpoint;
-    return this.#compactor.removedVersions >= Math.max(minRecords, this.#map.index.size);
-  }
-
   /** Writes some of the index to its file. Returns whether that is complete. */
   #stepIndexCheckpoint(): boolean {
     if (!this.#checkpointer.step(this.#map, this.#compactor.removedRevision)) return false;
-    this.#compactor.removedVersions = 0;
     this.#commit();
     return true;
   }

@@ -14,8 +14,6 @@ const skipStepSize = 256;
 export class Compactor {
   /** Those of open snapshots. The walk tells them what it removes. */
   readonly filters = new Set<RevisionFilter>();
-  /** Counts the versions that leave the index. The owner may reset it. */
-  removedVersions = 0;
   readonly #map: VersionedMap;
   /** The revision for which the current walk removes records; null between walks. */
   #target: number | null = null;
@@ -64,7 +62,6 @@ export class Compactor {
       this.#target = null;
       this.#cursor = null;
     }
-    this.removedVersions += positions.length;
     return positions;
   }
 

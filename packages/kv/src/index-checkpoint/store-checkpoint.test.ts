@@ -291,6 +291,17 @@ describe('the index file', () => {
     assert.equal(engine.file.content, content);
   });
 
+  test('is not written again when a small part of its versions is compacted', () => {
+    const engine = new RereadEngine();
+    const driver = new StoreDriver(Store.open(engine, options));
+    for (let number = 0; number < 200; number++) driver.put('k');
+    writeCheckpoint(engine, driver);
+    const { content } = engine.file;
+    driver.compact(50);
+    while (driver.store.tidy());
+    assert.equal(engine.file.content, content);
+  });
+
   test('stays valid while regular compaction keeps a window of history', () => {
     const engine = new RereadEngine();
     const driver = new StoreDriver(Store.open(engine, options));
