@@ -54,3 +54,4 @@ export { AccessControl } from './pipeline/access-control.ts';
 export { ReadyGate } from './pipeline/ready-gate.ts';
 export { ClusterReports } from './reports/cluster-reports.ts';
 export { hungDiskProblem } from './reports/hung-disk.ts';
+export { followSignals } from './calls/follow-signals.ts';

@@ -1,5 +1,6 @@
 import { health, healthService } from '@quorate/protocol';
 import type { Clock } from '@quorate/replica';
+import { followSignals } from '../calls/follow-signals.ts';
 import { ApiError } from '../errors/api-error.ts';
 import type { Member } from '../member.ts';
 import { serverStream, unary, type Method } from '../method.ts';
@@ -46,11 +47,15 @@ export const healthMethods: readonly Method<HealthParts>[] = [
       let status = statusOf(parts, service);
       yield { status };
       if (status === SERVICE_UNKNOWN) return;
-      const end = AbortSignal.any([parts.stopping, context.signal]);
-      while (await nextLook(parts.member.clock, end)) {
-        const before: ServingStatus = status;
-        status = statusOf(parts, service);
-        if (status !== before) yield { status };
+      const end = followSignals(parts.stopping, context.signal);
+      try {
+        while (await nextLook(parts.member.clock, end.signal)) {
+          const before: ServingStatus = status;
+          status = statusOf(parts, service);
+          if (status !== before) yield { status };
+        }
+      } finally {
+        end.abort();
       }
       if (!context.signal.aborted) yield { status: NOT_SERVING };
     },

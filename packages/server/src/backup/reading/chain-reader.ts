@@ -1,3 +1,4 @@
+import { followSignals } from '@quorate/api/internal';
 import { SnapshotError } from '@quorate/kv';
 import {
   BackupError,
@@ -41,8 +42,8 @@ export async function* fetchSegments(
   source: BackupSource,
   objects: readonly SegmentObject[],
 ): AsyncGenerator<ReadSegment> {
-  const ended = new AbortController();
-  const signal = AbortSignal.any([ended.signal, ...(source.signal === undefined ? [] : [source.signal])]);
+  const ended = followSignals(source.signal);
+  const { signal } = ended;
   const fetching: Promise<ReadSegment>[] = [];
   try {
     for (let next = 0; next < objects.length || fetching.length > 0; ) {
