@@ -1,4 +1,4 @@
-# One member of a cluster: see docs/containers.md. compose.yaml runs several.
+# One member of a cluster: see docs/operating/containers.md. compose.yaml runs several.
 
 FROM node:26-slim AS build
 WORKDIR /source

@@ -1,5 +1,5 @@
 # Recording rules and alerts for Prometheus. The scrape job must have "quorate" in its name, and each cluster a job of its
-# own. docs/monitoring.md says how to use them.
+# own. docs/operating/monitoring.md says how to use them.
 groups:
   - name: quorate
     rules:
@@ -25,7 +25,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no leader."
           description: No write succeeds. Most often less than a majority of the members runs.
-          action: Start members until a majority runs. See "The majority is lost" in docs/operations.md.
+          action: Start members until a majority runs. See "The majority is lost" in docs/operating/troubleshooting.md.
       - alert: QuorateQuorumAtRisk
         expr: |
           quorate:voters:running <= floor(quorate:voters:expected / 2) + 1
@@ -156,7 +156,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} is nearly full."
           description: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota. At 100 %, writes are refused."
-          action: Delete keys and compact, or raise --quota-backend-bytes. See "Space" in docs/operations.md.
+          action: Delete keys and compact, or raise --quota-backend-bytes. See docs/operating/space.md.
       - alert: QuorateDiskNearlyFull
         expr: quorate_disk_free_bytes{job=~".*quorate.*"} / quorate_disk_size_bytes{job=~".*quorate.*"} < 0.1
         for: 5m
@@ -171,7 +171,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has raised the alarm {{ $labels.alarm }}."
           description: After NOSPACE, writes that take space are refused. After CORRUPT, members differ.
-          action: See "Space" and "A member is damaged" in docs/operations.md.
+          action: See docs/operating/space.md, and "A member is damaged" in docs/operating/troubleshooting.md.
       - alert: QuorateMemberIsolated
         expr: quorate_isolated{job=~".*quorate.*"} == 1
         for: 5m
@@ -179,7 +179,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} serves nothing, because its data is wrong."
           description: A member repairs itself within minutes if a majority has the right data.
-          action: See "A member is damaged" in docs/operations.md, and check its disk.
+          action: See "A member is damaged" in docs/operating/troubleshooting.md, and check its disk.
       - alert: QuorateCertificateExpires
         expr: quorate_certificate_expiry_seconds{job=~".*quorate.*"} - time() < 10 * 86400
         labels: { severity: warning }
@@ -194,7 +194,7 @@ groups:
         annotations:
           summary: The backup of {{ $labels.job }} is behind.
           description: It lacks the changes of the last {{ $value | humanizeDuration }}. They are lost if all disks are.
-          action: Run "quorate doctor", which names the cause. See "When the backup fails" in docs/backup.md.
+          action: Run "quorate doctor", which names the cause. See "When the backup fails" in docs/operating/backup.md.
       - alert: QuorateBackupNotWritten
         expr: |
           max by (job) (quorate_backup_writer{job=~".*quorate.*"}) == 0
@@ -204,11 +204,11 @@ groups:
         annotations:
           summary: No member of {{ $labels.job }} writes the backup.
           description: Some members have --backup-url, but the leader has none.
-          action: Give all members the same backup options. See "When the backup fails" in docs/backup.md.
+          action: Give all members the same backup options. See "When the backup fails" in docs/operating/backup.md.
       - alert: QuorateBackupGap
         expr: sum by (job) (increase(quorate_backup_gaps_total{job=~".*quorate.*"}[1h])) > 0
         labels: { severity: warning }
         annotations:
           summary: The backup of {{ $labels.job }} has a gap.
           description: It fell so far behind that it began again with a snapshot. The moments in the gap cannot be restored.
-          action: Run "quorate backup list" to see the gap. See "When the backup fails" in docs/backup.md.
+          action: Run "quorate backup list" to see the gap. See "When the backup fails" in docs/operating/backup.md.

@@ -34,8 +34,8 @@ export default defineConfig({
     nav: [
       { text: 'Playground', link: '/playground/index.html', target: '_self' },
       { text: 'API', link: '/api/quorate/' },
-      { text: 'Commands', link: '/cli' },
-      { text: 'Configuration', link: '/configuration' },
+      { text: 'Commands', link: '/reference/cli' },
+      { text: 'Configuration', link: '/reference/configuration' },
     ],
     sidebar: sidebar(),
     outline: [2, 3],

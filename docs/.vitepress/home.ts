@@ -12,17 +12,25 @@ export const home = {
     ],
   },
   features: [
-    { title: 'Migrate from etcd', details: 'Keep your clients and your data.', link: '/from-etcd' },
+    {
+      title: 'Migrate from etcd',
+      details: 'Keep your clients and your data.',
+      link: '/getting-started/from-etcd',
+    },
     {
       title: 'Use it in Node.js',
       details: 'Leaders, locks, jobs and tests in your service.',
-      link: '/nodejs',
+      link: '/guides/nodejs',
     },
     {
       title: 'Operate a cluster',
       details: 'Install, secure, monitor, back up, upgrade, recover.',
-      link: '/running',
+      link: '/operating/running',
     },
-    { title: 'Learn Raft', details: 'Read it, play with it, and try to break it.', link: '/learn-raft' },
+    {
+      title: 'Learn Raft',
+      details: 'Read it, play with it, and try to break it.',
+      link: '/internals/learn-raft',
+    },
   ],
 };

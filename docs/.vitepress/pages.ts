@@ -7,7 +7,7 @@ export const root = join(import.meta.dirname, '../..');
 /** Folders without pages of the site. */
 export const excluded: readonly string[] = ['**/node_modules/**', '**/dist/**', 'quorate-data/**', 'data/**'];
 
-/** The Markdown file behind a page, such as `nodejs.md` for `docs/nodejs.md`: the site has every one of the repository. */
+/** The Markdown file behind a page, such as `guides/nodejs.md` for `docs/guides/nodejs.md`: the site has every one of the repository. */
 export function pageOf(path: string): string {
   const page = path.replace(/^docs\//, '');
   return posix.join(posix.dirname(page), posix.basename(page).replace(/^README\.md$/, 'index.md'));

@@ -80,7 +80,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
       '5 registry.example.com/quorate:1.0',
     );
 
-    const nodejs = new Guide('docs/nodejs.md', shop);
+    const nodejs = new Guide('docs/guides/embedded-deployment.md', shop);
     await writeFile(join(shop, 'web.yaml'), nodejs.block('kind: StatefulSet'));
     await nodejs.succeeds(
       `${setUp}${nodejs.block('certs create')}kubectl apply --dry-run=server --validate=strict -f web.yaml`,
@@ -88,7 +88,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     const secret = await plane.kubectl('get', 'secret/web-certs', '-o=jsonpath={.data}');
     assert.match(Object.keys(JSON.parse(secret)).join(), /^ca\.crt,(web-\d\.crt,web-\d\.key,?){3}$/);
 
-    const store = new Guide('docs/kubernetes.md', shop);
+    const store = new Guide('docs/operating/kubernetes.md', shop);
     await writeFile(join(shop, 'kubeadm.yaml'), store.block('kind: ClusterConfiguration'));
     // Without a version, kubeadm would ask the internet for the newest one.
     const pin = 'echo "kubernetesVersion: $(kubeadm version -o short)" >> kubeadm.yaml';

@@ -54,7 +54,7 @@ async function firstRound(code: string, given: object = {}): Promise<unknown[]> 
 }
 
 test('a lock with its fencing token', async () => {
-  const [take, check, write] = new Guide('docs/locks.md').blocks(
+  const [take, check, write] = new Guide('docs/guides/locks.md').blocks(
     'fileServer.write(',
     'greatestToken',
     'lock.held',
@@ -69,14 +69,14 @@ test('a lock with its fencing token', async () => {
 });
 
 test('a job', async () => {
-  const code = new Guide('docs/jobs.md').block('client.schedule(');
+  const code = new Guide('docs/guides/jobs.md').block('client.schedule(');
   const { promise: made, resolve: makeReport } = Promise.withResolvers<Date>();
   await run(`${code}await client.jobs.runNow('nightly'); await made;`, { makeReport, made });
   assert.ok((await made) instanceof Date);
 });
 
 test('a service starts in each process of a test cluster', async () => {
-  const code = new Guide('docs/testing-your-code.md').block('startService');
+  const code = new Guide('docs/guides/testing-your-code.md').block('startService');
   await withTestCluster({ members: 3 }, async (cluster) => {
     const started = new Set<unknown>();
     await runSnippet(code, { cluster, startService: (own: unknown) => started.add(own) });
@@ -84,16 +84,11 @@ test('a service starts in each process of a test cluster', async () => {
   });
 });
 
-const readme = new Guide('packages/client/README.md', directory.path, { 2379: tlsPort });
-
-test('keys and a transaction', async () => {
-  await run(readme.block('putMany').replace(/endpoints: \[.*\]/, `endpoints: '${endpoints}'`));
-  assert.equal((await client.get('lock'))?.text(), 'mine');
-});
+const watches = new Guide('docs/guides/watches.md');
 
 test('a watch of a prefix', async () => {
   const round = { isOver: false };
-  const seen = firstRound(readme.block('event.keyText()')).finally(() => (round.isOver = true));
+  const seen = firstRound(watches.block('event.keyText()')).finally(() => (round.isOver = true));
   // The watch begins at a moment that the snippet does not tell.
   while (!round.isOver) await client.put('users/2', 'Bob');
   assert.deepEqual((await seen).slice(0, 3), ['put', 'users/2', 'Bob']);
@@ -102,17 +97,26 @@ test('a watch of a prefix', async () => {
 test('a watch from an earlier revision', async () => {
   while ((await client.put('other', '')).revision < 7);
   const { revision } = await client.put('config', 'new');
-  assert.equal((await firstRound(readme.block('batches()')))[0], revision);
+  assert.equal((await firstRound(watches.block('batches()')))[0], revision);
 });
 
+const values = new Guide('docs/guides/values.md');
+
 test('typed values', async () => {
-  assert.deepEqual(await firstRound(readme.block('accounts.update('), { z }), ['7', 5]);
+  assert.deepEqual(await firstRound(values.block('accounts.update('), { z }), ['7', 5]);
 });
 
 test('a live map', async () => {
   await client.put('flags/dark-mode', 'true');
-  const seen = await firstRound(readme.block('useDarkMode'), { z, useDarkMode: () => undefined });
+  const seen = await firstRound(values.block('useDarkMode'), { z, useDarkMode: () => undefined });
   assert.deepEqual(seen, [['dark-mode'], new Map([['dark-mode', true]]), true]);
+});
+
+const readme = new Guide('packages/client/README.md', directory.path, { 2379: tlsPort });
+
+test('keys and a transaction', async () => {
+  await run(readme.block('putMany').replace(/endpoints: \[.*\]/, `endpoints: '${endpoints}'`));
+  assert.equal((await client.get('lock'))?.text(), 'mine');
 });
 
 test('a lease, a lock and an election', async () => {

@@ -190,10 +190,10 @@ test('all disks are lost, and S3 has the encrypted backup', { skip: withoutS3Ser
 test('the guide works, with "quorate up" for its member', async () => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(2);
-  const guide = new Guide('docs/backup.md', directory.path);
+  const guide = new Guide('docs/operating/backup.md', directory.path);
   const [begin = '', check = '', goBack = ''] = [
     guide.block('openssl rand'),
-    ...new Guide('docs/restore.md').blocks('backup verify', 'backup restore'),
+    ...new Guide('docs/operating/restore.md').blocks('backup verify', 'backup restore'),
   ].map((block) =>
     block.replaceAll('file:///mnt', pathToFileURL(directory.path).href).replace('/var/lib/quorate/', ''),
   );

@@ -47,9 +47,9 @@ test('the documentation is a site whose links lead somewhere, and which needs no
   await context.test('the search finds the right page first', { skip: noBrowser }, async () => {
     const expected = {
       delete: '/below/api/quorate/classes/QuorateClient.html#delete',
-      retry: '/below/concepts.html#retry',
-      compaction: '/below/concepts.html#history-and-compaction',
-      metrics: '/below/metrics.html#metrics',
+      retry: '/below/getting-started/concepts.html#retry',
+      compaction: '/below/getting-started/concepts.html#history-and-compaction',
+      metrics: '/below/reference/metrics.html#metrics',
     };
     assert.deepEqual(await firstResults(directory.path, Object.keys(expected)), expected);
   });
@@ -64,7 +64,7 @@ async function firstResults(site: string, words: readonly string[]): Promise<Rec
     const path = new URL(route.request().url()).pathname.slice('/below/'.length);
     return route.fulfill({ path: join(site, path) });
   });
-  await page.goto('http://localhost/below/concepts.html');
+  await page.goto('http://localhost/below/getting-started/concepts.html');
   await page.locator('.VPSwitchAppearance[title*="theme"]').first().waitFor(); // The page's script runs.
   await page.getByRole('button', { name: 'Search' }).click();
   const [input, first] = [page.locator('#localsearch-input'), page.locator('a.result').first()];

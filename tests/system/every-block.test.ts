@@ -8,9 +8,17 @@ import { codeBlocksOf, codeBlockWith } from './harness/code-blocks.ts';
 
 const root = join(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
-const guides = globSync(['README.md', 'docs/*.md', '{packages,deploy}/*/README.md', 'examples/README.md'], {
-  cwd: root,
-});
+const guides = globSync(
+  [
+    'README.md',
+    'docs/{getting-started,guides,operating,reference,internals}/*.md',
+    '{packages,deploy}/*/README.md',
+    'examples/README.md',
+  ],
+  {
+    cwd: root,
+  },
+);
 
 /** The blocks that tests take with `Guide`, as PAGE:LINE. A call belongs to the last page that its file has named. */
 function takenByTests(): string[] {

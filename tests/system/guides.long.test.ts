@@ -18,7 +18,11 @@ test('from etcd to Quorate', { skip: missingForEtcd }, async () => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(4);
   await using etcd = await EtcdProcess.startAt(base, base + 1);
-  const guide = new Guide('docs/from-etcd.md', directory.path, { 2379: base, 10000: 2, 12379: base + 2 });
+  const guide = new Guide('docs/getting-started/from-etcd.md', directory.path, {
+    2379: base,
+    10000: 2,
+    12379: base + 2,
+  });
   const [dryRun, move, compare, goBack] = guide.blocks(
     '--dry-run',
     '--port-offset',
@@ -43,7 +47,7 @@ test('from etcd to Quorate', { skip: missingForEtcd }, async () => {
 test('ten minutes with Quorate', async () => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(6);
-  const guide = new Guide('docs/tour.md', directory.path, { 2379: base });
+  const guide = new Guide('docs/getting-started/tour.md', directory.path, { 2379: base });
   await using cluster = guide.start(`quorate up --base-port ${base}`);
   await cluster.prints(/Ready: /);
   const [keys, watch, together, care, curl] = guide.blocks(
@@ -64,7 +68,7 @@ test('ten minutes with Quorate', async () => {
 
 test('ten minutes with Quorate: keep others out', async () => {
   await using directory = await TemporaryDirectory.create();
-  const guide = new Guide('docs/tour.md', directory.path);
+  const guide = new Guide('docs/getting-started/tour.md', directory.path);
   const [up, rules] = guide.blocks('up --tls', 'auth enable');
   await using cluster = guide.start(`${up.trim()} --members 1 --base-port ${await freePortRange(2)}`);
   await cluster.prints(/Ready: /);
@@ -79,7 +83,7 @@ test('ten minutes with Quorate: keep others out', async () => {
 test('rehearse the worst hour', async () => {
   await using directory = await TemporaryDirectory.create();
   const [base, [client = 0, peer = 0]] = [await freePortRange(6), await freePorts(2)];
-  const guide = new Guide('docs/running.md', directory.path, { 12379: client, 12380: peer });
+  const guide = new Guide('docs/operating/running.md', directory.path, { 12379: client, 12380: peer });
   const [up, mistake, restore, serve, get] = guide.blocks(
     'quorate up',
     'del color',
@@ -104,7 +108,7 @@ test('learn Raft', async () => {
   await using directory = await TemporaryDirectory.create();
   await cp(join(root, 'packages/raft'), join(directory.path, 'packages/raft'), { recursive: true });
   await symlink(join(root, 'node_modules'), join(directory.path, 'node_modules'));
-  const copy = new Guide('docs/learn-raft.md', directory.path);
+  const copy = new Guide('docs/internals/learn-raft.md', directory.path);
   const [takeRuleAway, putBack, simulate, modelCheck] = copy.blocks(
     'sed -i',
     'mv packages',
@@ -117,7 +121,7 @@ test('learn Raft', async () => {
   await copy.succeeds(putBack);
   await copy.succeeds(takeRuleAway.replace(/^sed .*/, ''));
 
-  const checkout = new Guide('docs/learn-raft.md', root);
+  const checkout = new Guide('docs/internals/learn-raft.md', root);
   assert.match(await checkout.succeeds(simulate), /^seed 7: /m);
   assert.match(await checkout.succeeds(modelCheck), /no violation/);
 });
@@ -132,7 +136,7 @@ test('two sites and a tie-breaker', async () => {
   const base = await freePortRange(6);
   const written = [12379, 12380, 22379, 22380, 32379, 32380];
   const ports = Object.fromEntries(written.map((port, position) => [port, base + position]));
-  const guide = new Guide('docs/two-sites.md', directory.path, ports);
+  const guide = new Guide('docs/operating/two-sites.md', directory.path, ports);
   const [shared, main, standby, tieBreaker, look] = guide.blocks(
     'sites.yaml <<',
     '--name main',

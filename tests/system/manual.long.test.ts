@@ -28,7 +28,7 @@ async function withMember(page: string) {
 }
 
 test('concepts', async () => {
-  await using member = await withMember('docs/concepts.md');
+  await using member = await withMember('docs/getting-started/concepts.md');
   const { guide } = member;
   const [revisions, compaction, watch, lease, transaction] = guide.blocks(
     '# revision 2',
@@ -50,12 +50,12 @@ test('concepts', async () => {
 });
 
 test('a put that is sent twice with the session header takes effect once', { skip: missingJq }, async () => {
-  await using member = await withMember('docs/wire-api.md');
+  await using member = await withMember('docs/reference/wire-api.md');
   assert.equal(await member.guide.succeeds(member.guide.block('sessions/open')), '2\n2\n');
 });
 
 test('let users log in', async () => {
-  await using member = await withMember('docs/security.md');
+  await using member = await withMember('docs/operating/security.md');
   const { guide } = member;
   const [enable, permit] = guide.blocks('auth enable', 'role add');
   await guide.succeeds(`{\n${enable}} <<< secret`);
@@ -72,12 +72,12 @@ test('set up TLS', { skip: missingCommand('openssl', 'openssl') }, async () => {
     text.replaceAll(/10\.0\.0\.(\d):(2379|2380)/g, (_, host: string, port: string) => {
       return `127.0.0.1:${base + 2 * (Number(host) - 1) + (Number(port) - 2379)}`;
     });
-  const guide = new Guide('docs/security.md', directory.path);
+  const guide = new Guide('docs/operating/security.md', directory.path);
   const [create, forBrowser, ofSecurity] = guide.blocks('certs create', 'pkcs12', 'name: n1');
   await guide.succeeds(onLoopback(create));
   await guide.succeeds(`${forBrowser.trim()} -passout pass:secret`);
 
-  const ofReference = new Guide('docs/configuration.md').block('name: n1');
+  const ofReference = new Guide('docs/reference/configuration.md').block('name: n1');
   // Two of three are a majority.
   for (const [number, ofFirst] of [
     [1, ofSecurity],
@@ -108,7 +108,7 @@ test('certificates for the members on Kubernetes', async () => {
 test('a cache for the clients of memcached', async (context) => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(3);
-  const guide = new Guide('docs/memcached.md', directory.path, { 11211: base + 2 });
+  const guide = new Guide('docs/guides/memcached.md', directory.path, { 11211: base + 2 });
   const [up, get, watch, permit] = guide.blocks(
     'quorate up',
     'quorate get',
@@ -142,9 +142,11 @@ test('a cache for the clients of memcached', async (context) => {
 test("a command called etcd starts a member, which serves memcached's protocol", async () => {
   await using directory = await TemporaryDirectory.create();
   const [client = 0, peer = 0, cache = 0] = await freePorts(3);
-  const options = new Guide('docs/memcached.md', directory.path, { 11211: cache }).block('memcached-url');
+  const options = new Guide('docs/guides/memcached.md', directory.path, { 11211: cache }).block(
+    'memcached-url',
+  );
   await writeFile(join(directory.path, 'options.yaml'), options);
-  const guide = new Guide('docs/etcd-flags.md', directory.path);
+  const guide = new Guide('docs/reference/etcd-flags.md', directory.path);
   await writeFile(join(directory.path, 'etcd'), guide.block('#!/bin/sh'), { mode: 0o755 });
   assert.match(await guide.succeeds('./etcd --version'), /^etcd Version: 3\./);
   const urls = `-listen-client-urls http://127.0.0.1:${client} -listen-peer-urls http://127.0.0.1:${peer}`;
@@ -162,10 +164,12 @@ test('operate a cluster', async () => {
     text
       .replaceAll(/https:\/\/10\.0\.0\.(\d):2380/g, (_, number: string) => peerUrl(Number(number)))
       .replaceAll('/var/lib/quorate/', '');
-  const guide = new Guide('docs/operations.md', directory.path);
-  const [replace, recover, makeRoom] = guide.blocks('member remove', 'quorate recover', 'quorate del');
-  const backUp = new Guide('docs/backup.md').block('snapshot save');
-  const restore = new Guide('docs/restore.md').block('snapshot restore');
+  const guide = new Guide('docs/operating/troubleshooting.md', directory.path);
+  const recover = guide.block('quorate recover');
+  const replace = new Guide('docs/operating/members.md').block('member remove');
+  const makeRoom = new Guide('docs/operating/space.md').block('quorate del');
+  const backUp = new Guide('docs/operating/backup.md').block('snapshot save');
+  const restore = new Guide('docs/operating/restore.md').block('snapshot restore');
   {
     await using cluster = guide.start(`quorate up --members 1 --base-port ${base}`);
     await cluster.prints(/Ready: /);
@@ -210,7 +214,7 @@ test('operate a cluster', async () => {
 test('move the data of Kubernetes from etcd', { skip: missingEtcd }, async () => {
   await using directory = await TemporaryDirectory.create();
   await using etcd = await EtcdProcess.start();
-  const guide = new Guide('docs/kubernetes.md', directory.path, {
+  const guide = new Guide('docs/operating/kubernetes.md', directory.path, {
     2379: Number(etcd.endpoint.split(':')[1]),
     10000: 1,
   });

@@ -1,4 +1,4 @@
-/** Runs the programs and the recipes of docs/nodejs.md from its text. */
+/** Runs the programs and the recipes of the guides to embedded members from their text. */
 import assert from 'node:assert/strict';
 import { rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ const patient = { timeoutMs: 120_000 };
 const names = ['a', 'b', 'c'] as const;
 
 /** Enters an empty project. After the test, closes the members that were opened in this process. */
-async function setUp(context: TestContext) {
+async function setUp(context: TestContext, page: string) {
   const directory = await TemporaryDirectory.create();
   process.chdir(directory.path);
   await symlink(join(root, 'node_modules'), 'node_modules');
@@ -39,7 +39,7 @@ async function setUp(context: TestContext) {
     await directory[Symbol.asyncDispose]();
   });
   return {
-    guide: new Guide('docs/nodejs.md', directory.path, ports),
+    guide: new Guide(page, directory.path, ports),
     members: { a: at(7001), b: at(7002), c: at(7003) },
     moved: { a: at(7011), b: at(7012), c: at(7013) },
     openMember,
@@ -81,7 +81,7 @@ async function expectWhole(members: readonly Member[]): Promise<void> {
 }
 
 test('grow from one member to three', async (context) => {
-  const { guide, run, openMember, closeAll } = await setUp(context);
+  const { guide, run, openMember, closeAll } = await setUp(context, 'docs/guides/embedded-operations.md');
   const alone = await openMember({ dataDir: './data' });
   await alone.client.put('greeting', 'hello', patient);
   await alone.close();
@@ -94,7 +94,7 @@ test('grow from one member to three', async (context) => {
 });
 
 test('replace a lost directory, after a refused start, and once more', async (context) => {
-  const project = await setUp(context);
+  const project = await setUp(context, 'docs/guides/embedded-operations.md');
   const { guide, run, open, closeLast, members } = project;
   const [replace, rejoin] = guide.blocks('removeMember', 'data/c');
   const [a, b, c] = await found(project);
@@ -122,7 +122,7 @@ test('replace a lost directory, after a refused start, and once more', async (co
 });
 
 test('change the address of one member, and then of all', async (context) => {
-  const project = await setUp(context);
+  const project = await setUp(context, 'docs/guides/embedded-operations.md');
   const { guide, run, open, closeAll, members, moved } = project;
   const [moveOne, moveAll] = guide.blocks('updateMember', 'force-new-cluster');
   const [a, b, c] = await found(project);
@@ -137,7 +137,7 @@ test('change the address of one member, and then of all', async (context) => {
 });
 
 test('back up and restore', async (context) => {
-  const project = await setUp(context);
+  const project = await setUp(context, 'docs/guides/embedded-operations.md');
   const { guide, run, open, closeAll, moved } = project;
   const [save, restore] = guide.blocks('saveBackup', 'restoreMember');
   const [a] = await found(project);
@@ -152,7 +152,7 @@ test('back up and restore', async (context) => {
 });
 
 test('workers of node:cluster share one store, which the app for PM2 opens, too', async (context) => {
-  const { guide } = await setUp(context);
+  const { guide } = await setUp(context, 'docs/guides/embedded-deployment.md');
   const [cluster, store] = guide.blocks('cluster.fork', 'member.failed');
   await writeFile('cluster.mjs', cluster);
   await writeFile('store.mjs', store);
@@ -168,7 +168,7 @@ test('workers of node:cluster share one store, which the app for PM2 opens, too'
 });
 
 test('a job survives the death of its process', async (context) => {
-  const { guide } = await setUp(context);
+  const { guide } = await setUp(context, 'docs/guides/nodejs.md');
   const job = guide.block('makes the report');
   await writeFile('job.mjs', job);
   const processes = names.map((name) => guide.start(`node --conditions=quorate-source job.mjs ${name}`));
@@ -190,7 +190,7 @@ test('a job survives the death of its process', async (context) => {
 });
 
 test('the members of a StatefulSet talk by TLS', async (context) => {
-  const { guide, run, members } = await setUp(context);
+  const { guide, run, members } = await setUp(context, 'docs/guides/embedded-deployment.md');
   const addresses = Object.values(members);
   const onLoopback = (text: string): string =>
     text.replaceAll(/web-(\d)\.web:2380/g, (_, ordinal: string) => `${addresses[Number(ordinal)]}`);

@@ -39,7 +39,7 @@ test("the client and the server in gRPC's README talk to each other", async () =
 });
 
 test('the example for tests passes', async () => {
-  const example = new Guide('docs/testing-your-code.md').block('withTestCluster');
+  const example = new Guide('docs/guides/testing-your-code.md').block('withTestCluster');
   assert.match(await run(example), /pass 1\n/);
 });
 

@@ -15,7 +15,7 @@ import { TemporaryDirectory } from './harness/temporary-directory.ts';
 test('undo a mistake', async () => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(2);
-  const guide = new Guide('docs/undo.md', directory.path);
+  const guide = new Guide('docs/operating/undo.md', directory.path);
   const [byTime, dryRun, fromBackup] = guide.blocks(
     'config/ --to "10m ago"',
     '--to 3 --dry-run',

@@ -503,7 +503,7 @@ export class QuorateClient implements AsyncDisposable {
    * beginning, it rejects like any call; later it waits for the end of outages. If `lease` was given, it rejects with
    * `lease-lost` when that is lost, and with `not-owner` when the place in the queue is.
    *
-   * A lock alone cannot prevent that two processes act at the same time: see `fencingToken` and docs/locks.md.
+   * A lock alone cannot prevent that two processes act at the same time: see `fencingToken` and docs/guides/locks.md.
    */
   lock(name: Bytes, options?: HolderOptions): Promise<Lock>;
   async lock(

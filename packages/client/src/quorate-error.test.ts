@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { errorCodes, QuorateError, type QuorateErrorCode } from './quorate-error.ts';
 
-test('the README lists every code with its meaning', () => {
-  const readme = readFileSync(join(import.meta.dirname, '..', 'README.md'), 'utf8');
-  const [, table = ''] = /<!-- errors:.*-->\n([^]*?)\n<!-- \/errors -->/.exec(readme) ?? [];
+test('the manual lists every code with its meaning', () => {
+  const page = readFileSync(join(import.meta.dirname, '../../../docs/reference/client-errors.md'), 'utf8');
+  const [, table = ''] = /<!-- errors:.*-->\n([^]*?)\n<!-- \/errors -->/.exec(page) ?? [];
   const printed = table
     .trim()
     .split('\n')

@@ -42,7 +42,7 @@ function fieldsWithin(root: string): Set<string> {
 test('every field that can reach the log has a cluster version', () => {
   const declared = fieldsWithin(command);
   const hint =
-    'give each a new version in packages/protocol/command-fields.txt: docs/upgrades.md has the steps';
+    'give each a new version in packages/protocol/command-fields.txt: docs/internals/cluster-versions.md has the steps';
   assert.deepEqual([...declared.difference(listed)], [], hint);
   assert.deepEqual([...new Set(listed.keys()).difference(declared)], [], 'old logs have these fields');
 });

@@ -6,14 +6,14 @@ import { referencePage } from './configuration/reference-page.ts';
 import { metricsPage } from './observability/metrics/metrics-page.ts';
 
 // Run by `npm run generate --workspace=@quorate/server`.
-const docs = new URL('../../../docs/', import.meta.url);
+const docs = new URL('../../../docs/reference/', import.meta.url);
 writeFileSync(new URL('configuration.md', docs), referencePage());
 writeFileSync(new URL('etcd-flags.md', docs), etcdFlagsPage());
 writeFileSync(new URL('metrics.md', docs), metricsPage());
 const wireApi = new URL('wire-api.md', docs);
 writeFileSync(wireApi, withWireApiTables(readFileSync(wireApi, 'utf8')));
 writeFileSync(
-  new URL('../packages/protocol/src/json/gateway-routes.ts', docs),
+  new URL('../../protocol/src/json/gateway-routes.ts', import.meta.url),
   `// Generated from the declarations in @quorate/api by "npm run generate". Do not edit.
 
 /** The paths of the JSON gateway and their methods. */

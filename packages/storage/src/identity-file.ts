@@ -25,7 +25,7 @@ export type Identity = {
 
 type JoinedPeer = { readonly id: MemberId; readonly urls: readonly string[] };
 
-/** The newest format of a data directory. This release opens it and every earlier one. docs/upgrades.md lists them. */
+/** The newest format of a data directory. This release opens it and every earlier one. docs/operating/upgrades.md lists them. */
 export const formatVersionMax = 4;
 
 /** The format of a directory until its cluster's version is raised. Every release reads it. */

@@ -1,6 +1,6 @@
 import type { QuorateError } from '@quorate/client';
 
-/** The exit codes and their meanings, as the help and docs/cli.md print them. Scripts depend on the codes. */
+/** The exit codes and their meanings, as the help and docs/reference/cli.md print them. Scripts depend on the codes. */
 export const exitCodes = {
   ok: { code: 0, meaning: 'the command succeeded' },
   error: { code: 1, meaning: 'the cluster refused the request, or another error occurred' },

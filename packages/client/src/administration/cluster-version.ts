@@ -4,7 +4,7 @@ import type { Caller } from '../calls/caller.ts';
 import type { Route } from '../calls/endpoint-set.ts';
 import { QuorateError } from '../quorate-error.ts';
 
-/** The cluster version, and what the members understand. docs/upgrades.md lists the versions with their releases. */
+/** The cluster version, and what the members understand. docs/operating/upgrades.md lists the versions with their releases. */
 export type ClusterVersion = {
   readonly version: number;
   /** All members, learners too, by name. */

@@ -5,7 +5,7 @@ import type { Ownership } from './ownership.ts';
 /**
  * A lock that this process holds. Nobody else holds it while its key exists. But a process that was paused may not know
  * yet that it has lost the lock: pass `fencingToken` to the resource that the lock protects, or `held` to transactions.
- * See docs/locks.md.
+ * See docs/guides/locks.md.
  */
 export class Lock implements AsyncDisposable {
   readonly #ownership: Ownership;

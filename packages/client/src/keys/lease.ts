@@ -40,7 +40,7 @@ const pauseMaxMs = 60 * 60 * 1000;
  * lease lasts, or a renewal shows that the cluster was restored from a backup.
  *
  * `lost` is aborted then, and code that relies on the lease must stop. It is aborted before the cluster ends the lease,
- * if the clocks run at nearly the same rate and this process is not paused. Do not rely on that alone: docs/locks.md
+ * if the clocks run at nearly the same rate and this process is not paused. Do not rely on that alone: docs/guides/locks.md
  * shows what is safe.
  */
 export class Lease implements AsyncDisposable {

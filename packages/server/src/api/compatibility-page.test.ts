@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { methodDescriptions } from '@quorate/api/internal';
 
-const page = readFileSync(new URL('../../../../docs/compatibility.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../../docs/reference/compatibility.md', import.meta.url), 'utf8');
 
 /** The sections of the page by their headings. */
 const sections = new Map(
   page.split('\n## ').map((text) => [text.slice(0, text.indexOf('\n')), text] as const),
 );
 
-test('docs/compatibility.md has every method in one section, and names the missing ones as missing', () => {
+test('docs/reference/compatibility.md has every method in one section, and names the missing ones as missing', () => {
   // Our own services are no part of etcd's API.
   const etcds = methodDescriptions.filter(({ path }) => !path.startsWith('/quorate.'));
   for (const { path } of etcds) {

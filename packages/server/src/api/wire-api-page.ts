@@ -16,12 +16,12 @@ const sessionErrors = {
   'session-shared': 'Fix the client: two writes had one sequence number.',
 } as const;
 
-/** Returns `docs/wire-api.md` with its tables written anew. Each stands between two link definitions, which are not shown. */
+/** Returns `docs/reference/wire-api.md` with its tables written anew. Each stands between two link definitions, which are not shown. */
 export function withWireApiTables(page: string): string {
   const tables = { methods: methodTable(), errors: errorTable() };
   return Object.entries(tables).reduce((text, [name, table]) => {
     const between = new RegExp(`(?<=^\\[generated ${name}\\]: #\\n).*?(?=^\\[end of ${name}\\]: #$)`, 'ms');
-    assert.match(text, between, `docs/wire-api.md has no place for the table of ${name}`);
+    assert.match(text, between, `docs/reference/wire-api.md has no place for the table of ${name}`);
     return text.replace(between, () => `\n${table}\n`);
   }, page);
 }
@@ -39,7 +39,7 @@ function methodTable(): string {
         access.needs === 'root' ? 'Needs the role `root`.' : '',
         route === undefined ? '' : `JSON: \`${route}\``,
       ];
-      const link = `[\`${path.slice(1)}\`](../${protoFolder}${method.file})`;
+      const link = `[\`${path.slice(1)}\`](../../${protoFolder}${method.file})`;
       return `| ${link} | ${notes.filter((note) => note !== '').join(' ')} |\n`;
     });
   return `| Method | What it does |\n|---|---|\n${rows.join('')}`;

@@ -23,7 +23,7 @@ export const continuousBackupOptions = {
     derivedDefault: 'none: there is no continuous backup',
     summary: 'Backs up every change to this folder or S3 bucket, within seconds.',
     reason:
-      'Give all members the same backup options, because whichever leads writes [the backup](backup.md). So a folder must be one that all of them share.',
+      'Give all members the same backup options, because whichever leads writes [the backup](../operating/backup.md). So a folder must be one that all of them share.',
   }),
   backupKeyFile: derivedOption({
     name: 'backup-key-file',

@@ -1,7 +1,7 @@
 import { type EtcdFlag, type EtcdFlagKind, etcdFlags } from './etcd-flags.ts';
 
 /**
- * The content of `docs/etcd-flags.md`, which a test compares with the file. It omits flags that change nothing, because
+ * The content of `docs/reference/etcd-flags.md`, which a test compares with the file. It omits flags that change nothing, because
  * the member explains them in a warning.
  */
 export function etcdFlagsPage(): string {
@@ -33,7 +33,7 @@ give it this one:
 exec quorate serve "$@"
 \`\`\`
 
-**Your data.** A member does not start on etcd's data directory. [\`quorate migrate\`](from-etcd.md) creates one with the same
+**Your data.** A member does not start on etcd's data directory. [\`quorate migrate\`](../getting-started/from-etcd.md) creates one with the same
 data, and checks your flags.
 
 **Your scripts.** \`--version\` prints what \`etcd --version\` prints. When the member serves clients, it logs

@@ -101,8 +101,8 @@ const companions: Readonly<Record<string, string>> = {
   'peer-cert-allowed-hostname': '--peer-trusted-ca-file=/ca',
 };
 
-test('docs/etcd-flags.md is up to date', () => {
-  const path = new URL('../../../../docs/etcd-flags.md', import.meta.url);
+test('docs/reference/etcd-flags.md is up to date', () => {
+  const path = new URL('../../../../docs/reference/etcd-flags.md', import.meta.url);
   const page = etcdFlagsPage();
   assert.ok(readFileSync(path, 'utf8') === page, 'run: npm run generate --workspace=@quorate/server');
 });

@@ -60,7 +60,7 @@ const frontUrlOptions = {
     derivedDefault: 'none',
     summary: "The member serves memcached's protocol here, such as `memcached://127.0.0.1:11211`.",
     reason:
-      'Any client of memcached then has a [cache that survives machines](memcached.md). Other hosts need a `memcacheds://` URL, which has the certificate in cert-file. State auto-compaction-retention as well, because replaced values take space until then.',
+      'Any client of memcached then has a [cache that survives machines](../guides/memcached.md). Other hosts need a `memcacheds://` URL, which has the certificate in cert-file. State auto-compaction-retention as well, because replaced values take space until then.',
   }),
 } as const;
 
@@ -202,7 +202,7 @@ export const options = {
     summary:
       'Sends entries to followers in batches (`pipelined`) or one at a time (`vanilla`); `nilext` adds writes that take one round trip.',
     reason:
-      '`vanilla` is Raft as in figure 2 of the paper, for comparison: the leader writes an entry to its disk before it sends it. `nilext` helps where members are far apart: see [one-round-trip writes](one-round-trip-writes.md). Use the same for all members. To change it, restart one member after the other.',
+      '`vanilla` is Raft as in figure 2 of the paper, for comparison: the leader writes an entry to its disk before it sends it. `nilext` helps where members are far apart: see [one-round-trip writes](../guides/one-round-trip-writes.md). Use the same for all members. To change it, restart one member after the other.',
   }),
   reads: option({
     name: 'reads',
@@ -293,7 +293,7 @@ export const options = {
     derivedDefault: 'half of what the container or the machine has beyond 320 MiB',
     summary: 'Limits the memory for requests, answers, queues and caches.',
     reason:
-      'Beyond it, clients get "too many requests". The keys and Node.js itself take memory [besides](scaling.md#memory-budget). State it where the member shares its machine and has no container.',
+      'Beyond it, clients get "too many requests". The keys and Node.js itself take memory [besides](../operating/sizing.md#memory-budget). State it where the member shares its machine and has no container.',
   }),
   quotaBackendBytes: option({
     name: 'quota-backend-bytes',

@@ -5,8 +5,8 @@ import { options } from './options.ts';
 import { flagOf } from './option.ts';
 import { configurationHelp, referencePage } from './reference-page.ts';
 
-test('docs/configuration.md is up to date', () => {
-  const path = new URL('../../../../docs/configuration.md', import.meta.url);
+test('docs/reference/configuration.md is up to date', () => {
+  const path = new URL('../../../../docs/reference/configuration.md', import.meta.url);
   assert.equal(
     readFileSync(path, 'utf8'),
     referencePage(),

@@ -13,7 +13,7 @@ export function configurationHelp(columns: number): string {
     .join('\n');
 }
 
-/** The content of `docs/configuration.md`. A test compares it with the file. */
+/** The content of `docs/reference/configuration.md`. A test compares it with the file. */
 export function referencePage(): string {
   const rows = everyOption().map((option) => {
     const preset = option.derivedDefault ?? `\`${describeDefault(option)}\``;
@@ -51,7 +51,7 @@ peer-key-file: /etc/quorate/n1.key
 peer-trusted-ca-file: /etc/quorate/ca.crt
 \`\`\`
 
-[Security](security.md) says how to make the certificates.
+[Security](../operating/security.md) says how to make the certificates.
 
 The ids of the cluster and its members are derived from \`initial-cluster\` and \`initial-cluster-token\` at the first
 start. Afterwards the data directory says who belongs to the cluster: change members with \`quorate member\`. A member

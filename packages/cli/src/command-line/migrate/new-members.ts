@@ -64,7 +64,7 @@ export function planMembers(
     try {
       const { configuration: stated, warnings } = parse(flags);
       for (const text of warnings.filter((each) => !ownFlag.test(each))) {
-        notes.set(text, check.found('warning', text, 'docs/etcd-flags.md has the differences.'));
+        notes.set(text, check.found('warning', text, 'docs/reference/etcd-flags.md has the differences.'));
       }
       if ([...given, ...warnings].some((text) => /^--?listen-client-urls/.test(text))) {
         const text = 'listen-client-urls is replaced: each member listens at its advertised URLs';

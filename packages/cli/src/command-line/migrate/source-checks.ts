@@ -3,7 +3,7 @@ import { Check, type Finding } from '../doctor/examination.ts';
 import { counted, formatBytes, formatId } from '../format/units.ts';
 import { metricOf, type SourceFacts } from './source-facts.ts';
 
-/** From docs/scaling.md. */
+/** From docs/operating/sizing.md. */
 const memory = { busyBytes: 235 * 1024 * 1024, bytesPerKey: 70 };
 /** A member compacts its history from 80 % of its quota on, and may need more space than etcd for the same data. */
 const safePortion = 0.5;
@@ -46,11 +46,12 @@ function checkUse(facts: SourceFacts): readonly Finding[] {
   const check = new Check('use');
   const { status, text } = facts.metrics;
   if (status !== 200) {
-    const advice = 'See yourself whether your programs need something that docs/compatibility.md lists.';
+    const advice =
+      'See yourself whether your programs need something that docs/reference/compatibility.md lists.';
     return [check.found('warning', `not checked: /metrics answers ${status || text}`, advice)];
   }
   const differences = {
-    Downgrade: 'Quorate lacks this method: see docs/upgrades.md.',
+    Downgrade: 'Quorate lacks this method: see docs/operating/upgrades.md.',
     Defragment: 'Quorate reuses free space by itself: you can remove the job.',
     Snapshot:
       'If backup jobs use etcdutl, add --client-snapshot-format etcd after --. Runs of this command count too.',

@@ -6,7 +6,7 @@ import test from 'node:test';
 import { buildProgram } from '../program.ts';
 import { referencePage } from './reference-page.ts';
 
-test('docs/cli.md is up to date: npm run generate', async () => {
+test('docs/reference/cli.md is up to date: npm run generate', async () => {
   const stream = new PassThrough();
   const context = {
     stdin: stream,
@@ -16,6 +16,6 @@ test('docs/cli.md is up to date: npm run generate', async () => {
     directory: '.',
     program: { file: '', args: [], name: 'quorate' },
   };
-  const page = readFileSync(join(import.meta.dirname, '../../../../../docs/cli.md'), 'utf8');
+  const page = readFileSync(join(import.meta.dirname, '../../../../../docs/reference/cli.md'), 'utf8');
   assert.equal(page, referencePage(await buildProgram([], context)));
 });

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { exitCodes } from '../exit-code.ts';
 
-/** Generates `docs/cli.md` from the declarations of the commands. A test fails if the file differs. */
+/** Generates `docs/reference/cli.md` from the declarations of the commands. A test fails if the file differs. */
 export function referencePage(program: Command): string {
   const commands = leaves(program).map((each) => `| \`${usage(each)}\` | ${each.summary()} |`);
   const codes = Object.values(exitCodes).map(({ code, meaning }) => `| ${code} | ${meaning} |`);

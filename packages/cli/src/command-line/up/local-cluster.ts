@@ -176,7 +176,8 @@ export class LocalCluster {
     this.#line(`  ${this.#options.context.program.name} get greeting\n`);
     const hasConsole = context.environment[environmentVariableOf(serverOptions.console)] !== 'false';
     if (hasConsole) {
-      const condition = certificates === null ? '' : ' that has the certificate (docs/security.md says how)';
+      const condition =
+        certificates === null ? '' : ' that has the certificate (docs/operating/security.md says how)';
       this.#line(`Or in a browser${condition}:\n`);
       this.#line(`  ${scheme || 'http://'}127.0.0.1:${plans[0]?.clientPort}/console/\n`);
     }

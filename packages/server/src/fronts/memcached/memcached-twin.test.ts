@@ -12,7 +12,7 @@ import { TestCache } from './testing/test-cache.ts';
 const isInstalled = spawnSync('memcached', ['-V']).status === 0;
 
 /**
- * Each conversation is sent to memcached and to a member, which must give the same replies. docs/memcached.md has the
+ * Each conversation is sent to memcached and to a member, which must give the same replies. docs/guides/memcached.md has the
  * differences, which are left out here.
  */
 const longKey = 'k'.repeat(251);

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { metricsPage } from './metrics-page.ts';
 
-test('docs/metrics.md is up to date', () => {
+test('docs/reference/metrics.md is up to date', () => {
   assert.equal(
-    readFileSync(new URL('../../../../../docs/metrics.md', import.meta.url), 'utf8'),
+    readFileSync(new URL('../../../../../docs/reference/metrics.md', import.meta.url), 'utf8'),
     metricsPage(),
     'regenerate it with: npm run generate --workspace=@quorate/server',
   );

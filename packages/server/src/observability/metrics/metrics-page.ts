@@ -3,11 +3,11 @@ import { memberMetrics } from './member-metrics.ts';
 
 const metrics = [...memberMetrics, ...durationMetrics].toSorted((a, b) => (a.name < b.name ? -1 : 1));
 
-/** The content of `docs/metrics.md`, which a test compares with the file. */
+/** The content of `docs/reference/metrics.md`, which a test compares with the file. */
 export function metricsPage(): string {
   return `# Metrics
 
-Every member serves these metrics at \`GET /metrics\`, in the format of Prometheus. [Monitoring](monitoring.md) has the alerts
+Every member serves these metrics at \`GET /metrics\`, in the format of Prometheus. [Monitoring](../operating/monitoring.md) has the alerts
 and the dashboard that use them.
 
 ## Quorate's own
