@@ -39,7 +39,17 @@ export default defineConfig({
     ],
     sidebar: sidebar(),
     outline: [2, 3],
-    search: { provider: 'local' },
+    search: {
+      provider: 'local',
+      // Pages for users come before those for developers.
+      options: {
+        miniSearch: {
+          searchOptions: {
+            boostDocument: (id: string) => (/\/(DESIGN|FORMAT|internals|decisions)\b/.test(id) ? 0.5 : 1),
+          },
+        },
+      },
+    },
     ...(repositoryUrl === undefined ? {} : { socialLinks: [{ icon: 'git', link: repositoryUrl }] }),
     footer: { message: 'Apache License 2.0' },
   },

@@ -49,6 +49,9 @@ test('the documentation is a site whose links lead somewhere, and which needs no
       delete: '/below/api/quorate/classes/QuorateClient.html#delete',
       retry: '/below/getting-started/concepts.html#retry',
       compaction: '/below/getting-started/concepts.html#history-and-compaction',
+      TTL: '/below/getting-started/concepts.html#ttl-and-leases',
+      'point-in-time': '/below/operating/restore.html#point-in-time-restore',
+      'disaster recovery': '/below/operating/restore.html#restore-and-disaster-recovery',
       metrics: '/below/reference/metrics.html#metrics',
     };
     assert.deepEqual(await firstResults(directory.path, Object.keys(expected)), expected);
