@@ -362,7 +362,7 @@ export class Store {
     if (this.#guard.phase !== 'serving' || this.isWithinEntry) return false;
     if (this.#mayShrink || this.isRemoving) this.removeCompacted(tidyMaxRecords);
     if (this.#engine.upkeep !== 'done') return false;
-    const isDue = this.#checkpointer.isDue(this.#map);
+    const isDue = this.#checkpointer.look(this.#map);
     const isWriting = isDue && this.#guard.change(() => !this.#stepIndexCheckpoint());
     return isWriting || this.isRemoving || this.#mayShrink;
   }

@@ -20,6 +20,11 @@ export const defaultCheckpointOptions: CheckpointOptions = { minRecords: 50_000,
 
 /** A checkpoint is due when this part of the index is not in the last one. */
 const outdatedPart = 1 / 4;
+/** A store with time to spare writes one sooner, for a shorter start after a kill. */
+const quietOutdatedPart = 1 / 16;
+/** A store is quiet if so many looks in a row have each found at most so many new records. */
+const quietLooks = 16;
+const quietMaxRecords = 16;
 /** A part ends with the key that exceeds this length of all keys together. */
 const partMaxKeyBytes = 1024 * 1024;
 /** How many keys may be visited for each one that can be written. Others are newer than the checkpoint. */
@@ -50,6 +55,8 @@ export class IndexCheckpointer {
   #mustForget = false;
   /** After a failure the next attempt waits for this position. */
   #notBefore = 0;
+  #lookedAtPosition = 0;
+  #quietCount = 0;
 
   /** `valid` is the checkpoint from which the index was loaded, or null. */
   constructor(file: IndexFile | null, options: CheckpointOptions, valid: IndexCheckpoint | null) {
@@ -59,11 +66,19 @@ export class IndexCheckpointer {
     this.#mustForget = valid === null;
   }
 
+  /** Like `isDue`, and sooner if the store is quiet. Call it regularly. */
+  look(map: VersionedMap): boolean {
+    const isQuiet = map.nextPosition - this.#lookedAtPosition <= quietMaxRecords;
+    this.#lookedAtPosition = map.nextPosition;
+    this.#quietCount = isQuiet ? this.#quietCount + 1 : 0;
+    return this.isDue(map, this.#quietCount >= quietLooks ? quietOutdatedPart : outdatedPart);
+  }
+
   /**
    * Whether a start would have to read many records, or a file of which compaction has removed the most. `minPart` is the
    * smallest part of the index that those records must be.
    */
-  isDue(map: VersionedMap, minPart = outdatedPart): boolean {
+  isDue(map: VersionedMap, minPart: number): boolean {
     if (this.#file === null || map.nextPosition < this.#notBefore) return false;
     if (this.#unfinished !== null) return true;
     const unread = map.nextPosition - (this.#valid ?? initialState).nextPosition;

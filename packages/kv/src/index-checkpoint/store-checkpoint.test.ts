@@ -262,20 +262,25 @@ describe('the index file', () => {
     writeCheckpoint(engine, driver);
   });
 
-  test('is written again only when a quarter of its versions is new', () => {
-    const engine = new RereadEngine();
-    const driver = new StoreDriver(Store.open(engine, options));
-    for (let number = 0; number < 100; number++) driver.put('k', `${number}`);
-    writeCheckpoint(engine, driver);
-    const { content } = engine.file;
-    for (let number = 0; number < 24; number++) {
-      driver.put('k', `${number}`);
-      driver.store.tidy();
-    }
-    assert.equal(engine.file.content, content);
-    driver.put('k', 'last');
-    writeCheckpoint(engine, driver);
-  });
+  for (const [when, putsPerTick, due] of [
+    ['a quarter of a busy', 20, 400],
+    ['a sixteenth of a quiet', 1, 100],
+  ] as const) {
+    test(`is written again only when ${when} store's versions is new`, () => {
+      const engine = new RereadEngine();
+      const driver = new StoreDriver(
+        Store.open(engine, { checkpoint: { minRecords: 1, partMaxKeys: 2048 } }),
+      );
+      for (let number = 0; number < 1600; number++) driver.put('k', `${number}`);
+      writeCheckpoint(engine, driver);
+      const { content } = engine.file;
+      for (let number = 1; number <= due; number++) {
+        driver.put('k', `${number}`);
+        if (number % putsPerTick === 0) driver.store.tidy();
+        assert.equal(engine.file.content !== content, number === due);
+      }
+    });
+  }
 
   test('shrinks without further writes when most of it is compacted, also after a restart', () => {
     const engine = new RereadEngine();
