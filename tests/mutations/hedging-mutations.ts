@@ -39,8 +39,15 @@ export const hedgingMutations: readonly Mutation[] = [
     'refused-copy-decides',
     'the refusal of a copy ends a write that another member may still execute',
     hedger,
-    "error.outcome === 'none' && !saysNothingOfEarlierAttempts.has(error.code)",
+    "error.outcome === 'none' && refusesAllAttempts.has(error.code)",
     "error.outcome === 'none'",
+  ),
+  mutation(
+    'limit-of-one-member-decides',
+    'a member with a lower limit refuses a copy, and the client says that the write had no effect',
+    `${client}/calls/call-failure.ts`,
+    '// No member takes such a request.',
+    "'too-many-operations',",
   ),
   mutation(
     'copies-without-budget',

@@ -24,20 +24,32 @@ export type Advice = 'give-up' | 'next-endpoint' | 'pause' | 'log-in';
 export type CallFailure = { readonly error: QuorateError; readonly advice: Advice };
 
 /**
- * These errors of a retried write are found before the cluster looks for its first answer, so they do not tell what an
- * earlier attempt did.
+ * The refusals that hold for every attempt of a write. Any other may come from one member's limits, release or state, before the
+ * cluster has looked for the write's first answer.
  */
-export const saysNothingOfEarlierAttempts: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
-  'database-full',
-  'answer-too-large',
-  'reads-too-much',
-  'unimplemented',
-  'cluster-version-too-low',
-  'unauthenticated',
-  'wrong-password',
-  'permission-denied',
-  'failed-precondition',
-  'server-error',
+export const refusesAllAttempts: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
+  // No member takes such a request.
+  'key-not-provided',
+  'value-provided',
+  'lease-provided',
+  'invalid-sort-option',
+  'duplicate-key',
+  // The state machine answers these, and the client session keeps the answer.
+  'key-not-found',
+  'lease-not-found',
+  'lease-exists',
+  'compacted',
+  'future-revision',
+  'not-a-number',
+  'overflow',
+  'out-of-bounds',
+  'root-required',
+  'user-exists',
+  'user-not-found',
+  'role-exists',
+  'role-not-found',
+  'role-not-granted',
+  'permission-not-granted',
 ]);
 
 /** The errors whose cause is the condition of the member, and not the request. */

@@ -291,6 +291,9 @@ test('a copy that is refused, or has lost its answer, leaves the result to the f
   for (const refused of [
     refusal(grpcStatus.resourceExhausted, lost, true),
     refusal(grpcStatus.permissionDenied, 'etcdserver: permission denied'),
+    refusal(grpcStatus.invalidArgument, 'etcdserver: too many operations in txn request'),
+    refusal(grpcStatus.invalidArgument, 'etcdserver: request is too large'),
+    refusal(grpcStatus.invalidArgument, 'a reason that this client does not know'),
   ]) {
     const { client, a, b, learn, after } = start(context);
     await learn();

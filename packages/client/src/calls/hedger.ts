@@ -2,7 +2,7 @@ import { authService } from '@quorate/protocol/internal';
 import { rejected } from '../quorate-error.ts';
 import type { UnaryResult } from '../transport/connection.ts';
 import type { TransportFailure } from '../transport/transport-failure.ts';
-import { type CallFailure, type CallKind, saysNothingOfEarlierAttempts } from './call-failure.ts';
+import { type CallFailure, type CallKind, refusesAllAttempts } from './call-failure.ts';
 import type { Settings } from './client-options.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import { HedgeLimits, tickMs } from './hedge-limits.ts';
@@ -182,5 +182,5 @@ function decides({ error, advice }: CallFailure, kind: CallKind): boolean {
   if (kind === 'read') return error.code !== 'unimplemented';
   // Only the copy that was executed has an answer that is too large for the client session to keep.
   if (error.code === 'answer-lost') return false;
-  return error.outcome === 'none' && !saysNothingOfEarlierAttempts.has(error.code);
+  return error.outcome === 'none' && refusesAllAttempts.has(error.code);
 }

@@ -1,7 +1,7 @@
 import { grpcStatus } from '@quorate/grpc/client';
 import { backoffDelayMs } from '../backoff.ts';
 import { QuorateError } from '../quorate-error.ts';
-import { type CallFailure, saysNothingOfEarlierAttempts } from './call-failure.ts';
+import { type CallFailure, refusesAllAttempts } from './call-failure.ts';
 import type { Settings } from './client-options.ts';
 import { noRoutes, type Route } from './endpoint-set.ts';
 import type { PreparedCall } from './prepared-call.ts';
@@ -32,7 +32,7 @@ export class RetryPolicy {
     if (error.code === 'unimplemented' && differsByRelease) advice = 'next-endpoint';
     // A call to one given endpoint is not retried.
     if (advice === 'give-up' || advice === 'log-in' || typeof to !== 'string') {
-      throw uncertain !== null && saysNothingOfEarlierAttempts.has(error.code) ? uncertain : error;
+      throw error.outcome === 'none' && !refusesAllAttempts.has(error.code) ? (uncertain ?? error) : error;
     }
     this.tried = new Set([...this.tried, route]);
     const mostUseful = uncertain ?? moreUseful(this.#mostUseful, this.#summarize(error));
