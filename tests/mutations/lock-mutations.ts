@@ -108,6 +108,18 @@ export const lockMutations: readonly Mutation[] = [
     detectors: [tests('packages/cli/src/test-cluster/locked-work.test.ts')],
   },
   {
+    name: 'lock-shared-by-its-lease',
+    fault: 'a call takes the key of another call with the same lease for its own',
+    edits: [
+      {
+        file: ownership,
+        find: 'if (!this.#ownsLease) await this.#awaitFreeKey(signal);',
+        replace: 'this.#mayHaveEntered = true;',
+      },
+    ],
+    detectors: [tests('packages/cli/src/test-cluster/locked-work.test.ts')],
+  },
+  {
     name: 'update-without-condition',
     fault: 'an update of a typed value overwrites what another client has written since its read',
     edits: [

@@ -42,3 +42,22 @@ test('the signal of a lock is aborted when its key is deleted, and when its proc
     assert.equal(reason, code);
   }
 });
+
+test('calls that share a lease own a name one after the other, also in two clients', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  const other = cluster.startProcess('other').client;
+  await using lease = await client.grantLease({ ttlSeconds: 60 });
+  const first = await client.campaign('job', 'first', { lease });
+  const tokens: number[] = [];
+  const waiting = [client, other, client].map(async (each) =>
+    each.lock('job', ({ fencingToken }) => tokens.push(fencingToken), { lease }),
+  );
+  await assert.rejects(other.campaign('job', 'second', { lease, waitMs: 100 }), {
+    code: 'deadline-exceeded',
+  });
+  assert.deepEqual([tokens.length, (await client.leader('job'))?.fencingToken], [0, first.fencingToken]);
+  await first.resign();
+  assert.deepEqual(await Promise.all(waiting), [1, 2, 3]);
+  assert.equal(new Set([first.fencingToken, ...tokens]).size, 4);
+});

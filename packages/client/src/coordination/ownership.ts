@@ -15,6 +15,7 @@ import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 import type { PageOptions, RangePage } from '../keys/read-options.ts';
 import type { Transaction } from '../keys/transaction.ts';
 import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
+import { awaitEntryTurn } from './entry-turn.ts';
 
 /** The methods of the client that ownership needs. */
 export type QueueClient = {
@@ -130,6 +131,9 @@ export class Ownership {
   readonly #prefix: Uint8Array;
   readonly #ownsLease: boolean;
   #revision = 0;
+  /** True if a request to create the key had an unknown outcome. */
+  #mayHaveEntered = false;
+  #endTurn: () => void = () => undefined;
 
   /** `ownsLease` is true if the lease was granted for this ownership alone. */
   constructor(client: QueueClient, caller: Caller, name: Bytes, lease: Lease, ownsLease: boolean) {
@@ -156,13 +160,18 @@ export class Ownership {
 
   /**
    * Enters the queue, and waits for the ownership, even during outages. Rejects with `lease-lost`, with `not-owner` if
-   * the key was deleted, or with `cancelled`. The key may still exist afterwards.
+   * the key was deleted, or with `cancelled`. Call `giveUp` then, because the key may still exist.
    */
   async acquire(value: Bytes, stopped: AbortSignal): Promise<void> {
     using link = new LinkedSignal(this.lease.lost, stopped);
     const { signal } = link;
     try {
-      await this.#caller.sender.pauses.throughOutages(async () => this.#enter(value, signal), signal);
+      this.#endTurn = await awaitEntryTurn(this.lease, this.key, signal);
+      while (this.#revision === 0) {
+        if (!this.#ownsLease) await this.#awaitFreeKey(signal);
+        await this.#caller.sender.pauses.throughOutages(async () => this.#enter(value, signal), signal);
+      }
+      this.#endTurn();
       await this.#awaitOwnership(signal);
     } catch (error) {
       throw this.lease.lost.aborted ? this.lease.lost.reason : error;
@@ -171,9 +180,8 @@ export class Ownership {
 
   /** Follows the key of an owner. Rejects with `not-owner` when it is gone, and with `cancelled`. */
   async guard(signal: AbortSignal): Promise<never> {
-    const read = async (): Promise<RangePage> => this.#client.rangePage({ key: this.key }, { signal });
     for (;;) {
-      const { revision, items } = await this.#caller.sender.pauses.throughOutages(read, signal);
+      const { revision, items } = await this.#readKey(signal);
       const [entry] = items;
       if (entry?.createRevision !== this.#revision) throw lostOwnership();
       await this.#deletionOf(entry, revision + 1, signal);
@@ -189,13 +197,34 @@ export class Ownership {
 
   /** Deletes the key, if it exists, and ends a lease that was granted for it alone. */
   async giveUp(options: CallOptions): Promise<void> {
+    await this.#leave(options).finally(this.#endTurn);
+  }
+
+  async #leave(options: CallOptions): Promise<void> {
     if (this.#ownsLease) return this.lease.revoke(options);
+    // The key, if there is one, belongs to another call with this lease.
+    if (this.#revision === 0 && !this.#mayHaveEntered) return;
     // If the answer to `#enter` was lost, the revision is not known: then recognize the key by its lease.
     const held = this.#revision === 0 ? compare(this.key, 'lease', '=', this.lease.id) : this.held;
     await this.#client.transaction().if(held).then(operation.delete(this.key)).commit(options);
   }
 
-  /** Creates the key. After an unknown outcome it tries again, because the condition prevents a second creation. */
+  async #readKey(signal: AbortSignal): Promise<RangePage> {
+    const read = async (): Promise<RangePage> => this.#client.rangePage({ key: this.key }, { signal });
+    return this.#caller.sender.pauses.throughOutages(read, signal);
+  }
+
+  /** Waits until no other call with this lease is in the queue. */
+  async #awaitFreeKey(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const { revision, items } = await this.#readKey(signal);
+      const [taken] = items;
+      if (taken === undefined) return;
+      await this.#deletionOf(taken, revision + 1, signal);
+    }
+  }
+
+  /** Creates the key, if it is free. After an unknown outcome it tries again, because the condition prevents a second creation. */
   async #enter(value: Bytes, signal: AbortSignal): Promise<void> {
     for (;;) {
       try {
@@ -207,9 +236,11 @@ export class Ownership {
           .commit({ signal });
         const [found] = results;
         const earlier = found?.kind === 'range' ? found.items[0] : undefined;
-        this.#revision = succeeded ? revision : (earlier?.createRevision ?? 0);
+        if (succeeded) this.#revision = revision;
+        else if (this.#ownsLease || this.#mayHaveEntered) this.#revision = earlier?.createRevision ?? 0;
         return;
       } catch (error) {
+        this.#mayHaveEntered ||= error instanceof QuorateError && error.outcome === 'unknown';
         if (!(error instanceof QuorateError && error.code === 'unknown-outcome')) throw error;
       }
     }
