@@ -120,6 +120,18 @@ export const lockMutations: readonly Mutation[] = [
     detectors: [tests('packages/cli/src/test-cluster/locked-work.test.ts')],
   },
   {
+    name: 'lock-function-not-confirmed',
+    fault: 'a function succeeds although its lock was lost while its process was paused',
+    edits: [
+      {
+        file: 'packages/client/src/coordination/locked-work.ts',
+        find: 'ownership.confirm()',
+        replace: 'Promise.resolve()',
+      },
+    ],
+    detectors: [tests('packages/cli/src/test-cluster/locked-work.test.ts')],
+  },
+  {
     name: 'update-without-condition',
     fault: 'an update of a typed value overwrites what another client has written since its read',
     edits: [

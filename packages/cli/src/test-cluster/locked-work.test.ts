@@ -61,3 +61,14 @@ test('calls that share a lease own a name one after the other, also in two clien
   assert.deepEqual(await Promise.all(waiting), [1, 2, 3]);
   assert.equal(new Set([first.fencingToken, ...tokens]).size, 4);
 });
+
+test('a function fails if its lock was lost, although its process has not heard of that', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const owner = cluster.startProcess('owner');
+  const running = owner.client.lock('job', async () => {
+    cluster.partition(owner);
+    await cluster.client.deleteRange({ prefix: 'job/' });
+    cluster.heal();
+  });
+  await assert.rejects(running, { code: 'not-owner', outcome: 'unknown' });
+});

@@ -47,6 +47,10 @@ export async function runLocked<Result>(
   try {
     result = await work({ fencingToken, signal, held });
     if (lost.aborted) throw lostDuringWork(lost.reason);
+    // A process that was paused has not heard of a loss yet. The deletion cannot tell: its retry finds no key either.
+    await ownership.confirm().catch((error: unknown) => {
+      throw lostDuringWork(lost.aborted ? lost.reason : error);
+    });
   } catch (error) {
     // The first error is the one that the caller needs.
     await release().catch(() => undefined);

@@ -188,6 +188,13 @@ export class Ownership {
     }
   }
 
+  /** Resolves if the store still has the key, so that nobody else was the owner so far. Waits through outages while the lease lasts. */
+  async confirm(): Promise<void> {
+    using link = new LinkedSignal(this.lease.lost);
+    const { items } = await this.#readKey(link.signal);
+    if (items[0]?.createRevision !== this.#revision) throw lostOwnership();
+  }
+
   /** Replaces the value of the key. Rejects with `not-owner` if the key was deleted. */
   async setValue(value: Bytes, options: CallOptions): Promise<void> {
     const put = operation.put(this.key, value, { lease: this.lease.id });
