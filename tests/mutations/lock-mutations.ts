@@ -132,6 +132,30 @@ export const lockMutations: readonly Mutation[] = [
     detectors: [tests('packages/cli/src/test-cluster/locked-work.test.ts')],
   },
   {
+    name: 'lock-waits-for-data',
+    fault: 'every key below the name of a lock counts as a candidate',
+    edits: [
+      {
+        file: ownership,
+        find: 'items.every((entry) => isCandidate(entry, prefix.length))',
+        replace: 'items.length >= 0',
+      },
+    ],
+    detectors: [tests('packages/cli/src/test-cluster/locked-work.test.ts')],
+  },
+  {
+    name: 'lock-listed-as-a-value',
+    fault: 'the key of a lock fails the list of the typed values beside it',
+    edits: [
+      {
+        file: 'packages/client/src/values/values.ts',
+        find: 'if (decoded.error !== null && isCandidate(entry)) continue;',
+        replace: '',
+      },
+    ],
+    detectors: [tests('packages/cli/src/test-cluster/locked-work.test.ts')],
+  },
+  {
     name: 'update-without-condition',
     fault: 'an update of a typed value overwrites what another client has written since its read',
     edits: [

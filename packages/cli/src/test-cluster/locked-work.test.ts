@@ -72,3 +72,36 @@ test('a function fails if its lock was lost, although its process has not heard 
   });
   await assert.rejects(running, { code: 'not-owner', outcome: 'unknown' });
 });
+
+test('data below the name of a lock neither owns it nor hides its owner', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  await client.put('orders/0', 'paid');
+  await client.lock('orders/0');
+  assert.equal(await client.leader('orders'), null);
+  const first = await client.lock('orders', { waitMs: 1_000 });
+  await client.put('orders/beef', 'open', { ttlSeconds: 60 });
+  await assert.rejects(client.lock('orders', { waitMs: 100 }), { code: 'deadline-exceeded' });
+  const next = client.lock('orders');
+  await cluster.advance(100);
+  assert.equal((await client.leader('orders'))?.fencingToken, first.fencingToken);
+  await first.release();
+  assert.ok((await next).fencingToken > first.fencingToken);
+});
+
+test('typed values skip the keys of locks, but not values that are named after their lease', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  const carts = client.values('carts/');
+  const { id } = await client.grantLease({ id: 0xbn, ttlSeconds: 60 });
+  await carts.put('b', 1, { lease: id });
+  const { revision } = await carts.put('c', 2);
+  await client.lock('carts/a', async () => {
+    assert.deepEqual(await Array.fromAsync(carts.list({ limit: 1 }), ({ key }) => key), ['b']);
+    await using live = await carts.liveMap();
+    assert.deepEqual([[...live.current.keys()], live.errors], [['b', 'c'], []]);
+  });
+  await carts.delete('b');
+  await using watch = carts.watch({ startRevision: revision + 1 });
+  assert.equal((await watch.next()).value.key, 'b');
+});

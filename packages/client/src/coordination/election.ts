@@ -4,7 +4,8 @@ import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from '../keys/compare.ts';
 import type { KeyValue } from '../keys/key-value.ts';
-import { type Ownership, ownerOf, type QueueClient, queueRange } from './ownership.ts';
+import { isCandidate } from './candidates.ts';
+import { type Ownership, ownerOf, type QueueClient, queuePrefix } from './ownership.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 
 /** The current leader of an election, with the value that it proclaims. */
@@ -76,6 +77,7 @@ export async function* observeLeaders(
   name: Bytes,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Leader, void, undefined> {
+  const prefix = queuePrefix(name);
   let last: KeyValue | null = null;
   const readOwner = async (): ReturnType<typeof ownerOf> => ownerOf(client, name, { signal });
   const end = signal ?? new AbortController().signal;
@@ -84,7 +86,7 @@ export async function* observeLeaders(
     const { revision, owner } = await (reads === 0
       ? readOwner()
       : caller.sender.pauses.throughOutages(readOwner, end));
-    const target = owner === null ? queueRange(name) : owner.key;
+    const target = owner === null ? { prefix } : owner.key;
     // Make the watch before the consumer gets control, so that it knows to which cluster the revision belongs.
     const watch = client.watch(target, { startRevision: revision + 1, signal });
     try {
@@ -93,6 +95,7 @@ export async function* observeLeaders(
         yield toLeader(owner);
       }
       for await (const event of watch) {
+        if (owner === null && !isCandidate(event.entry, prefix.length)) continue;
         // After the first candidate has entered, or the leader's key was deleted, read the owner again.
         if (owner === null || event.type === 'delete') break;
         last = event.entry;

@@ -16,6 +16,12 @@ function impatient(cluster: FakeCluster): QuorateClient {
   });
 }
 
+/** Puts the key of another candidate into the queue of `job`. */
+async function enter(client: QuorateClient, id: bigint, value: string): Promise<{ revision: number }> {
+  await client.grantLease({ id, ttlSeconds: 3_600 });
+  return client.put(`job/${id}`, value, { lease: id });
+}
+
 async function until(what: string, condition: () => boolean): Promise<void> {
   const endMs = performance.now() + 300_000;
   while (!condition()) {
@@ -43,14 +49,14 @@ test('observe continues after an outage', async () => {
   await using cluster = await FakeCluster.start(1);
   await using client = impatient(cluster);
   const member = cluster.member(0);
-  await client.put('job/1', 'first');
+  await enter(client, 1n, 'first');
   const leaders = client.observe('job');
   const first = await leaders.next();
   assert.equal(first.done === true ? '' : first.value.entry.text(), 'first');
   const next = leaders.next();
   await until('the leader is watched', () => member.watches[0]?.requests.length === 1);
   await client.delete('job/1');
-  const { revision } = await client.put('job/2', 'second');
+  const { revision } = await enter(client, 2n, 'second');
   member.faults.push(noLeader, noLeader);
   const gone = toPut(`job/1@${revision - 1}`);
   member.watches[0]?.respond(revision, { events: [{ ...gone, type: 1 }] });
@@ -107,7 +113,7 @@ test('a wait ends at its time limit if no member answers', async () => {
   await using client = new QuorateClient({ endpoints: cluster.endpoints, timeoutMs: 600_000, clock });
   const member = cluster.member(0);
   const lease = await client.grantLease({ ttlSeconds: 60 });
-  await client.put('job/0', 'other');
+  await enter(client, 9n, 'other');
   for (const options of [{ waitMs: 200 }, { waitMs: 200, lease }]) {
     const waiting = assert.rejects(client.lock('job', options), { code: 'deadline-exceeded' });
     const watches = member.watches.length;
@@ -124,7 +130,7 @@ test('if the place in the queue is lost, the client takes a new one, unless the 
   await using client = impatient(cluster);
   const member = cluster.member(0);
   const given = await client.grantLease({ ttlSeconds: 60 });
-  await client.put('job/0', 'other');
+  await enter(client, 9n, 'other');
   const losing = async <Result>(waiting: Promise<Result>): Promise<Result> => {
     await until('it waits', () => member.watches.at(-1)?.requests.length === 1);
     const { revision } = await client.deleteRange({ prefix: 'job/' });
@@ -132,23 +138,23 @@ test('if the place in the queue is lost, the client takes a new one, unless the 
     return waiting;
   };
   await assert.rejects(losing(client.lock('job', { lease: given })), { code: 'not-owner' });
-  await client.put('job/0', 'other');
+  await client.put('job/9', 'other', { lease: 9n });
   const open = member.watches.length;
   const waiting = client.lock('job');
   await until('it watches', () => member.watches.length > open);
   await using lock = await losing(waiting);
   assert.ok(lock.fencingToken > 0);
-  assert.equal(cluster.api.leases, 3);
+  assert.equal(cluster.api.leases, 4);
 });
 
 test('a wait reads the queue again after a restore', async () => {
   await using cluster = await FakeCluster.start(1);
   await using client = impatient(cluster);
   const { watches } = cluster.member(0);
-  await client.put('job/0', 'other');
+  await enter(client, 9n, 'other');
   const waiting = client.lock('job', { ttlSeconds: 3_600 });
   await until('it waits', () => watches[0]?.requests.length === 1);
-  await client.delete('job/0');
+  await client.delete('job/9');
   for (const watch of watches) {
     watch.clusterId = 0xc2n;
     watch.respond(1, { created: true });

@@ -1,5 +1,5 @@
 import { type Bytes, toBytes } from '../bytes.ts';
-import type { CallOptions } from '../calls/call-options.ts';
+import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { integer } from '../calls/client-options.ts';
 import type { Clock } from '../clock.ts';
@@ -15,6 +15,8 @@ import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 import type { PageOptions, RangePage } from '../keys/read-options.ts';
 import type { Transaction } from '../keys/transaction.ts';
 import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
+import { readPages } from '../keys/range-pages.ts';
+import { isCandidate } from './candidates.ts';
 import { awaitEntryTurn } from './entry-turn.ts';
 
 /** The methods of the client that ownership needs. */
@@ -257,15 +259,12 @@ export class Ownership {
     for (;;) {
       const { revision, items } = await this.#caller.sender.pauses.throughOutages(
         async () =>
-          this.#client.rangePage(
-            { prefix: this.#prefix },
-            {
-              maxCreateRevision: this.#revision,
-              sort: { by: 'createRevision', order: 'descending' },
-              limit: 2,
-              signal,
-            },
-          ),
+          readQueue(this.#client, this.#prefix, {
+            maxCreateRevision: this.#revision,
+            sort: { by: 'createRevision', order: 'descending' },
+            limit: 2,
+            signal,
+          }),
         signal,
       );
       const [own, before] = items;
@@ -296,16 +295,38 @@ export async function ownerOf(
   options: CallOptions,
 ): Promise<{ readonly revision: number; readonly owner: KeyValue | null }> {
   const sort = { by: 'createRevision', order: 'ascending' } as const;
-  const page = await client.rangePage(queueRange(name), { ...options, sort, limit: 1 });
+  const page = await readQueue(client, queuePrefix(name), { ...options, sort, limit: 1 });
   return { revision: page.revision, owner: page.items[0] ?? null };
 }
 
-/** The keys of the owner of a name and of all clients that wait for it. */
-export function queueRange(name: Bytes): KeyRange {
-  return { prefix: queuePrefix(name) };
+/** Reads the oldest or the newest candidates, and leaves out other keys below the prefix. */
+async function readQueue(
+  client: Pick<QueueClient, 'rangePage'>,
+  prefix: Uint8Array,
+  options: PageOptions & CallOptions & { readonly limit: number },
+): Promise<Pick<RangePage, 'revision' | 'items'>> {
+  const { limit, sort, maxCreateRevision = Infinity } = options;
+  const sign = sort?.order === 'descending' ? -1 : 1;
+  for (;;) {
+    const { revision, items } = await client.rangePage({ prefix }, options);
+    if (items.every((entry) => isCandidate(entry, prefix.length))) return { revision, items };
+    // Page by key, because any number of keys may share a creation revision.
+    const all = readPages(client.rangePage.bind(client), { prefix }, { ...toCallOptions(options), revision });
+    const found: KeyValue[] = [];
+    try {
+      for await (const entry of all) {
+        if (isCandidate(entry, prefix.length) && entry.createRevision <= maxCreateRevision) found.push(entry);
+      }
+      found.sort((one, other) => sign * (one.createRevision - other.createRevision));
+      return { revision, items: found.slice(0, limit) };
+    } catch (error) {
+      if (!hasMissedChanges(error)) throw error;
+    }
+  }
 }
 
-function queuePrefix(name: Bytes): Uint8Array {
+/** The prefix of the keys of the owner of a name and of all clients that wait for it. */
+export function queuePrefix(name: Bytes): Uint8Array {
   const bytes = toBytes(name);
   if (bytes.length === 0) throw new QuorateError('invalid-argument', 'the name is empty');
   return concat(bytes, toBytes('/'));

@@ -3,6 +3,7 @@ import type { Bytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { integer } from '../calls/client-options.ts';
+import { isCandidate } from '../coordination/candidates.ts';
 import { type KeyRange, toWireRange } from '../keys/key-range.ts';
 import { KeyValue } from '../keys/key-value.ts';
 import { readPages } from '../keys/range-pages.ts';
@@ -149,13 +150,13 @@ export class Follower<Value> {
     for (const [key, shared] of news) {
       bytes += overheadBytes + key.length + (shared?.value.length ?? 0);
       if (shared === null) {
-        this.#entries.delete(key);
-        changes.push({ key, value: undefined, error: null });
+        if (this.#entries.delete(key)) changes.push({ key, value: undefined, error: null });
         continue;
       }
       const entry = copyOf(shared);
-      this.#entries.set(key, entry);
       const decoded = await this.#source.decode(entry);
+      if (decoded.error !== null && isCandidate(entry) && !this.#entries.has(key)) continue;
+      this.#entries.set(key, entry);
       const value = decoded.error === null ? decoded.value : this.mirror.values.get(key);
       changes.push({ key, value, error: decoded.error });
       await this.#caller.settings.clock.shareTurn?.();

@@ -3,6 +3,7 @@ import type { Bytes } from '../bytes.ts';
 import { type CallOptions, callNames, callOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { integer } from '../calls/client-options.ts';
+import { isCandidate } from '../coordination/candidates.ts';
 import { compare, missing } from '../keys/compare.ts';
 import type { KeyRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -15,10 +16,10 @@ import {
   type PutResult,
 } from '../keys/operation.ts';
 import type { RangeOptions } from '../keys/range-pages.ts';
-import { type ReadOptions, readNames } from '../keys/read-options.ts';
+import { natural, type ReadOptions, readNames } from '../keys/read-options.ts';
 import type { Transaction } from '../keys/transaction.ts';
 import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
-import { OptionNames } from '../options/option-names.ts';
+import { isGiven, OptionNames } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { FollowingClient, LiveOptions } from './follower.ts';
 import { checkText, nameAfter } from './key-names.ts';
@@ -208,8 +209,14 @@ export class Values<Input = unknown, Output = Input> {
   /** Reads all values in the order of their keys, page by page and at one revision, like `QuorateClient.range`. */
   list(options: ValueListOptions = {}): AsyncIterableIterator<ValueEntry<Output>> {
     optionsOf.list.check('values.list', options, arguments[1]);
-    const { onInvalid, ...rest } = options;
-    return this.#entries(this.#client.range({ prefix: this.prefix }, rest), onInvalid);
+    const { onInvalid, limit, ...rest } = options;
+    // The keys of locks do not count towards the limit, so it only bounds the pages.
+    const pages = isGiven(limit) ? { pageSize: Math.min(limit, rest.pageSize ?? 500) } : {};
+    return this.#entries(
+      this.#client.range({ prefix: this.prefix }, { ...rest, ...pages }),
+      onInvalid,
+      limit,
+    );
   }
 
   /** Watches the prefix like `QuorateClient.watch`. A value that is not valid is an event, and the watch goes on. */
@@ -217,7 +224,10 @@ export class Values<Input = unknown, Output = Input> {
     optionsOf.watch.check('values.watch', options, arguments[1]);
     const watch = this.#client.watch({ prefix: this.prefix }, options);
     const close = async (): Promise<void> => watch.close();
-    return Object.assign(this.#events(watch), { close, [Symbol.asyncDispose]: close });
+    return Object.assign(this.#events(watch, options.only !== 'puts'), {
+      close,
+      [Symbol.asyncDispose]: close,
+    });
   }
 
   /** Reads a value, and keeps it up to date. Rejects like `get`, also if the first value is not valid. */
@@ -241,9 +251,13 @@ export class Values<Input = unknown, Output = Input> {
   async *#entries(
     entries: AsyncIterable<KeyValue>,
     onInvalid: ValueListOptions['onInvalid'],
+    limit: number | undefined,
   ): AsyncGenerator<ValueEntry<Output>, void, undefined> {
+    let left = isGiven(limit) ? natural('limit', limit) : Infinity;
+    if (left === 0) return;
     for await (const entry of entries) {
       const decoded = await this.#codec.decode(entry);
+      if (decoded.error !== null && isCandidate(entry)) continue;
       if (decoded.error !== null && onInvalid) onInvalid(decoded.error);
       else
         yield {
@@ -251,16 +265,23 @@ export class Values<Input = unknown, Output = Input> {
           value: valueOf(decoded),
           revision: entry.modRevision,
         };
+      left -= 1;
+      if (left === 0) return;
     }
   }
 
-  async *#events(watch: Watch): AsyncGenerator<ValueEvent<Output>, void, undefined> {
+  async *#events(watch: Watch, hasDeletions: boolean): AsyncGenerator<ValueEvent<Output>, void, undefined> {
+    // A deletion has no lease by which to recognize the key of a lock.
+    const locks = new Set<string>();
     for await (const { type, entry, revision } of watch) {
       const key = nameAfter(this.prefix, entry.key);
       const decoded = type === 'put' ? await this.#codec.decode(entry) : null;
+      const wasLock = locks.delete(key);
+      if (decoded === null && wasLock) continue;
       if (decoded === null) yield { type: 'delete', key, revision };
       else if (decoded.error === null) yield { type: 'put', key, value: decoded.value, revision };
-      else yield { type: 'invalid', key, revision, error: decoded.error };
+      else if (!isCandidate(entry)) yield { type: 'invalid', key, revision, error: decoded.error };
+      else if (hasDeletions && (wasLock || entry.version === 1)) locks.add(key);
     }
   }
 }

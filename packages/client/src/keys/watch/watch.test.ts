@@ -443,12 +443,13 @@ test('a watch fails if the cluster was restored since the read that gave its rev
 
 test('an observer reads the leader again after a restore', async (context) => {
   const { client, cluster } = await startClient(context);
-  await client.put('boss/1', 'Ada');
+  const { id: lease } = await client.grantLease({ id: 1n, ttlSeconds: 3_600 });
+  await client.put('boss/1', 'Ada', { lease });
   const leaders = client.observe('boss');
   assert.equal((await leaders.next()).value?.entry.text(), 'Ada');
   const next = leaders.next();
   const stream = await opened(cluster, 1);
-  await client.put('boss/1', 'Bob');
+  await client.put('boss/1', 'Bob', { lease });
   stream.clusterId = 0xc2n;
   stream.respond(1, { created: true });
   assert.equal((await next).value?.entry.text(), 'Bob');
