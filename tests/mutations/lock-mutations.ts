@@ -156,6 +156,12 @@ export const lockMutations: readonly Mutation[] = [
     detectors: [tests('packages/cli/src/test-cluster/locked-work.test.ts')],
   },
   {
+    name: 'lock-kept-by-who-gave-up',
+    fault: 'a waiter that gave up during an outage stays in the queue, and becomes the owner',
+    edits: [{ file: ownership, find: 'return await this.#leave({ signal });', replace: 'return;' }],
+    detectors: [tests('packages/cli/src/test-cluster/locked-work.test.ts')],
+  },
+  {
     name: 'update-without-condition',
     fault: 'an update of a typed value overwrites what another client has written since its read',
     edits: [

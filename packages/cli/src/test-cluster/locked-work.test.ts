@@ -105,3 +105,20 @@ test('typed values skip the keys of locks, but not values that are named after t
   await using watch = carts.watch({ startRevision: revision + 1 });
   assert.equal((await watch.next()).value.key, 'b');
 });
+
+test('an owner and waiters that give up during an outage leave the queue after it', async () => {
+  await using cluster = await openTestCluster({ members: 1, heartbeatIntervalMs: 1_000 });
+  const { client } = cluster;
+  const ttlSeconds = 3_600;
+  const lock = await client.lock('job', { lease: await client.grantLease({ ttlSeconds }) });
+  const lease = await client.grantLease({ ttlSeconds });
+  const waiting = [{ lease }, { ttlSeconds }].map(async (options) =>
+    assert.rejects(client.lock('job', { ...options, waitMs: 1_000 }), { code: 'deadline-exceeded' }),
+  );
+  await cluster.advance(500);
+  for (const member of cluster.members) cluster.kill(member);
+  await Promise.all(waiting);
+  await assert.rejects(lock.release({ timeoutMs: 100 }), { outcome: 'unknown' });
+  for (const member of cluster.members) await cluster.restart(member);
+  assert.ok((await client.lock('job', { lease, waitMs: 30_000 })).fencingToken > lock.fencingToken);
+});

@@ -60,7 +60,7 @@ export class Leadership implements AsyncDisposable {
     await this.#ownership.giveUp(options);
   }
 
-  /** Resigns. If that fails, the leadership ends with its lease. */
+  /** Resigns. If that fails, the client goes on trying while the lease lasts. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.resign().catch(() => undefined);
   }

@@ -41,7 +41,7 @@ export class Lock implements AsyncDisposable {
     await this.#ownership.giveUp(options);
   }
 
-  /** Releases the lock. If that fails, the lock ends with its lease. */
+  /** Releases the lock. If that fails, the client goes on trying while the lease lasts. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.release().catch(() => undefined);
   }

@@ -57,8 +57,8 @@ export async function runLocked<Result>(
     throw error;
   }
   await release().catch((error: unknown) => {
-    // A lease that is no longer renewed frees the lock by itself. One that goes on would keep it.
-    if (!lease.lost.aborted) throw error;
+    // The work is done. Report only a lock that neither the end of its lease nor a later attempt will free.
+    if (!lease.lost.aborted && !ownership.isLeaving) throw error;
   });
   return result;
 }

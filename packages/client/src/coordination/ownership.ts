@@ -42,7 +42,7 @@ export type LockOptions = WaitOptions & {
 };
 
 const defaultTtlSeconds = 10;
-/** The time limit of the request that deletes the key of a candidate that gave up. If it fails, the lease does that. */
+/** How long a candidate that gave up waits for the deletion of its key. After that it goes on in the background. */
 const cleanupMs = 500;
 
 /**
@@ -76,10 +76,9 @@ export async function own(
           throw error;
         }
       }
-      const lost = lease;
       lease = await caller.sender.pauses.throughOutages(grant, signal);
       // The old lease may still exist in the cluster, with a place in the queue before the new one.
-      await lost.revoke({ timeoutMs: cleanupMs }).catch(() => undefined);
+      await ownership.giveUp({ timeoutMs: cleanupMs }).catch(() => undefined);
     }
   } catch (error) {
     throw limit.isReached ? new QuorateError('deadline-exceeded', notOwned(options)) : error;
@@ -89,6 +88,14 @@ export async function own(
 /** True if the lease or the place in the queue was lost. */
 function isLoss(error: unknown): boolean {
   return error instanceof QuorateError && (error.code === 'lease-lost' || error.code === 'not-owner');
+}
+
+/** True if another attempt to release may succeed. A user who may not delete the key cannot renew its lease either. */
+function mayPass(error: unknown): error is QuorateError {
+  return (
+    error instanceof QuorateError &&
+    !['invalid-argument', 'permission-denied', 'client-closed'].includes(error.code)
+  );
 }
 
 function notOwned({ waitMs }: WaitOptions): string {
@@ -135,6 +142,7 @@ export class Ownership {
   #revision = 0;
   /** True if a request to create the key had an unknown outcome. */
   #mayHaveEntered = false;
+  #leaving: Promise<void> | null = null;
   #endTurn: () => void = () => undefined;
 
   /** `ownsLease` is true if the lease was granted for this ownership alone. */
@@ -204,9 +212,52 @@ export class Ownership {
     if (!succeeded) throw lostOwnership();
   }
 
-  /** Deletes the key, if it exists, and ends a lease that was granted for it alone. */
+  /**
+   * Deletes the key, if it exists, and ends a lease that was granted for it alone. After a failure that may pass, it rejects with
+   * the outcome `unknown` and goes on in the background.
+   */
   async giveUp(options: CallOptions): Promise<void> {
-    await this.#leave(options).finally(this.#endTurn);
+    try {
+      await this.#leave(options);
+    } catch (error) {
+      if (!mayPass(error)) throw error;
+      this.#leaving ??= this.#keepLeaving().finally(this.#endTurn);
+      const { code, message, grpcCode, endpoint } = error;
+      throw new QuorateError(code, message, {
+        outcome: 'unknown',
+        cause: error,
+        ...(grpcCode !== null && { grpcCode }),
+        ...(endpoint !== null && { endpoint }),
+      });
+    } finally {
+      if (this.#leaving === null) this.#endTurn();
+    }
+  }
+
+  /** True once the client has taken over a release that failed. */
+  get isLeaving(): boolean {
+    return this.#leaving !== null;
+  }
+
+  /** Tries until the key is gone, the lease has ended or the client is closed. Never rejects. */
+  async #keepLeaving(): Promise<void> {
+    const { sender, settings } = this.#caller;
+    // A lease of its own counts as lost since the first attempt, but lasts for its TTL in the cluster.
+    const endMs = this.#ownsLease ? settings.clock.nowMs() + this.lease.ttlSeconds * 1000 : Infinity;
+    using link = new LinkedSignal(this.#ownsLease ? undefined : this.lease.lost);
+    const { signal } = link;
+    for (
+      let retry = 1;
+      !signal.aborted && !this.#caller.isClosed && settings.clock.nowMs() < endMs;
+      retry += 1
+    ) {
+      await sender.pauses.before(retry, signal);
+      try {
+        return await this.#leave({ signal });
+      } catch (error) {
+        if (!mayPass(error)) return;
+      }
+    }
   }
 
   async #leave(options: CallOptions): Promise<void> {
