@@ -1,5 +1,5 @@
 import { type Store, thisMember } from '@quorate/kv';
-import { guardedKey, lockName, readGuarded } from '../workload/lock-record.ts';
+import { dataKey, guardedKey, lockName, readGuarded } from '../workload/lock-record.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 
 const wholeQueue = rangeRequest({ key: toBytes(`${lockName}/`), rangeEnd: toBytes(`${lockName}0`) });
@@ -25,7 +25,9 @@ export class GuardedWrites {
     if (guarded?.modRevision !== revision || this.all.at(-1)?.revision === revision) return;
     const value = toText(guarded.value);
     const { kvs } = store.range(wholeQueue, thisMember);
-    const queue = kvs.map((kv) => ({ key: toText(kv.key), token: kv.createRevision }));
+    const queue = kvs
+      .map((kv) => ({ key: toText(kv.key), token: kv.createRevision }))
+      .filter(({ key }) => key !== dataKey);
     this.all.push({ revision, value, ...readGuarded(value), queue });
   }
 }

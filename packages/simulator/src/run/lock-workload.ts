@@ -1,4 +1,5 @@
 import { checkElectionOrder } from '../checkers/election-order.ts';
+import { checkLockCalls } from '../checkers/lock-calls.ts';
 import { checkLockFencing } from '../checkers/lock-fencing.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { LockPlan } from '../plan/plan.ts';
@@ -30,7 +31,14 @@ export class LockWorkload implements Workload {
   readonly #plan: LockPlan;
   readonly #programs: Programs;
   readonly #outside = new FencedResource();
-  readonly #records: LockRecords = { turns: [], acts: [], proclamations: [], sightings: [] };
+  readonly #records: LockRecords = {
+    turns: [],
+    acts: [],
+    proclamations: [],
+    sightings: [],
+    finished: [],
+    withdrawals: [],
+  };
 
   constructor(plan: LockPlan, parts: RunParts) {
     this.#plan = plan;
@@ -55,6 +63,12 @@ export class LockWorkload implements Workload {
         new LockHolder(program, this.#plan, this.#records, this.#outside).run(),
       );
     }
+    if (this.#plan.clients === 0) return;
+    // With its long lease, a stall would keep the lock from the others for most of the run.
+    const brief = { ...this.#plan, stallChance: 0, holdMaxMs: 50 };
+    this.#programs.start(`m${this.#plan.clients}`, {}, async (program) =>
+      new LockHolder(program, brief, this.#records, this.#outside).runImpatiently(),
+    );
   }
 
   stop(): void {
@@ -70,6 +84,7 @@ export class LockWorkload implements Workload {
     }));
     return (
       checkLockFencing({ ...records, outside: this.#outside.acts, writes: guardedWrites.all }) ??
+      checkLockCalls(records) ??
       checkElectionOrder({ ...records, proclamations })
     );
   }

@@ -1,7 +1,15 @@
-import { type Leadership, type Lock, operation, QuorateError } from '@quorate/client';
+import {
+  exists,
+  type Leadership,
+  type Lease,
+  type Lock,
+  type LockOptions,
+  operation,
+  QuorateError,
+} from '@quorate/client';
 import type { LockPlan } from '../plan/plan.ts';
 import type { FencedResource } from './fenced-resource.ts';
-import { guardedKey, guardedValue, lockName, type LockRecords } from './lock-record.ts';
+import { dataKey, dataValue, guardedKey, guardedValue, lockName, type LockRecords } from './lock-record.ts';
 import { outcomeOf, type Program } from './programs.ts';
 import { toText } from './requests.ts';
 
@@ -30,17 +38,75 @@ export class LockHolder {
 
   /** Takes one turn after the other. Returns to let the process die, usually with the lock. */
   async run(): Promise<void> {
-    const { process, random } = this.#program;
+    const { client, process, random } = this.#program;
     void this.#lookWhoLeads();
+    if (random.chance(0.1)) await outcomeOf(client.put(dataKey, dataValue));
     do {
       await process.sleep(random.integer(300));
     } while ((await outcomeOf(this.#takeTurn())) === 'released');
   }
 
   async #takeTurn(): Promise<'released' | 'kept'> {
-    const { name, client, process, random, kernel, trace } = this.#program;
-    const { ttlSeconds, actsMax, holdMaxMs } = this.#plan;
+    const { client, random } = this.#program;
+    const { ttlSeconds } = this.#plan;
     const options = random.chance(0.5) ? { ttlSeconds } : { lease: await client.grantLease({ ttlSeconds }) };
+    // A second call of the same program, on the same lease if one is given.
+    const beside = random.chance(0.3) ? outcomeOf(this.#runFunction(options)) : null;
+    if ((await this.#hold(options)) === 'kept') return 'kept';
+    await beside;
+    options.lease?.abandon();
+    return 'released';
+  }
+
+  async #runFunction(options: LockOptions): Promise<void> {
+    const { name, client, process, random, kernel } = this.#program;
+    const askedUs = kernel.nowUs;
+    const finished = await client.lock(
+      lockName,
+      async ({ fencingToken: token }) => {
+        this.#records.turns.push({ client: name, token, askedUs, toldUs: kernel.nowUs });
+        this.#mayStall();
+        await process.sleep(random.integer(this.#plan.holdMaxMs));
+        return { client: name, token, endedUs: kernel.nowUs };
+      },
+      options,
+    );
+    this.#records.finished.push(finished);
+  }
+
+  /** Instead of `run`: asks with `waitMs` again and again, under a lease that outlasts outages. */
+  async runImpatiently(): Promise<void> {
+    const { client, process, random } = this.#program;
+    await process.sleep(random.integer(300));
+    const lease = await outcomeOf(client.grantLease({ ttlSeconds: 8 }));
+    if (lease instanceof QuorateError) return;
+    while (!lease.lost.aborted) {
+      const end = await outcomeOf(this.#runFunction({ lease, waitMs: random.pick([2, 200, 800]) }));
+      if (end instanceof QuorateError) await this.#awaitWithdrawal(lease);
+      await process.sleep(random.integer(100));
+    }
+  }
+
+  async #awaitWithdrawal(lease: Lease): Promise<void> {
+    const { name, client, process } = this.#program;
+    const withdrawal = { client: name, key: `${lockName}/${lease.id.toString(16)}`, timesFound: 0 };
+    this.#records.withdrawals.push(withdrawal);
+    let inARow = 0;
+    while (!lease.lost.aborted) {
+      // A write, because a read does not show that the cluster could have deleted the key.
+      const probe = client.transaction().if(exists(withdrawal.key)).then(operation.delete('locks/none'));
+      const answer = await outcomeOf(probe.commit());
+      if (answer instanceof QuorateError) inARow = 0;
+      else if (answer.succeeded) inARow += 1;
+      else return;
+      withdrawal.timesFound = Math.max(withdrawal.timesFound, inARow);
+      await process.sleep(100);
+    }
+  }
+
+  async #hold(options: LockOptions): Promise<'released' | 'kept'> {
+    const { name, client, process, random, kernel, trace } = this.#program;
+    const { actsMax, holdMaxMs } = this.#plan;
     const askedUs = kernel.nowUs;
     const acquiring = random.chance(0.5)
       ? client.lock(lockName, options)
@@ -61,7 +127,6 @@ export class LockHolder {
     }
     if (random.chance(0.3)) return 'kept';
     await ('proclaim' in holder ? holder.resign() : holder.release());
-    options.lease?.abandon();
     return 'released';
   }
 

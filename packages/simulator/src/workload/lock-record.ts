@@ -1,5 +1,8 @@
 /** The keys of the queue begin with this name and a slash. */
 export const lockName = 'locks/one';
+/** Data among the keys of the queue, which must not count as a candidate. */
+export const dataKey = `${lockName}/status`;
+export const dataValue = 'data';
 /** The guarded key. Its value has the writer's key in the queue, its token and a number that makes it unique. */
 export const guardedKey = 'locks/guarded';
 
@@ -50,10 +53,18 @@ export type Proclamation = {
 /** The answer to the question who leads: the first key in the queue, and the revision of its value. */
 export type LeaderSighting = Proclamation & { readonly askedUs: number };
 
+/** A call of `lock(name, fn)` that resolved. `endedUs` is when its function returned. */
+export type FinishedWork = { readonly client: string; readonly token: number; readonly endedUs: number };
+
+/** How many writes in a row found the key of a waiter in the queue, after it had given up. */
+export type Withdrawal = { readonly client: string; readonly key: string; timesFound: number };
+
 /** What the clients of the lock were told. A client does not learn the revision of its proclamation. */
 export type LockRecords = {
   readonly turns: LockTurn[];
   readonly acts: LockAct[];
   readonly proclamations: Omit<Proclamation, 'revision'>[];
   readonly sightings: LeaderSighting[];
+  readonly finished: FinishedWork[];
+  readonly withdrawals: Withdrawal[];
 };
