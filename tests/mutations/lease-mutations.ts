@@ -42,6 +42,18 @@ export const leaseMutations: readonly Mutation[] = [
     detectors: [tests(leaseTests)],
   },
   {
+    name: 'handover-entry-by-entry',
+    fault: 'a busy leader in the mode vanilla hands over so slowly that renewed leases end',
+    edits: [
+      {
+        file: 'packages/raft/src/replication.ts',
+        find: 'if (!isTransferring(step)) return appendMaxEntries;',
+        replace: 'return appendMaxEntries;',
+      },
+    ],
+    detectors: [tests('packages/raft/src/transfer.test.ts')],
+  },
+  {
     name: 'lease-begins-anew',
     fault: 'a new leader gives every lease its whole TTL again: its checkpoint is ignored',
     edits: [

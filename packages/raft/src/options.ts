@@ -39,7 +39,7 @@ export type RaftOptions = {
 
 /** The options in which the presets differ. */
 export type ReplicationOptions = {
-  /** The most entries in one AppendEntries. */
+  /** The most entries in one AppendEntries. During a transfer of leadership, the limit is at least that of `pipelined`. */
   readonly appendMaxEntries: number;
   /** The most bytes in one AppendEntries. A larger entry is sent alone. */
   readonly appendMaxBytes: number;

@@ -4,6 +4,7 @@ import type { Entry } from './entry.ts';
 import { type LogIndex, type MemberId, offsetIndex } from './identifiers.ts';
 import { cachedEntries, firstCachedIndex, lastIndexWithTermAtMost, termAt, totalBytes } from './log.ts';
 import type { AppendResponse } from './message.ts';
+import { replicationPreset } from './presets.ts';
 import {
   addInflight,
   enterProbe,
@@ -205,7 +206,8 @@ function sendNextEntries(step: Step, progress: Progress): boolean {
     offerSnapshot(step, progress);
     return false;
   }
-  const { appendMaxEntries, appendMaxBytes } = options.replication;
+  const { appendMaxBytes } = options.replication;
+  const appendMaxEntries = entriesPerAppend(step);
   const last = sendableIndex(step);
   const entries = cachedEntries(state.log, progress.next, last, appendMaxEntries, appendMaxBytes);
   if (entries === null) {
@@ -267,10 +269,23 @@ function offerSnapshot(step: Step, progress: Progress): void {
  */
 function sendableIndex(step: Step): LogIndex {
   const { state, options } = step;
-  const isTransferring = state.role.kind === 'leader' && state.role.transfer !== null;
-  return options.replication.persistBeforeSend && !isTransferring
+  return options.replication.persistBeforeSend && !isTransferring(step)
     ? state.persistence.durableIndex
     : state.log.lastIndex;
+}
+
+/**
+ * During a transfer the leader sends batches in every mode. With a flush for each entry, the target would not catch up
+ * before the transfer is given up. The other peers get batches too, because the next leader needs them to commit.
+ */
+function entriesPerAppend(step: Step): number {
+  const { appendMaxEntries } = step.options.replication;
+  if (!isTransferring(step)) return appendMaxEntries;
+  return Math.max(appendMaxEntries, replicationPreset('pipelined').appendMaxEntries);
+}
+
+function isTransferring({ state }: Step): boolean {
+  return state.role.kind === 'leader' && state.role.transfer !== null;
 }
 
 function isWindowFull(step: Step, progress: Progress): boolean {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { replicationPreset } from './presets.ts';
 import { configuration, foundingLog, memberId, restoredLog } from './testing/builders.ts';
 import { SoloMember } from './testing/solo-member.ts';
 
@@ -16,6 +17,21 @@ describe('a leader that hands over (dissertation, section 3.10)', () => {
     assert.equal(member.sentTo(2, 'timeout-now').length, 1);
     member.acknowledge(2, 3);
     assert.equal(member.sentTo(2, 'timeout-now').length, 1, 'once');
+  });
+
+  test('sends each peer its backlog in one append, also in the mode vanilla', () => {
+    const member = SoloMember.inCluster(3, [], { replication: replicationPreset('vanilla') });
+    member.leadUnopposed();
+    member.propose('a', 'b', 'c', 'd');
+    member.give({ type: 'transfer-leadership', to: memberId(2) });
+    for (const peer of [2, 3]) {
+      member.acknowledge(peer, 3);
+      const { entries } = member.sentTo(peer, 'append-request').at(-1) ?? assert.fail();
+      assert.deepEqual(
+        entries.slice(-3).map(({ index }) => index),
+        [4, 5, 6],
+      );
+    }
   });
 
   test('takes no commands and no changes of membership meanwhile', () => {
