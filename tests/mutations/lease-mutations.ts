@@ -131,6 +131,12 @@ export const leaseMutations: readonly Mutation[] = [
     detectors: [tests(leaseTests), simulate(300)],
   },
   {
+    name: 'lease-ended-for-its-predecessor',
+    fault: 'the end of an expired lease hits a new lease with the same id',
+    edits: [{ file: `${leases}/unapplied-grants.ts`, find: ' && !this.mayReplace(id);', replace: ';' }],
+    detectors: [tests(`${leases}/lease-service.test.ts`), simulate(100)],
+  },
+  {
     name: 'lease-renewed-after-expiry',
     fault: 'a lease that has expired is kept alive while its end is on its way (as in etcd before 3.5.23)',
     edits: [

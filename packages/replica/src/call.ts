@@ -21,4 +21,9 @@ export type Call = {
   readonly session?: SessionStamp | undefined;
   /** The user in whose name a write is executed. None while authentication is off, or for a member's own writes. */
   readonly author?: Author | undefined;
+  /**
+   * Checked right before the core gets the write, when it has all earlier writes without a precondition. If it is false,
+   * the write fails with `not-leader` and is in no log.
+   */
+  readonly precondition?: (() => boolean) | undefined;
 };

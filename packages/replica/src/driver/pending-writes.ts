@@ -14,6 +14,7 @@ type PendingWrite = {
   /** The term in which the write was proposed. Null while it is certainly in no log. */
   proposedTerm: Term | null;
   readonly repeats: WriteRepeats;
+  readonly precondition: Call['precondition'];
   readonly isInSession: boolean;
   /** Whether a snapshot that was installed may hold the write. Only a write of a session is proposed again then. */
   mayBeApplied: boolean;
@@ -151,6 +152,7 @@ export class PendingWrites {
       cancel,
       proposedTerm: null,
       repeats,
+      precondition: call.precondition,
       isInSession: call.session !== undefined,
       mayBeApplied: false,
       heldBytes,
@@ -167,12 +169,21 @@ export class PendingWrites {
   takeBatch(term: Term): readonly Proposal[] {
     const batch: Proposal[] = [];
     let bytes = 0;
+    let hasOrdinaryWrite = false;
     for (const write of this.#waiting) {
       if (
         batch.length >= batchMaxProposals ||
         (batch.length > 0 && bytes + write.data.length > batchMaxBytes)
       ) {
         break;
+      }
+      if (write.precondition === undefined) {
+        hasOrdinaryWrite = true;
+      } else if (hasOrdinaryWrite) {
+        break; // The precondition must see those writes in the log.
+      } else if (!write.precondition()) {
+        this.#fail(write, new ReplicaError('not-leader', 'an earlier write has outdated this one'));
+        continue;
       }
       this.#waiting.delete(write);
       write.proposedTerm = term;

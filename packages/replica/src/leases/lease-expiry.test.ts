@@ -7,6 +7,7 @@ import { ManualClock } from '../testing/manual-clock.ts';
 import { silentLogger } from '../testing/silent-logger.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
 import { LeaseTimekeeper } from './lease-timekeeper.ts';
+import { UnappliedGrants } from './unapplied-grants.ts';
 
 const term = toTerm(1);
 
@@ -36,7 +37,7 @@ async function expiredLeases({ version = 2, refusals = 0 } = {}) {
     linearize: async () => confirmation.promise,
   };
   const timekeeper = new LeaseTimekeeper(store);
-  const expiry = new LeaseExpiry(driver, timekeeper);
+  const expiry = new LeaseExpiry(driver, timekeeper, new UnappliedGrants(store));
   if (version === 3) apply({ $case: 'raiseVersion', raiseVersion: { version } });
   for (const ID of [7n, 8n]) apply({ $case: 'leaseGrant', leaseGrant: { ID, TTL: 1 } });
   timekeeper.begin(term, clock.monotonicMs());

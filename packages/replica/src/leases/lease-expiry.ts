@@ -7,6 +7,7 @@ import { noKeys } from '../driver/feature.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { ExpiredLease, LeaseTimekeeper } from './lease-timekeeper.ts';
+import type { UnappliedGrants } from './unapplied-grants.ts';
 
 /** The most leases in one round. Applying them takes some 10 ms. */
 const roundMaxLeases = 768;
@@ -31,17 +32,20 @@ type LeaseExpiryDriver = Pick<
 export class LeaseExpiry {
   readonly #driver: LeaseExpiryDriver;
   readonly #timekeeper: LeaseTimekeeper;
+  readonly #grants: UnappliedGrants;
   readonly #leaseClock: Pick<Clock, 'monotonicMs'>;
   readonly #rounds = new Set<Promise<void>>();
 
   constructor(
     driver: LeaseExpiryDriver,
     timekeeper: LeaseTimekeeper,
+    grants: UnappliedGrants,
     leaseClock: Pick<Clock, 'monotonicMs'> = driver.clock,
   ) {
     this.#leaseClock = leaseClock;
     this.#driver = driver;
     this.#timekeeper = timekeeper;
+    this.#grants = grants;
   }
 
   /** Called with every tick while this member is the leader. */
@@ -81,8 +85,10 @@ export class LeaseExpiry {
     leases.push(...this.#timekeeper.takeCheckpoints(roundMaxLeases - leases.length - expired.length, nowMs));
     const parts = expired.length > 0 ? [this.#end(term, expired)] : [];
     // A checkpoint that fails is not retried. Without it, a new leader only gives these leases more time, never less.
-    if (leases.length > 0)
-      parts.push(this.#propose({ $case: 'leaseCheckpoint', leaseCheckpoint: { term, leases } }));
+    if (leases.length > 0) {
+      const ids = leases.map(({ id }) => id);
+      parts.push(this.#propose({ $case: 'leaseCheckpoint', leaseCheckpoint: { term, leases } }, ids));
+    }
     return parts.length > 0 ? allSucceeded(parts) : null;
   }
 
@@ -98,8 +104,11 @@ export class LeaseExpiry {
     const canBatch = this.#driver.store.versions.clusterVersion >= versionOfKind.expireLeases;
     const size = canBatch ? entryMaxLeases : 1;
     const entries: Promise<void>[] = [];
-    for (let first = 0; first < present.length; first += size) {
-      entries.push(this.#endInOneEntry(term, present.slice(first, first + size)));
+    // Ends that will probably fail their precondition must not hold up the others.
+    for (const group of Map.groupBy(present, ({ id }) => this.#grants.mayReplace(id)).values()) {
+      for (let first = 0; first < group.length; first += size) {
+        entries.push(this.#endInOneEntry(term, group.slice(first, first + size)));
+      }
     }
     await allSucceeded(entries);
   }
@@ -112,6 +121,7 @@ export class LeaseExpiry {
         id !== undefined && ids.length === 1
           ? { $case: 'leaseRevoke', leaseRevoke: { id, expiredInTerm: term } }
           : { $case: 'expireLeases', expireLeases: { term, ids } },
+        ids,
       );
     } catch (error) {
       if (error instanceof StoreError && error.code === 'lease-not-found') return;
@@ -122,8 +132,8 @@ export class LeaseExpiry {
     }
   }
 
-  async #propose(body: CommandBody): Promise<void> {
-    await this.#driver.proposeOnce(body, this.#call());
+  async #propose(body: CommandBody, ids: readonly bigint[]): Promise<void> {
+    await this.#driver.proposeOnce(body, { ...this.#call(), precondition: this.#grants.precondition(ids) });
   }
 
   #call(): Call {

@@ -308,3 +308,56 @@ describe('a lease that has expired', () => {
     assert.equal([...leader.store.leases()].length, 0);
   });
 });
+
+describe('an id that is granted again', () => {
+  /** Runs `write`, and lets no disk answer for 300 ms. Resolves when everything is applied. */
+  async function whileDisksStall(cluster: ReplicaCluster, write: () => Promise<unknown>): Promise<void> {
+    const recovery = Promise.withResolvers<void>();
+    for (const disk of cluster.disks) disk.latency = async () => recovery.promise;
+    const written = write();
+    await cluster.clock.advance(300);
+    recovery.resolve();
+    await cluster.clock.finish(written);
+    await cluster.clock.advance(50);
+  }
+
+  for (const [decision, afterMs] of [
+    ['checkpoint', 400],
+    ['end', 900],
+  ] as const) {
+    test(`is not hit by the ${decision} of the lease that had it before`, async () => {
+      await using cluster = await ReplicaCluster.start({ members: 1 });
+      const leader = await cluster.awaitLeader();
+      await grant(cluster, leader, 1);
+      await cluster.clock.advance(afterMs);
+      await whileDisksStall(cluster, async () =>
+        Promise.all([leader.leases.revoke(id, call(cluster)), leader.leases.grant(id, 60, call(cluster))]),
+      );
+      assert.equal(leader.store.lease(id)?.remainingMs, 60_000);
+    });
+  }
+
+  test('is in the log when a precondition of the same turn is checked', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 1 });
+    const leader = await cluster.awaitLeader();
+    const { lastIndex } = leader.status();
+    const precondition = (): boolean => leader.status().lastIndex === lastIndex;
+    const granted = leader.leases.grant(id, 60, call(cluster));
+    const decision = leader.leases.revoke(id, { ...call(cluster), precondition });
+    assert.equal(await cluster.clock.outcome(decision), 'not-leader');
+    await cluster.clock.finish(granted);
+    assert.equal(leader.store.lease(id)?.ttlSeconds, 60);
+  });
+
+  test('does not delay the end of a lease that was not revoked', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 1 });
+    const leader = await cluster.awaitLeader();
+    await grant(cluster, leader, 1);
+    await cluster.clock.advance(900);
+    await whileDisksStall(cluster, async () => {
+      await assert.rejects(leader.leases.grant(id, 60, call(cluster)), { code: 'lease-exists' });
+      await leader.leases.grant(id, 60, call(cluster));
+    });
+    assert.equal(leader.store.lease(id)?.ttlSeconds, 60);
+  });
+});

@@ -16,6 +16,7 @@ import { LeaseClock } from './lease-clock.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
 import { leaseTimes } from './lease-times.ts';
 import { LeaseTimekeeper } from './lease-timekeeper.ts';
+import { UnappliedGrants } from './unapplied-grants.ts';
 
 /** A lease and its remaining time in milliseconds. 0 if it has expired and will end soon. */
 export type LeaseLife = { readonly lease: Lease; readonly remainingMs: number };
@@ -65,6 +66,7 @@ export class LeaseService implements Feature {
   readonly #driver: LeaseDriver;
   readonly #clock: LeaseClock;
   readonly #timekeeper: LeaseTimekeeper;
+  readonly #grants: UnappliedGrants;
   readonly #expiry: LeaseExpiry;
   readonly #pauses: Pauses;
   readonly #waits = new LeaderWaits();
@@ -80,7 +82,8 @@ export class LeaseService implements Feature {
     this.#driver = driver;
     this.#timekeeper = new LeaseTimekeeper(driver.store, date);
     this.#clock = new LeaseClock(driver.clock, driver.store);
-    this.#expiry = new LeaseExpiry(driver, this.#timekeeper, this.#clock);
+    this.#grants = new UnappliedGrants(driver.store);
+    this.#expiry = new LeaseExpiry(driver, this.#timekeeper, this.#grants, this.#clock);
     this.#pauses = new Pauses(driver.clock);
     // Like in etcd, a lease must last long enough for its client to find a new leader.
     this.#ttlMinSeconds = Math.ceil((1.5 * driver.electionTimeoutMs) / 1000);
@@ -211,6 +214,7 @@ export class LeaseService implements Feature {
   applied({ results, last }: AppliedBatch): void {
     const { core } = this.#driver;
     const nowMs = this.#clock.monotonicMs();
+    this.#grants.forget(last.index);
     // A leader has applied all earlier grants when it has applied an entry of its own term (Raft, section 5.4.2).
     if (core.role === 'leader' && core.term === last.term && this.#timekeeper.term !== core.term) {
       if (this.#waitingTerm !== core.term) this.#begin(core.term);
@@ -233,10 +237,12 @@ export class LeaseService implements Feature {
     if (this.#waitingTerm !== null && this.#date?.now() !== null) this.#begin(this.#waitingTerm);
   }
 
-  stepped(_input: Input, { events }: Output): void {
+  stepped(_input: Input, { events, persist }: Output): void {
     const isDeposed = events.some((event) => event.type === 'role-changed' && event.role !== 'leader');
     if (isDeposed) this.#timekeeper.end();
     if (isDeposed) this.#waitingTerm = null;
+    if (isDeposed) this.#grants.forget(Infinity);
+    if (persist !== null && this.#driver.core.role === 'leader') this.#grants.appended(persist.entries);
     if (events.some((event) => event.type === 'leader-changed')) this.#waits.leaderChanged();
   }
 
@@ -339,9 +345,13 @@ export class LeaseService implements Feature {
   async #restoreWholeTtl(lease: Lease, term: Term, call: Call): Promise<void> {
     const applied = this.#timekeeper.proposesWholeTtl(lease);
     const leases = [{ id: lease.id, remainingMs: lease.ttlSeconds * 1000 }];
+    const precondition = this.#grants.precondition([lease.id]);
     // Only members write lease checkpoints, so this one is not in the name of the user who renews the lease.
     const ownCall = { ...call, author: thisMember, session: undefined };
-    await this.#driver.proposeOnce({ $case: 'leaseCheckpoint', leaseCheckpoint: { term, leases } }, ownCall);
+    await this.#driver.proposeOnce(
+      { $case: 'leaseCheckpoint', leaseCheckpoint: { term, leases } },
+      { ...ownCall, precondition },
+    );
     applied();
   }
 

@@ -9,20 +9,24 @@ export type LeaseEnd = { readonly kind: 'expired' | 'revoked'; readonly atUs: nu
 export class LeaseEnds implements RunObserver {
   readonly #nowUs: () => number;
   readonly #ends = new Map<bigint, LeaseEnd>();
+  readonly #endsSinceLastGrant = new Map<bigint, LeaseEnd>();
 
   constructor(nowUs: () => number) {
     this.#nowUs = nowUs;
   }
 
-  of(id: bigint): LeaseEnd | null {
-    return this.#ends.get(id) ?? null;
+  /** The end of the first lease with this id, or of the last if it `reusesId`. */
+  of(id: bigint, reusesId: boolean): LeaseEnd | null {
+    return (reusesId ? this.#endsSinceLastGrant : this.#ends).get(id) ?? null;
   }
 
   coreStepped(_member: MemberIdentity, _core: RaftCore, _input: Input, output: Output): void {
     for (const entry of output.entriesToApply) {
       if (entry.kind !== 'command') continue;
       const { body } = decodeCommand(entry.data);
-      if (body.$case === 'leaseRevoke') {
+      if (body.$case === 'leaseGrant') {
+        this.#endsSinceLastGrant.delete(body.leaseGrant.ID);
+      } else if (body.$case === 'leaseRevoke') {
         const { id, expiredInTerm } = body.leaseRevoke;
         if (expiredInTerm === 0) this.#ended(id, 'revoked');
         else if (expiredInTerm === entry.term) this.#ended(id, 'expired');
@@ -32,8 +36,10 @@ export class LeaseEnds implements RunObserver {
     }
   }
 
-  /** Each id is used for one lease only, so the first end counts. */
+  /** The first end counts, because later ones find no lease. */
   #ended(id: bigint, kind: LeaseEnd['kind']): void {
-    if (!this.#ends.has(id)) this.#ends.set(id, { kind, atUs: this.#nowUs() });
+    for (const ends of [this.#ends, this.#endsSinceLastGrant]) {
+      if (!ends.has(id)) ends.set(id, { kind, atUs: this.#nowUs() });
+    }
   }
 }

@@ -9,12 +9,12 @@ import type { LeaseEnd } from './lease-ends.ts';
  */
 export function checkLeasePromises(
   records: readonly LeaseRecord[],
-  endOf: (id: bigint) => LeaseEnd | null,
+  endOf: (id: bigint, reusesId: boolean) => LeaseEnd | null,
   fastestRate: number,
   dateErrorMs = 0,
 ): Violation | null {
-  for (const { id, client, ttlSeconds, promisedUs, isForKeys = false } of records) {
-    const end = endOf(id);
+  for (const { id, client, ttlSeconds, promisedUs, isForKeys = false, reusesId = false } of records) {
+    const end = endOf(id, reusesId);
     for (const askedUs of end === null ? [] : promisedUs) {
       const lastsUntilUs =
         askedUs + (ttlSeconds * 1_000_000) / fastestRate - (isForKeys ? dateErrorMs * 1000 : 0);

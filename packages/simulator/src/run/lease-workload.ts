@@ -4,7 +4,7 @@ import { checkLeasePromises } from '../checkers/lease-promises.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { LeasePlan, RunPlan } from '../plan/plan.ts';
-import { holdLeases } from '../workload/lease-holder.ts';
+import { holdLeases, reuseLeaseIds } from '../workload/lease-holder.ts';
 import type { LeaseRecord } from '../workload/lease-record.ts';
 import { Programs, type RunParts } from '../workload/programs.ts';
 import type { LogReplay } from './log-replay.ts';
@@ -34,6 +34,10 @@ export class LeaseWorkload implements Workload {
         holdLeases(program, this.#plan, this.#records),
       );
     }
+    if (this.#plan.clients === 0) return;
+    this.#programs.start(`l${this.#plan.clients}`, {}, async (program) =>
+      reuseLeaseIds(program, this.#plan, this.#records),
+    );
   }
 
   stop(): void {
@@ -53,8 +57,12 @@ export class LeaseWorkload implements Workload {
   judge({ leaseViolation }: LogReplay): Violation | null {
     const fastestRate = Math.max(...this.#cluster.clockRates);
     return (
-      checkLeasePromises(this.#records, (id) => this.#ends.of(id), fastestRate, this.#dateErrorMs) ??
-      leaseViolation
+      checkLeasePromises(
+        this.#records,
+        (id, reusesId) => this.#ends.of(id, reusesId),
+        fastestRate,
+        this.#dateErrorMs,
+      ) ?? leaseViolation
     );
   }
 }

@@ -14,6 +14,31 @@ export async function holdLeases(program: Program, plan: LeasePlan, records: Lea
   }
 }
 
+/** Revokes leases just as they expire, and grants their ids again, several at a time. Never resolves. */
+export async function reuseLeaseIds(
+  program: Program,
+  plan: LeasePlan,
+  records: LeaseRecord[],
+): Promise<void> {
+  const { name, client, process, random, kernel } = program;
+  const reuse = async (): Promise<void> => {
+    const { id, ttlSeconds: firstSeconds } = await client.createLease({ ttlSeconds: 1 });
+    await process.sleep(firstSeconds * 1000 + random.integer(150) - 25);
+    const revoked = outcomeOf(client.revokeLease(id));
+    if (random.chance(0.2)) await revoked;
+    const promisedUs = [kernel.nowUs];
+    const [{ ttlSeconds }] = await Promise.all([
+      client.createLease({ id, ttlSeconds: plan.ttlMaxSeconds }),
+      revoked,
+    ]);
+    records.push({ id, client: name, ttlSeconds, promisedUs, reusesId: true });
+  };
+  for (;;) {
+    await process.sleep(random.integer(1000));
+    await Promise.all(Array.from({ length: 4 }, async () => outcomeOf(reuse())));
+  }
+}
+
 async function holdLease(program: Program, plan: LeasePlan, records: LeaseRecord[]): Promise<void> {
   const { name, client, process, random, kernel, trace } = program;
   const askedUs = kernel.nowUs;

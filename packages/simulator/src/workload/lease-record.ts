@@ -5,6 +5,8 @@ export type LeaseRecord = {
   readonly ttlSeconds: number;
   /** Whether it is the time to live of keys, which a new leader judges by the date. */
   readonly isForKeys?: boolean;
+  /** Whether an earlier lease had its id. No later one has. */
+  readonly reusesId?: boolean;
   /** The times at which the successful requests for the grant and for renewals were sent. */
   readonly promisedUs: number[];
 };
