@@ -161,6 +161,20 @@ export const leaseMutations: readonly Mutation[] = [
     detectors: [simulate(100), tests(leaseTests)],
   },
   {
+    name: 'lease-clock-ignores-queued-entries',
+    fault: 'leases expire while their renewals wait behind many small deletions',
+    edits: [{ file: `${leases}/lease-clock.ts`, find: 'core.commit ?? ', replace: '' }],
+    detectors: [tests(`${leases}/lease-clock.test.ts`)],
+  },
+  {
+    name: 'lease-clock-never-stops',
+    fault: 'leases expire while their renewals wait behind a large deletion',
+    edits: [
+      { file: `${leases}/lease-clock.ts`, find: 'return nowMs - this.#stoppedMs;', replace: 'return nowMs;' },
+    ],
+    detectors: [tests(`${leases}/lease-clock.test.ts`)],
+  },
+  {
     name: 'lease-never-ends',
     fault: 'leases that were granted before the leader led are not looked at',
     edits: [

@@ -1,33 +1,44 @@
 import type { Store } from '@quorate/kv';
 import type { Clock } from '../ports.ts';
 
-/** Renewals may wait so long for one entry: a client renews even the shortest lease more than a second before its end. */
-const runningMs = 500;
+/**
+ * What one backlog may cost a lease. A renewal that needs a checkpoint waits for up to four, and a client renews even the
+ * shortest lease more than a second before its end.
+ */
+const runningMs = 250;
+
+/** How far the log is committed and applied. Without `commit`, only a large entry that has begun counts as a backlog. */
+type ApplyProgress = {
+  readonly core: { readonly commit?: number };
+  readonly store: Pick<Store, 'isWithinEntry' | 'appliedIndex'>;
+};
 
 /**
- * The time of leases. Renewals wait while the leader applies a large deletion, so this clock stops when one has taken
- * `runningMs`, and goes on after it. It is never faster than the member's clock, so no lease ends early.
+ * The time of leases. Renewals wait until the leader has applied what is committed, such as one large deletion or many
+ * small ones. So this clock stops when such a backlog has taken `runningMs`, and goes on after it. Entries that are
+ * committed meanwhile are the next backlog, so leases also end on a leader that never catches up.
  *
- * It notices a deletion only when it is read, as it is with every tick.
+ * It is never faster than the member's clock, so no lease ends early. It notices a backlog only when it is read, as it is
+ * with every tick and every applied batch.
  */
 export class LeaseClock {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
-  readonly #store: Pick<Store, 'isWithinEntry' | 'appliedIndex'>;
-  /** The index before the entry that was being applied at the last reading, or null. */
-  #entry: number | null = null;
+  readonly #progress: ApplyProgress;
+  /** The last index of the backlog. */
+  #awaitedIndex = 0;
   #stopsAtMs = 0;
   #stoppedMs = 0;
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>, store: Pick<Store, 'isWithinEntry' | 'appliedIndex'>) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, progress: ApplyProgress) {
     this.#clock = clock;
-    this.#store = store;
+    this.#progress = progress;
   }
 
   monotonicMs(): number {
     const nowMs = this.#clock.monotonicMs();
-    const entry = this.#store.isWithinEntry ? this.#store.appliedIndex : null;
-    if (entry === null || entry !== this.#entry) {
-      this.#entry = entry;
+    const { core, store } = this.#progress;
+    if (store.appliedIndex >= this.#awaitedIndex) {
+      this.#awaitedIndex = core.commit ?? store.appliedIndex + Number(store.isWithinEntry);
       this.#stopsAtMs = nowMs + runningMs;
     } else if (nowMs > this.#stopsAtMs) {
       this.#stoppedMs += nowMs - this.#stopsAtMs;

@@ -38,7 +38,7 @@ export type LeaseDriver = Pick<
   | 'readTurns'
   | 'callPeer'
 > & {
-  readonly core: Pick<RaftCore, 'leader' | 'role' | 'term'>;
+  readonly core: Pick<RaftCore, 'leader' | 'role' | 'term'> & Partial<Pick<RaftCore, 'commit'>>;
   readonly options: Pick<ReplicaOptions, 'tickMs'>;
 };
 
@@ -81,7 +81,7 @@ export class LeaseService implements Feature {
     this.#date = date;
     this.#driver = driver;
     this.#timekeeper = new LeaseTimekeeper(driver.store, date);
-    this.#clock = new LeaseClock(driver.clock, driver.store);
+    this.#clock = new LeaseClock(driver.clock, driver);
     this.#grants = new UnappliedGrants(driver.store);
     this.#expiry = new LeaseExpiry(driver, this.#timekeeper, this.#grants, this.#clock);
     this.#pauses = new Pauses(driver.clock);
