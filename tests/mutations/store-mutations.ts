@@ -12,6 +12,18 @@ export const storeMutations: readonly Mutation[] = [
     detectors: [tests(`${kv}/apply/entry-runner.test.ts`)],
   },
   {
+    name: 'quota-compaction-takes-all-history',
+    fault: 'a compaction at the quota leaves no history for watchers that are a little behind',
+    edits: [
+      {
+        file: 'packages/replica/src/integrity/quota-compaction.ts',
+        find: 'revision: history.revisionThatFrees(freedBytes), reason',
+        replace: 'revision: store.revision, reason',
+      },
+    ],
+    detectors: [tests('packages/replica/src/integrity/quota-compaction.test.ts')],
+  },
+  {
     name: 'deletion-survives-in-part',
     fault: 'a restart keeps the records of a deletion that was not complete',
     edits: [{ file: `${kv}/store.ts`, find: 'readAtOnce(discardUnfinishedEntry(engine));', replace: '' }],
