@@ -125,7 +125,7 @@ export const lockMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/client/src/coordination/locked-work.ts',
-        find: 'ownership.confirm()',
+        find: 'ownership.confirm(options.signal)',
         replace: 'Promise.resolve()',
       },
     ],
@@ -149,7 +149,7 @@ export const lockMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/client/src/values/values.ts',
-        find: 'if (decoded.error !== null && isCandidate(entry)) continue;',
+        find: 'if (decoded.error !== null && isLockAmongValues(entry, key)) continue;',
         replace: '',
       },
     ],

@@ -122,3 +122,38 @@ test('an owner and waiters that give up during an outage leave the queue after i
   for (const member of cluster.members) await cluster.restart(member);
   assert.ok((await client.lock('job', { lease, waitMs: 30_000 })).fencingToken > lock.fencingToken);
 });
+
+test('an owner that overwrites its key keeps the lock, and a broken registration is not taken for one', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  await client.put((await client.lock('job')).key, 'progress');
+  await assert.rejects(client.lock('job', { waitMs: 100 }), { code: 'deadline-exceeded' });
+  const { id } = await client.grantLease({ id: 0xbn, ttlSeconds: 60 });
+  await client.put('services/b', '{broken', { lease: id });
+  await assert.rejects(Array.fromAsync(client.values('services/').list()), { code: 'invalid-value' });
+  await assert.rejects(client.values('services/').live('b'), { code: 'invalid-value' });
+});
+
+test('a function that was stopped is confirmed if that is possible, and waits for no outage', async () => {
+  await using cluster = await openTestCluster({ members: 1, heartbeatIntervalMs: 1_000 });
+  const owner = cluster.startProcess('owner');
+  const lease = await owner.client.grantLease({ ttlSeconds: 600 });
+  const run = async (work: () => unknown) => {
+    const stop = new AbortController();
+    return owner.client.lock(
+      'job',
+      () => {
+        stop.abort();
+        return work();
+      },
+      { lease, signal: stop.signal },
+    );
+  };
+  assert.equal(await run(() => 'done'), 'done');
+  await assert.rejects(
+    run(() => cluster.partition(owner)),
+    { code: 'not-owner' },
+  );
+  assert.equal(lease.lost.aborted, false);
+  cluster.heal();
+});

@@ -48,7 +48,7 @@ export async function runLocked<Result>(
     result = await work({ fencingToken, signal, held });
     if (lost.aborted) throw lostDuringWork(lost.reason);
     // A process that was paused has not heard of a loss yet. The deletion cannot tell: its retry finds no key either.
-    await ownership.confirm().catch((error: unknown) => {
+    await ownership.confirm(options.signal).catch((error: unknown) => {
       throw lostDuringWork(lost.aborted ? lost.reason : error);
     });
   } catch (error) {

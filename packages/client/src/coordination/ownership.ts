@@ -198,10 +198,17 @@ export class Ownership {
     }
   }
 
-  /** Resolves if the store still has the key, so that nobody else was the owner so far. Waits through outages while the lease lasts. */
-  async confirm(): Promise<void> {
-    using link = new LinkedSignal(this.lease.lost);
-    const { items } = await this.#readKey(link.signal);
+  /**
+   * Resolves if the store still has the key, so that nobody else was the owner so far. Waits through outages while the lease lasts,
+   * but makes only one more call once `stopped` is aborted.
+   */
+  async confirm(stopped: AbortSignal | undefined): Promise<void> {
+    const { lost } = this.lease;
+    using link = new LinkedSignal(lost, stopped ?? undefined);
+    const { items } = await this.#readKey(link.signal).catch(async (error: unknown) => {
+      if (stopped?.aborted !== true) throw error;
+      return this.#client.rangePage({ key: this.key }, { signal: lost });
+    });
     if (items[0]?.createRevision !== this.#revision) throw lostOwnership();
   }
 
@@ -264,9 +271,13 @@ export class Ownership {
     if (this.#ownsLease) return this.lease.revoke(options);
     // The key, if there is one, belongs to another call with this lease.
     if (this.#revision === 0 && !this.#mayHaveEntered) return;
-    // If the answer to `#enter` was lost, the revision is not known: then recognize the key by its lease.
-    const held = this.#revision === 0 ? compare(this.key, 'lease', '=', this.lease.id) : this.held;
-    await this.#client.transaction().if(held).then(operation.delete(this.key)).commit(options);
+    if (this.#revision === 0) {
+      // The answer to `#enter` was lost. A deletion without the revision could arrive late, and hit the next call's key.
+      const [entry] = (await this.#client.rangePage({ key: this.key }, options)).items;
+      if (entry?.lease !== this.lease.id) return;
+      this.#revision = entry.createRevision;
+    }
+    await this.#client.transaction().if(this.held).then(operation.delete(this.key)).commit(options);
   }
 
   async #readKey(signal: AbortSignal): Promise<RangePage> {

@@ -3,7 +3,7 @@ import type { Bytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { integer } from '../calls/client-options.ts';
-import { isCandidate } from '../coordination/candidates.ts';
+import { isLockAmongValues } from '../coordination/candidates.ts';
 import { type KeyRange, toWireRange } from '../keys/key-range.ts';
 import { KeyValue } from '../keys/key-value.ts';
 import { readPages } from '../keys/range-pages.ts';
@@ -155,7 +155,7 @@ export class Follower<Value> {
       }
       const entry = copyOf(shared);
       const decoded = await this.#source.decode(entry);
-      if (decoded.error !== null && isCandidate(entry) && !this.#entries.has(key)) continue;
+      if (decoded.error !== null && isLockAmongValues(entry, key) && !this.#entries.has(key)) continue;
       this.#entries.set(key, entry);
       const value = decoded.error === null ? decoded.value : this.mirror.values.get(key);
       changes.push({ key, value, error: decoded.error });

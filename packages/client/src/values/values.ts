@@ -3,7 +3,7 @@ import type { Bytes } from '../bytes.ts';
 import { type CallOptions, callNames, callOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { integer } from '../calls/client-options.ts';
-import { isCandidate } from '../coordination/candidates.ts';
+import { isLockAmongValues } from '../coordination/candidates.ts';
 import { compare, missing } from '../keys/compare.ts';
 import type { KeyRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -257,14 +257,10 @@ export class Values<Input = unknown, Output = Input> {
     if (left === 0) return;
     for await (const entry of entries) {
       const decoded = await this.#codec.decode(entry);
-      if (decoded.error !== null && isCandidate(entry)) continue;
+      const key = nameAfter(this.prefix, entry.key);
+      if (decoded.error !== null && isLockAmongValues(entry, key)) continue;
       if (decoded.error !== null && onInvalid) onInvalid(decoded.error);
-      else
-        yield {
-          key: nameAfter(this.prefix, entry.key),
-          value: valueOf(decoded),
-          revision: entry.modRevision,
-        };
+      else yield { key, value: valueOf(decoded), revision: entry.modRevision };
       left -= 1;
       if (left === 0) return;
     }
@@ -280,7 +276,7 @@ export class Values<Input = unknown, Output = Input> {
       if (decoded === null && wasLock) continue;
       if (decoded === null) yield { type: 'delete', key, revision };
       else if (decoded.error === null) yield { type: 'put', key, value: decoded.value, revision };
-      else if (!isCandidate(entry)) yield { type: 'invalid', key, revision, error: decoded.error };
+      else if (!isLockAmongValues(entry, key)) yield { type: 'invalid', key, revision, error: decoded.error };
       else if (hasDeletions && (wasLock || entry.version === 1)) locks.add(key);
     }
   }
