@@ -273,7 +273,13 @@ export class Ownership {
     if (this.#revision === 0 && !this.#mayHaveEntered) return;
     if (this.#revision === 0) {
       // The answer to `#enter` was lost. A deletion without the revision could arrive late, and hit the next call's key.
-      const [entry] = (await this.#client.rangePage({ key: this.key }, options)).items;
+      // This asks by a write that changes nothing: it tells the client session to refuse an `#enter` that is still under way.
+      const asking = this.#client.transaction().if(compare(this.key, 'createRevision', '=', 0));
+      const { results } = await asking
+        .then(operation.delete(this.key))
+        .else(operation.get(this.key))
+        .commit(options);
+      const entry = results[0]?.kind === 'range' ? results[0].items[0] : undefined;
       if (entry?.lease !== this.lease.id) return;
       this.#revision = entry.createRevision;
     }
