@@ -10,6 +10,7 @@ export class LeaseEnds implements RunObserver {
   readonly #nowUs: () => number;
   readonly #ends = new Map<bigint, LeaseEnd>();
   readonly #endsSinceLastGrant = new Map<bigint, LeaseEnd>();
+  #lastIndex = 0;
 
   constructor(nowUs: () => number) {
     this.#nowUs = nowUs;
@@ -22,7 +23,9 @@ export class LeaseEnds implements RunObserver {
 
   coreStepped(_member: MemberIdentity, _core: RaftCore, _input: Input, output: Output): void {
     for (const entry of output.entriesToApply) {
-      if (entry.kind !== 'command') continue;
+      // A member that catches up would bring back the end of an earlier lease with the same id.
+      if (entry.kind !== 'command' || entry.index <= this.#lastIndex) continue;
+      this.#lastIndex = entry.index;
       const { body } = decodeCommand(entry.data);
       if (body.$case === 'leaseGrant') {
         this.#endsSinceLastGrant.delete(body.leaseGrant.ID);
