@@ -21,6 +21,8 @@ export type SimulatedApiOptions = {
   readonly electionTimeoutMs: number;
   /** Default: that of the server. */
   readonly watchProgressIntervalMs?: number | undefined;
+  /** Default: that of the server. */
+  readonly requestMaxBytes?: number | undefined;
 };
 
 const requestMaxBytes = 1_572_864;
@@ -46,7 +48,7 @@ export function startSimulatedApi(
   const api = new Api({
     ...options,
     times,
-    requestMaxBytes,
+    requestMaxBytes: options.requestMaxBytes ?? requestMaxBytes,
     watchProgressIntervalMs: options.watchProgressIntervalMs ?? watchProgressIntervalMs,
     statistics: new CallStatistics(),
     authentication: { ...logins, tokens, attempts: new LoginAttempts(clock) },

@@ -23,8 +23,14 @@ function spansAmong(objects: readonly BackupObject[]): readonly Span[] {
   );
 }
 
-/** No removal may take the newest state, or a state of the last `keptMs`, or the last one before them. */
-export function checkRemovals(changes: readonly BucketChange[], keptMs: number): Violation | null {
+/**
+ * No removal may take the newest state, or a state of the last `keptMsAt`, or the last one before them.
+ * That period is negative if the members' dates, which the objects carry, are far ahead.
+ */
+export function checkRemovals(
+  changes: readonly BucketChange[],
+  keptMsAt: (atMs: number) => number,
+): Violation | null {
   const objects = new Map<string, BackupObject>();
   for (const { atUs, name, bytes } of changes) {
     const object = parseObjectName(name);
@@ -34,7 +40,7 @@ export function checkRemovals(changes: readonly BucketChange[], keptMs: number):
       objects.set(name, object);
       continue;
     }
-    const cutoffMs = wallOriginMs + atUs / 1000 - Math.max(0, keptMs);
+    const cutoffMs = wallOriginMs + atUs / 1000 - keptMsAt(atUs / 1000);
     const ends = spansAmong([...objects.values()]).flatMap(({ snapshots, segments }) => [
       ...snapshots,
       ...segments,

@@ -35,6 +35,7 @@ export class MemberApi {
       version: 'simulated',
       tickMs: plan.tickMs,
       electionTimeoutMs: plan.tickMs * plan.electionTimeoutTicks,
+      requestMaxBytes: plan.memberLimits?.[identity.host]?.requestMaxBytes,
       watchProgressIntervalMs: plan.watch.progressMeanMs,
     };
     // Each token still has some truly random bytes. They make it unique, and nothing else depends on them.

@@ -305,6 +305,7 @@ export class SimulatedMember {
   #optionsOf(process: Process, fileSystem: FileSystem): MemberOptions {
     const { plan, random, trace, origin } = this.#parts;
     const { id, name } = this.identity;
+    const own = plan.memberLimits?.[this.identity.host];
     const defaults = defaultRaftOptions({ id, electionTimeoutMs: 1, random: () => 0 });
     return {
       fileSystem,
@@ -319,6 +320,7 @@ export class SimulatedMember {
           watch: watchOptionsOf(plan),
           checkpoint: checkpointOptions,
           deletionSliceKeys,
+          transactionMaxOperations: own?.transactionMaxOperations ?? 128,
         });
       },
       version: 'simulated',
@@ -348,13 +350,13 @@ export class SimulatedMember {
       logger: storyLogger(trace, name),
       corruptionCheckIntervalMs: plan.corruptionCheckIntervalMs,
       limits: {
-        requestMaxBytes: 1_572_864,
+        requestMaxBytes: own?.requestMaxBytes ?? 1_572_864,
         pendingProposalsMax: plan.limits.pendingProposalsMax,
         pendingProposalsMaxBytes: 1_048_576,
         pendingReadsMax: plan.limits.pendingReadsMax,
         inputQueueMax: inputQueueMax,
         applyLagMaxEntries: 5000,
-        spaceQuotaBytes: plan.quotaBytes ?? Number.MAX_SAFE_INTEGER,
+        spaceQuotaBytes: own?.quotaBytes ?? plan.quotaBytes ?? Number.MAX_SAFE_INTEGER,
       },
       connect: (events, data) => this.#connect(process, events, data),
       observer: this.#observerOf(process),

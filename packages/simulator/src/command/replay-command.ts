@@ -1,3 +1,4 @@
+import { features } from '../plan/draw-features.ts';
 import type { PlanChoices } from '../plan/draw-plan.ts';
 
 /** The command that repeats a run and prints its story. */
@@ -25,10 +26,13 @@ export function replayCommand(seed: number, choices: PlanChoices): string {
     flag('lockers', lockersMax),
     flag('users', usersMax),
     flag('workers', choices.workersMax),
-    choices.backup === true ? ' --backup' : '',
-    choices.counters === true ? ' --counters' : '',
+    ...features.map((feature) => toggle(feature.flag, choices[feature.name])),
   ];
   return `npm run simulate -- --start ${seed} --seeds 1${flags.join('')} --trace`;
+}
+
+function toggle(name: string, isOn: boolean | undefined): string {
+  return isOn === undefined ? '' : ` --${isOn ? '' : 'no-'}${name}`;
 }
 
 function flag(name: string, value: string | number | undefined): string {

@@ -1,5 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 import { Command, Option } from 'commander';
+import { type FeatureChoices, features } from '../plan/draw-features.ts';
 import type { PlanChoices } from '../plan/draw-plan.ts';
 import { constantFaultKinds, faultKinds, type FaultKind } from '../plan/fault.ts';
 import { workloadNames } from '../plan/workloads.ts';
@@ -47,8 +48,6 @@ export function parseSimulateOptions(argv: readonly string[]): SimulateOptions {
     .option('--lockers <count>', 'at most this many clients of a lock', integerOf)
     .option('--users <count>', 'at most this many users whose permissions change', integerOf)
     .option('--workers <count>', 'at most this many processes with a scheduled job', integerOf)
-    .option('--backup', 'keep a continuous backup in a bucket that fails, and restore from it')
-    .option('--counters', 'add programs that increment counters, and put keys with a TTL in transactions')
     .addOption(
       new Option('--scenario <name>', 'run a named scenario instead of drawn plans').choices(
         scenarios.map((scenario) => scenario.name),
@@ -60,11 +59,13 @@ export function parseSimulateOptions(argv: readonly string[]): SimulateOptions {
     )
     .option('--json', 'print the outcome as one JSON object')
     .option('--no-shrink', 'do not look for a smaller run with the same violation');
+  for (const { flag, help } of features)
+    command.option(`--${flag}`, help).option(`--no-${flag}`, 'not even if the seed draws it');
   command.parse([...argv], { from: 'user' });
   return toOptions(command.opts<Parsed>());
 }
 
-type Parsed = {
+type Parsed = FeatureChoices & {
   start: number;
   seeds?: number;
   minutes?: number;
@@ -85,8 +86,6 @@ type Parsed = {
   lockers?: number;
   users?: number;
   workers?: number;
-  backup?: true;
-  counters?: true;
   scenario?: string;
   trace?: string | true;
   json?: true;
@@ -115,8 +114,9 @@ function toOptions(parsed: Parsed): SimulateOptions {
     ...(lockers === undefined ? {} : { lockersMax: lockers }),
     ...(users === undefined ? {} : { usersMax: users }),
     ...(workers === undefined ? {} : { workersMax: workers }),
-    ...(parsed.backup === undefined ? {} : { backup: true }),
-    ...(parsed.counters === undefined ? {} : { counters: true }),
+    ...Object.fromEntries(
+      features.filter(({ name }) => name in parsed).map(({ name }) => [name, parsed[name]]),
+    ),
   };
   return {
     start: parsed.start,

@@ -1,3 +1,4 @@
+import { features } from '../plan/draw-features.ts';
 import { drawPlan, type PlanChoices } from '../plan/draw-plan.ts';
 import { faultText } from '../plan/fault.ts';
 import type { RunPlan } from '../plan/plan.ts';
@@ -125,6 +126,9 @@ function storyOf({ plan, trace, figures }: RunResult): string {
     ...(plan.versions === undefined
       ? []
       : [`  founded with version ${plan.versions.old}, delay of the raise ${plan.versions.delayMs} ms`]),
+    ...features
+      .filter(({ name }) => plan[name] !== undefined)
+      .map(({ name, flag }) => `  ${flag} ${JSON.stringify(plan[name])}`),
     `  health ${JSON.stringify(plan.health)}`,
     `  network ${JSON.stringify(network)}`,
     `  disk ${JSON.stringify(disk)}, clock rates ${plan.clockRates.map((rate) => rate.toFixed(3)).join(' ')}`,

@@ -1,11 +1,10 @@
 import type { RandomStream } from '@quorate/raft/testing';
-import type { BackupPlan, BucketFault } from './plan.ts';
+import type { BackupPlan, BucketFault, RunPlan } from './plan.ts';
 
 /** Short periods and small limits, so that a run has many segments and snapshots, gives up chains, and removes old objects. */
 export function drawBackup(
   random: RandomStream,
-  durationMs: number,
-  hosts: number,
+  { durationMs, members, workload }: RunPlan,
   hasFaults: boolean,
 ): BackupPlan {
   const faults = Array.from(
@@ -14,7 +13,7 @@ export function drawBackup(
       kind: random.pick(['down', 'slow', 'hanging', 'full', 'lost-answers', 'lost-answers', 'late-effects']),
       atMs: random.integer(durationMs),
       forMs: random.pick([300, 1000, 4000]),
-      host: random.chance(0.7) ? null : random.integer(hosts),
+      host: random.chance(0.7) ? null : random.integer(members),
     }),
   );
   return {
@@ -25,7 +24,8 @@ export function drawBackup(
       markEveryMs: 20,
       snapshotAfterSegments: random.pick([3, 10, 1000]),
       snapshotAfterBytes: random.pick([5000, 1_000_000]),
-      backlogMaxBytes: random.pick([10_000, 100_000_000, 100_000_000]),
+      // Even the small backlog holds the writes between two uploads. Otherwise no chain would reach its first snapshot.
+      backlogMaxBytes: random.pick([20_000 + 200 * workload.valueBytes, 100_000_000, 100_000_000]),
       lookEveryMs: 300,
       tidyEveryMs: 400,
       stallMs: 500,

@@ -28,15 +28,16 @@ export function drawHealth(
  * settings and the load are drawn. The scenarios have tight ones.
  */
 export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
-  const { members, preVote, checkQuorum, versions, network, limits, disk, workload, mode } = plan;
-  const canMask = members >= 3 && preVote && checkQuorum && versions === undefined;
+  const { members, preVote, checkQuorum, versions, network, limits } = plan;
+  // Version 1 has no client sessions, so a put fails with its leader.
+  const canMask = members >= 3 && preVote && checkQuorum && versions?.old !== 1;
   if (!random.chance(lastingChance) || !canMask) return plan;
   const on = {
     atMs: onsetMs,
     forMs: lastsMs,
     target: random.chance(0.7) ? 'leader' : random.integer(members),
   } as const;
-  const fault = random.pick<Fault>([
+  const drawn = random.pick<Fault>([
     { ...on, kind: 'pause' },
     { ...on, kind: 'disk-stall' },
     { ...on, kind: 'disk-stall' },
@@ -45,17 +46,31 @@ export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
     { ...on, kind: 'one-way', direction: random.pick(['in', 'out']) },
     { atMs: onsetMs, forMs: lastsMs, kind: 'leader-link' },
   ]);
+  // Version 2 replaces only a leader that is silent.
+  const fault: Fault = versions?.old === 2 ? { ...on, kind: 'pause' } : drawn;
   return {
     ...plan,
     durationMs: onsetMs + lastsMs,
     // The cluster must not be overloaded, nor lose messages, without the fault.
     network: { ...network, delayMeanUs: Math.min(network.delayMeanUs, 1000), lossChance: 0, resetChance: 0 },
     limits: { ...limits, uncommittedMaxBytes: 1_048_576, pendingReadsMax: 1024, pendingProposalsMax: 1024 },
-    disk: { ...disk, syncMeanUs: Math.min(disk.syncMeanUs, 400) },
-    // A transfer in `vanilla` must send the whole backlog, one entry for each round trip.
-    workload: mode === 'vanilla' ? { ...workload, thinkMeanMs: 100 } : workload,
     quotaBytes: undefined,
     progress: { fromMs: onsetMs, putEveryMs: 100, waitMaxMs: 4500, medianBackMs: null, electionsMax: 5 },
-    faults: [fault],
+    faults: [fault, ...drawOperations(random, plan)].sort((one, other) => one.atMs - other.atMs),
   };
+}
+
+/** What an operator does around a lasting fault. A healthy majority remains: upgrades come before it, and only one of five leaves. */
+function drawOperations(random: RandomStream, { members, spares, versions }: RunPlan): Fault[] {
+  const hosts = random.shuffled(Array.from({ length: members }, (_, host) => host));
+  const upgraded = versions === undefined ? [] : hosts.slice(0, random.between(1, members - 1));
+  const changes = ['add', 'add-learner', 'promote', ...(members >= 5 ? (['remove'] as const) : [])] as const;
+  return [
+    ...upgraded.map((target, at): Fault => {
+      return { atMs: 300 + at * 100, kind: 'release', target, to: 'new', downMs: 20, afterAnswer: false };
+    }),
+    ...(spares === 0 ? [] : changes).map((change): Fault => {
+      return { atMs: onsetMs + random.between(-1000, 5000), kind: 'membership', change };
+    }),
+  ];
 }

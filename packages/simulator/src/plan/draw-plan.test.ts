@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { features } from './draw-features.ts';
 import { drawPlan } from './draw-plan.ts';
-
-test('seeds draw all modes', () => {
-  const modes = Array.from({ length: 50 }, (_, seed) => drawPlan(seed, {}).mode);
-  assert.deepEqual(new Set(modes), new Set(['vanilla', 'pipelined', 'nilext']));
-});
+import { illnessKinds, scheduledFaultKinds } from './fault.ts';
+import { fixedSeeds } from './fixed-seeds.ts';
+import type { RunPlan } from './plan.ts';
 
 test('if clocks drift, the clocks of added members drift, too', () => {
   const { members, spares, clockRates } = drawPlan(1, {
@@ -16,3 +15,56 @@ test('if clocks drift, the clocks of added members drift, too', () => {
   assert.equal(clockRates.length, members + spares);
   assert(clockRates.every((rate) => rate !== 1 && rate >= 0.92 && rate <= 1.08));
 });
+
+test('the fixed seeds draw everything between them', () => {
+  const drawn = fixedSeeds.map((seed) => traitsOf(drawPlan(seed, {})));
+  const names = features.map(({ name }) => name);
+  const alone = [
+    ['vanilla', 'pipelined', 'nilext', 'read-index', 'lease', 'memory', 'durable-memory', 'sqlite', 'lmdb'],
+    ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 2', 'version 3'],
+    [...scheduledFaultKinds, ...illnessKinds, 'mode', 'raise'],
+  ].flat();
+  const together = [
+    [...names, 'sqlite', 'release', 'membership'],
+    ['progress', 'release', 'membership', 'slow flushes'],
+    ['progress', 'backup'],
+  ];
+  const missing = [...alone.map((trait) => [trait]), ...together].filter(
+    (wanted) => !drawn.some((traits) => wanted.every((trait) => traits.has(trait))),
+  );
+  assert.deepEqual(missing, []);
+});
+
+test('a choice switches one feature, and leaves the faults as they are', () => {
+  for (const { name } of features) {
+    const [on, off] = [drawPlan(11, { [name]: true }), drawPlan(11, { [name]: false })];
+    assert.notEqual(on[name], undefined);
+    assert.equal(off[name], undefined);
+    assert.deepEqual(on.faults, off.faults);
+  }
+});
+
+function traitsOf(plan: RunPlan): ReadonlySet<string> {
+  const { mode, reads, engine, versions, faults, watch, leases, locks, access, jobs, disk } = plan;
+  const parts = {
+    ...Object.fromEntries(features.map(({ name }) => [name, plan[name]])),
+    progress: plan.progress,
+    retention: plan.retention,
+    watchers: watch.clients,
+    leases: leases.clients,
+    locks: locks.clients,
+    users: access.users,
+    jobs: jobs.workers,
+    'slow flushes': disk.syncMeanUs >= 8000,
+  };
+  const present = Object.entries(parts).filter(([, part]) => Boolean(part));
+  const kinds = faults.map(({ kind }) => kind);
+  return new Set([
+    mode,
+    reads,
+    engine,
+    `version ${versions?.old}`,
+    ...kinds,
+    ...present.map(([name]) => name),
+  ]);
+}

@@ -29,7 +29,7 @@ import type {
   WatchPlan,
   WorkloadPlan,
 } from './plan.ts';
-import { drawBackup } from './draw-backup.ts';
+import { drawFeatures, type FeatureChoices, withFeatures } from './draw-features.ts';
 import { drawWorkload } from './workloads.ts';
 
 const electionTimeoutTicks = 10;
@@ -37,7 +37,7 @@ const electionTimeoutTicks = 10;
 const corruptionCheckIntervalMs = 500;
 
 /** The choices of the caller. All other parts of a plan are drawn from the seed. */
-export type PlanChoices = {
+export type PlanChoices = FeatureChoices & {
   readonly members?: number;
   readonly mode?: ReplicationPresetName;
   readonly reads?: 'read-index' | 'lease';
@@ -45,7 +45,7 @@ export type PlanChoices = {
   readonly workload?: string;
   readonly durationMs?: number;
   readonly versions?: VersionChoice;
-  /** Draw only these kinds of faults. An empty list means no faults. */
+  /** Draw only these kinds of faults. An empty list means no faults. With a list, the seed draws no features. */
   readonly faults?: readonly FaultKind[];
   /** Use all allowed kinds, instead of a random part of them. */
   readonly allFaults?: boolean;
@@ -65,10 +65,6 @@ export type PlanChoices = {
   readonly usersMax?: number;
   /** The most processes with a scheduled job. */
   readonly workersMax?: number;
-  /** Whether the members keep a continuous backup. It changes the timing of a run, so no seed draws it. */
-  readonly backup?: boolean;
-  /** Whether programs increment counters. No seed draws this either. */
-  readonly counters?: boolean;
 };
 
 /**
@@ -78,19 +74,13 @@ export type PlanChoices = {
  * cluster that crashes every second never shows the effects of a slow disk.
  */
 export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
-  const swarm = drawSwarmPlan(seed, choices);
-  const plan = choices.counters === true ? withCounters(swarm) : swarm;
   const { faults, allFaults, drop, durationMs } = choices;
+  const chosen =
+    faults === undefined ? { ...drawFeatures(seededRandom(seed, 'plan.features')), ...choices } : choices;
+  const plan = drawSwarmPlan(seed, chosen);
   const areFaultsFree = [faults, allFaults, drop, durationMs].every((choice) => choice === undefined);
   const drawn = areFaultsFree ? drawLastingFault(seededRandom(seed, 'plan.lasting'), plan) : plan;
-  if (choices.backup !== true) return drawn;
-  const random = seededRandom(seed, 'plan.backup');
-  return { ...drawn, backup: drawBackup(random, drawn.durationMs, drawn.members, faults?.length !== 0) };
-}
-
-/** The quota grows by the room for their keys. */
-function withCounters(plan: RunPlan): RunPlan {
-  return { ...plan, counters: 3, quotaBytes: plan.quotaBytes && plan.quotaBytes + 3000 };
+  return withFeatures(drawn, chosen, faults?.length !== 0);
 }
 
 function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
@@ -360,7 +350,7 @@ function drawQuota(
 ): number | undefined {
   if (engine === 'sqlite' || engine === 'lmdb' || random.chance(0.5)) return undefined;
   // A transaction puts up to three values. The rest is for the keys of leases, locks, users and jobs.
-  return (keys + 3) * (valueBytes + 50) * random.pick([2, 4]) + (workers > 0 ? 5000 : 3000);
+  return (keys + 3) * (valueBytes + 50) * random.pick([2, 4]) + (workers > 0 ? 7000 : 3000);
 }
 
 /** The size of a snapshot's parts: a few values, so that a transfer has many parts but still ends. */

@@ -174,6 +174,22 @@ export type BackupPlan = {
   readonly faults: readonly BucketFault[];
 };
 
+/** Live data that fills the quota. */
+export type BallastPlan = {
+  /** The pause before each filling. */
+  readonly fromMs: number;
+  readonly valueBytes: number;
+  /** The mean time for which the store stays full. */
+  readonly holdMeanMs: number;
+};
+
+/** The limits in which one member differs from the plan and from the defaults of a server. */
+export type MemberLimits = {
+  readonly transactionMaxOperations?: number;
+  readonly requestMaxBytes?: number;
+  readonly quotaBytes?: number | undefined;
+};
+
 /** The parameters of the members, their hosts and the network between them. */
 export type ClusterPlan = {
   readonly seed: number;
@@ -189,8 +205,10 @@ export type ClusterPlan = {
   /** Small thresholds, so that logs are often compacted and members often need snapshots. */
   readonly compaction: CompactionPolicy;
   readonly transfer: TransferLimits;
-  /** Each member's space quota. The history may exceed it, but not the live data. Default: none. */
+  /** Each member's space quota. The history may exceed it, and live data only with `ballast`. Default: none. */
   readonly quotaBytes?: number | undefined;
+  /** By host. Default: all have the same limits. */
+  readonly memberLimits?: readonly MemberLimits[] | undefined;
   /** How much history leaders keep. Default: all. */
   readonly retention?: RetentionPolicy | undefined;
   readonly tickMs: number;
@@ -230,6 +248,8 @@ export type RunPlan = ClusterPlan & {
   readonly progress?: ProgressPlan | undefined;
   /** The number of programs that increment counters. Default 0. */
   readonly counters?: number | undefined;
+  /** Default: the live data fits into the quota. */
+  readonly ballast?: BallastPlan | undefined;
   /** Default: no continuous backup. */
   readonly backup?: BackupPlan | undefined;
   /** In the order of time. */

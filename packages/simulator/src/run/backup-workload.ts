@@ -36,6 +36,8 @@ const sampleEveryMs = 250;
 const lossMaxMs = 2000;
 /** After the faults, an attempt that hangs may have up to 32 times `stallMs` left. */
 const settleMaxMs = 20_000;
+/** A leader takes its date for right within a second and half a round trip. */
+const unnoticedSkewMs = 1500;
 const slowingFaults: ReadonlySet<string> = new Set([
   'disk-stall',
   'slow-disk',
@@ -99,11 +101,18 @@ export class BackupWorkload implements Workload {
   }
 
   judge(): Violation | null {
-    const offsets = this.#run.faults.flatMap((fault) =>
-      fault.kind === 'wall-clock-jump' ? [fault.byMs] : [],
+    const keptMsAt = (atMs: number): number => this.#plan.retentionMs - this.#aheadMaxMs(atMs);
+    return this.#violation ?? checkRemovals(this.#bucket.changes, keptMsAt);
+  }
+
+  /** How far the date on which the voters agree may be ahead. Among three or more, one clock alone hardly moves it. */
+  #aheadMaxMs(atMs: number): number {
+    const { faults, members, spares } = this.#run;
+    const jumps = faults.map((fault) =>
+      fault.kind === 'wall-clock-jump' && fault.atMs <= atMs ? Math.max(0, fault.byMs) : 0,
     );
-    const clockErrorMs = offsets.reduce((sum, byMs) => sum + Math.abs(byMs), 0);
-    return this.#violation ?? checkRemovals(this.#bucket.changes, this.#plan.retentionMs - clockErrorMs);
+    const outvotedMs = members >= 3 && spares === 0 ? Math.max(0, Math.max(...jumps) - unnoticedSkewMs) : 0;
+    return jumps.reduce((sum, byMs) => sum + byMs, 0) - outvotedMs;
   }
 
   /** Restores from every object that was ever created, and from what is left, and compares with the committed `entries`. */

@@ -33,6 +33,7 @@ export class Recovery {
   readonly #report: Report;
   readonly #deadlineUs: number;
   readonly #boundMs: number;
+  readonly #mayBeFull: boolean;
   readonly #waiting = new Set<SimulatedMember>();
   #recovered: readonly SimulatedMember[] = [];
   #finished = false;
@@ -51,6 +52,7 @@ export class Recovery {
     this.#cluster = parts.cluster;
     this.#recorder = parts.recorder;
     this.#report = parts.report;
+    this.#mayBeFull = parts.plan.ballast !== undefined;
     this.#boundMs = boundMs(parts.plan, lastIndexOf(parts.cluster));
     this.#startedUs = parts.kernel.nowUs;
     this.#deadlineUs = parts.kernel.nowUs + this.#boundMs * 1000;
@@ -91,9 +93,10 @@ export class Recovery {
           this.#serve(member).then(
             () => this.#waiting.delete(member),
             (error: unknown) => {
-              const isInstalling = error instanceof StoreError && error.code === 'installing';
+              const code = error instanceof StoreError ? error.code : null;
+              const passes = code === 'installing' || (code === 'no-space' && this.#mayBeFull);
               // An engine that fails ends the process, and `judgeProcessEnd` says whether it may.
-              if (!(error instanceof ReplicaError || error instanceof EngineError || isInstalling)) {
+              if (!(error instanceof ReplicaError || error instanceof EngineError || passes)) {
                 throw error; // Nobody handles it, so that the run is judged to have failed.
               }
               this.#trace.detail(member.identity.name, () => `does not serve yet: ${String(error)}`);

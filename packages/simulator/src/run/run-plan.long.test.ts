@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { drawPlan } from '../plan/draw-plan.ts';
+import { fixedSeeds } from '../plan/fixed-seeds.ts';
 import { scenarios } from '../scenarios/scenarios.ts';
 import { runPlan } from './run-plan.ts';
 import { assertNoViolation } from './testing/assert-no-violation.ts';
@@ -13,10 +14,15 @@ const otherSeeds = process.env['QUORATE_TEST_SHORT'] === undefined ? [2, 3] : [2
 describe('simulated clusters', () => {
   test('violate nothing under swarms of faults', async () => {
     let answered = 0;
-    for (let seed = firstSeed + 2; seed < firstSeed + 32; seed += 1) {
-      answered += await assertNoViolation(seed, {});
+    let fills = 0;
+    for (const seed of fixedSeeds) {
+      const { violation, figures } = await runPlan(drawPlan(seed, {}), 'off');
+      assert.equal(violation, null, `seed ${seed}: ${violation?.property}: ${violation?.explanation}`);
+      answered += figures.operations.answered;
+      fills += figures.fills ?? 0;
     }
-    assert(answered > 30 * 100, `only ${answered} operations were answered in 30 runs`);
+    assert(answered > fixedSeeds.length * 100, `only ${answered} operations were answered`);
+    assert(fills > 0, 'live data never filled a quota');
   });
 
   for (const engine of ['sqlite', 'lmdb'] as const) {

@@ -22,6 +22,7 @@ import { checkFastWrites } from '../checkers/fast-writes.ts';
 import type { ProgressFigures } from '../checkers/progress.ts';
 import { LeaseEnds } from '../checkers/lease-ends.ts';
 import { type AccessFigures, AccessWorkload } from './access-workload.ts';
+import { BallastWorkload } from './ballast-workload.ts';
 import { Checkers } from './checkers.ts';
 import { CounterWorkload } from './counter-workload.ts';
 import { EngineHosts } from './engine-hosts.ts';
@@ -65,6 +66,8 @@ export type RunFigures = {
   readonly increments: number;
   /** The one-round-trip writes that were complete without the leader's answer. */
   readonly fastWrites: number;
+  /** How often live data filled the quota. */
+  readonly fills?: number | undefined;
   readonly versions: UpgradeDriver['figures'];
   /** Null unless the plan demands progress while its faults last. */
   readonly progress: ProgressFigures | null;
@@ -106,6 +109,7 @@ class Run {
   readonly #jobs: JobWorkload;
   readonly #counters: CounterWorkload;
   readonly #progress: ProgressWorkload | null;
+  readonly #ballast: BallastWorkload | null;
   readonly #backup: BackupWorkload | null;
   #recovery: Recovery | null = null;
   #violation: Violation | null = null;
@@ -167,6 +171,7 @@ class Run {
     this.#jobs = new JobWorkload(plan.jobs, parts);
     this.#counters = new CounterWorkload(plan.counters ?? 0, parts);
     this.#progress = plan.progress === undefined ? null : new ProgressWorkload(plan.progress, parts, report);
+    this.#ballast = plan.ballast === undefined ? null : new BallastWorkload(plan.ballast, parts, report);
     this.#backup = plan.backup === undefined ? null : new BackupWorkload(plan, plan.backup, parts);
     this.#workloads = [
       new WatchWorkload(plan, parts),
@@ -175,7 +180,7 @@ class Run {
       this.#access,
       this.#jobs,
       this.#counters,
-      ...[this.#progress, this.#backup].filter((workload) => workload !== null),
+      ...[this.#progress, this.#ballast, this.#backup].filter((workload) => workload !== null),
     ];
   }
 
@@ -223,6 +228,7 @@ class Run {
         jobRuns: this.#jobs.starts.length,
         increments: this.#counters.answered,
         fastWrites: this.#recorder.completeWrites.length,
+        fills: this.#ballast?.fills,
         versions: this.#upgrades.figures,
         progress: this.#progress?.figures ?? null,
         backup: this.#backup?.figures ?? null,
@@ -305,6 +311,7 @@ class Run {
     const { store } = replay;
     this.#checkers.stateDigest.observe('the replayed log', store.appliedIndex, () => store.digest(), true);
     if (
+      this.#ballast === null &&
       this.#recorder.records.some(({ answer }) => answer?.kind === 'refused' && answer.code === 'no-space')
     ) {
       this.#report({

@@ -1,3 +1,4 @@
+import { features } from '../plan/draw-features.ts';
 import type { PlanChoices } from '../plan/draw-plan.ts';
 import { drawPlan } from '../plan/draw-plan.ts';
 import { constantFaultKinds } from '../plan/fault.ts';
@@ -31,6 +32,7 @@ export async function shrink(
   while (before !== shrinker.successes && mayGoOn()) {
     before = shrinker.successes;
     await shrinker.shorten();
+    await shrinker.dropFeatures();
     await shrinker.calm();
     await shrinker.dropFaults();
     await shrinker.thinOut('clientsMax', 1);
@@ -78,6 +80,12 @@ class Shrinker {
       if (shorterMs < 500 || !(await this.#attempt({ durationMs: shorterMs }))) {
         step = Math.floor(step / 2);
       }
+    }
+  }
+
+  async dropFeatures(): Promise<void> {
+    for (const { name } of features) {
+      if (this.result.plan[name] !== undefined) await this.#attempt({ [name]: false });
     }
   }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { operation, QuorateError } from '@quorate/client';
+import { lowLimits } from '../plan/draw-features.ts';
 import { outcomeOf, type Program } from './programs.ts';
 
 /** An increment that a program has begun. */
@@ -58,11 +59,21 @@ export async function count(program: Program, counts: Counts): Promise<void> {
   }
 }
 
-async function withBriefKeys({ name, client }: Program, max: number): Promise<number> {
+/** Keys to read, so many or so long that only some members take the transaction. */
+function drawPadding({ cluster, random }: Program): readonly string[] {
+  const { memberLimits, quotaBytes } = cluster.plan;
+  if (memberLimits === undefined || random.chance(0.2)) return [];
+  if (quotaBytes === undefined && random.chance(0.1)) return ['p'.repeat(lowLimits.requestMaxBytes)];
+  return Array.from({ length: lowLimits.transactionMaxOperations }, () => 'p');
+}
+
+async function withBriefKeys(program: Program, max: number): Promise<number> {
+  const { name, client } = program;
   const operations = [
     operation.increment(sharedKey, 1, { max }),
     operation.increment(`${briefPrefix}window`, 1, { ttlSeconds: 1 }),
     operation.put(`${briefPrefix}${name}`, 'v', { ttlSeconds: 1 }),
+    ...drawPadding(program).map((key) => operation.get(key)),
   ];
   const { results } = await client
     .transaction()

@@ -1,0 +1,71 @@
+import { type RandomStream, seededRandom } from '@quorate/raft/testing';
+import { drawBackup } from './draw-backup.ts';
+import type { EngineKind, MemberLimits, RunPlan } from './plan.ts';
+
+/** What only some runs have, with the flag that switches it on and its help. */
+export const features = [
+  { name: 'backup', flag: 'backup', help: 'keep a continuous backup in a bucket that fails' },
+  { name: 'counters', flag: 'counters', help: 'increment counters, also in large transactions' },
+  { name: 'ballast', flag: 'ballast', help: 'fill the quota with live data, and delete it again' },
+  { name: 'memberLimits', flag: 'member-limits', help: 'give the members different limits' },
+] as const;
+
+/** Undefined leaves a feature to the seed. */
+export type FeatureChoices = { readonly [Name in (typeof features)[number]['name']]?: boolean };
+
+type DrawnFeatures = FeatureChoices & { readonly engine?: EngineKind };
+
+/** Only the padded transactions of counters exceed these. */
+export const lowLimits = { transactionMaxOperations: 16, requestMaxBytes: 65_536 } as const;
+
+/** The features share one probability, so that most runs stay cheap and some have nearly all of them. */
+export function drawFeatures(random: RandomStream): DrawnFeatures {
+  const density = random.pick([0, 0, 0.05, 0.1, 0.1, 0.6]);
+  const memberLimits = random.chance(density);
+  return {
+    memberLimits,
+    counters: random.chance(density / 2) || memberLimits,
+    backup: random.chance(density),
+    ballast: random.chance(density),
+    ...(random.chance(density / 2) ? { engine: random.pick(['sqlite', 'lmdb'] as const) } : {}),
+  };
+}
+
+/** Adds the chosen features. A plan that demands progress gets no ballast, because a full store refuses puts. */
+export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: boolean): RunPlan {
+  const stream = (name: string): RandomStream => seededRandom(drawn.seed, `plan.${name}`);
+  let plan = drawn;
+  if (chosen.counters === true) {
+    plan = { ...plan, counters: 3, quotaBytes: plan.quotaBytes && plan.quotaBytes + 3000 };
+  }
+  if (chosen.ballast === true && plan.progress === undefined) plan = withBallast(stream('ballast'), plan);
+  return {
+    ...plan,
+    backup: chosen.backup === true ? drawBackup(stream('backup'), plan, hasFaults) : undefined,
+    memberLimits: chosen.memberLimits === true ? drawMemberLimits(stream('member-limits'), plan) : undefined,
+  };
+}
+
+function withBallast(random: RandomStream, plan: RunPlan): RunPlan {
+  const { engine, workload } = plan;
+  const pagesBytes = engine === 'sqlite' || engine === 'lmdb' ? 300_000 : 0;
+  const quotaBytes = plan.quotaBytes ?? (workload.keys + 3) * workload.valueBytes * 2 + 20_000 + pagesBytes;
+  const valueBytes = Math.min(Math.ceil(quotaBytes / 12), lowLimits.requestMaxBytes / 2);
+  const ballast = {
+    fromMs: random.pick([0, 0, 500, 2000]),
+    valueBytes,
+    holdMeanMs: random.pick([500, 3000]),
+  };
+  // Small queues would refuse the large values before the quota does.
+  const limits = { ...plan.limits, uncommittedMaxBytes: 65_536, pendingProposalsMax: 64 };
+  return { ...plan, limits, quotaBytes, ballast };
+}
+
+/** As in the middle of a rolling restart that changes the flags. */
+function drawMemberLimits(random: RandomStream, { members, spares, quotaBytes }: RunPlan): MemberLimits[] {
+  const first = random.integer(2);
+  return Array.from({ length: members + spares }, (_, host) => ({
+    ...(host % 2 === first ? lowLimits : {}),
+    quotaBytes: quotaBytes && quotaBytes * random.pick([1, 2]),
+  }));
+}
