@@ -105,6 +105,7 @@ const sections: readonly Section[] = [
       'docs/internals/architecture.md',
       'docs/internals/testing.md',
       'docs/internals/soak.md',
+      'docs/internals/power-loss.md',
       'docs/internals/learn-raft.md',
       'CONTRIBUTING.md',
       'docs/internals/cluster-versions.md',

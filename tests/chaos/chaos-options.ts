@@ -10,9 +10,11 @@ export type ChaosOptions = {
   readonly keys: number;
   readonly seed: number;
   readonly engine: 'sqlite' | 'lmdb' | 'memory';
-  readonly replication: 'pipelined' | 'vanilla';
+  readonly replication: 'pipelined' | 'vanilla' | 'nilext';
   readonly reads: 'read-index' | 'lease';
-  readonly faults: readonly FaultKind[];
+  /** Power losses have a run of their own, whose length is `losses` and not `minutes`. */
+  readonly faults: readonly FaultKind[] | 'power-loss';
+  readonly losses: number;
   /** Keep data, logs and history, even if no check failed. */
   readonly keep: boolean;
   /** Only print the schedule. */
@@ -32,20 +34,34 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
     .option('--keys <count>', 'fills the store first, with values of 256 bytes', integerOf, 0)
     .option('--seed <seed>', 'draws faults and calls (default: a random one, which is printed)', integerOf)
     .addOption(new Option('--engine <engine>').choices(['sqlite', 'lmdb', 'memory']).default('sqlite'))
-    .addOption(new Option('--replication <mode>').choices(['pipelined', 'vanilla']).default('pipelined'))
+    .addOption(
+      new Option('--replication <mode>').choices(['pipelined', 'vanilla', 'nilext']).default('pipelined'),
+    )
     .addOption(
       new Option('--reads <mode>', 'of linearizable reads')
         .choices(['read-index', 'lease'])
         .default('read-index'),
     )
-    .option('--faults <kinds>', `"all", "none", or some of: ${faultKinds.join(', ')}`, faultsOf, faultKinds)
+    .option(
+      '--faults <kinds>',
+      `"all", "none", "power-loss" (needs root on Linux), or some of: ${faultKinds.join(', ')}`,
+      faultsOf,
+      faultKinds,
+    )
+    .option('--losses <count>', 'how often the power fails, with --faults power-loss', integerOf, 16)
     .option('--keep', 'leave data, logs and history where they are', false)
     .option('--dry-run', 'only print the schedule of faults', false);
   command.parse([...argv], { from: 'user' });
   const { members, seed, ...rest } = command.opts<
     Omit<ChaosOptions, 'members' | 'seed'> & { members: string; seed?: number }
   >();
-  const needy = rest.faults === faultKinds ? undefined : rest.faults.find((kind) => needKeys.has(kind));
+  if (rest.faults === 'power-loss' ? rest.dryRun : command.getOptionValueSource('losses') === 'cli') {
+    command.error('error: only --faults power-loss has --losses, and it has no --dry-run.');
+  }
+  const needy =
+    rest.faults === faultKinds || rest.faults === 'power-loss'
+      ? undefined
+      : rest.faults.find((kind) => needKeys.has(kind));
   if (needy !== undefined && rest.keys < largeStoreMinKeys) {
     command.error(`error: the fault ${needy} needs a large store. Add --keys ${largeStoreMinKeys} or more.`);
   }
@@ -54,9 +70,11 @@ export function parseChaosOptions(argv: readonly string[]): ChaosOptions {
 
 /** The command that repeats the same faults and calls. Their timing depends on the machine. */
 export function commandOf(options: ChaosOptions): string {
-  const faults = options.faults.length === faultKinds.length ? 'all' : options.faults.join(',') || 'none';
+  const kinds = [options.faults].flat();
+  const faults = kinds.length === faultKinds.length ? 'all' : kinds.join(',') || 'none';
   return [
-    `npm run chaos -- --minutes ${options.minutes}`,
+    'npm run chaos --',
+    faults === 'power-loss' ? `--losses ${options.losses}` : `--minutes ${options.minutes}`,
     `--members ${options.members}`,
     `--keys ${options.keys}`,
     `--seed ${options.seed}`,
@@ -83,11 +101,13 @@ function minutesOf(text: string): number {
   return value;
 }
 
-function faultsOf(text: string): readonly FaultKind[] {
+function faultsOf(text: string): ChaosOptions['faults'] {
+  if (text === 'power-loss') return text;
   if (text === 'all' || text === 'none') {
     return text === 'all' ? faultKinds : [];
   }
   return text.split(',').map((name) => {
+    if (name === 'power-loss') throw new InvalidArgumentError('power-loss goes with no other fault.');
     const kind = faultKinds.find((candidate) => candidate === name);
     if (kind === undefined) {
       throw new InvalidArgumentError(`There is no kind of fault "${name}".`);

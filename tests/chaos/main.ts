@@ -1,6 +1,8 @@
 import { checkoutCommit, ProgressBar } from '@quorate/simulator';
 import { type ChaosOptions, commandOf, parseChaosOptions } from './chaos-options.ts';
 import { type ChaosFigures, type ChaosOutcome, ChaosRun } from './chaos-run.ts';
+import { runPowerLosses } from './power/power-losses.ts';
+import { missingVolatileDisks } from './power/volatile-disk.ts';
 import { drawSchedule, type Fault, faultText } from './schedule.ts';
 
 // The reader of the output, such as `head`, may close the pipe early.
@@ -14,14 +16,35 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 process.once('SIGINT', () => process.exit(130));
 
 const options = parseChaosOptions(process.argv.slice(2));
-const faults = drawSchedule({
-  seed: options.seed,
-  members: options.members,
-  keys: options.keys,
-  durationMs: options.minutes * 60_000,
-  kinds: options.faults,
-});
-process.exitCode = options.dryRun ? printSchedule(faults) : await chaos(options, faults);
+if (options.faults === 'power-loss') {
+  process.exitCode = await powerLosses(options);
+} else {
+  const faults = drawSchedule({
+    seed: options.seed,
+    members: options.members,
+    keys: options.keys,
+    durationMs: options.minutes * 60_000,
+    kinds: options.faults,
+  });
+  process.exitCode = options.dryRun ? printSchedule(faults) : await chaos(options, faults);
+}
+
+async function powerLosses(chosen: ChaosOptions): Promise<0 | 1 | 2> {
+  const missing = await missingVolatileDisks();
+  if (missing !== false) {
+    console.error(`error: ${missing}`);
+    return 2;
+  }
+  console.log(`${commandOf(chosen)}  (commit ${checkoutCommit()})`);
+  const { acknowledged, problem } = await runPowerLosses(chosen, (line) => console.log(`  ${line}`));
+  console.log(`calls: ${acknowledged} answered`);
+  if (problem !== null) {
+    console.log(`VIOLATED: ${problem}\n0 passed, 1 failed`);
+    return 1;
+  }
+  console.log('ok: every member starts, and has every acknowledged write\n1 passed, 0 failed');
+  return 0;
+}
 
 function printSchedule(schedule: readonly Fault[]): 0 {
   process.stdout.write(`${schedule.map(faultText).join('\n')}\nseed ${options.seed}\n`);

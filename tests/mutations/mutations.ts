@@ -13,6 +13,7 @@ import type { Mutation } from './mutation.ts';
 import { nilextMutations } from './nilext-mutations.ts';
 import { operationsMutations } from './operations-mutations.ts';
 import { permissionMutations } from './permission-mutations.ts';
+import { powerMutations } from './power-mutations.ts';
 import { raftMutations } from './raft-mutations.ts';
 import { replicaMutations } from './replica-mutations.ts';
 import { restoreMutations } from './restore-mutations.ts';
@@ -30,6 +31,7 @@ import { watchMutations } from './watch-mutations.ts';
 export const mutations: readonly Mutation[] = [
   ...raftMutations,
   ...storageMutations,
+  ...powerMutations,
   ...storeMutations,
   ...incrementMutations,
   ...checkpointMutations,
