@@ -166,12 +166,12 @@ export const retryMutations: readonly Mutation[] = [
     detectors: [recordTests],
   },
   {
-    name: 'write-overtakes-on-other-path',
-    fault: 'a write takes another path than the one on its key that is under way',
+    name: 'hot-key-goes-to-voters',
+    fault: 'a write goes to the voters although its key has a write under way',
     edits: [
       {
         file: `${client}/batching/fast-writer.ts`,
-        find: 'open.writes > 0 ? open.path : chosen',
+        find: "this.#caller.sender.order.isBusy(key) ? 'leader' : chosen",
         replace: 'chosen',
       },
     ],

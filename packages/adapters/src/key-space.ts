@@ -8,6 +8,7 @@ import {
   transactionOperationsMax,
 } from '@quorate/client';
 import type { NameList } from '@quorate/client/internal';
+import { type Reservation, reserve } from './reservation.ts';
 import { type LeaseClock, SharedLeases } from './shared-leases.ts';
 
 /** The most keys that `clear` deletes in one step, so that other requests need not wait for long. */
@@ -89,10 +90,19 @@ export class KeySpace {
     return this.#client.count(this.range());
   }
 
+  /**
+   * Makes later writes to these names, and to all that begin with one of `starts`, wait. A method that is called in the
+   * reservation's `write` has its position.
+   */
+  reserve(names: readonly string[], starts: readonly string[] = []): Reservation {
+    const keys = names.map((name) => this.#prefix + name);
+    return reserve(this.#client, [...keys, ...starts.map((start) => this.#bounds(start))]);
+  }
+
   async put({ name, value, ttlMs }: Item): Promise<void> {
     const key = this.#prefix + name;
     if (ttlMs === undefined) await this.#client.set(key, value);
-    else await this.#leases.attach(ttlMs, 1, async (lease) => this.#client.put(key, value, { lease }));
+    else await this.#writeWithLease([name], ttlMs, async (lease) => this.#client.put(key, value, { lease }));
   }
 
   /** Writes an item, and returns the revisions of this write and of the item's creation. */
@@ -101,7 +111,7 @@ export class KeySpace {
     value,
     ttlMs,
   }: Item & { readonly ttlMs: number }): Promise<{ revision: number; createRevision: number }> {
-    const { revision, previous } = await this.#leases.attach(ttlMs, 1, async (lease) =>
+    const { revision, previous } = await this.#writeWithLease([name], ttlMs, async (lease) =>
       this.#client.put(this.#prefix + name, value, { lease, previous: true }),
     );
     return { revision, createRevision: previous?.createRevision ?? revision };
@@ -112,7 +122,7 @@ export class KeySpace {
     const deletions = names.map((each) => operation.delete(this.#prefix + each));
     const write = async (lease: bigint): Promise<unknown> =>
       this.#commit([...deletions, operation.put(this.#prefix + name, value, { lease })]);
-    await (ttlMs === undefined ? write(0n) : this.#leases.attach(ttlMs, 1, write));
+    await (ttlMs === undefined ? write(0n) : this.#writeWithLease([...names, name], ttlMs, write));
   }
 
   /**
@@ -125,7 +135,7 @@ export class KeySpace {
     compared: 'modRevision' | 'createRevision' = 'modRevision',
   ): Promise<number | null> {
     const key = this.#prefix + name;
-    const { succeeded, revision: written } = await this.#leases.attach(ttlMs, 1, async (lease) =>
+    const { succeeded, revision: written } = await this.#writeWithLease([name], ttlMs, async (lease) =>
       this.#client
         .transaction()
         .if(compare(key, compared, '=', revision))
@@ -137,12 +147,13 @@ export class KeySpace {
 
   /** Writes in several steps if there are many. Of items with the same name, the last one counts. */
   async putMany(items: readonly Item[]): Promise<void> {
+    using reservation = this.reserve(items.map(({ name }) => name));
     const byTtl = Map.groupBy(new Map(items.map((item) => [item.name, item])).values(), ({ ttlMs }) => ttlMs);
     for (const [ttlMs, group] of byTtl) {
       for (const part of partsOf(group)) {
         const entries = part.map(({ name, value }) => [this.#prefix + name, value] as const);
         const write = async (lease: bigint): Promise<unknown> =>
-          this.#client.putMany(entries, { chunked: true, lease });
+          reservation.write(async () => this.#client.putMany(entries, { chunked: true, lease }));
         await (ttlMs === undefined ? write(0n) : this.#leases.attach(ttlMs, part.length, write));
       }
     }
@@ -154,9 +165,12 @@ export class KeySpace {
 
   /** Deletes in several steps if there are many. Returns the names that existed. */
   async deleteMany(names: readonly string[]): Promise<ReadonlySet<string>> {
+    using reservation = this.reserve(names);
+    const isOneStep = names.length <= transactionOperationsMax;
     const deleted = new Set<string>();
     for (const part of partsOf([...new Set(names)])) {
-      const results = await this.#commit(part.map((name) => operation.delete(this.#prefix + name)));
+      const deletions = part.map((name) => operation.delete(this.#prefix + name));
+      const results = await reservation.write(async () => this.#commit(deletions), isOneStep);
       for (const [index, name] of part.entries()) {
         const result = results[index];
         if (result?.kind === 'delete' && result.deleted > 0) deleted.add(name);
@@ -190,11 +204,17 @@ export class KeySpace {
 
   /**
    * Deletes all items whose names begin with `start`, in steps, so that a million of them do not stop the cluster.
-   * Items that are written meanwhile may remain.
+   * Later writes wait for the first page only, so that they do not time out. Beyond it, they may remain or be deleted.
    */
   async clear(start = ''): Promise<void> {
-    // Keys are UTF-8, where this byte does not occur, so they are all below.
-    const to = Buffer.concat([Buffer.from(this.#prefix + start), Uint8Array.of(0xff)]);
+    using reservation = this.reserve([], [start]);
+    await this.clearWith(reservation, start);
+  }
+
+  /** Like `clear`, as one step of a larger write. */
+  async clearWith(reservation: Reservation, start: string): Promise<void> {
+    await reservation.reached();
+    const to = this.#bounds(start).rangeEnd;
     // Go on behind what is deleted, because a search from the beginning would pass by it.
     let from: Uint8Array = Buffer.from(this.#prefix + start);
     for (let more = true; more; ) {
@@ -202,11 +222,30 @@ export class KeySpace {
       for (const part of partsOf(page.items, deletionKeys)) {
         const last = part.slice(-1).map(({ key }) => key);
         const next = Buffer.concat([...last, Uint8Array.of(0)]);
-        await this.#client.deleteRange({ from, to: next });
+        const range = { from, to: next };
+        await reservation.write(async () => this.#client.deleteRange(range));
         from = next;
       }
       more = page.more;
+      if (more) reservation[Symbol.dispose]();
     }
+  }
+
+  #bounds(start: string): { key: Uint8Array; rangeEnd: Uint8Array } {
+    const key = Buffer.from(this.#prefix + start);
+    // Keys are UTF-8, where this byte does not occur, so they are all below.
+    return { key, rangeEnd: Buffer.concat([key, Uint8Array.of(0xff)]) };
+  }
+
+  async #writeWithLease<Result>(
+    names: readonly string[],
+    ttlMs: number,
+    write: (lease: bigint) => Promise<Result>,
+  ): Promise<Result> {
+    using reservation = this.reserve(names);
+    return await this.#leases.attach(ttlMs, 1, async (lease) =>
+      reservation.write(async () => write(lease), true),
+    );
   }
 
   async #commit(operations: readonly Operation[]): Promise<readonly OperationResult[]> {

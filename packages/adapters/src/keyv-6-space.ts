@@ -1,5 +1,6 @@
 import type { KeyValue } from '@quorate/client';
 import type { Item, KeySpace } from './key-space.ts';
+import type { Reservation } from './reservation.ts';
 
 /** What Keyv 6 puts between namespace and key for a store that does not know its namespace. */
 const separator = '::';
@@ -47,29 +48,36 @@ export class Keyv6Space {
   }
 
   async put(item: Item): Promise<void> {
+    using reservation = this.#reserve([item.name]);
     const [name, ...oldNames] = (await this.#naming([item.name]))(item.name);
-    await this.#root.replace(oldNames, { ...item, name });
+    await reservation.write(async () => this.#root.replace(oldNames, { ...item, name }), true);
   }
 
   async putMany(items: readonly Item[]): Promise<void> {
     const keys = items.map(({ name }) => name);
+    using reservation = this.#reserve(keys);
     const namesOf = await this.#naming(keys);
-    await this.#root.putMany(items.map((item) => ({ ...item, name: this.#start + item.name })));
-    await this.#root.deleteMany(keys.flatMap((key) => namesOf(key).slice(1)));
+    const named = items.map((item) => ({ ...item, name: this.#start + item.name }));
+    await reservation.write(async () => this.#root.putMany(named));
+    await reservation.write(async () => this.#root.deleteMany(keys.flatMap((key) => namesOf(key).slice(1))));
   }
 
   /** Returns the keys that existed. */
   async deleteMany(keys: readonly string[]): Promise<ReadonlySet<string>> {
+    using reservation = this.#reserve(keys);
     const namesOf = await this.#naming(keys);
     // The old name goes first, so that no reader finds it behind a deleted entry.
-    const deleted = await this.#root.deleteMany(keys.flatMap((key) => namesOf(key).toReversed()));
+    const names = keys.flatMap((key) => namesOf(key).toReversed());
+    const deleted = await reservation.write(async () => this.#root.deleteMany(names), true);
     return new Set(keys.filter((key) => namesOf(key).some((name) => deleted.has(name))));
   }
 
   async clear(): Promise<void> {
-    if (this.#clearedMark === null) await this.#root.clear(this.#oldStart);
-    else await this.#clearOldWithoutNamespace(this.#clearedMark);
-    await this.#root.clear(this.#start);
+    using reservation = this.#root.reserve([], [this.#oldStart, this.#start]);
+    await reservation.reached();
+    if (this.#clearedMark === null) await this.#root.clearWith(reservation, this.#oldStart);
+    else await this.#clearOldWithoutNamespace(reservation, this.#clearedMark);
+    await this.#root.clearWith(reservation, this.#start);
   }
 
   /** Keys and values, as they are at the beginning of the loop. */
@@ -89,20 +97,26 @@ export class Keyv6Space {
     for (; next !== undefined; next = (await entries.next()).value) yield [next[0], next[1].text()];
   }
 
+  #reserve(keys: readonly string[]): Reservation {
+    return this.#root.reserve(keys.flatMap((key) => [this.#start + key, this.#oldStart + key]));
+  }
+
   /** The entry that counts if a key has one in each layout. */
   #choose(key: string, entry: KeyValue, old: KeyValue): KeyValue {
     return old.modRevision > entry.modRevision && !this.#isAmbiguous(key) ? old : entry;
   }
 
-  async #clearOldWithoutNamespace(mark: string): Promise<void> {
+  async #clearOldWithoutNamespace(reservation: Reservation, mark: string): Promise<void> {
     const names: string[] = [];
+    const deleteNames = async (): Promise<unknown> =>
+      reservation.write(async () => this.#root.deleteMany(names.splice(0)));
     let needsMark = false;
     for await (const name of this.#root.names(this.#oldStart)) {
       if (this.#isAmbiguous(name)) needsMark = true;
       else names.push(name);
-      if (names.length === namesMax) await this.#root.deleteMany(names.splice(0));
+      if (names.length === namesMax) await deleteNames();
     }
-    await this.#root.deleteMany(names);
+    await deleteNames();
     if (needsMark) await this.#root.put({ name: mark, value: '' });
   }
 

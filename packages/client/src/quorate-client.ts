@@ -16,6 +16,7 @@ import { PutBatcher } from './batching/put-batcher.ts';
 import type { Bytes } from './bytes.ts';
 import { type CallOptions, callOptions } from './calls/call-options.ts';
 import { Caller } from './calls/caller.ts';
+import { offerReservations } from './calls/reservation.ts';
 import { clientOptions, type QuorateClientOptions, toSettings } from './calls/client-options.ts';
 import {
   type AddedMember,
@@ -34,7 +35,7 @@ import { type KvHash, readKvHash } from './administration/kv-hash.ts';
 import { type Route, routeTo } from './calls/endpoint-set.ts';
 import { putExpiring } from './keys/expiring-put.ts';
 import { increment } from './keys/increment.ts';
-import { committerOf, deleteKeys, readPage } from './keys/key-calls.ts';
+import { committerOf, deleteKeys, putManyInOrder, readPage } from './keys/key-calls.ts';
 import { checkRangeCall, type KeyRange, toKeyRange } from './keys/key-range.ts';
 import { type Leader, Leadership, observeLeaders, toLeader } from './coordination/election.ts';
 import { Jobs } from './jobs/jobs.ts';
@@ -43,7 +44,7 @@ import { Lease, type LeaseOptions, type LeaseStatus, renewLease } from './keys/l
 import { createLease, readLeaseStatus } from './keys/lease-calls.ts';
 import { Lock } from './coordination/lock.ts';
 import { type HolderOptions, type LockedWork, runLocked } from './coordination/locked-work.ts';
-import { getMany, type ManyOptions, putMany, type PutManyOptions } from './keys/many.ts';
+import { getMany, type ManyOptions, type PutManyOptions } from './keys/many.ts';
 import { optionsOf } from './method-options.ts';
 import {
   type DeleteOptions,
@@ -111,6 +112,7 @@ export class QuorateClient implements AsyncDisposable {
     this.roles = new Roles(this.#caller);
     this.authentication = new Authentication(this.#caller);
     this.jobs = new Jobs(this, this.#caller);
+    offerReservations(this, this.#caller.sender);
   }
 
   /** The endpoints, each as `host:port`, or as `https://host:port` if the client uses TLS there. */
@@ -169,10 +171,8 @@ export class QuorateClient implements AsyncDisposable {
   /** Deletes a key if it exists, and tells nothing about it: see `set`. */
   async remove(key: Bytes, options: CallOptions = {}): Promise<void> {
     optionsOf.remove.check('remove', options, arguments[2]);
-    await this.#fastWriter.write(
-      { $case: 'deleteRange', deleteRange: toDeleteRequest({ key }, {}) },
-      options,
-    );
+    const deleteRange = toDeleteRequest({ key }, {});
+    await this.#fastWriter.write({ $case: 'deleteRange', deleteRange }, options);
   }
 
   /** Deletes a key. `deleted` is 0 if it does not exist. */
@@ -250,7 +250,7 @@ export class QuorateClient implements AsyncDisposable {
     options: PutManyOptions = {},
   ): Promise<{ revision: number }> {
     optionsOf.putMany.check('putMany', options, arguments[2]);
-    return putMany(committerOf(this), entries, options);
+    return putManyInOrder(this.#caller, entries, options);
   }
 
   /**

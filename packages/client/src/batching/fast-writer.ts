@@ -14,12 +14,6 @@ const writeMaxBytes = 256 * 1024;
 
 type FastOperation = NonNullable<FastWrite['operation']>;
 
-/** The writes on one key that are under way, and the path of the last. A class: see `PreparedCall`. */
-class OpenKey {
-  path: Path = 'leader';
-  writes = 0;
-}
-
 /**
  * Makes writes whose response nobody needs. They go to all voters at once while the cluster offers that and it is quicker,
  * and otherwise to the leader, like puts and deletions.
@@ -29,8 +23,6 @@ export class FastWriter {
   readonly #puts: PutBatcher;
   readonly #voters: VoterTracker;
   readonly #choice: PathChoice;
-  /** A write follows those on its key that are under way, because it could overtake them on the other path. By `hashOf`. */
-  readonly #openKeys = new Map<number, OpenKey>();
   #batch: RecordBatch | null = null;
   #lastTimestamp = 0;
 
@@ -45,22 +37,16 @@ export class FastWriter {
   write(operation: FastOperation, options: CallOptions): Promise<void> {
     const { clock } = this.#caller.settings;
     const { key } = operation.$case === 'put' ? operation.put : operation.deleteRange;
-    const hash = hashOf(key);
-    const open = this.#openKeys.get(hash) ?? new OpenKey();
     const choice = this.#voters.isOffered ? this.#choice.next() : 'voters';
     const chosen = choice instanceof Sample ? choice.path : choice;
-    const path = this.#possiblePath(open.writes > 0 ? open.path : chosen, operation);
+    // The voters may refuse one write and take the next, so only the leader gets several of one key at once.
+    const path = this.#possiblePath(this.#caller.sender.order.isBusy(key) ? 'leader' : chosen, operation);
     const written =
       path === 'voters' ? this.#toVoters(operation, options) : this.#toLeader(operation, options);
-    open.path = path;
-    open.writes += 1;
-    this.#openKeys.set(hash, open);
     const sample = choice instanceof Sample && path === chosen ? choice : null;
     const beganMs = sample === null ? 0 : clock.nowMs();
     sample?.begin();
     const end = (): void => {
-      open.writes -= 1;
-      if (open.writes === 0) this.#openKeys.delete(hash);
       sample?.end(clock.nowMs() - beganMs);
     };
     return written.then(end, (error: unknown) => {
@@ -87,7 +73,7 @@ export class FastWriter {
 
   #toVoters(operation: FastOperation, options: CallOptions): Promise<void> {
     const call = this.#caller.prepare(callOf(operation), options);
-    const wait = this.#caller.limiter.acquire(call.deadlineMs, call.signal);
+    const wait = this.#caller.admit(call.ticket, call.deadlineMs, call.signal);
     return wait === null ? this.#add(call) : wait.then(() => this.#add(call));
   }
 
@@ -124,11 +110,4 @@ function callOf(operation: FastOperation): UnaryCall<object, object> {
   if (operation.$case === 'put') return putCall(operation.put);
   const method = kvService.methods.deleteRange;
   return { method, request: operation.deleteRange, kind: 'session-write', to: 'leader' };
-}
-
-/** FNV-1a, cut to a number for which V8 needs no object. Keys with the same hash only share a path. */
-function hashOf(key: Uint8Array): number {
-  let hash = 0x811c9dc5;
-  for (const byte of key) hash = Math.imul(hash ^ byte, 0x01000193);
-  return hash >> 2;
 }

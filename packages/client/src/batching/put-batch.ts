@@ -9,6 +9,9 @@ import {
 } from '@quorate/protocol/internal';
 import type { WriteId } from '../calls/client-session.ts';
 import { attemptTimeoutMs, PreparedCall, type Sendable, type TimeLimit } from '../calls/prepared-call.ts';
+import type { Route } from '../calls/endpoint-set.ts';
+import type { WriteOrder } from '../calls/write-order.ts';
+import type { WriteTicket } from '../calls/write-ticket.ts';
 import type { PutResult } from '../keys/operation.ts';
 import { answerMarginMs } from '../transport/answer-margin.ts';
 import type { UnaryAttempt } from '../transport/connection.ts';
@@ -23,6 +26,7 @@ const anyPut = putCall(PutRequest.create());
 /** A class, because it waits for an answer: see `PreparedCall`. */
 export class BatchedPut implements TimeLimit {
   readonly writeId: WriteId;
+  readonly ticket: WriteTicket;
   readonly deadlineMs: number;
   readonly timeoutMs: number;
   readonly resolve: (result: PutResult | Promise<PutResult>) => void;
@@ -30,8 +34,14 @@ export class BatchedPut implements TimeLimit {
   valueAt = 0;
   end = 0;
 
-  constructor(writeId: WriteId, { deadlineMs, timeoutMs }: TimeLimit, resolve: BatchedPut['resolve']) {
+  constructor(
+    writeId: WriteId,
+    ticket: WriteTicket,
+    { deadlineMs, timeoutMs }: TimeLimit,
+    resolve: BatchedPut['resolve'],
+  ) {
     this.writeId = writeId;
+    this.ticket = ticket;
     this.deadlineMs = deadlineMs;
     this.timeoutMs = timeoutMs;
     this.resolve = resolve;
@@ -75,6 +85,14 @@ export class PutBatch implements Sendable {
     };
   }
 
+  maySend(order: WriteOrder, route: Route): boolean {
+    return this.puts.every(({ ticket }) => order.maySend(ticket, route, this));
+  }
+
+  noteSent(order: WriteOrder, route: Route): void {
+    for (const { ticket } of this.puts) order.sent(ticket, route);
+  }
+
   /** Whether a put fits, is of the same session, and has a similar deadline, because the server gives all the same time. */
   takes(bytes: number, { session }: WriteId, { deadlineMs, timeoutMs }: TimeLimit): boolean {
     const first = this.puts[0] as BatchedPut;
@@ -86,6 +104,7 @@ export class PutBatch implements Sendable {
   add({ key, value }: PutRequest, put: BatchedPut): void {
     put.valueAt = this.#writer.uint32(batchTags.key).bytes(key).length;
     put.end = this.#writer.uint32(batchTags.value).bytes(value).length;
+    put.ticket.batch = this;
     this.puts.push(put);
     this.deadlineMs = Math.min(this.deadlineMs, put.deadlineMs);
   }
@@ -111,6 +130,9 @@ export class PutBatch implements Sendable {
     body[put.valueAt - start] = putTags.value;
     const call = new PreparedCall(anyPut, put, undefined, Infinity, body);
     call.writeId = put.writeId;
+    call.ticket = put.ticket;
+    put.ticket.batch = null;
+    put.ticket.sentTurn = -1;
     return call;
   }
 }

@@ -5,6 +5,7 @@ import type { Caller, HeldWrites } from '../calls/caller.ts';
 import type { Route } from '../calls/endpoint-set.ts';
 import { PreparedCall, type TimeLimit, timeLimitOf } from '../calls/prepared-call.ts';
 import { Delivery } from '../calls/race.ts';
+import type { WriteTicket } from '../calls/write-ticket.ts';
 import { defer } from '../clock.ts';
 import { type PutResult, toPutResult } from '../keys/operation.ts';
 import { rejected } from '../quorate-error.ts';
@@ -37,11 +38,12 @@ export class PutBatcher implements HeldWrites {
     if (options.signal !== undefined || !this.#takes(request))
       return caller.callFor(putCall(request), options, toPutResult);
     const limit = timeLimitOf(options, caller.settings);
-    const wait = caller.limiter.acquire(limit.deadlineMs, undefined);
-    if (wait === null) return this.#add(request, limit);
+    const ticket = caller.sender.order.enter([request], 'light');
+    const wait = caller.admit(ticket, limit.deadlineMs, undefined);
+    if (wait === null) return this.#add(request, ticket, limit);
     // The caller may fill its arrays again at once.
     const kept = { ...request, key: Buffer.from(request.key), value: Buffer.from(request.value) };
-    return wait.then(() => this.#add(kept, limit));
+    return wait.then(() => this.#add(kept, ticket, limit));
   }
 
   /** Begins the waiting puts as calls of their own. */
@@ -58,16 +60,23 @@ export class PutBatcher implements HeldWrites {
     return this.#batch !== null || this.#caller.sender.pick('leader').connection.takesPutMany === true;
   }
 
-  #add(request: PutRequest, limit: TimeLimit): Promise<PutResult> {
+  #add(request: PutRequest, ticket: WriteTicket, limit: TimeLimit): Promise<PutResult> {
     const writeId = this.#caller.sessions.next();
-    if (writeId === null)
-      return this.#caller.begin(new PreparedCall(putCall(request), limit, undefined, Infinity), toPutResult);
+    const { order } = this.#caller.sender;
+    // A put stays in the message of the write that it follows.
+    if (writeId === null || order.before(ticket)?.batch === null || !order.maySend(ticket, null)) {
+      const call = new PreparedCall(putCall(request), limit, undefined, Infinity);
+      call.writeId = writeId;
+      call.ticket = ticket;
+      return this.#caller.begin(call, toPutResult);
+    }
     if (this.#batch?.takes(request.key.length + request.value.length, writeId, limit) === false) this.#send();
     const batch = (this.#batch ??= this.#open());
     // This is quicker than Promise.withResolvers.
     const promise = new Promise<PutResult>((resolve) =>
-      batch.add(request, new BatchedPut(writeId, limit, resolve)),
+      batch.add(request, new BatchedPut(writeId, ticket, limit, resolve)),
     );
+    order.sent(ticket, null);
     // A full batch does not wait, so that the member works on it while the callers make more puts.
     if (batch.isFull) this.#send();
     return promise;
@@ -92,7 +101,8 @@ export class PutBatcher implements HeldWrites {
     const route = this.#caller.sender.pick('leader');
     const { isReady, takesPutMany = false } = route.connection;
     const isPossible = isReady && takesPutMany && this.#caller.settings.login.isReady;
-    if (batch.puts.length > 1 && isPossible) void this.#attempt(batch, route);
+    if (batch.puts.length > 1 && isPossible && batch.maySend(this.#caller.sender.order, route))
+      void this.#attempt(batch, route);
     else this.#beginEach(batch);
   }
 
@@ -136,7 +146,7 @@ export class PutBatcher implements HeldWrites {
   }
 
   #end(put: BatchedPut, result: PutResult | Promise<never>): void {
-    this.#caller.end(put.writeId);
+    this.#caller.end(put);
     put.resolve(result);
   }
 }

@@ -94,17 +94,15 @@ test('a write that is cancelled leaves its batch, and may take effect', async (c
   assert.deepEqual(voters.atLeader, []);
 });
 
-test('at a change of path, a write follows the one on its key that is under way', async (context) => {
-  const { client, clock, voters } = await start(context);
-  for (let count = 0; count < 8; count += 1) await client.set('a', '');
-  clock.advance(249);
-  const earlier = client.set('a', '');
-  // A trial begins, with the leader.
-  clock.advance(1);
-  await Promise.all([earlier, client.set('a', ''), client.set('b', ''), client.set('c', '')]);
-  assert.equal(voters.recorded.at(-1), 'a@10 a@11');
-  await client.set('a', '');
-  assert.deepEqual(voters.atLeader, ['b@12 c@13', 'a@14']);
+test('writes wait for the one on their key that is with the voters, and go to the leader together', async (context) => {
+  const { client, voters } = await start(context);
+  const release = voters.hold();
+  const written = Promise.all([client.set('a', ''), client.set('a', ''), client.set('a', '')]);
+  await settle();
+  assert.equal(voters.atLeader.length, 0);
+  release();
+  await written;
+  assert.deepEqual([voters.recorded.at(-1), ...voters.atLeader], ['a@2', 'a@3 a@4']);
 });
 
 test('a client notices within a second that the cluster has begun or ceased to offer the path', async (context) => {

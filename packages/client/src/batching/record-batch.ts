@@ -135,7 +135,7 @@ export class RecordBatch implements RecordListener {
 
   #complete(write: RecordedWrite): void {
     this.#remove(write);
-    this.#caller.end(write.call.writeId);
+    this.#caller.end(write.call);
     write.resolve(undefined);
   }
 

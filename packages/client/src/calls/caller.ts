@@ -2,12 +2,13 @@ import { cancelled, QuorateError, rejected } from '../quorate-error.ts';
 import { CallLimiter } from './call-limiter.ts';
 import type { CallOptions } from './call-options.ts';
 import type { Settings } from './client-options.ts';
-import type { WriteId } from './client-session.ts';
 import { ClientSessions } from './client-sessions.ts';
 import { FullDatabase } from './full-database.ts';
 import { PreparedCall, timeLimitOf, type UnaryCall, type UnaryMethod } from './prepared-call.ts';
 import { attemptWithLogin, tryUntilDone } from './retries.ts';
 import { type EndedAttempt, Sender } from './sender.ts';
+import type { WriteTicket } from './write-ticket.ts';
+import { writtenKeysOf } from './written-keys.ts';
 
 /** Writes that wait for the end of the turn, to travel together. */
 export type HeldWrites = { sendIndividually(): void };
@@ -73,14 +74,14 @@ export class Caller {
   ): Promise<Result> {
     try {
       const call = this.prepare(unary, options);
-      const wait = this.limiter.acquire(call.deadlineMs, call.signal);
+      const wait = this.admit(call.ticket, call.deadlineMs, call.signal);
       return wait === null ? this.begin(call, toResult) : wait.then(() => this.begin(call, toResult));
     } catch (error) {
       return rejected(error);
     }
   }
 
-  /** Encodes the request. Throws `invalid-argument`, `cancelled` or `request-too-large`. */
+  /** Encodes the request and queues a write, so `admit` must follow. Throws `invalid-argument`, `cancelled` or `request-too-large`. */
   prepare<Request extends object, Response extends object>(
     unary: UnaryCall<Request, Response>,
     options: CallOptions,
@@ -88,7 +89,30 @@ export class Caller {
     const { signal } = options;
     const limit = timeLimitOf(options, this.settings);
     if (signal?.aborted === true) throw cancelled(signal, 'none');
-    return new PreparedCall(unary, limit, signal, this.settings.requestMaxBytes);
+    const call = new PreparedCall(unary, limit, signal, this.settings.requestMaxBytes);
+    const written = unary.kind === 'read' ? null : writtenKeysOf(call.path, unary.request, call.body.length);
+    if (written !== null) call.ticket = this.sender.order.enter(written.spans, written.lane);
+    return call;
+  }
+
+  /** Like `CallLimiter.acquire`. A write first waits for those before it, so that a hot key does not take all slots. */
+  admit(
+    ticket: WriteTicket | null,
+    deadlineMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<void> | null {
+    if (ticket === null) return this.limiter.acquire(deadlineMs, signal);
+    const { order } = this.sender;
+    const wait =
+      order
+        .admit(ticket, deadlineMs, signal)
+        ?.then(() => this.limiter.acquire(deadlineMs, signal) ?? undefined) ??
+      this.limiter.acquire(deadlineMs, signal);
+    if (wait === null) return null;
+    return wait.catch((error: unknown) => {
+      order.leave(ticket);
+      throw error;
+    });
   }
 
   /** Begins a call that has its slot, and ends it. */
@@ -104,18 +128,18 @@ export class Caller {
       return this.complete(call, opened).then(toResult);
     }
     const route = sender.pick(call.to);
-    if (!login.isReady || !route.connection.isReady) {
+    if (!login.isReady || !route.connection.isReady || !call.maySend(sender.order, route)) {
       return this.complete(call, attemptWithLogin(sender, call, route, false)).then(toResult);
     }
     return sender.send(call, route).then(
       (delivery) => {
         const first = sender.judge(call, delivery);
         if (first.failure !== null) return this.complete(call, first).then(toResult);
-        this.end(call.writeId);
+        this.end(call);
         return toResult(sender.decode(call, first.answer, first.route));
       },
       (error: unknown) => {
-        this.end(call.writeId);
+        this.end(call);
         throw error;
       },
     );
@@ -132,22 +156,24 @@ export class Caller {
       const isFull = error instanceof QuorateError && error.code === 'database-full';
       throw isFull ? await this.#full.explain(error, call.deadlineMs) : error;
     } finally {
-      this.end(call.writeId);
+      this.end(call);
     }
   }
 
-  /** Gives back the id and the slot of a call. */
-  end(writeId: WriteId | null): void {
+  /** Gives back the id, the ticket and the slot of a call. */
+  end({ writeId, ticket }: Pick<PreparedCall, 'writeId' | 'ticket'>): void {
     writeId?.release();
+    if (ticket !== null) this.sender.order.leave(ticket);
     this.limiter.release();
   }
 
   /** Closes all connections. Calls in flight and later calls reject with `client-closed`. */
   async close(): Promise<void> {
-    const { endpoints, hedger, leader, pauses } = this.sender;
+    const { endpoints, hedger, leader, order, pauses } = this.sender;
     this.heldWrites?.sendIndividually();
     pauses.isClosed = true;
     hedger?.close();
+    order.close();
     const settled = this.limiter.close();
     await this.sessions.close();
     this.settings.login.close();

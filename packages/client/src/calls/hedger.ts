@@ -9,11 +9,13 @@ import { HedgeLimits, tickMs } from './hedge-limits.ts';
 import { discardSpare } from './hedged-methods.ts';
 import type { Sendable } from './prepared-call.ts';
 import { Delivery, Leg, LegList, Race } from './race.ts';
+import type { WriteOrder } from './write-order.ts';
 
 /** What the hedger needs of the sender. */
 export interface LegSender {
   readonly settings: Settings;
   readonly endpoints: EndpointSet;
+  readonly order: WriteOrder;
   pick(to: 'leader', tried: ReadonlySet<Route>): Route;
   transmit(request: Sendable, route: Route, race: Race): Promise<UnaryResult>;
   explain(route: Route, failure: TransportFailure, kind: CallKind): CallFailure;
@@ -164,6 +166,7 @@ export class Hedger {
       excluded.add(race.failedRoute);
     const target = this.#sender.pick('leader', excluded);
     if (excluded.has(target) || target.avoidUntilMs > nowMs) return;
+    if (!race.request.maySend(this.#sender.order, target)) return;
     if (!route.silence.isProven) {
       if (!this.#limits.spend(nowMs)) return;
       route.silence.trial = race;

@@ -16,6 +16,8 @@ import type { Connection, UnaryAnswer, UnaryAttempt } from '../transport/connect
 import type { Route } from './endpoint-set.ts';
 import { operationMethodOf } from '../transport/operation-stream.ts';
 import { type Outcome, QuorateError } from '../quorate-error.ts';
+import type { WriteOrder } from './write-order.ts';
+import type { WriteTicket } from './write-ticket.ts';
 
 /** A method of the API with one request and one response. */
 export type UnaryMethod<Request, Response> = {
@@ -43,6 +45,9 @@ export interface Sendable {
   readonly signal: AbortSignal | undefined;
   /** The next attempt, if there are so many endpoints. */
   attempt(nowMs: number, endpoints: number): UnaryAttempt;
+  /** Whether it would overtake no earlier write if it were sent there now. */
+  maySend(order: WriteOrder, route: Route): boolean;
+  noteSent(order: WriteOrder, route: Route): void;
 }
 
 /** When a call ends, by the client's clock, and how much time it had at first. */
@@ -80,6 +85,8 @@ export class PreparedCall<Response extends object = object, Request extends obje
   readonly signal: AbortSignal | undefined;
   /** The id of a write in the client session. Null for other calls, and if the cluster has no sessions. */
   writeId: WriteId | null = null;
+  /** Null unless it writes keys. */
+  ticket: WriteTicket | null = null;
   /** The last attempt that may have had an effect, or null. */
   uncertain: QuorateError | null = null;
   /** The encoded request. */
@@ -127,6 +134,15 @@ export class PreparedCall<Response extends object = object, Request extends obje
   /** Without a session, a write must not be retried. */
   get kind(): CallKind {
     return this.wantsSession && this.writeId === null ? 'write' : this.#kind;
+  }
+
+  maySend(order: WriteOrder, route: Route): boolean {
+    return this.ticket === null || order.maySend(this.ticket, route);
+  }
+
+  /** Nothing may follow a write without a session: it is a gRPC call of its own, and etcd runs those concurrently. */
+  noteSent(order: WriteOrder, route: Route): void {
+    if (this.ticket !== null && this.writeId !== null) order.sent(this.ticket, route);
   }
 
   /** The request, for the message of an error. It is empty if it is nested too deep for anybody to decode it. */

@@ -11,6 +11,8 @@ import { Pauses } from './pauses.ts';
 import type { PreparedCall, Sendable } from './prepared-call.ts';
 import { Delivery, type Race } from './race.ts';
 import { type TransportFailure, unsent } from '../transport/transport-failure.ts';
+import { WriteOrder } from './write-order.ts';
+import type { WriteTicket } from './write-ticket.ts';
 
 /** How an attempt at an endpoint has ended, and the token that it had. */
 export type EndedAttempt = { readonly route: Route; readonly token: string | null } & (
@@ -29,6 +31,7 @@ export class Sender implements LegSender {
   readonly endpoints: EndpointSet;
   readonly leader: LeaderTracker;
   readonly pauses: Pauses;
+  readonly order: WriteOrder;
   /** Null if hedging is off, or there is no other endpoint. */
   readonly hedger: Hedger | null;
   /**
@@ -42,6 +45,7 @@ export class Sender implements LegSender {
     this.endpoints = new EndpointSet(settings);
     this.leader = new LeaderTracker(this.endpoints, settings);
     this.pauses = new Pauses(settings);
+    this.order = new WriteOrder(settings, this.endpoints);
     this.hedger = settings.hedging && settings.endpoints.length > 1 ? new Hedger(this) : null;
   }
 
@@ -51,11 +55,28 @@ export class Sender implements LegSender {
     return this.endpoints.pick(to === 'any' ? this.endpoints.next() : this.leader.route(), tried);
   }
 
-  /** Makes an attempt, and connects first if necessary. */
+  /** Makes an attempt. If necessary it first waits for the earlier writes to its keys, and connects. */
   async attempt(call: PreparedCall, route: Route): Promise<EndedAttempt> {
+    const { order } = this;
+    const { ticket } = call;
+    while (ticket !== null && !order.maySend(ticket, route)) {
+      const followed = order.before(ticket)?.route ?? route;
+      if (!order.maySend(ticket, followed)) await this.#awaitEarlier(call, ticket);
+      route = order.before(ticket)?.route ?? this.pick(call.to);
+    }
     // For a call to one given endpoint, connect at once, although that may have failed just now: it may have started.
     if (typeof call.to !== 'string' && !route.connection.isReady) route.connection.forgetFailure();
     return this.judge(call, await this.send(call, route));
+  }
+
+  async #awaitEarlier({ deadlineMs, signal, uncertain }: PreparedCall, ticket: WriteTicket): Promise<void> {
+    try {
+      await this.order.wait(ticket, deadlineMs, signal);
+    } catch (error) {
+      if (uncertain === null) throw error;
+      this.pauses.throwIfEnded(signal, uncertain);
+      throw uncertain;
+    }
   }
 
   /** Resolves to a failure if connecting takes too long. If it fails, the connection tells why when it is used. */
@@ -87,8 +108,9 @@ export class Sender implements LegSender {
     }
   }
 
-  #ask(request: Sendable, { connection }: Route): Promise<UnaryResult> {
-    return connection.unary(request.attempt(this.settings.clock.nowMs(), this.endpoints.routes.length));
+  #ask(request: Sendable, route: Route): Promise<UnaryResult> {
+    request.noteSent(this.order, route);
+    return route.connection.unary(request.attempt(this.settings.clock.nowMs(), this.endpoints.routes.length));
   }
 
   async #connectAndAsk(request: Sendable, route: Route, race: Race | null): Promise<UnaryResult> {
@@ -104,6 +126,7 @@ export class Sender implements LegSender {
       this.endpoints.succeeded(route);
       return { route, token, answer: result, failure: null };
     }
+    if (call.ticket !== null) call.ticket.sentTurn = -1;
     this.noteFailure(route, result.failure);
     if (hasOpenCopy) {
       const message = 'a member did not answer a write, which may or may not have taken effect';

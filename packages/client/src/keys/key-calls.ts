@@ -1,6 +1,9 @@
 import { kvService } from '@quorate/protocol/internal';
+import { type Bytes, toBytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import { Reservation } from '../calls/reservation.ts';
+import { putMany, type PutManyOptions } from './many.ts';
 import type { KeyRange } from './key-range.ts';
 import {
   type DeleteOptions,
@@ -10,7 +13,7 @@ import {
   toDeleteResult,
 } from './operation.ts';
 import { type PageOptions, type RangePage, toRangePage, toRangeRequest } from './read-options.ts';
-import type { Transaction, TransactionResult } from './transaction.ts';
+import { Transaction, type TransactionResult } from './transaction.ts';
 
 /** Reads a range with one request. */
 export function readPage(
@@ -33,6 +36,22 @@ export function deleteKeys(
   const request = toDeleteRequest(range, options);
   const method = kvService.methods.deleteRange;
   return caller.callFor({ method, request, kind: 'session-write', to: 'leader' }, options, toDeleteResult);
+}
+
+/** Like `putMany`. Later writes to the keys wait for all its requests. */
+export async function putManyInOrder(
+  caller: Caller,
+  entries: Iterable<readonly [Bytes, Bytes]>,
+  options: PutManyOptions,
+): Promise<{ revision: number }> {
+  const commit = committerOf({ transaction: () => new Transaction(caller) });
+  if (options.chunked !== true) return putMany(commit, entries, options);
+  const list = [...entries];
+  using reservation = new Reservation(
+    caller.sender,
+    list.map(([key]) => toBytes(key)),
+  );
+  return await putMany((...call) => reservation.write(() => commit(...call)), list, options);
 }
 
 /** A function that commits operations in a transaction without conditions. */

@@ -1,11 +1,19 @@
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { integer } from '../calls/client-options.ts';
+import { Reservation } from '../calls/reservation.ts';
+import { defer } from '../clock.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 
 /** The updates that wait for one key, in order, and how many the cluster has finished. */
-type Queue = { readonly turns: Set<AbortController>; finished: number };
+type Queue = {
+  readonly turns: Set<AbortController>;
+  finished: number;
+  readonly reservations: Set<Reservation>;
+  /** Whether a function has waited for something. No update reserves the key then, or it would block those before it. */
+  isStalled: boolean;
+};
 
 /** Runs the updates of one client on one key one after the other, because they would only conflict with each other. */
 export class UpdateQueues {
@@ -17,13 +25,27 @@ export class UpdateQueues {
     this.#caller = caller;
   }
 
-  async run<Result>(key: string, options: CallOptions, update: () => Promise<Result>): Promise<Result> {
+  async run<Result>(
+    key: string,
+    options: CallOptions,
+    update: (reservation: Reservation) => Promise<Result>,
+  ): Promise<Result> {
     const running = this.#queues.get(key);
-    const queue = running ?? { turns: new Set<AbortController>(), finished: 0 };
+    const queue = running ?? {
+      turns: new Set<AbortController>(),
+      finished: 0,
+      reservations: new Set<Reservation>(),
+      isStalled: false,
+    };
+    using reservation = new Reservation(this.#caller.sender, [key]);
+    if (queue.isStalled) reservation[Symbol.dispose]();
+    queue.reservations.add(reservation);
+    using _ = { [Symbol.dispose]: () => void queue.reservations.delete(reservation) };
     if (running === undefined) this.#queues.set(key, queue);
     else await this.#awaitTurn(key, queue, options);
     try {
-      const result = await update();
+      await reservation.reached(options);
+      const result = await update(reservation);
       queue.finished += 1;
       return result;
     } finally {
@@ -31,6 +53,26 @@ export class UpdateQueues {
       if (next === undefined) this.#queues.delete(key);
       else queue.turns.delete(next);
       next?.abort();
+    }
+  }
+
+  /**
+   * Awaits what the function of the running update has returned. If that outlasts this turn of the event loop, it may be
+   * waiting for a write to its own key, so the updates of the key let other writes pass.
+   */
+  async awaitChange<Value>(key: string, changed: Value | Promise<Value>): Promise<Value> {
+    const queue = this.#queues.get(key) as Queue;
+    let isPending = true;
+    defer(this.#caller.settings.clock, () => {
+      if (!isPending) return;
+      queue.isStalled = true;
+      for (const reservation of queue.reservations) reservation[Symbol.dispose]();
+      queue.reservations.clear();
+    });
+    try {
+      return await changed;
+    } finally {
+      isPending = false;
     }
   }
 

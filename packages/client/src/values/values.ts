@@ -3,6 +3,7 @@ import type { Bytes } from '../bytes.ts';
 import { type CallOptions, callNames, callOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { integer } from '../calls/client-options.ts';
+import { Reservation } from '../calls/reservation.ts';
 import { isLockAmongValues } from '../coordination/candidates.ts';
 import { compare, missing } from '../keys/compare.ts';
 import type { KeyRange } from '../keys/key-range.ts';
@@ -150,8 +151,9 @@ export class Values<Input = unknown, Output = Input> {
   async put(key: string, value: Input, options: ValuePutOptions = {}): Promise<Omit<PutResult, 'previous'>> {
     optionsOf.put.check('values.put', options, arguments[3]);
     const whole = this.#whole(key);
+    using reservation = new Reservation(this.#caller.sender, [whole]);
     const { text } = await this.#codec.encode(whole, value);
-    const { revision, lease } = await this.#client.put(whole, text, options);
+    const { revision, lease } = await reservation.write(() => this.#client.put(whole, text, options), true);
     return { revision, lease };
   }
 
@@ -168,6 +170,8 @@ export class Values<Input = unknown, Output = Input> {
    * If somebody else changes the key meanwhile, `change` runs again, so it should have no other effects. The updates of one
    * client on one key run in the order of their calls. `timeoutMs` applies to each request, and to the wait in that queue
    * while no update before this one succeeds. Rejects with `conflict` after `attemptsMax`.
+   *
+   * Later writes of the client to the key wait for the update, unless `change` waits for I/O or a timer.
    */
   async update(
     key: string,
@@ -180,10 +184,10 @@ export class Values<Input = unknown, Output = Input> {
     const [whole, call] = [this.#whole(key), toCallOptions(options)];
     const attemptsMax = integer('attemptsMax', options.attemptsMax ?? 100, 1);
     const { sender, settings } = this.#caller;
-    return this.#queues.run(whole, call, async () => {
+    return this.#queues.run(whole, call, async (reservation) => {
       for (let attempt = 1; ; attempt += 1) {
         const entry = await this.#client.get(whole, call);
-        const input = await change(await this.#valueOf(entry));
+        const input = await this.#queues.awaitChange(whole, change(await this.#valueOf(entry)));
         if (input === undefined) {
           const message = `the function that updates ${JSON.stringify(whole)} returned undefined`;
           const hint =
@@ -191,11 +195,11 @@ export class Values<Input = unknown, Output = Input> {
           throw new QuorateError('invalid-value', message, { key: whole, hint });
         }
         const { text, value } = await this.#codec.encode(whole, input);
-        const { succeeded } = await this.#client
+        const transaction = this.#client
           .transaction()
           .if(entry === null ? missing(whole) : compare(whole, 'modRevision', '=', entry.modRevision))
-          .then(operation.put(whole, text, { keepLease: entry !== null }))
-          .commit(call);
+          .then(operation.put(whole, text, { keepLease: entry !== null }));
+        const { succeeded } = await reservation.write(() => transaction.commit(call));
         if (succeeded) return value;
         if (attempt === attemptsMax) {
           const message = `others changed ${JSON.stringify(whole)} during every attempt to update it (${attempt})`;

@@ -1,0 +1,55 @@
+import { type Bytes, toBytes } from '../bytes.ts';
+import type { CallOptions } from './call-options.ts';
+import { timeLimitOf } from './prepared-call.ts';
+import type { Sender } from './sender.ts';
+import type { WriteTicket } from './write-ticket.ts';
+
+/** Keys, and ranges without their end. */
+export type ReservedKeys = readonly (Bytes | { readonly key: Uint8Array; readonly rangeEnd: Uint8Array })[];
+
+/**
+ * Keeps the position of a write that awaits something before its request, or that makes several requests, one at a time.
+ * Later writes to its keys wait until it is disposed of. Calls through it are ordinary ones from then on. One that is made
+ * inside `write` of another has the position of that one.
+ */
+export class Reservation implements Disposable {
+  readonly #sender: Sender;
+  #ticket: WriteTicket | null;
+
+  constructor(sender: Sender, keys: ReservedKeys) {
+    this.#sender = sender;
+    const spans = keys.map((key) =>
+      typeof key === 'object' && 'rangeEnd' in key ? key : { key: toBytes(key) },
+    );
+    this.#ticket = sender.order.enter(spans, null);
+  }
+
+  /** Resolves when all earlier writes to its keys have ended. Rejects like a call that waits. */
+  async reached(options: CallOptions = {}): Promise<void> {
+    const { order, settings } = this.#sender;
+    if (this.#ticket !== null)
+      await order.admit(this.#ticket, timeLimitOf(options, settings).deadlineMs, options.signal);
+  }
+
+  /** `call` must begin one write at once. With `isLast`, later writes may be sent right behind that one. */
+  write<Result>(call: () => Result, isLast = false): Result {
+    const { order } = this.#sender;
+    if (this.#ticket !== null) order.reserved = { ticket: this.#ticket, isLast };
+    try {
+      return call();
+    } finally {
+      order.reserved = null;
+    }
+  }
+
+  [Symbol.dispose](): void {
+    if (this.#ticket !== null) this.#sender.order.leave(this.#ticket);
+    this.#ticket = null;
+  }
+}
+
+/** The adapters find reservations under this symbol, because their client may be of another copy of this package. */
+export function offerReservations(client: object, sender: Sender): void {
+  const value = (keys: ReservedKeys): Reservation => new Reservation(sender, keys);
+  Object.defineProperty(client, Symbol.for('quorate.reserve'), { value });
+}

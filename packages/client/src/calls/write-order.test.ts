@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { grpcStatus } from '@quorate/grpc/client';
+import { operation, QuorateClient, type QuorateClientOptions } from '../index.ts';
+import { ManualClock } from '../testing/manual-clock.ts';
+import { ScriptedVoters } from '../testing/scripted-voters.ts';
+import type { UnaryAttempt, UnaryResult } from '../transport/connection.ts';
+import { refusalOf } from '../transport/transport-failure.ts';
+
+const refused: UnaryResult = {
+  ok: false,
+  failure: refusalOf({ code: grpcStatus.unavailable, message: 'stopping', mayHaveEffect: false }),
+};
+
+async function settle(): Promise<void> {
+  for (let turn = 0; turn < 4; turn += 1) await nextTurn();
+}
+
+/** A client whose writes stay in `open` until the test answers them. */
+function start(context: TestContext, options: Partial<QuorateClientOptions> = {}) {
+  const [clock, voters] = [new ManualClock(), new ScriptedVoters()];
+  const open: { name: string; answer: (result?: UnaryResult) => void }[] = [];
+  const connect: QuorateClientOptions['connect'] = ({ address }) => {
+    const connection = voters.connect(address);
+    const unary = async (attempt: UnaryAttempt): Promise<UnaryResult> => {
+      const { path, session } = attempt;
+      if (session === null && attempt.operation === null) return connection.unary(attempt);
+      const name = session === null ? 'batch' : `${path.split('/')[2]}@${session.sequence}`;
+      const given = await new Promise<UnaryResult | undefined>((answer) => void open.push({ name, answer }));
+      return given ?? (session === null ? connection.unary(attempt) : { ok: true, body: new Uint8Array() });
+    };
+    return { ...connection, unary };
+  };
+  const { endpoints } = voters;
+  const client = new QuorateClient({
+    endpoints,
+    connect,
+    clock,
+    preferLeader: false,
+    hedging: false,
+    ...options,
+  });
+  /** Answers all requests, and returns those that were under way together. */
+  const rounds = async (): Promise<string[]> => {
+    const seen: string[] = [];
+    for (await settle(); open.length > 0; await settle()) {
+      seen.push(open.map(({ name }) => name).join(' '));
+      for (const { answer } of open.splice(0)) answer();
+    }
+    return seen;
+  };
+  context.after(() => Promise.all([client.close(), rounds()]));
+  return { client, clock, open, rounds };
+}
+
+test('a write waits for one of another kind to its key, and not for other keys', async (context) => {
+  const { client, rounds } = start(context);
+  void client.put('a', '');
+  void client.transaction().then(operation.delete('a')).else(operation.put('a', '')).commit();
+  void client.put('a', '', { ttlSeconds: 5 });
+  await settle();
+  void client.delete('b');
+  assert.deepEqual(await rounds(), ['Put@1 DeleteRange@2', 'Txn@3', 'Put@4']);
+});
+
+test('the deletion of a range stands between the writes to its keys', async (context) => {
+  const { client, rounds } = start(context);
+  void client.put('a/1', '');
+  await settle();
+  void client.deleteRange({ prefix: 'a/' });
+  void client.put('a/2', '');
+  void client.deleteRange({ from: 'a/2' });
+  void client.put('a', '');
+  assert.deepEqual(await rounds(), ['Put@1 Put@2', 'DeleteRange@3', 'Put@4', 'DeleteRange@5']);
+});
+
+test('all puts that have waited for a hot key leave together', async (context) => {
+  const { client, clock, rounds } = start(context);
+  void client.put('a', '');
+  await settle();
+  for (let count = 0; count < 600; count += 1) void client.put('a', '');
+  assert.deepEqual(await rounds(), ['Put@1', 'batch batch batch']);
+  assert.equal(clock.pending, 0);
+});
+
+test('a retry waits for the write before it', async (context) => {
+  const { client, open, rounds } = start(context);
+  void client.put('a', '');
+  void client.delete('a');
+  await settle();
+  open.pop()?.answer(refused);
+  assert.deepEqual(await rounds(), ['Put@1', 'DeleteRange@2']);
+});
+
+test('a write that waits ends without an effect: by its deadline, its signal, the limit, and close', async (context) => {
+  const { client, clock, rounds } = start(context, { callsMax: 2, queuedCallsMax: 2 });
+  const fails = (code: string, options = {}) =>
+    assert.rejects(client.put('a', '', options), { code, outcome: 'none' });
+  void client.put('a', '');
+  await settle();
+  const controller = new AbortController();
+  const ended = [
+    fails('deadline-exceeded', { timeoutMs: 10 }),
+    fails('cancelled', { signal: controller.signal }),
+  ];
+  const closed = fails('client-closed');
+  await fails('client-overloaded');
+  controller.abort();
+  clock.advance(10);
+  await Promise.all(ended);
+  void client.close();
+  await closed;
+  assert.deepEqual(await rounds(), ['Put@1']);
+});

@@ -1,0 +1,198 @@
+import { defer } from '../clock.ts';
+import { LinkedSignal } from '../linked-signal.ts';
+import { cancelled, QuorateError } from '../quorate-error.ts';
+import type { Settings } from './client-options.ts';
+import type { EndpointSet, Route } from './endpoint-set.ts';
+import { KeyQueues } from './key-queues.ts';
+import { KeyLink, WriteTicket } from './write-ticket.ts';
+import { hashOf, isRange, type Lane, type Span } from './written-keys.ts';
+
+/**
+ * Keeps the writes of a client to each key in the order of their calls.
+ *
+ * One rule holds for first attempts, retries and hedged copies: a write is sent when the write before it has ended, or
+ * right behind that write: in the same turn of the event loop, to the same member, and in the same `Lane`. So all writes
+ * that have waited for a hot key leave together.
+ */
+export class WriteOrder {
+  /** While a `Reservation` makes a call: its ticket, and whether other writes may travel with that call. */
+  reserved: { readonly ticket: WriteTicket; readonly isLast: boolean } | null = null;
+  readonly #settings: Settings;
+  readonly #endpoints: EndpointSet;
+  readonly #queues = new KeyQueues();
+  readonly #withRanges = new Set<WriteTicket>();
+  /** The keys whose queue of several writes has ended in this turn. Their callers are likely to write again. */
+  readonly #hot = new Set<number>();
+  #last: WriteTicket | null = null;
+  #tickets = 0;
+  #turn = 0;
+  #isTurnEnding = false;
+  #isClosed = false;
+
+  constructor(settings: Settings, endpoints: EndpointSet) {
+    this.#settings = settings;
+    this.#endpoints = endpoints;
+  }
+
+  /** Queues a write. `leave` must follow. */
+  enter(spans: readonly Span[], lane: Lane | null): WriteTicket {
+    if (this.reserved !== null) {
+      const { ticket, isLast } = this.reserved;
+      this.reserved = null;
+      ticket.users += 1;
+      // An adapter writes again if its lease has ended, so only a write that would fail alike may follow.
+      const leased = spans.find(({ lease = 0n }) => lease !== 0n);
+      if (!isLast || lane === null) ticket.lane = null;
+      else ticket.lane = leased === undefined ? lane : `${lane} ${leased.lease}`;
+      return ticket;
+    }
+    const ticket = new WriteTicket();
+    ticket.lane = lane;
+    for (const span of spans) {
+      if (isRange(span)) (ticket.ranges ??= []).push(span);
+      else this.#queues.append((ticket.links = new KeyLink(ticket, span.key)));
+    }
+    ticket.earlier = this.#last;
+    if (this.#last !== null) this.#last.later = ticket;
+    this.#last = ticket;
+    this.#tickets += 1;
+    if (ticket.ranges !== null) this.#withRanges.add(ticket);
+    if (this.#withRanges.size > 0)
+      this.#bar(ticket, ticket.ranges === null ? this.#lastRangeOver(ticket) : ticket.earlier);
+    return ticket;
+  }
+
+  leave(ticket: WriteTicket): void {
+    ticket.sentTurn = -1;
+    if ((ticket.users -= 1) > 0) return;
+    const { earlier, later } = ticket;
+    if (earlier !== null) earlier.later = later;
+    if (later === null) this.#last = earlier;
+    else later.earlier = earlier;
+    ticket.earlier = ticket.later = null;
+    this.#tickets -= 1;
+    if (ticket.ranges !== null) this.#withRanges.delete(ticket);
+    ticket.barrier?.barred?.delete(ticket);
+    for (let link = ticket.links; link !== null; link = link.sibling) this.#remove(link);
+    if (ticket.barred === null) return;
+    for (const barred of ticket.barred) {
+      this.#bar(barred, this.#withRanges.size > 0 ? earlier : null);
+      barred.wake?.();
+    }
+  }
+
+  /** Whether a key has a write under way, or has just had several. */
+  isBusy(key: Uint8Array): boolean {
+    const hash = hashOf(key);
+    return this.#queues.last(hash) !== null || this.#hot.has(hash);
+  }
+
+  /** Whether a write may be sent now to `route`, or with null to some member. `batch` is the one that carries it. */
+  maySend(ticket: WriteTicket, route: Route | null, batch: object | null = null): boolean {
+    if (ticket.barrier !== null) return false;
+    // A batch is first sent just after the turn in which it was filled.
+    const turn = batch !== null && ticket.route === null ? ticket.sentTurn : this.#turn;
+    for (let link = ticket.links; link !== null; link = link.sibling) {
+      const earlier = link.earlier?.ticket;
+      if (earlier === undefined || (batch !== null && earlier.batch === batch)) continue;
+      if (ticket.lane === null || earlier.lane !== ticket.lane) return false;
+      if (earlier.sentTurn < turn) return false;
+      if (route !== null && earlier.route !== route) return false;
+      route = earlier.route;
+    }
+    return true;
+  }
+
+  /** An unfinished write right before this one, on one of its keys. */
+  before(ticket: WriteTicket): WriteTicket | null {
+    for (let link = ticket.links; link !== null; link = link.sibling)
+      if (link.earlier !== null) return link.earlier.ticket;
+    return null;
+  }
+
+  /** Lets the next writes follow this one. `route` is null while it waits in a batch. */
+  sent(ticket: WriteTicket, route: Route | null): void {
+    ticket.sentTurn = this.#turn;
+    ticket.route = route;
+    this.#endTurnSoon();
+    for (let link = ticket.links; link !== null; link = link.sibling) link.later?.ticket.wake?.();
+  }
+
+  /**
+   * Resolves when a change lets the write be sent, which may have passed when the caller goes on. Rejects with
+   * `client-closed`, `deadline-exceeded` or `cancelled`.
+   */
+  wait(ticket: WriteTicket, deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
+    const { clock } = this.#settings;
+    return new Promise((resolve, reject) => {
+      // One signal with the listeners of many writes would warn of a leak.
+      const linked = signal === undefined ? null : new LinkedSignal(signal);
+      const end = (error: QuorateError | null): void => {
+        ticket.wake = null;
+        cancelTimer();
+        linked?.[Symbol.dispose]();
+        if (error === null) resolve();
+        else reject(error);
+      };
+      const cancelTimer = clock.setTimer(Math.max(0, Math.ceil(deadlineMs - clock.nowMs())), () =>
+        end(this.#endpoints.waitedTooLong('no answer in time to an earlier write to the same key')),
+      );
+      ticket.wake = () => {
+        if (signal?.aborted === true) end(cancelled(signal, 'none'));
+        else if (this.#isClosed) end(new QuorateError('client-closed', 'the client is closed'));
+        else if (this.maySend(ticket, null) && clock.nowMs() < deadlineMs) end(null);
+      };
+      linked?.signal.addEventListener('abort', ticket.wake);
+      if (this.#isClosed || signal?.aborted === true) ticket.wake();
+    });
+  }
+
+  /** The first wait of a write, or null if it need not wait. Also rejects with `client-overloaded`. */
+  admit(ticket: WriteTicket, deadlineMs: number, signal: AbortSignal | undefined): Promise<void> | null {
+    if (this.maySend(ticket, null)) return null;
+    const { callsMax, queuedCallsMax } = this.#settings;
+    const isFull = this.#tickets > callsMax + queuedCallsMax;
+    if (!isFull) return this.wait(ticket, deadlineMs, signal);
+    return Promise.reject(
+      new QuorateError('client-overloaded', `${this.#tickets - 1} writes are in flight or wait`),
+    );
+  }
+
+  /** Rejects the writes that wait. */
+  close(): void {
+    this.#isClosed = true;
+    for (let ticket = this.#last; ticket !== null; ticket = ticket.earlier) ticket.wake?.();
+  }
+
+  #remove(link: KeyLink): void {
+    const { later } = link;
+    this.#queues.remove(link);
+    later?.ticket.wake?.();
+    if (later !== null || !link.wasBehind) return;
+    this.#hot.add(link.hash);
+    this.#endTurnSoon();
+  }
+
+  #lastRangeOver(ticket: WriteTicket): WriteTicket | null {
+    let last: WriteTicket | null = null;
+    for (const other of this.#withRanges) if (other.covers(ticket)) last = other;
+    return last;
+  }
+
+  /** Finds the barrier of a write, from `other` backwards. */
+  #bar(ticket: WriteTicket, other: WriteTicket | null): void {
+    while (other !== null && !other.covers(ticket) && !ticket.covers(other)) other = other.earlier;
+    ticket.barrier = other;
+    if (other !== null) (other.barred ??= new Set()).add(ticket);
+  }
+
+  #endTurnSoon(): void {
+    if (this.#isTurnEnding) return;
+    this.#isTurnEnding = true;
+    defer(this.#settings.clock, () => {
+      this.#isTurnEnding = false;
+      this.#turn += 1;
+      if (this.#hot.size > 0) this.#hot.clear();
+    });
+  }
+}
