@@ -6,6 +6,7 @@ import { clientMutations } from './client-mutations.ts';
 import { hedgingMutations } from './hedging-mutations.ts';
 import { healthMutations } from './health-mutations.ts';
 import { incrementMutations } from './increment-mutations.ts';
+import { orderMutations } from './order-mutations.ts';
 import { jobMutations } from './job-mutations.ts';
 import { leaseMutations } from './lease-mutations.ts';
 import { lockMutations } from './lock-mutations.ts';
@@ -34,6 +35,7 @@ export const mutations: readonly Mutation[] = [
   ...powerMutations,
   ...storeMutations,
   ...incrementMutations,
+  ...orderMutations,
   ...checkpointMutations,
   ...snapshotContentMutations,
   ...restoreMutations,

@@ -32,6 +32,7 @@ import { LeaseWorkload } from './lease-workload.ts';
 import { type LockFigures, LockWorkload } from './lock-workload.ts';
 import { LogReplay } from './log-replay.ts';
 import { judgeProcessEnd } from './process-ends.ts';
+import { OrderWorkload } from './order-workload.ts';
 import { ProgressWorkload } from './progress-workload.ts';
 import { Recovery } from './recovery.ts';
 import { SnapshotCounts, type SnapshotFigures } from './snapshot-counts.ts';
@@ -174,6 +175,7 @@ class Run {
     this.#ballast = plan.ballast === undefined ? null : new BallastWorkload(plan.ballast, parts, report);
     this.#backup = plan.backup === undefined ? null : new BackupWorkload(plan, plan.backup, parts);
     this.#workloads = [
+      new OrderWorkload(plan, parts),
       new WatchWorkload(plan, parts),
       new LeaseWorkload(plan, parts, leaseEnds),
       this.#locks,

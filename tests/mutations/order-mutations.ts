@@ -1,0 +1,69 @@
+import { type Mutation, simulate, tests } from './mutation.ts';
+
+const unit = tests('packages/client/src/calls/write-order.test.ts');
+const reserved = tests('packages/adapters/src/reservation.test.ts');
+const bursts = simulate(40, '--counters');
+
+/** Faults in the order of one client's writes to a key. */
+export const orderMutations: readonly Mutation[] = [
+  {
+    name: 'write-follows-another-lane',
+    fault: 'a transaction is sent right behind a put to its key, and overtakes it',
+    edits: [
+      {
+        file: 'packages/client/src/calls/write-order.ts',
+        find: 'if (ticket.lane === null || earlier.lane !== ticket.lane) return false;',
+        replace: '',
+      },
+    ],
+    detectors: [unit, bursts],
+  },
+  {
+    name: 'range-overtakes-writes',
+    fault: 'the deletion of a range has no order with the writes to its keys',
+    edits: [
+      {
+        file: 'packages/client/src/calls/write-order.ts',
+        find: 'if (ticket.barrier !== null) return false;',
+        replace: '',
+      },
+    ],
+    detectors: [unit, bursts],
+  },
+  {
+    name: 'retry-overtakes-write',
+    fault: 'a retry does not wait for the earlier write to its key',
+    edits: [
+      {
+        file: 'packages/client/src/calls/sender.ts',
+        find: 'ticket !== null && !order.maySend(ticket, route)',
+        replace: 'false',
+      },
+    ],
+    detectors: [unit, bursts],
+  },
+  {
+    name: 'typed-put-loses-its-position',
+    fault: 'later writes pass a typed value while its schema checks it',
+    edits: [
+      {
+        file: 'packages/client/src/values/values.ts',
+        find: 'this.#caller.sender, [whole]',
+        replace: 'this.#caller.sender, []',
+      },
+    ],
+    detectors: [reserved, bursts],
+  },
+  {
+    name: 'adapter-loses-its-position',
+    fault: 'later writes pass an entry while it waits for its lease',
+    edits: [
+      {
+        file: 'packages/adapters/src/reservation.ts',
+        find: 'offered?.(keys) ?? noReservation',
+        replace: 'noReservation',
+      },
+    ],
+    detectors: [reserved],
+  },
+];
