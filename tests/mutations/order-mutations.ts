@@ -36,7 +36,7 @@ export const orderMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/client/src/calls/sender.ts',
-        find: 'ticket !== null && !order.maySend(ticket, route)',
+        find: 'call.ticket !== null && !call.maySend(order, route)',
         replace: 'false',
       },
     ],

@@ -58,8 +58,8 @@ export class Sender implements LegSender {
   /** Makes an attempt. If necessary it first waits for the earlier writes to its keys, and connects. */
   async attempt(call: PreparedCall, route: Route): Promise<EndedAttempt> {
     const { order } = this;
-    const { ticket } = call;
-    while (ticket !== null && !order.maySend(ticket, route)) {
+    while (call.ticket !== null && !call.maySend(order, route)) {
+      const { ticket } = call;
       const followed = order.before(ticket)?.route ?? route;
       if (!order.maySend(ticket, followed)) await this.#awaitEarlier(call, ticket);
       route = order.before(ticket)?.route ?? this.pick(call.to);

@@ -1,19 +1,5 @@
 import type { Violation } from '../cluster/run-observer.ts';
-
-/** A write that has succeeded. `revision` is null if its answer has none. */
-export type BurstWrite = {
-  readonly call: string;
-  readonly effect: number | 'delete' | 'increment';
-  readonly revision: number | null;
-};
-
-/** Writes of one client to a key of its own, in the order of the calls, and the number in the key before and after them. */
-export type Burst = {
-  readonly key: string;
-  readonly before: number | null;
-  readonly writes: readonly BurstWrite[];
-  readonly after: number | null;
-};
+import type { Burst } from '../workload/burst-writer.ts';
 
 /** Checks that revisions never fall from call to call, and that the key ends as if each write had been awaited. */
 export function checkCallOrder({ key, before, writes, after }: Burst): Violation | null {

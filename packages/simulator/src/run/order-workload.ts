@@ -1,7 +1,7 @@
-import { type Burst, checkCallOrder } from '../checkers/call-order.ts';
+import { checkCallOrder } from '../checkers/call-order.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { RunPlan } from '../plan/plan.ts';
-import { writeBursts } from '../workload/burst-writer.ts';
+import { type Burst, writeBursts } from '../workload/burst-writer.ts';
 import { Programs, type RunParts } from '../workload/programs.ts';
 import type { Workload } from './workload.ts';
 

@@ -1,6 +1,20 @@
 import { operation, QuorateError } from '@quorate/client';
-import type { Burst, BurstWrite } from '../checkers/call-order.ts';
 import { outcomeOf, type Program } from './programs.ts';
+
+/** A write that has succeeded. `revision` is null if its answer has none. */
+type BurstWrite = {
+  readonly call: string;
+  readonly effect: number | 'delete' | 'increment';
+  readonly revision: number | null;
+};
+
+/** Writes of one client to a key of its own, in the order of the calls, and the number in the key before and after them. */
+export type Burst = {
+  readonly key: string;
+  readonly before: number | null;
+  readonly writes: readonly BurstWrite[];
+  readonly after: number | null;
+};
 
 type Write = (program: Program, key: string, value: number) => Promise<{ revision: number } | number | void>;
 
