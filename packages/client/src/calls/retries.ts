@@ -5,7 +5,7 @@ import {
   versionsService,
 } from '@quorate/protocol/internal';
 import { logIn, mayLogInAgain } from './authenticator.ts';
-import type { Route } from './endpoint-set.ts';
+import { noRoutes, type Route } from './endpoint-set.ts';
 import { loginsMax } from './login.ts';
 import type { PreparedCall } from './prepared-call.ts';
 import { RetryPolicy } from './retry-policy.ts';
@@ -45,7 +45,14 @@ export async function tryUntilDone<Response extends object>(
   let again: Route | null = null;
   for (let made = first; ; made = null) {
     const { route, token, answer, failure }: EndedAttempt =
-      made ?? (await attemptWithLogin(sender, call, again ?? sender.pick(call.to, policy.tried), logins > 0));
+      made ??
+      (await attemptWithLogin(
+        sender,
+        call,
+        again ?? sender.pick(call.to, policy.tried),
+        logins > 0,
+        policy.tried,
+      ));
     again = null;
     if (failure === null) return sender.decode(call, answer, route);
     const { error } = failure;
@@ -70,12 +77,13 @@ export async function attemptWithLogin(
   call: PreparedCall,
   route: Route,
   wasRefused: boolean,
+  tried = noRoutes,
 ): Promise<EndedAttempt> {
   const needsLogin = !sender.settings.login.isReady && (wasRefused || !sameForAllUsers.has(call.path));
   const refusal = needsLogin ? await logIn(sender, call.deadlineMs, call.signal) : null;
   // The login may have shown that the member is silent.
   const isLeft = needsLogin && route.silence.overdue > 0;
-  if (refusal === null) return sender.attempt(call, isLeft ? sender.pick(call.to) : route);
+  if (refusal === null) return sender.attempt(call, isLeft ? sender.pick(call.to) : route, tried);
   // Nobody knows yet what an earlier attempt did.
   const failure = { ...refusal, error: call.uncertain ?? refusal.error };
   return { route, token: null, answer: null, failure };

@@ -56,13 +56,18 @@ export class Sender implements LegSender {
   }
 
   /** Makes an attempt. If necessary it first waits for the earlier writes to its keys, and connects. */
-  async attempt(call: PreparedCall, route: Route): Promise<EndedAttempt> {
+  async attempt(call: PreparedCall, route: Route, tried = noRoutes): Promise<EndedAttempt> {
     const { order } = this;
     while (call.ticket !== null && !call.maySend(order, route)) {
       const { ticket } = call;
       const followed = order.before(ticket)?.route ?? route;
-      if (!order.maySend(ticket, followed)) await this.#awaitEarlier(call, ticket);
-      route = order.before(ticket)?.route ?? this.pick(call.to);
+      // A round of retries that came back to an endpoint would never reach its pause.
+      if (!tried.has(followed) && order.maySend(ticket, followed)) {
+        route = followed;
+      } else {
+        await this.#awaitEarlier(call, ticket);
+        route = this.pick(call.to, tried);
+      }
     }
     // For a call to one given endpoint, connect at once, although that may have failed just now: it may have started.
     if (typeof call.to !== 'string' && !route.connection.isReady) route.connection.forgetFailure();
@@ -109,7 +114,7 @@ export class Sender implements LegSender {
   }
 
   #ask(request: Sendable, route: Route): Promise<UnaryResult> {
-    request.noteSent(this.order, route);
+    if (route.connection.isReady) request.noteSent(this.order, route);
     return route.connection.unary(request.attempt(this.settings.clock.nowMs(), this.endpoints.routes.length));
   }
 

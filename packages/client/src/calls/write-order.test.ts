@@ -93,6 +93,15 @@ test('a retry waits for the write before it', async (context) => {
   assert.deepEqual(await rounds(), ['Put@1', 'DeleteRange@2']);
 });
 
+test('a retry does not follow the write before it to a member that has just refused it', async (context) => {
+  const { client, open, rounds } = start(context);
+  await Promise.all([client.delete('b'), rounds()]);
+  void client.delete('a');
+  void client.delete('a');
+  open.pop()?.answer(refused);
+  assert.deepEqual(await rounds(), ['DeleteRange@2', 'DeleteRange@3']);
+});
+
 test('a write that waits ends without an effect: by its deadline, its signal, the limit, and close', async (context) => {
   const { client, clock, rounds } = start(context, { callsMax: 2, queuedCallsMax: 2 });
   const fails = (code: string, options = {}) =>

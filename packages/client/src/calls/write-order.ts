@@ -96,7 +96,7 @@ export class WriteOrder {
       const earlier = link.earlier?.ticket;
       if (earlier === undefined || (batch !== null && earlier.batch === batch)) continue;
       if (ticket.lane === null || earlier.lane !== ticket.lane) return false;
-      if (earlier.sentTurn < turn) return false;
+      if (earlier.sentTurn < turn || earlier.route?.connection.isReady === false) return false;
       if (route !== null && earlier.route !== route) return false;
       route = earlier.route;
     }
