@@ -120,21 +120,33 @@ test('the permissions between the beginning and the end of a request must explai
   const revoked = log.change(revoke);
   const granted = log.change(grant);
   const { revision } = log;
-  const isFine = (isAllowed: boolean, from: AccessDecision['from'], to: number, author = user): boolean => {
-    const decision = { client: 'c', author, operation: getOperation('access/a'), isAllowed, from, to };
+  const isFine = (
+    refusal: AccessDecision['refusal'],
+    from: AccessDecision['from'],
+    to: number,
+    author = user,
+  ): boolean => {
+    const decision = { client: 'c', author, operation: getOperation('access/a'), refusal, from, to };
     return checkAccessDecisions([decision], log.history) === null;
   };
-  assert(isFine(true, written, written));
-  assert(!isFine(false, written, written));
-  assert(isFine(false, written, revoked));
-  assert(isFine(true, written, revoked));
-  assert(!isFine(true, revoked, revoked));
-  assert(isFine(false, revoked, granted));
-  assert(!isFine(false, granted, granted));
+  assert(isFine(null, written, written));
+  assert(!isFine('permission-denied', written, written));
+  assert(isFine('permission-denied', written, revoked));
+  assert(isFine(null, written, revoked));
+  assert(!isFine(null, revoked, revoked));
+  assert(isFine('permission-denied', revoked, granted));
+  assert(!isFine('permission-denied', granted, granted));
   // A login from before the user was added is good for nothing.
-  assert(!isFine(true, written, granted, { ...user, revision: 1 }));
+  assert(!isFine(null, written, granted, { ...user, revision: 1 }));
+  // Each code needs its own reason.
+  assert(!isFine('permission-denied', written, written, { ...user, revision: 1 }));
+  const removed = log.change({ $case: 'userDelete', userDelete: { name: user.user } });
+  for (const code of ['unauthenticated', 'wrong-password'] as const) {
+    assert(!isFine(code, written, granted));
+    assert(isFine(code, granted, removed));
+  }
   // An event counts from its revision on.
-  assert(isFine(true, { revision }, revoked));
+  assert(isFine(null, { revision }, revoked));
   // A member that has not even applied what the client knew proves nothing by its permissions.
-  assert(!isFine(true, granted, revoked));
+  assert(!isFine(null, granted, revoked));
 });

@@ -1,4 +1,5 @@
-import { toStoreOperation } from '@quorate/kv/testing';
+import type { CommandBody } from '@quorate/kv';
+import { type ModelAuth, toStoreOperation } from '@quorate/kv/testing';
 import type { Violation } from '../cluster/run-observer.ts';
 import { describeRequest } from '../linearizability/store-description.ts';
 import type { AccessDecision } from '../workload/access-record.ts';
@@ -12,17 +13,29 @@ export function checkAccessDecisions(
   decisions: readonly AccessDecision[],
   history: Pick<PermissionHistory, 'between' | 'indexOf'>,
 ): Violation | null {
-  for (const { client, author, operation, isAllowed, from, to } of decisions) {
+  for (const decision of decisions) {
+    const { client, author, operation, refusal, from, to } = decision;
     const first = typeof from === 'number' ? from : history.indexOf(from.revision);
     const body = { $case: 'txn' as const, txn: { compare: [], success: [operation], failure: [] } };
-    const isExplained = history
-      .between(first, to)
-      .some(({ auth }) => (auth.refusalOf(body, author, () => []) === null) === isAllowed);
-    if (isExplained) continue;
+    const states = history.between(first, to).map(({ auth }) => auth);
+    if (isExplained(decision, body, states)) continue;
     return {
       property: 'permissions-of-the-moment',
-      explanation: `${client}, as ${nameOf(author)}, was ${isAllowed ? 'allowed' : 'refused'}: ${describeRequest(toStoreOperation(body))}. The permissions from index ${first} to ${to} do not explain that`,
+      explanation: `${client}, as ${nameOf(author)}, was ${refusal === null ? 'allowed' : `refused with ${refusal}`}: ${describeRequest(toStoreOperation(body))}. The permissions from index ${first} to ${to} do not explain that`,
     };
   }
   return null;
+}
+
+function isExplained(
+  { author, refusal }: AccessDecision,
+  body: CommandBody,
+  states: readonly ModelAuth[],
+): boolean {
+  // All passwords are right.
+  if (refusal === 'wrong-password') return states.some(({ users }) => !users.has(author.user));
+  // The client logs in again, so even a new login must have been ended during the call.
+  if (refusal === 'unauthenticated')
+    return new Set(states.map(({ isEnabled, users }) => isEnabled && users.get(author.user)?.since)).size > 1;
+  return states.some((auth) => auth.refusalOf(body, author, () => []) === refusal);
 }

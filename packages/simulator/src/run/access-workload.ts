@@ -34,7 +34,7 @@ export class AccessWorkload implements Workload {
 
   get figures(): AccessFigures {
     const { decisions, changes, watchersEnded } = this.#records;
-    const allowed = decisions.filter(({ isAllowed }) => isAllowed).length;
+    const allowed = decisions.filter(({ refusal }) => refusal === null).length;
     return { changes, allowed, refused: decisions.length - allowed, watchersEnded };
   }
 

@@ -8,6 +8,8 @@ export function loginOf(number: number): { readonly name: string; readonly passw
   return { name: `user-${number}`, password: 'secret' };
 }
 
+export const refusalCodes = ['permission-denied', 'unauthenticated', 'wrong-password'] as const;
+
 /**
  * A call or an event that was allowed or refused. The permissions at one log index must explain that. The first index that
  * counts is `from`, or that of a revision, and the last one is `to`.
@@ -18,7 +20,8 @@ export type AccessDecision = {
   readonly author: Author;
   /** An operation that needs the same permissions. */
   readonly operation: RequestOp;
-  readonly isAllowed: boolean;
+  /** The code of the error. Null if it was allowed. */
+  readonly refusal: (typeof refusalCodes)[number] | null;
   readonly from: number | { readonly revision: number };
   readonly to: number;
 };

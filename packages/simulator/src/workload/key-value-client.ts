@@ -178,9 +178,6 @@ export class KeyValueClient {
     else this.#parts.recorder.failed(open);
     this.#tell(open, null, `fails with ${code}, outcome ${outcome}: ${error.message}`);
     if (error.isOutage || faultErrors.has(code)) return;
-    // A member with a wrong date refuses the tokens of the others.
-    if (code === 'unauthenticated' && this.#parts.faults?.some(({ kind }) => kind === 'wall-clock-jump'))
-      return;
     this.#parts.trace.story(
       this.#name,
       `gets an error from ${error.endpoint} that no fault explains: ${code}`,

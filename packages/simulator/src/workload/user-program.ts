@@ -1,6 +1,12 @@
 import { missing, type Operation, operation, QuorateError } from '@quorate/client';
 import type { AccessPlan } from '../plan/plan.ts';
-import { type AccessDecision, accessKeys, type AccessRecords, allAccessKeys } from './access-record.ts';
+import {
+  type AccessDecision,
+  accessKeys,
+  type AccessRecords,
+  allAccessKeys,
+  refusalCodes,
+} from './access-record.ts';
 import { outcomeOf, type Program } from './programs.ts';
 
 /** Where a simple token has the revision of its login. */
@@ -20,6 +26,8 @@ export class UserProgram {
   readonly #records: AccessRecords;
   readonly #log: { readonly committedIndex: number };
   #lease = 0n;
+  /** Where the latest call began that had a token. Any login that is under way began later. */
+  #loggedInIndex = 0;
 
   constructor(parts: {
     readonly program: Program;
@@ -56,7 +64,7 @@ export class UserProgram {
       await process.sleep(random.exponential(this.#plan.watchMeanMs / 4));
       const range = this.#drawRange();
       const read = operation.range(range);
-      const from = this.#log.committedIndex;
+      const from = this.#begin();
       const startRevision = random.pick([0, 0, Math.max(0, seen - 10)]);
       const watch = client.watch(range, { startRevision, previous: true });
       // A watch that reports progress must be allowed, like one with events.
@@ -69,15 +77,14 @@ export class UserProgram {
       let wasServed = false;
       const receive = async (): Promise<undefined> => {
         for await (const { revision } of watch.batches()) {
-          this.#note(read, true, { revision });
+          this.#note(read, null, { revision });
           [seen, wasServed] = [revision, true];
         }
       };
       const error = await outcomeOf(receive());
       cancelAsking();
-      if (error?.code !== 'permission-denied') continue;
-      this.#note(read, false, from);
-      if (wasServed) this.#records.watchersEnded += 1;
+      if (error !== undefined) this.#noteError(read, error, from);
+      if (error?.code === 'permission-denied' && wasServed) this.#records.watchersEnded += 1;
     }
   }
 
@@ -152,17 +159,28 @@ export class UserProgram {
     call: Promise<Result>,
     allowedFrom = (from: number, _result: Result): AccessDecision['from'] | null => from,
   ): Promise<void> {
-    const begun = this.#log.committedIndex;
+    const begun = this.#begin();
     const outcome = await outcomeOf(call);
-    if (outcome instanceof QuorateError) {
-      if (outcome.code === 'permission-denied') this.#note(needs, false, begun);
-      return;
-    }
+    if (outcome instanceof QuorateError) return this.#noteError(needs, outcome, begun);
     const from = allowedFrom(begun, outcome);
-    if (from !== null) this.#note(needs, true, from);
+    if (from !== null) this.#note(needs, null, from);
   }
 
-  #note({ wire }: Operation, isAllowed: boolean, from: AccessDecision['from']): void {
+  #noteError(needs: Operation, { code }: QuorateError, begun: number): void {
+    const refusal = refusalCodes.find((one) => one === code);
+    if (refusal === undefined) return;
+    // The call may have joined the login of an earlier one that gave up.
+    this.#note(needs, refusal, refusal === 'wrong-password' ? this.#loggedInIndex : begun);
+  }
+
+  /** Returns the index at which a call begins. */
+  #begin(): number {
+    const { committedIndex } = this.#log;
+    if (this.#program.process.token !== null) this.#loggedInIndex = committedIndex;
+    return committedIndex;
+  }
+
+  #note({ wire }: Operation, refusal: AccessDecision['refusal'], from: AccessDecision['from']): void {
     const { name, process } = this.#program;
     const { token } = process;
     const revision =
@@ -171,7 +189,7 @@ export class UserProgram {
         : Number(Buffer.from(token, 'base64url').readBigUInt64BE(tokenRevisionOffset));
     const author = { user: this.#user, revision };
     const to = this.#log.committedIndex;
-    this.#records.decisions.push({ client: name, author, operation: wire, isAllowed, from, to });
+    this.#records.decisions.push({ client: name, author, operation: wire, refusal, from, to });
   }
 
   #drawRange(): { readonly key: string } | { readonly prefix: string } {
