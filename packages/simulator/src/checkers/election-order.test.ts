@@ -4,7 +4,7 @@ import { type CommandBody, encodeCommand, MemoryEngine, Store } from '@quorate/k
 import type { LeaderSighting, Proclamation } from '../workload/lock-record.ts';
 import { enterQueue, firstInQueue, leaveQueue, lockKey, proclaim } from '../testing/lock-requests.ts';
 import { toText } from '../workload/requests.ts';
-import { checkElectionOrder, type ElectionHistory } from './election-order.ts';
+import { checkElectionOrder, checkProclamations, type ElectionHistory } from './election-order.ts';
 
 function judged(history: Partial<ElectionHistory>): string | null {
   const nothing = { turns: [], proclamations: [], sightings: [] };
@@ -30,6 +30,16 @@ test('an answer must have the leader and the value that were current before the 
   assert.equal(judged({ proclamations, sightings: [saw(7, 9, 40, 'v'), saw(7, 7, 20)] }), null);
   assert.equal(judged({ proclamations, sightings: [saw(7, 7, 40)] }), 'election-order');
   assert.equal(judged({ proclamations, sightings: [saw(7, 9, 40, 'w')] }), 'election-order');
+});
+
+test('finds a proclamation that the log does not have at its revision and under its token', () => {
+  const made = { client: 'b', key: 'k', token: 7, value: 'v', revision: 9, toldUs: 30 };
+  const changeOf = (_key: string, revision: number) =>
+    revision === 9 ? 'v, version 2, made at 9, created at 7, lease 1' : undefined;
+  assert.equal(checkProclamations([made], changeOf), null);
+  for (const wrong of [{ revision: 10 }, { token: 5 }, { value: 'w' }]) {
+    assert.equal(checkProclamations([{ ...made, ...wrong }], changeOf)?.property, 'election-order');
+  }
 });
 
 test('with a real store, the first in the queue leads with its value until its key is deleted', () => {

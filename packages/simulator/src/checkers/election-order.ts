@@ -44,6 +44,21 @@ export function checkElectionOrder(history: ElectionHistory): Violation | null {
   return null;
 }
 
+/** Checks that each proclamation has changed the key of its own leadership, at the revision in its answer. */
+export function checkProclamations(
+  proclamations: readonly (Proclamation & { readonly key: string })[],
+  changeOf: (key: string, revision: number) => string | undefined,
+): Violation | null {
+  for (const { client, key, token, value, revision } of proclamations) {
+    const state = changeOf(key, revision) ?? 'no change';
+    if (state.startsWith(`${value},`) && state.includes(`created at ${token},`)) continue;
+    return violation(
+      `${client} proclaimed ${value} under ${token} at ${revision}, where the log has ${state}`,
+    );
+  }
+  return null;
+}
+
 type Position = { readonly token: number; readonly revision: number };
 
 function isBefore(one: Position, other: Position): boolean {

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { type CommandBody, encodeCommand, MemoryEngine, Store, toKey } from '@quorate/kv';
 import { PutRequest } from '@quorate/protocol';
 import type { LeaseRecord } from '../workload/lease-record.ts';
+import { dateErrorMs } from './date-error.ts';
 import type { LeaseEnd } from './lease-ends.ts';
 import { checkLeaseKeys } from './lease-keys.ts';
 import { checkLeasesOverdue } from './lease-overdue.ts';
@@ -24,6 +25,30 @@ test('finds a lease that ends early, and a renewal after the end', () => {
   assert.equal(property({ kind: 'revoked', atUs: 5 * second }, 0, 6 * second), 'lease-promise');
   const fast = checkLeasePromises([record([0])], () => ({ kind: 'expired', atUs: 9.5 * second }), 1.08);
   assert.equal(fast, null, 'the fastest clock counts');
+});
+
+test('a wrong date excuses only the early end of keys under a new leader', () => {
+  const isFine = (isForKeys: boolean, sinceUs: number, errorMs: number): boolean => {
+    const end = { kind: 'expired', atUs: 5 * second, leader: { sinceUs, dateErrorMs: errorMs } } as const;
+    return checkLeasePromises([{ ...record([second]), isForKeys }], () => end, 1) === null;
+  };
+  assert(isFine(true, 2 * second, 6_000));
+  assert(!isFine(true, 2 * second, 5_999));
+  assert(!isFine(true, 0, 6_000));
+  assert(!isFine(false, 2 * second, 6_000));
+});
+
+test('one wrong date among three excuses no more than the tolerance', () => {
+  const errorOf = (...jumps: number[]): number =>
+    dateErrorMs(
+      jumps.map((ms) => ({ lowMs: Math.min(0, ms), highMs: Math.max(0, ms) })),
+      jumps.length,
+    );
+  assert.equal(errorOf(0, 0, 0), 0);
+  assert.equal(errorOf(0, 0, 1_000), 1_000);
+  assert.equal(errorOf(-60_000, 0, 60_000), 2_000);
+  assert.equal(errorOf(0, 60_000, 60_000), 60_000);
+  assert.equal(errorOf(60_000), 60_000);
 });
 
 test('finds a lease that does not end', () => {

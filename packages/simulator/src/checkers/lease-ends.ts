@@ -1,15 +1,27 @@
 import { decodeCommand } from '@quorate/kv';
 import type { Input, Output, RaftCore } from '@quorate/raft';
+import type { Clock, Replica } from '@quorate/replica';
 import type { MemberIdentity, RunObserver } from '../cluster/run-observer.ts';
+import { wallOriginMs } from '../host/simulated-clock.ts';
+import { dateErrorMs } from './date-error.ts';
 
 /** How a lease ended, and the true time at which a member first knew the entry that ended it as committed. */
-export type LeaseEnd = { readonly kind: 'expired' | 'revoked'; readonly atUs: number };
+export type LeaseEnd = {
+  readonly kind: 'expired' | 'revoked';
+  readonly atUs: number;
+  /** When the leader of that entry first committed one, and how far its date may be ahead. */
+  readonly leader?: { readonly sinceUs: number; readonly dateErrorMs: number };
+};
 
 /** Records the ends of leases from the committed log. */
 export class LeaseEnds implements RunObserver {
   readonly #nowUs: () => number;
   readonly #ends = new Map<bigint, LeaseEnd>();
   readonly #endsSinceLastGrant = new Map<bigint, LeaseEnd>();
+  /** By host, its clock and the extremes of its offset from the true date. */
+  readonly #dates = new Map<number, { readonly clock: Clock; lowMs: number; highMs: number }>();
+  #fewestVoters = Infinity;
+  #leadership = { term: 0, sinceUs: 0 };
   #lastIndex = 0;
 
   constructor(nowUs: () => number) {
@@ -21,11 +33,18 @@ export class LeaseEnds implements RunObserver {
     return (reusesId ? this.#endsSinceLastGrant : this.#ends).get(id) ?? null;
   }
 
-  coreStepped(_member: MemberIdentity, _core: RaftCore, _input: Input, output: Output): void {
+  memberStarted({ host }: MemberIdentity, { clock }: Replica): void {
+    this.#dates.set(host, { lowMs: 0, highMs: 0, ...this.#dates.get(host), clock });
+  }
+
+  coreStepped({ host }: MemberIdentity, core: RaftCore, _input: Input, output: Output): void {
+    this.#noteDate(host);
     for (const entry of output.entriesToApply) {
+      if (entry.term > this.#leadership.term) this.#leadership = { term: entry.term, sinceUs: this.#nowUs() };
       // A member that catches up would bring back the end of an earlier lease with the same id.
       if (entry.kind !== 'command' || entry.index <= this.#lastIndex) continue;
       this.#lastIndex = entry.index;
+      this.#fewestVoters = Math.min(this.#fewestVoters, core.configuration.voters.length);
       const { body } = decodeCommand(entry.data);
       if (body.$case === 'leaseGrant') {
         this.#endsSinceLastGrant.delete(body.leaseGrant.ID);
@@ -39,10 +58,20 @@ export class LeaseEnds implements RunObserver {
     }
   }
 
+  #noteDate(host: number): void {
+    const date = this.#dates.get(host);
+    if (date === undefined) return;
+    const offsetMs = Math.round(date.clock.wallMs() - wallOriginMs - this.#nowUs() / 1000);
+    date.lowMs = Math.min(date.lowMs, offsetMs);
+    date.highMs = Math.max(date.highMs, offsetMs);
+  }
+
   /** The first end counts, because later ones find no lease. */
   #ended(id: bigint, kind: LeaseEnd['kind']): void {
+    const { sinceUs } = this.#leadership;
+    const leader = { sinceUs, dateErrorMs: dateErrorMs([...this.#dates.values()], this.#fewestVoters) };
     for (const ends of [this.#ends, this.#endsSinceLastGrant]) {
-      if (!ends.has(id)) ends.set(id, { kind, atUs: this.#nowUs() });
+      if (!ends.has(id)) ends.set(id, { kind, atUs: this.#nowUs(), leader });
     }
   }
 }

@@ -4,20 +4,21 @@ import type { LeaseEnd } from './lease-ends.ts';
 
 /**
  * Checks that no lease ends early. It lasts for its TTL from the time when a successful grant or renewal was requested.
- * Fast clocks may shorten that by their rate, and jumps of dates may shorten the TTL of keys by `dateErrorMs`.
+ * Fast clocks may shorten that by their rate, and wrong dates may shorten the TTL of keys if the leader changes.
  * A lease that has ended must not be renewed.
  */
 export function checkLeasePromises(
   records: readonly LeaseRecord[],
   endOf: (id: bigint, reusesId: boolean) => LeaseEnd | null,
   fastestRate: number,
-  dateErrorMs = 0,
 ): Violation | null {
   for (const { id, client, ttlSeconds, promisedUs, isForKeys = false, reusesId = false } of records) {
     const end = endOf(id, reusesId);
     for (const askedUs of end === null ? [] : promisedUs) {
+      const { sinceUs = 0, dateErrorMs = 0 } = end?.leader ?? {};
+      const isByDate = isForKeys && askedUs < sinceUs;
       const lastsUntilUs =
-        askedUs + (ttlSeconds * 1_000_000) / fastestRate - (isForKeys ? dateErrorMs * 1000 : 0);
+        askedUs + (ttlSeconds * 1_000_000) / fastestRate - (isByDate ? dateErrorMs * 1000 : 0);
       if (end !== null && askedUs > end.atUs) {
         return violation(
           `${client} kept lease ${id} alive at ${askedUs} us, after its end at ${end.atUs} us`,

@@ -47,6 +47,8 @@ export type ClientProcessOptions = {
 export interface Interceptor {
   /** Returns an answer in the member's place, or null to let the attempt pass. */
   unary?(attempt: UnaryAttempt): UnaryResult | null;
+  /** Called with the answer to an attempt that has succeeded, and the true time at which that was sent. */
+  answered?(attempt: UnaryAttempt, answer: Uint8Array, sentUs: number): void;
   /** Called with each message of a stream that the client has opened. */
   streamed?(path: string, body: Uint8Array): void;
   /** Returns the stream that the client uses instead of the one that it has opened to a host. */
@@ -145,6 +147,7 @@ class BatchingConnection extends SimulatedConnection implements OperationConnect
   readonly responseMaxBytes = 0;
   readonly #operations = new Operations(this);
   readonly #credentials: Credentials;
+  readonly #kernel: Kernel;
   readonly #interceptor: Interceptor | undefined;
 
   constructor(
@@ -156,12 +159,17 @@ class BatchingConnection extends SimulatedConnection implements OperationConnect
   ) {
     super(site, clock, host, credentials);
     this.#credentials = credentials;
+    this.#kernel = site.kernel;
     this.#interceptor = interceptor;
   }
 
   override async unary(attempt: UnaryAttempt): Promise<UnaryResult> {
     if (!this.isReady) return super.unary(attempt);
-    return this.#interceptor?.unary?.(attempt) ?? this.#operations.ask(attempt, this.#credentials.token);
+    const sentUs = this.#kernel.nowUs;
+    const result =
+      this.#interceptor?.unary?.(attempt) ?? (await this.#operations.ask(attempt, this.#credentials.token));
+    if (result.ok) this.#interceptor?.answered?.(attempt, result.body, sentUs);
+    return result;
   }
 
   override openStream(path: string, requireLeader: boolean): MessageStream {

@@ -15,14 +15,11 @@ export class LeaseWorkload implements Workload {
   readonly #plan: LeasePlan;
   readonly #cluster: Cluster;
   readonly #programs: Programs;
-  readonly #dateErrorMs: number;
   readonly #ends: LeaseEnds;
   readonly #records: LeaseRecord[] = [];
 
-  constructor({ leases, faults }: RunPlan, parts: RunParts, ends: LeaseEnds) {
+  constructor({ leases }: RunPlan, parts: RunParts, ends: LeaseEnds) {
     this.#plan = leases;
-    const jumps = faults.flatMap((fault) => (fault.kind === 'wall-clock-jump' ? [Math.abs(fault.byMs)] : []));
-    this.#dateErrorMs = jumps.reduce((sum, byMs) => sum + byMs, 0);
     this.#cluster = parts.cluster;
     this.#programs = new Programs(parts);
     this.#ends = ends;
@@ -57,12 +54,8 @@ export class LeaseWorkload implements Workload {
   judge({ leaseViolation }: LogReplay): Violation | null {
     const fastestRate = Math.max(...this.#cluster.clockRates);
     return (
-      checkLeasePromises(
-        this.#records,
-        (id, reusesId) => this.#ends.of(id, reusesId),
-        fastestRate,
-        this.#dateErrorMs,
-      ) ?? leaseViolation
+      checkLeasePromises(this.#records, (id, reusesId) => this.#ends.of(id, reusesId), fastestRate) ??
+      leaseViolation
     );
   }
 }

@@ -1,10 +1,14 @@
-import { checkElectionOrder } from '../checkers/election-order.ts';
+import { checkElectionOrder, checkProclamations } from '../checkers/election-order.ts';
+import type { LeaseEnds } from '../checkers/lease-ends.ts';
+import { checkLeasePromises } from '../checkers/lease-promises.ts';
 import { checkLockCalls } from '../checkers/lock-calls.ts';
 import { checkLockFencing } from '../checkers/lock-fencing.ts';
+import type { Cluster } from '../cluster/cluster.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { LockPlan } from '../plan/plan.ts';
 import { FencedResource } from '../workload/fenced-resource.ts';
 import { LockHolder } from '../workload/lock-holder.ts';
+import { LockProxy } from '../workload/lock-proxy.ts';
 import type { LockRecords } from '../workload/lock-record.ts';
 import { Programs, type RunParts } from '../workload/programs.ts';
 import type { LogReplay } from './log-replay.ts';
@@ -30,6 +34,9 @@ export type LockFigures = {
 export class LockWorkload implements Workload {
   readonly #plan: LockPlan;
   readonly #programs: Programs;
+  readonly #cluster: Cluster;
+  readonly #ends: LeaseEnds;
+  readonly #proxy = new LockProxy();
   readonly #outside = new FencedResource();
   readonly #records: LockRecords = {
     turns: [],
@@ -40,7 +47,9 @@ export class LockWorkload implements Workload {
     withdrawals: [],
   };
 
-  constructor(plan: LockPlan, parts: RunParts) {
+  constructor(plan: LockPlan, parts: RunParts, ends: LeaseEnds) {
+    this.#cluster = parts.cluster;
+    this.#ends = ends;
     this.#plan = plan;
     this.#programs = new Programs(parts);
   }
@@ -59,14 +68,14 @@ export class LockWorkload implements Workload {
 
   start(): void {
     for (let number = 0; number < this.#plan.clients; number += 1) {
-      this.#programs.start(`m${number}`, {}, async (program) =>
+      this.#programs.start(`m${number}`, { intercept: this.#proxy }, async (program) =>
         new LockHolder(program, this.#plan, this.#records, this.#outside).run(),
       );
     }
     if (this.#plan.clients === 0) return;
     // With its long lease, a stall would keep the lock from the others for most of the run.
     const brief = { ...this.#plan, stallChance: 0, holdMaxMs: 50 };
-    this.#programs.start(`m${this.#plan.clients}`, {}, async (program) =>
+    this.#programs.start(`m${this.#plan.clients}`, { intercept: this.#proxy }, async (program) =>
       new LockHolder(program, brief, this.#records, this.#outside).runImpatiently(),
     );
   }
@@ -77,14 +86,17 @@ export class LockWorkload implements Workload {
 
   judge({ guardedWrites, truth }: LogReplay): Violation | null {
     const records = this.#records;
-    // One that the log lacks is later than all that anybody can see.
+    const { leases, revisions } = this.#proxy;
+    const fastestRate = Math.max(...this.#cluster.clockRates);
     const proclamations = records.proclamations.map((proclamation) => ({
       ...proclamation,
-      revision: truth.revisionOf(proclamation.value) ?? Infinity,
+      revision: revisions.get(proclamation.value) ?? 0,
     }));
     return (
       checkLockFencing({ ...records, outside: this.#outside.acts, writes: guardedWrites.all }) ??
       checkLockCalls(records) ??
+      checkLeasePromises([...leases.values()], (id) => this.#ends.of(id, false), fastestRate) ??
+      checkProclamations(proclamations, (key, revision) => truth.find(key, revision)?.state) ??
       checkElectionOrder({ ...records, proclamations })
     );
   }

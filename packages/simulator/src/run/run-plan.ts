@@ -140,7 +140,7 @@ class Run {
         this.#observer(),
         this.#times,
         ...(versions === null ? [] : [versions]),
-        ...(plan.leases.clients > 0 ? [leaseEnds] : []),
+        ...(plan.leases.clients + plan.locks.clients > 0 ? [leaseEnds] : []),
       ]),
       engineHostOf: (host) => engineHosts.of(host),
       backupOf: (host, life) => this.#backup?.optionsOf(host, life),
@@ -167,7 +167,7 @@ class Run {
       const random = seededRandom(plan.seed, `client.${number}`);
       return new KeyValueClient({ ...parts, number, workload, random, recorder, faults: plan.faults });
     });
-    this.#locks = new LockWorkload(plan.locks, parts);
+    this.#locks = new LockWorkload(plan.locks, parts, leaseEnds);
     this.#access = new AccessWorkload(plan.access, parts, this.#checkers.stateMachineSafety);
     this.#jobs = new JobWorkload(plan.jobs, parts);
     this.#counters = new CounterWorkload(plan.counters ?? 0, parts);

@@ -147,7 +147,8 @@ export class LockHolder {
     const { name, kernel } = this.#program;
     await leadership.proclaim(value);
     const token = leadership.fencingToken;
-    this.#records.proclamations.push({ client: name, token, value, toldUs: kernel.nowUs });
+    const key = toText(leadership.key);
+    this.#records.proclamations.push({ client: name, key, token, value, toldUs: kernel.nowUs });
   }
 
   async #lookWhoLeads(): Promise<void> {

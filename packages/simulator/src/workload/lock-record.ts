@@ -63,7 +63,7 @@ export type Withdrawal = { readonly client: string; readonly key: string; timesF
 export type LockRecords = {
   readonly turns: LockTurn[];
   readonly acts: LockAct[];
-  readonly proclamations: Omit<Proclamation, 'revision'>[];
+  readonly proclamations: (Omit<Proclamation, 'revision'> & { readonly key: string })[];
   readonly sightings: LeaderSighting[];
   readonly finished: FinishedWork[];
   readonly withdrawals: Withdrawal[];

@@ -1,0 +1,17 @@
+/** Members do not correct a date that is off by less. */
+const toleranceMs = 2_000;
+
+/** The lowest and the highest offset from the true date that a member's clock has had. */
+export type DateOffsets = { readonly lowMs: number; readonly highMs: number };
+
+/**
+ * By how much the date of a new leader may be ahead of the date in an earlier entry. Each is a median among any majority of
+ * the voters. Past offsets count, too, because members use a comparison of their clocks for longer than a run lasts.
+ */
+export function dateErrorMs(offsets: readonly DateOffsets[], voterCount: number): number {
+  const highs = offsets.map(({ highMs }) => highMs).sort((a, b) => b - a);
+  const lows = offsets.map(({ lowMs }) => lowMs).sort((a, b) => a - b);
+  const spreadWithout = (count: number): number => (highs[count] ?? 0) - (lows[count] ?? 0);
+  const majority = Math.floor(voterCount / 2) + 1;
+  return Math.min(spreadWithout(0), spreadWithout(Math.floor(majority / 2)) + toleranceMs);
+}
