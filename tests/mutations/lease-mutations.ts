@@ -175,6 +175,12 @@ export const leaseMutations: readonly Mutation[] = [
     detectors: [tests(`${leases}/lease-clock.test.ts`)],
   },
   {
+    name: 'first-ttl-has-the-own-date',
+    fault: 'a member dates a key before it has compared the clocks, so a new leader may delete it at once',
+    edits: [{ file: `${leases}/date-gate.ts`, find: '#isOpen = false;', replace: '#isOpen = true;' }],
+    detectors: [tests(`${leases}/dated-leases.test.ts`)],
+  },
+  {
     name: 'lease-never-ends',
     fault: 'leases that were granted before the leader led are not looked at',
     edits: [

@@ -19,24 +19,27 @@ export type SkewDriver = Pick<Driver, 'core' | 'clock' | 'memberId' | 'electionT
 export async function askClockSkew(driver: SkewDriver): Promise<ClockSkew | null> {
   const { core, clock, memberId, electionTimeoutMs } = driver;
   const sentMs = clock.monotonicMs();
-  const asked = core.configuration.voters.map(async (id) => {
+  const { voters } = core.configuration;
+  const answers: { readonly wallMs: number | null; readonly receivedMs: number }[] = [];
+  const skewOf = ({ wallMs, receivedMs }: (typeof answers)[number]): number => {
+    const originMs = clock.wallMs() - clock.monotonicMs();
+    const skewMs = wallMs === null ? 0 : wallMs - originMs - (sentMs + receivedMs) / 2;
+    return Math.abs(skewMs) <= toleranceMs + (receivedMs - sentMs) / 2 ? 0 : Math.round(skewMs);
+  };
+  const agreed = Promise.withResolvers<void>();
+  const asked = voters.map(async (id) => {
     try {
       const call = { deadlineMs: sentMs + electionTimeoutMs };
       const wallMs = id === memberId ? null : (await driver.callPeer(id, { type: 'ping' }, call)).wallMs;
-      return [{ wallMs, receivedMs: clock.monotonicMs() }];
+      answers.push({ wallMs, receivedMs: clock.monotonicMs() });
+      // If a majority has this member's date, no further answer changes the median.
+      if (2 * answers.filter((answer) => skewOf(answer) === 0).length > voters.length) agreed.resolve();
     } catch (error) {
-      if (error instanceof PeerCallError) return [];
-      throw error;
+      if (!(error instanceof PeerCallError)) throw error;
     }
   });
-  const answers = (await Promise.all(asked)).flat();
-  if (2 * answers.length <= asked.length) return null;
-  const originMs = clock.wallMs() - clock.monotonicMs();
-  const skews = answers
-    .map(({ wallMs, receivedMs }) => {
-      const skewMs = wallMs === null ? 0 : wallMs - originMs - (sentMs + receivedMs) / 2;
-      return Math.abs(skewMs) <= toleranceMs + (receivedMs - sentMs) / 2 ? 0 : Math.round(skewMs);
-    })
-    .sort((a, b) => a - b);
+  await Promise.race([agreed.promise, Promise.all(asked)]);
+  if (2 * answers.length <= voters.length) return null;
+  const skews = answers.map(skewOf).sort((a, b) => a - b);
   return { lowMs: skews[(skews.length - 1) >> 1] ?? 0, highMs: skews[skews.length >> 1] ?? 0 };
 }

@@ -14,6 +14,7 @@ import { LargestPrefixes } from './integrity/largest-prefixes.ts';
 import { QuotaCompaction } from './integrity/quota-compaction.ts';
 import { StateRepair } from './integrity/state-repair.ts';
 import { ClusterDate } from './leases/cluster-date.ts';
+import { DateGate } from './leases/date-gate.ts';
 import { ExpiryGate } from './leases/expiry-gate.ts';
 import { LeaseService } from './leases/lease-service.ts';
 import { Leadership } from './membership/leadership.ts';
@@ -129,6 +130,7 @@ export class Replica {
     driver.add(date);
     driver.add(this.leases);
     driver.add(new ExpiryGate(driver, date));
+    driver.add(new DateGate(driver, date));
     driver.add(this.sessions);
     driver.add(this.fastWrites);
     driver.add(this.#reports);

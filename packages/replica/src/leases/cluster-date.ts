@@ -73,7 +73,7 @@ export class ClusterDate implements Feature {
     if (this.#driver.clock.monotonicMs() >= this.#askAgainMs) this.#asking ??= this.#ask();
   }
 
-  /** A wrong date does little harm here: the leader corrects it by a lease checkpoint. */
+  /** This host's own date if the clocks are not compared yet: see `DateGate`. The leader corrects a wrong one. */
   dateOf(body: CommandBody): number | undefined {
     const { store, clock } = this.#driver;
     if (!needsDate(body, store) || store.versions.clusterVersion < datedLeasesVersion) return undefined;

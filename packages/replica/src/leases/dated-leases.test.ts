@@ -174,6 +174,21 @@ describe('the TTL of a key', () => {
     });
   }
 
+  test('has the date of the majority from the first write on, which keeps its place', async () => {
+    await using cluster = await start(3);
+    await lead(cluster, 2);
+    moveDates(cluster, -yearMs, cluster.ids.slice(0, 1));
+    const member = cluster.member(1);
+    const request = PutRequest.create({ key: toBytes('code') });
+    const dated = member.leases
+      .putWithTtl(request, 60, call)
+      .then(({ lease }) => member.store.lease(lease)?.endDateMs ?? 0);
+    const later = member.propose({ $case: 'put', put: { ...request, key: toBytes('later') } }, call);
+    const [endDateMs] = await cluster.clock.finish(Promise.all([dated, later]));
+    assert(endDateMs > cluster.member(2).clock.wallMs());
+    assert.equal(member.store.range(RangeRequest.create({ key: request.key })).kvs[0]?.modRevision, 2);
+  });
+
   for (const when of ['at a start', 'in a running member']) {
     test(`stays the same when the date was behind ${when}, and has returned`, async () => {
       await using cluster = await start(1);
