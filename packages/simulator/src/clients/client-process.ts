@@ -21,6 +21,14 @@ import { ClientClock } from './client-clock.ts';
 import { SimulatedConnection } from './simulated-connection.ts';
 import type { ClientSite } from './simulated-socket.ts';
 
+const askTimeoutMs = 1_500;
+
+type UnaryMethod<Request, Response> = {
+  readonly path: string;
+  readonly request: { encode(request: Request): { finish(): Uint8Array } };
+  readonly response: { decode(bytes: Uint8Array): Response };
+};
+
 export type ClientProcessParts = {
   readonly name: string;
   readonly kernel: Kernel;
@@ -62,6 +70,7 @@ export class ClientProcess {
   readonly clock: ClientClock;
   readonly skew: ClockSkew;
   readonly #site: ClientSite;
+  readonly #random: RandomStream;
   readonly #connections: SimulatedConnection[] = [];
   #credentials: Credentials = { token: null };
 
@@ -70,6 +79,7 @@ export class ClientProcess {
     const { hosts = everywhere, windowBytes = 65_536, clockRate = 1, intercept } = options;
     const life = new Life(kernel);
     this.life = life;
+    this.#random = random;
     this.skew = { rate: clockRate, leapMs: 0, wallOffsetMs: 0 };
     this.clock = new ClientClock(new SimulatedClock(kernel, life, this.skew));
     this.#site = {
@@ -108,6 +118,21 @@ export class ClientProcess {
   /** A connection without a client, and so without retries, sessions and logins. */
   connect(host: number, credentials: Credentials = { token: null }): Connection {
     return this.#add(new SimulatedConnection(this.#site, this.clock, host, credentials));
+  }
+
+  /** Asks any member once, with the client's token, for a method that the client does not offer. Null if that fails. */
+  async ask<Request, Response>(
+    method: UnaryMethod<Request, Response>,
+    request: Request,
+  ): Promise<Response | null> {
+    const { host } = this.#random.pick(this.#site.cluster.members).identity;
+    const connection = this.connect(host, this.#credentials);
+    await connection.connect(askTimeoutMs, undefined);
+    const body = method.request.encode(request).finish();
+    const attempt = { path: method.path, body, signal: undefined, session: null, operation: null };
+    const result = await connection.unary({ ...attempt, timeoutMs: askTimeoutMs });
+    connection.close();
+    return result.ok ? method.response.decode(result.body) : null;
   }
 
   /** Never resolves if the process is killed before. */

@@ -10,7 +10,8 @@ import { FencedResource } from '../workload/fenced-resource.ts';
 import { LockHolder } from '../workload/lock-holder.ts';
 import { LockProxy } from '../workload/lock-proxy.ts';
 import type { LockRecords } from '../workload/lock-record.ts';
-import { Programs, type RunParts } from '../workload/programs.ts';
+import { outcomeOf, Programs, type RunParts } from '../workload/programs.ts';
+import { takeTurnByService } from '../workload/service-candidate.ts';
 import type { LogReplay } from './log-replay.ts';
 import type { Workload } from './workload.ts';
 
@@ -73,6 +74,9 @@ export class LockWorkload implements Workload {
       );
     }
     if (this.#plan.clients === 0) return;
+    this.#programs.start('m.etcd', { intercept: this.#proxy }, async (program) => {
+      await outcomeOf(takeTurnByService(program, this.#plan, this.#records));
+    });
     // With its long lease, a stall would keep the lock from the others for most of the run.
     const brief = { ...this.#plan, stallChance: 0, holdMaxMs: 50 };
     this.#programs.start(`m${this.#plan.clients}`, { intercept: this.#proxy }, async (program) =>

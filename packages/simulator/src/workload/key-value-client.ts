@@ -1,4 +1,5 @@
 import { QuorateError, type QuorateErrorCode } from '@quorate/client';
+import { sessionsService } from '@quorate/protocol/internal';
 import type { RandomStream } from '@quorate/raft/testing';
 import { ClientProcess } from '../clients/client-process.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -53,6 +54,9 @@ export class KeyValueClient {
   readonly #usesSessions: boolean;
   /** The writes under way, by `commandKey`. */
   readonly #writes = new Map<string, OpenCall>();
+  /** The client session of the latest write. */
+  #session = 0n;
+  #hasEndedSession = false;
   #openCalls = 0;
   #hasFailed = false;
   #isStopped = false;
@@ -95,6 +99,7 @@ export class KeyValueClient {
         void this.#call(process, this.#generator.next(arePuts ? 'put' : null));
       }
       if (random.chance(faults.length > 0 ? count * breakChance : 0)) this.#breakSoon(process);
+      if (faults.length > 0 && random.chance(breakChance)) this.#endSession(process);
     }
   }
 
@@ -103,13 +108,22 @@ export class KeyValueClient {
     process.clock.setTimer(this.#parts.random.exponential(3), () => process.breakConnections());
   }
 
+  /** Stands for an expiry, for which runs are too short. Not with nilext, where an expiry spares unordered writes. */
+  #endSession(process: ClientProcess): void {
+    if (this.#session === 0n || this.#parts.cluster.plan.mode === 'nilext') return;
+    this.#hasEndedSession = true;
+    void process.ask(sessionsService.methods.close, { session: this.#session });
+  }
+
   #startProcess(): ClientProcess {
     const { kernel, cluster, workload, random } = this.#parts;
     this.#writes.clear();
+    this.#hasEndedSession = false;
     this.#openCalls = 0;
     // A client with one endpoint stays with its member, even if that is a deposed leader.
     const hosts = cluster.members.map(({ identity }) => identity.host);
     const intercept = new SessionProxy(this.#usesSessions, (body, { session, sequence }) => {
+      this.#session = session;
       const write = this.#writes.get(commandKey(body));
       if (write !== undefined) write.writeId = `${session} ${sequence}`;
     });
@@ -178,6 +192,8 @@ export class KeyValueClient {
     else this.#parts.recorder.failed(open);
     this.#tell(open, null, `fails with ${code}, outcome ${outcome}: ${error.message}`);
     if (error.isOutage || faultErrors.has(code)) return;
+    // The call ran out of time before it succeeded in a new session.
+    if (code === 'session-expired' && this.#hasEndedSession) return;
     this.#parts.trace.story(
       this.#name,
       `gets an error from ${error.endpoint} that no fault explains: ${code}`,
