@@ -11,6 +11,7 @@ import { largeState } from './large-state.ts';
 import { illFavourite, leaderPriority } from './leader-priority.ts';
 import { leaderChangeDuringTransfer } from './leader-change-during-transfer.ts';
 import { misdirectedRepair } from './misdirected-repair.ts';
+import { overwrittenConfiguration } from './overwritten-configuration.ts';
 import { pausedLeader } from './paused-leader.ts';
 import { powerLossAfterRename } from './power-loss-after-rename.ts';
 import { revisionAfterPowerLoss } from './revision-after-power-loss.ts';
@@ -43,6 +44,7 @@ export const scenarios: readonly Scenario[] = [
   halfWrittenSnapshot,
   largeState,
   fullQuota,
+  overwrittenConfiguration,
   ...illLeaderScenarios,
   ...steadyLeaderScenarios,
   leaderPriority,
