@@ -1,4 +1,4 @@
-import { type Mutation, tests } from './mutation.ts';
+import { type Mutation, simulate, tests } from './mutation.ts';
 
 const client = 'packages/client/src';
 const hedger = `${client}/calls/hedger.ts`;
@@ -42,13 +42,21 @@ export const hedgingMutations: readonly Mutation[] = [
     "error.outcome === 'none' && refusesAllAttempts.has(error.code)",
     "error.outcome === 'none'",
   ),
-  mutation(
-    'limit-of-one-member-decides',
-    'a member with a lower limit refuses a copy, and the client says that the write had no effect',
-    `${client}/calls/call-failure.ts`,
-    '// No member takes such a request.',
-    "'too-many-operations',",
-  ),
+  {
+    name: 'limit-of-one-member-decides',
+    fault: 'a member with a lower limit refuses a copy, and the client says that the write had no effect',
+    edits: [
+      {
+        file: `${client}/calls/call-failure.ts`,
+        find: '// No member takes such a request.',
+        replace: "'too-many-operations',",
+      },
+    ],
+    detectors: [
+      simulate(20, '--member-limits', '--counters', '--members', '3', '--faults', 'pause,stutter,reset'),
+      tests(`${client}/calls/hedger.test.ts`),
+    ],
+  },
   mutation(
     'copies-without-budget',
     'the client goes on sending copies that do not help',
