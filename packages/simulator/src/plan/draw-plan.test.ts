@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { features } from './draw-features.ts';
 import { drawPlan } from './draw-plan.ts';
 import { illnessKinds, scheduledFaultKinds } from './fault.ts';
-import { fixedSeeds } from './fixed-seeds.ts';
+import { fixedSeeds } from './testing/fixed-seeds.ts';
 import type { RunPlan } from './plan.ts';
 
 test('if clocks drift, the clocks of added members drift, too', () => {

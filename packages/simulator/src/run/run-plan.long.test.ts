@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { drawPlan } from '../plan/draw-plan.ts';
-import { fixedSeeds } from '../plan/fixed-seeds.ts';
+import { fixedSeeds } from '../plan/testing/fixed-seeds.ts';
 import { scenarios } from '../scenarios/scenarios.ts';
 import { runPlan } from './run-plan.ts';
 import { assertNoViolation } from './testing/assert-no-violation.ts';
