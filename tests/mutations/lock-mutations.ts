@@ -162,6 +162,76 @@ export const lockMutations: readonly Mutation[] = [
     detectors: [tests('packages/cli/src/test-cluster/locked-work.test.ts')],
   },
   {
+    name: 'waiter-hides-its-key',
+    fault: 'a waiter whose key is still in the queue reports the outcome none',
+    edits: [{ file: ownership, find: 'mayRemain = true;', replace: 'mayRemain = false;' }],
+    detectors: [tests('packages/client/src/outcomes.test.ts')],
+  },
+  {
+    name: 'stray-lock-key-stays',
+    fault: 'the key that a delayed request creates after the clean-up owns the name',
+    edits: [
+      {
+        file: 'packages/client/src/coordination/stray-keys.ts',
+        find: 'entry.createRevision > sweep.claimed',
+        replace: 'false',
+      },
+    ],
+    detectors: [tests('packages/client/src/outcomes.test.ts')],
+  },
+  {
+    name: 'sweep-takes-a-held-lock',
+    fault: 'the sweep for the key of a delayed request deletes that of the next call',
+    edits: [
+      {
+        file: 'packages/client/src/coordination/stray-keys.ts',
+        find: 'sweep.claimed = revision;',
+        replace: '',
+      },
+    ],
+    detectors: [tests('packages/client/src/outcomes.test.ts')],
+  },
+  {
+    name: 'waiter-keeps-its-old-lease',
+    fault: 'a waiter that lost its key goes on renewing the lease',
+    edits: [
+      {
+        file: ownership,
+        find: '!(await ownership.withdraw())',
+        replace: '!isLoss(error) && !(await ownership.withdraw())',
+      },
+    ],
+    detectors: [tests('packages/client/src/outcomes.test.ts')],
+  },
+  {
+    name: 'trigger-hides-its-request',
+    fault: 'a trigger whose request remains reports the outcome none',
+    edits: [
+      { file: 'packages/client/src/jobs/jobs.ts', find: 'withUnknownOutcome(error)', replace: 'error' },
+    ],
+    detectors: [tests('packages/client/src/outcomes.test.ts')],
+  },
+  {
+    name: 'revocation-hides-the-expiry',
+    fault: 'a failed revocation reports the outcome none, although it ended the renewals',
+    edits: [
+      { file: 'packages/client/src/keys/lease.ts', find: 'withUnknownOutcome(error)', replace: 'error' },
+    ],
+    detectors: [tests('packages/client/src/outcomes.test.ts')],
+  },
+  {
+    name: 'put-many-hides-its-chunks',
+    fault: 'a putMany that has written a part reports the outcome none',
+    edits: [
+      {
+        file: 'packages/client/src/keys/many.ts',
+        find: "outcome: 'unknown'",
+        replace: 'outcome: error.outcome',
+      },
+    ],
+    detectors: [tests('packages/client/src/outcomes.test.ts')],
+  },
+  {
     name: 'update-without-condition',
     fault: 'an update of a typed value overwrites what another client has written since its read',
     edits: [

@@ -128,7 +128,8 @@ export const errorCodes = {
     isOutage: true,
   },
   'deadline-exceeded': {
-    meaning: 'The call was not answered in time. It had no effect on the data.',
+    meaning:
+      'The call was not answered in time. It had no effect on the data, unless `outcome` says otherwise.',
     hint: 'Try again, if necessary with a longer timeout.',
     isOutage: true,
   },
@@ -309,6 +310,19 @@ export class QuorateError extends Error {
     const description: ErrorDescription = errorCodes[this.code];
     return description.isOutage === true && this.outcome === 'none';
   }
+}
+
+/** The error of a call of which an earlier step may have an effect, whatever the failed step says about itself. */
+export function withUnknownOutcome(error: unknown): unknown {
+  if (!(error instanceof QuorateError) || error.outcome === 'unknown') return error;
+  const { code, message, grpcCode, endpoint, hint } = error;
+  return new QuorateError(code, message, {
+    outcome: 'unknown',
+    cause: error,
+    ...(grpcCode !== null && { grpcCode }),
+    ...(endpoint !== null && { endpoint }),
+    ...(hint !== null && { hint }),
+  });
 }
 
 /** The promise of a function that is not async, and has caught this error. */

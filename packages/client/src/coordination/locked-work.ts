@@ -2,7 +2,7 @@ import type { Bytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from '../keys/compare.ts';
 import { LinkedSignal } from '../linked-signal.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 import { type LockOptions, own, type QueueClient } from './ownership.ts';
 
 /** The options of `QuorateClient.lock`. */
@@ -58,7 +58,7 @@ export async function runLocked<Result>(
   }
   await release().catch((error: unknown) => {
     // The work is done. Report only a lock that neither the end of its lease nor a later attempt will free.
-    if (!lease.lost.aborted && !ownership.isLeaving) throw error;
+    if (!lease.lost.aborted && !ownership.isLeaving) throw withUnknownOutcome(error);
   });
   return result;
 }

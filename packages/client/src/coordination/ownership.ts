@@ -10,7 +10,7 @@ import type { Lease, LeaseOptions } from '../keys/lease.ts';
 import { operation } from '../keys/operation.ts';
 import { isGiven } from '../options/option-names.ts';
 import { LinkedSignal } from '../linked-signal.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 import type { PageOptions, RangePage } from '../keys/read-options.ts';
 import type { Transaction } from '../keys/transaction.ts';
@@ -18,6 +18,7 @@ import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
 import { readPages } from '../keys/range-pages.ts';
 import { isCandidate } from './candidates.ts';
 import { awaitEntryTurn } from './entry-turn.ts';
+import { claimKey, sweepStrayKey } from './stray-keys.ts';
 
 /** The methods of the client that ownership needs. */
 export type QueueClient = {
@@ -49,7 +50,7 @@ const cleanupMs = 500;
  * Waits for the ownership of a name. Rejects with `deadline-exceeded` after `waitMs`, and with `cancelled`. If the
  * cluster cannot be reached at the beginning, it rejects like any call. Later it waits for the end of outages. If an
  * outage ends its lease or its place in the queue, it takes a new one. With a given lease it rejects with `lease-lost`
- * or `not-owner` instead.
+ * or `not-owner` instead. The outcome is `unknown` if its key may still be in the queue, or appear there.
  */
 export async function own(
   client: QueueClient,
@@ -63,6 +64,7 @@ export async function own(
   const ttlSeconds = options.ttlSeconds ?? defaultTtlSeconds;
   const grant = async (): Promise<Lease> => client.grantLease({ ttlSeconds, signal });
   const ownsLease = !isGiven(options.lease);
+  let mayRemain = false;
   try {
     let lease = options.lease ?? (await grant());
     for (;;) {
@@ -71,17 +73,18 @@ export async function own(
         await ownership.acquire(value, signal);
         return ownership;
       } catch (error) {
-        if (!ownsLease || !isLoss(error)) {
-          await ownership.giveUp({ timeoutMs: cleanupMs }).catch(() => undefined);
-          throw error;
+        try {
+          if (!ownsLease || !isLoss(error)) throw error;
+          lease = await caller.sender.pauses.throughOutages(grant, signal);
+        } finally {
+          // Even a lost lease may still exist in the cluster, with a place in the queue.
+          if (!(await ownership.withdraw())) mayRemain = true;
         }
       }
-      lease = await caller.sender.pauses.throughOutages(grant, signal);
-      // The old lease may still exist in the cluster, with a place in the queue before the new one.
-      await ownership.giveUp({ timeoutMs: cleanupMs }).catch(() => undefined);
     }
   } catch (error) {
-    throw limit.isReached ? new QuorateError('deadline-exceeded', notOwned(options)) : error;
+    const failure = limit.isReached ? new QuorateError('deadline-exceeded', notOwned(options)) : error;
+    throw mayRemain ? withUnknownOutcome(failure) : failure;
   }
 }
 
@@ -99,7 +102,7 @@ function mayPass(error: unknown): error is QuorateError {
 }
 
 function notOwned({ waitMs }: WaitOptions): string {
-  return `no ownership within ${waitMs} ms: another client is the owner, or the cluster could not be reached`;
+  return `no ownership within ${waitMs} ms: the name has another owner, or the cluster could not be reached`;
 }
 
 /** Aborts `signal` after `waitMs`, or when the caller's signal is aborted. */
@@ -170,7 +173,7 @@ export class Ownership {
 
   /**
    * Enters the queue, and waits for the ownership, even during outages. Rejects with `lease-lost`, with `not-owner` if
-   * the key was deleted, or with `cancelled`. Call `giveUp` then, because the key may still exist.
+   * the key was deleted, or with `cancelled`. Call `withdraw` then, because the key may still exist.
    */
   async acquire(value: Bytes, stopped: AbortSignal): Promise<void> {
     using link = new LinkedSignal(this.lease.lost, stopped);
@@ -229,16 +232,19 @@ export class Ownership {
     } catch (error) {
       if (!mayPass(error)) throw error;
       this.#leaving ??= this.#keepLeaving().finally(this.#endTurn);
-      const { code, message, grpcCode, endpoint } = error;
-      throw new QuorateError(code, message, {
-        outcome: 'unknown',
-        cause: error,
-        ...(grpcCode !== null && { grpcCode }),
-        ...(endpoint !== null && { endpoint }),
-      });
+      throw withUnknownOutcome(error);
     } finally {
       if (this.#leaving === null) this.#endTurn();
     }
+  }
+
+  /** Leaves the queue after `acquire` has failed. Resolves to true if the key is certainly gone, and cannot appear later. */
+  async withdraw(): Promise<boolean> {
+    const hasLeft = await this.giveUp({ timeoutMs: cleanupMs }).then(
+      () => true,
+      () => false,
+    );
+    return this.#mayHaveEntered ? hasLeft && this.#ownsLease : hasLeft || this.#revision === 0;
   }
 
   /** True once the client has taken over a release that failed. */
@@ -313,11 +319,16 @@ export class Ownership {
           .commit({ signal });
         const [found] = results;
         const earlier = found?.kind === 'range' ? found.items[0] : undefined;
-        if (succeeded) this.#revision = revision;
-        else if (this.#ownsLease || this.#mayHaveEntered) this.#revision = earlier?.createRevision ?? 0;
+        if (!succeeded && !this.#ownsLease && !this.#mayHaveEntered) return;
+        const created = succeeded ? revision : (earlier?.createRevision ?? 0);
+        if (claimKey(this.lease, this.key, created)) this.#revision = created;
+        else this.#mayHaveEntered = true;
         return;
       } catch (error) {
-        this.#mayHaveEntered ||= error instanceof QuorateError && error.outcome === 'unknown';
+        if (error instanceof QuorateError && error.outcome === 'unknown') {
+          this.#mayHaveEntered = true;
+          if (!this.#ownsLease) void sweepStrayKey(this.#caller, this.lease, this.key);
+        }
         if (!(error instanceof QuorateError && error.code === 'unknown-outcome')) throw error;
       }
     }

@@ -6,7 +6,7 @@ import { defineJob, type JobDefinition, nextDueMs } from './job-definition.ts';
 import { JobRecords, jobsPrefix, type RunRecord } from './job-records.ts';
 import { noOptions, OptionNames } from '../options/option-names.ts';
 import type { QueueClient } from '../coordination/ownership.ts';
-import { cancelled, QuorateError } from '../quorate-error.ts';
+import { cancelled, QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 import {
   type JobFunction,
   type JobOptions,
@@ -119,7 +119,8 @@ export class Jobs {
    * have ended. Resolves to null if the job is running: the requested run then follows that one.
    *
    * If no process takes the request within `waitMs` (default 5,000), it is withdrawn, and the call rejects with
-   * `failed-precondition`. `signal` ends the wait in the same way, with `cancelled`.
+   * `failed-precondition`. `signal` ends the wait in the same way, with `cancelled`. Any other failure during the wait has the
+   * outcome `unknown`, because the request may remain.
    */
   async trigger(name: string, options: TriggerOptions = {}): Promise<RunRecord | null> {
     triggerOptions.check('jobs.trigger', options, arguments[2]);
@@ -130,14 +131,18 @@ export class Jobs {
     const before = await records.read({ signal });
     await this.runNow(name);
     const endMs = clock.nowMs() + waitMs;
-    for (;;) {
-      const state = await records.read();
-      if (state.isRequested && state.isRunning) return null;
-      // The request is also gone if another caller has withdrawn it.
-      if (!state.isRequested && state.latestRun?.lease !== before.latestRun?.lease) return state.latestRun;
-      const mayWait = clock.nowMs() < endMs && signal?.aborted !== true;
-      if (mayWait) await new Promise<void>((resolve) => clock.setTimer(triggerPollMs, resolve));
-      else if (state.definition === null || (await records.withdraw(state))) break;
+    try {
+      for (;;) {
+        const state = await records.read();
+        if (state.isRequested && state.isRunning) return null;
+        // The request is also gone if another caller has withdrawn it.
+        if (!state.isRequested && state.latestRun?.lease !== before.latestRun?.lease) return state.latestRun;
+        const mayWait = clock.nowMs() < endMs && signal?.aborted !== true;
+        if (mayWait) await new Promise<void>((resolve) => clock.setTimer(triggerPollMs, resolve));
+        else if (state.definition === null || (await records.withdraw(state))) break;
+      }
+    } catch (error) {
+      throw withUnknownOutcome(error);
     }
     if (signal?.aborted === true) throw cancelled(signal, 'none');
     const message = `no process took the job ${name} within ${waitMs} ms, so it was not run: start a process that schedules it`;

@@ -3,7 +3,7 @@ import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Clock } from '../clock.ts';
 import { integer } from '../calls/client-options.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 
 export type LeaseOptions = {
   /** How long the lease lasts after its last renewal, in seconds. The cluster may raise it to its minimum. */
@@ -94,7 +94,9 @@ export class Lease implements AsyncDisposable {
     try {
       await this.#caller.write(leaseService.methods.leaseRevoke, { ID: this.id }, options);
     } catch (error) {
-      if (!(error instanceof QuorateError && error.code === 'lease-not-found')) throw error;
+      if (error instanceof QuorateError && error.code === 'lease-not-found') return;
+      // Without renewals the lease ends anyway.
+      throw withUnknownOutcome(error);
     }
   }
 

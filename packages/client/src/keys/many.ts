@@ -18,8 +18,8 @@ export type ManyOptions = CallOptions & {
    * `timeoutMs` applies to each request.
    *
    * `putMany` is then not atomic as a whole: each request is, but readers may see the first ones before the others.
-   * After a failure, the earlier requests remain written, and `QuorateError.completed` counts their entries. `getMany`
-   * still returns one snapshot, because all requests read at the revision of the first.
+   * After a failure, the earlier requests remain written, and `QuorateError.completed` counts their entries. The outcome is
+   * then `unknown`, and `cause` has that of the failed request. `getMany` still returns one snapshot, because all requests read at the revision of the first.
    */
   readonly chunked?: boolean;
 };
@@ -123,7 +123,7 @@ function checkCount(count: number): void {
 
 function withCompleted(error: QuorateError, completed: number, total: number): QuorateError {
   return new QuorateError(error.code, `${error.message} (after ${completed} of ${total} entries)`, {
-    outcome: error.outcome,
+    outcome: 'unknown',
     ...(error.grpcCode === null ? {} : { grpcCode: error.grpcCode }),
     ...(error.endpoint === null ? {} : { endpoint: error.endpoint }),
     completed,
