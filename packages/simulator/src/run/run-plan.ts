@@ -22,6 +22,7 @@ import { checkFastWrites } from '../checkers/fast-writes.ts';
 import type { ProgressFigures } from '../checkers/progress.ts';
 import { LeaseEnds } from '../checkers/lease-ends.ts';
 import { type AccessFigures, AccessWorkload } from './access-workload.ts';
+import { ApplicationWorkload } from './application-workload.ts';
 import { BallastWorkload } from './ballast-workload.ts';
 import { Checkers } from './checkers.ts';
 import { CounterWorkload } from './counter-workload.ts';
@@ -181,6 +182,7 @@ class Run {
       this.#locks,
       this.#access,
       this.#jobs,
+      new ApplicationWorkload(plan, parts, this.#checkers.stateMachineSafety),
       this.#counters,
       ...[this.#progress, this.#ballast, this.#backup].filter((workload) => workload !== null),
     ];

@@ -8,8 +8,15 @@ import { toOperation, toResult } from '../workload/call-translation.ts';
 /** A change of the store that is in no history of a client. */
 export type UnrecordedOperation = { readonly operation: StoreOperation; readonly result: StoreResult };
 
-/** The prefixes of keys that only clients with leases, locks, permissions, jobs and counters use. These clients record no history. */
-const unrecordedPrefixes: readonly string[] = ['leased/', 'locks/', 'access/', 'schedule/', 'counters/'];
+/** The prefixes of keys that only clients with leases, locks, permissions, jobs, counters and typed values use. These clients record no history. */
+const unrecordedPrefixes: readonly string[] = [
+  'leased/',
+  'locks/',
+  'access/',
+  'schedule/',
+  'counters/',
+  'typed/',
+];
 
 /** The keys of the lease that a command ends. */
 export function keysAtStake(store: Store, body: CommandBody): readonly string[] {
