@@ -37,7 +37,9 @@ export async function waitForOwnership<Owned>(
       await printing;
     }
   } catch (error) {
-    if (!interruption.signal.aborted) throw error;
+    // A key that may be left ends with this process's lease. Scripts need the exit code that says that nothing was run.
+    const isLate = error instanceof QuorateError && error.code === 'deadline-exceeded';
+    if (!interruption.signal.aborted) throw isLate && error.outcome === 'unknown' ? error.cause : error;
     throw new CliError(`interrupted while waiting for ${request.title}`, { cause: error });
   }
 }
