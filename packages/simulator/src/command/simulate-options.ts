@@ -17,6 +17,7 @@ export type SimulateOptions = {
   readonly trace: 'off' | 'story' | 'detail';
   readonly json: boolean;
   readonly shrink: boolean;
+  readonly keepGoing: boolean;
 };
 
 /** Parses the arguments. Prints the help or an error and exits if necessary, as commander does. */
@@ -58,6 +59,7 @@ export function parseSimulateOptions(argv: readonly string[]): SimulateOptions {
       'tell the story of each run; "detail" adds messages, disk operations and calls',
     )
     .option('--json', 'print the outcome as one JSON object')
+    .option('--keep-going', 'name each seed with a violation in one line, and go on')
     .option('--no-shrink', 'do not look for a smaller run with the same violation');
   for (const { flag, help } of features)
     command.option(`--${flag}`, help).option(`--no-${flag}`, 'not even if the seed draws it');
@@ -90,6 +92,7 @@ type Parsed = FeatureChoices & {
   trace?: string | true;
   json?: true;
   shrink: boolean;
+  keepGoing?: true;
 };
 
 function toOptions(parsed: Parsed): SimulateOptions {
@@ -127,6 +130,7 @@ function toOptions(parsed: Parsed): SimulateOptions {
     trace: levelOf(parsed.trace),
     json: parsed.json === true,
     shrink: parsed.shrink,
+    keepGoing: parsed.keepGoing === true,
   };
 }
 

@@ -25,6 +25,7 @@ export async function simulate(options: SimulateOptions, streams: Streams): Prom
   const elapsedMs = (): number => performance.now() - startedMs;
   const limitMs = options.minutes === null ? Number.POSITIVE_INFINITY : options.minutes * 60_000;
   const tally = new Tally();
+  const failed: { seed: number; violation: RunResult['violation'] }[] = [];
   const bar = new ProgressBar(streams.progress, () =>
     Math.max(tally.figures.runs / options.seeds, elapsedMs() / limitMs),
   );
@@ -40,20 +41,29 @@ export async function simulate(options: SimulateOptions, streams: Streams): Prom
       bar.clear();
       streams.out.write(`${storyOf(result)}\n`);
     }
-    if (result.violation !== null) {
-      bar.clear();
+    const { violation } = result;
+    if (violation === null) continue;
+    bar.clear();
+    if (!options.keepGoing) {
       Error.stackTraceLimit = stackTraceLimit;
       await reportViolation(result, options, tally, elapsedMs(), streams);
       return 1;
     }
+    failed.push({ seed, violation });
+    streams.progress.write(
+      `seed ${seed} violates ${violation.property}: ${violation.explanation.split('\n')[0]}\n`,
+    );
   }
   bar.clear();
+  const failedSeeds = failed.map(({ seed }) => seed);
+  const violation = failed[0]?.violation ?? null;
+  const verdict = violation === null ? 'no violation' : `VIOLATIONS with seeds ${failedSeeds.join(', ')}`;
   streams.out.write(
     options.json
-      ? `${JSON.stringify({ commit: checkoutCommit(), elapsedMs: elapsedMs(), ...tally.figures, violation: null })}\n`
-      : `${tally.describe(elapsedMs())}\nno violation, at commit ${checkoutCommit()}\n`,
+      ? `${JSON.stringify({ commit: checkoutCommit(), elapsedMs: elapsedMs(), ...tally.figures, violation, failedSeeds })}\n`
+      : `${tally.describe(elapsedMs())}\n${verdict}, at commit ${checkoutCommit()}\n`,
   );
-  return 0;
+  return violation === null ? 0 : 1;
 }
 
 function planOf(seed: number, { scenario }: SimulateOptions, choices: PlanChoices): RunPlan {
