@@ -15,6 +15,12 @@ function scenario(name: string): Detector {
 /** Faults in the rules by which an ill leader is replaced, and a healthy one stays. */
 export const healthMutations: readonly Mutation[] = [
   {
+    name: 'successor-needs-hung-disk',
+    fault: 'a leader with a hung disk keeps choosing a successor that lacks entries from that disk',
+    edits: [{ file: rules, find: 'match >= leader.commit', replace: 'true' }],
+    detectors: [tests('packages/replica/src/health/handover-rules.test.ts')],
+  },
+  {
     name: 'silence-ignored',
     fault: 'followers of a silent leader wait for the whole election timeout',
     edits: [

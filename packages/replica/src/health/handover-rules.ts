@@ -34,8 +34,12 @@ export function isFarBehindQuorum(
 export function healthySuccessor(leader: Leader, illness: Illness, conditions: Conditions): MemberId | null {
   if (!isFarBehindQuorum(leader.configuration, illness.delayMs, conditions)) return null;
   const isWell = (peer: Condition): boolean => isFarBehind(illness.delayMs, peer.delayMs);
-  const willing = best(leader, conditions, (peer) => isWell(peer) && !peer.declines);
-  return willing ?? (illness.reason === 'hung-disk' ? best(leader, conditions, isWell) : null);
+  const isWilling = (peer: Condition): boolean => isWell(peer) && !peer.declines;
+  if (illness.reason !== 'hung-disk') return best(leader, conditions, isWilling);
+  const among = (peers: Leader['peers']): MemberId | null =>
+    best({ ...leader, peers }, conditions, isWilling) ?? best({ ...leader, peers }, conditions, isWell);
+  // Committed entries may be only on the hung disk, so a voter that lacks some may never catch up.
+  return among(leader.peers.filter(({ match }) => match >= leader.commit)) ?? among(leader.peers);
 }
 
 /** A voter with a higher priority than the leader's that would not have to give way at once, or null. */
