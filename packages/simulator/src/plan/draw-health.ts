@@ -54,8 +54,18 @@ export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
     // The cluster must not be overloaded, nor lose messages, without the fault.
     network: { ...network, delayMeanUs: Math.min(network.delayMeanUs, 1000), lossChance: 0, resetChance: 0 },
     limits: { ...limits, uncommittedMaxBytes: 1_048_576, pendingReadsMax: 1024, pendingProposalsMax: 1024 },
+    // A new segment for each value would cost several flushes for each write.
+    segmentMaxBytes: Math.max(plan.segmentMaxBytes, 40 * plan.workload.valueBytes),
     quotaBytes: undefined,
-    progress: { fromMs: onsetMs, putEveryMs: 100, waitMaxMs: 4500, medianBackMs: null, electionsMax: 5 },
+    progress: {
+      fromMs: onsetMs,
+      // The client needs four writes in a row, and on a slow disk `vanilla` has a queue.
+      leadInMs: plan.mode === 'vanilla' ? 4500 : 1500,
+      putEveryMs: 100,
+      waitMaxMs: 4500,
+      medianBackMs: null,
+      electionsMax: 5,
+    },
     faults: [fault, ...drawOperations(random, plan)].sort((one, other) => one.atMs - other.atMs),
   };
 }

@@ -147,6 +147,8 @@ export type HealthPlan = {
  */
 export type ProgressPlan = {
   readonly fromMs: number;
+  /** The client starts so long before `fromMs`, to measure the healthy cluster. Default 1500. */
+  readonly leadInMs?: number;
   readonly putEveryMs: number;
   /** The longest time that a put may take. */
   readonly waitMaxMs: number;

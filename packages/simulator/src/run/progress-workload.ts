@@ -11,11 +11,7 @@ import type { ProgressPlan } from '../plan/plan.ts';
 import { outcomeOf, type Program, Programs, type RunParts } from '../workload/programs.ts';
 import type { Workload } from './workload.ts';
 
-/** The client starts so long before the faults, to measure the healthy cluster. */
-const leadInMs = 1500;
 const renewedTtlSeconds = 5;
-/** Longer than the lead-in, so that the key is due during the faults. */
-const expiringTtlSeconds = 2;
 
 /**
  * A client that must be served while the faults last. All other workloads accept any outage, and the recovery is
@@ -40,7 +36,7 @@ export class ProgressWorkload implements Workload {
 
   start(): void {
     const options = { hasOwnHost: true, client: { timeoutMs: 10_000, preferLeader: true } } as const;
-    this.#parts.cluster.afterMs(this.#plan.fromMs - leadInMs, () =>
+    this.#parts.cluster.afterMs(this.#plan.fromMs - this.#leadInMs, () =>
       this.#programs.start('witness', options, async (program) => this.#run(program)),
     );
   }
@@ -68,7 +64,9 @@ export class ProgressWorkload implements Workload {
   async #run(program: Program): Promise<void> {
     const { client, process } = program;
     this.#renewed = await client.grantLease({ ttlSeconds: renewedTtlSeconds });
-    const { lease } = await client.put('leased/witness/due', 'v', { ttlSeconds: expiringTtlSeconds });
+    // Longer than the lead-in, so that the key is due during the faults.
+    const ttlSeconds = Math.floor(this.#leadInMs / 1000) + 1;
+    const { lease } = await client.put('leased/witness/due', 'v', { ttlSeconds });
     this.#expiring = lease ?? undefined;
     for (let count = 0; ; count += 1) {
       void this.#put(program, count);
@@ -90,6 +88,10 @@ export class ProgressWorkload implements Workload {
     const { usable } = this.#parts.cluster;
     const holders = usable.filter(({ store }) => [...(store?.leases() ?? [])].some(({ id }) => id === lease));
     return holders.length * 2 > usable.length;
+  }
+
+  get #leadInMs(): number {
+    return this.#plan.leadInMs ?? 1500;
   }
 
   get #nowMs(): number {
