@@ -1,4 +1,5 @@
 import { EngineError, StoreError, thisMember } from '@quorate/kv';
+import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
 import { ReplicaError } from '@quorate/replica';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { Report } from '../cluster/run-observer.ts';
@@ -112,9 +113,24 @@ export class Recovery {
 
   /** Sends a write and a read of all keys. They are in the history like other calls. */
   async #serve(member: SimulatedMember): Promise<void> {
+    if (this.#mayBeFull) await this.#disarmLost(member);
     const everything = rangeRequest({ key: toBytes('\0'), rangeEnd: toBytes('\0') });
     await this.#record(member, put('recovery', `${member.identity.name}.${this.#recorder.tick()}`));
     await this.#record(member, { kind: 'range', request: everything });
+  }
+
+  /** Each member clears its own alarm NOSPACE, so that of a member which is lost for good needs the operator. */
+  async #disarmLost({ replica }: SimulatedMember): Promise<void> {
+    if (replica === null) return;
+    for (const { alarm, memberID } of replica.store.alarms()) {
+      const isUsable = this.#cluster.usable.some(({ identity }) => identity.id === memberID);
+      const isRemoved = !replica.status().configuration.addresses.some(({ id }) => id === memberID);
+      if (alarm !== AlarmType.NOSPACE || isUsable || isRemoved) continue;
+      await replica.propose(
+        { $case: 'alarm', alarm: { action: AlarmAction.DEACTIVATE, alarm, memberID } },
+        { deadlineMs: replica.clock.monotonicMs() + 1000, author: thisMember },
+      );
+    }
   }
 
   async #record(member: SimulatedMember, call: Call): Promise<void> {
