@@ -87,3 +87,18 @@ test('a waiter that lost its key and gets no new lease ends the old one', async 
   await waiting;
   assert.ok(member.calls.includes('LeaseRevoke'));
 });
+
+test('a refused release after the function of a lock has the outcome unknown', async () => {
+  await using processes = await JobProcesses.start();
+  const [client, member] = [processes.add(), processes.cluster.member(0)];
+  const lease = await client.grantLease({ ttlSeconds: 3_600 });
+  const work = (): void => {
+    member.faultyMethods = new Set(['Txn']);
+    member.always = { kind: 'status', code: 7, details: 'etcdserver: permission denied', outcome: 'none' };
+  };
+  await assert.rejects(client.lock('job', work, { lease }), {
+    code: 'permission-denied',
+    outcome: 'unknown',
+  });
+  assert.equal(await client.count({ prefix: 'job/' }), 1);
+});

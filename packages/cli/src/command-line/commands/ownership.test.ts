@@ -54,3 +54,18 @@ test('lock acquires a free lock without a message, and its name can be any bytes
   assert.deepEqual([code, stderr], [0, '']);
   assert.match(stdout, /^\\xff\/[0-9a-f]+\n$/);
 });
+
+test('lock --wait exits with 4 although its key may be left', async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = new QuorateClient({ endpoints: cluster.endpoints });
+  await client.lock('nightly');
+  const member = cluster.member(0);
+  member.faultyMethods = new Set(['LeaseRevoke']);
+  member.always = { kind: 'status', code: 7, details: 'etcdserver: permission denied' };
+  // On a busy machine the wait can end before there is a key.
+  for (let waitMs = 50; (await client.count({ prefix: 'nightly/' })) === 1; waitMs *= 2) {
+    const flags = ['--wait', `${waitMs}ms`, '--endpoints', cluster.endpoints.join()];
+    const { code, stdout } = await runCommand(['lock', ...flags, 'nightly', 'echo', 'mine']);
+    assert.deepEqual([code, stdout], [4, '']);
+  }
+});
