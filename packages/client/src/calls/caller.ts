@@ -102,17 +102,25 @@ export class Caller {
     signal: AbortSignal | undefined,
   ): Promise<void> | null {
     if (ticket === null) return this.limiter.acquire(deadlineMs, signal);
-    const { order } = this.sender;
-    const wait =
-      order
-        .admit(ticket, deadlineMs, signal)
-        ?.then(() => this.limiter.acquire(deadlineMs, signal) ?? undefined) ??
-      this.limiter.acquire(deadlineMs, signal);
-    if (wait === null) return null;
-    return wait.catch((error: unknown) => {
-      order.leave(ticket);
-      throw error;
-    });
+    const behind = this.sender.order.admit(ticket, deadlineMs, signal);
+    if (behind === null) return this.#acquire(ticket, deadlineMs, signal) ?? null;
+    return behind.then(
+      () => this.#acquire(ticket, deadlineMs, signal),
+      (error: unknown) => this.#refuse(ticket, error),
+    );
+  }
+
+  #acquire(
+    ticket: WriteTicket,
+    deadlineMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<void> | undefined {
+    return this.limiter.acquire(deadlineMs, signal)?.catch((error: unknown) => this.#refuse(ticket, error));
+  }
+
+  #refuse(ticket: WriteTicket, error: unknown): never {
+    this.sender.order.leave(ticket);
+    throw error;
   }
 
   /** Begins a call that has its slot, and ends it. */

@@ -7,6 +7,7 @@ import { ManualClock } from '../testing/manual-clock.ts';
 import { ScriptedVoters } from '../testing/scripted-voters.ts';
 import type { UnaryAttempt, UnaryResult } from '../transport/connection.ts';
 import { refusalOf } from '../transport/transport-failure.ts';
+import { WriteTicket } from './write-ticket.ts';
 
 const refused: UnaryResult = {
   ok: false,
@@ -80,6 +81,7 @@ test('all puts that have waited for a hot key leave together', async (context) =
   void client.put('a', '');
   await settle();
   for (let count = 0; count < 600; count += 1) void client.put('a', '');
+  assert.equal(clock.pending, 1, 'they share a timer');
   assert.deepEqual(await rounds(), ['Put@1', 'batch batch batch']);
   assert.equal(clock.pending, 0);
 });
@@ -121,4 +123,42 @@ test('a write that waits ends without an effect: by its deadline, its signal, th
   void client.close();
   await closed;
   assert.deepEqual(await rounds(), ['Put@1']);
+});
+
+test('nothing travels behind a transaction that reads much, because the member delays it', async (context) => {
+  const { client, rounds } = start(context);
+  await Promise.all([client.delete('b'), rounds()]);
+  const gets = (length: number) => Array.from({ length }, () => operation.get('b'));
+  for (const reads of [gets(17), [], [operation.range({ prefix: 'b' })], gets(16), []])
+    void client
+      .transaction()
+      .then(operation.put('a', ''), ...reads)
+      .commit();
+  assert.deepEqual(await rounds(), ['Txn@2', 'Txn@3', 'Txn@4', 'Txn@5 Txn@6']);
+});
+
+test('the order holds if the caller fills the array of a key again', async (context) => {
+  const { client, rounds } = start(context);
+  const key = Buffer.from('a/1');
+  void client.put(key, '');
+  key.write('a/0');
+  void client.deleteRange({ from: 'a/1', to: 'a/2' });
+  void client.deleteRange({ from: key, to: 'a/2' });
+  key.write('zzz');
+  void client.delete('a/0');
+  assert.deepEqual(await rounds(), ['Put@1', 'DeleteRange@2', 'DeleteRange@3', 'DeleteRange@4']);
+});
+
+test('many ranges are not all compared with each other, and keep their order', async (context) => {
+  const { client, rounds } = start(context);
+  const deleteRange = (number: number): void => void client.deleteRange({ prefix: `${number}/` });
+  for (let number = 0; number < 128; number += 1) deleteRange(number);
+  const { mock } = context.mock.method(WriteTicket.prototype, 'covers');
+  for (const number of [128, 129, 129]) deleteRange(number);
+  assert.equal(mock.callCount(), 0);
+  mock.restore();
+  assert.deepEqual(
+    (await rounds()).map((round) => round.split(' ').length),
+    [128, 2, 1],
+  );
 });

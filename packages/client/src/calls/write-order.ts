@@ -1,11 +1,14 @@
 import { defer } from '../clock.ts';
-import { LinkedSignal } from '../linked-signal.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
 import type { Settings } from './client-options.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import { KeyQueues } from './key-queues.ts';
 import { KeyLink, WriteTicket } from './write-ticket.ts';
+import { WaitTimer, WriteWait } from './write-wait.ts';
 import { hashOf, isRange, type Lane, type Span } from './written-keys.ts';
+
+/** A range is compared with every earlier write. So beyond this many, it first waits for the range so many before it. */
+const rangesMax = 128;
 
 /**
  * Keeps the writes of a client to each key in the order of their calls.
@@ -21,9 +24,11 @@ export class WriteOrder {
   readonly #endpoints: EndpointSet;
   readonly #queues = new KeyQueues();
   readonly #withRanges = new Set<WriteTicket>();
+  readonly #latestRanges: WriteTicket[] = [];
   /** The keys whose queue of several writes has ended in this turn. Their callers are likely to write again. */
   readonly #hot = new Set<number>();
   #last: WriteTicket | null = null;
+  #timer: WaitTimer | null = null;
   #tickets = 0;
   #turn = 0;
   #isTurnEnding = false;
@@ -49,7 +54,11 @@ export class WriteOrder {
     const ticket = new WriteTicket();
     ticket.lane = lane;
     for (const span of spans) {
-      if (isRange(span)) (ticket.ranges ??= []).push(span);
+      if (isRange(span))
+        (ticket.ranges ??= []).push({
+          key: new Uint8Array(span.key),
+          rangeEnd: new Uint8Array(span.rangeEnd),
+        });
       else this.#queues.append((ticket.links = new KeyLink(ticket, span.key)));
     }
     ticket.earlier = this.#last;
@@ -57,8 +66,7 @@ export class WriteOrder {
     this.#last = ticket;
     this.#tickets += 1;
     if (ticket.ranges !== null) this.#withRanges.add(ticket);
-    if (this.#withRanges.size > 0)
-      this.#bar(ticket, ticket.ranges === null ? this.#lastRangeOver(ticket) : ticket.earlier);
+    if (this.#withRanges.size > 0) this.#placeAmongRanges(ticket);
     return ticket;
   }
 
@@ -71,14 +79,19 @@ export class WriteOrder {
     else later.earlier = earlier;
     ticket.earlier = ticket.later = null;
     this.#tickets -= 1;
-    if (ticket.ranges !== null) this.#withRanges.delete(ticket);
+    if (ticket.ranges !== null) {
+      this.#withRanges.delete(ticket);
+      if (this.#withRanges.size === 0) this.#latestRanges.length = 0;
+    }
     ticket.barrier?.barred?.delete(ticket);
     for (let link = ticket.links; link !== null; link = link.sibling) this.#remove(link);
     if (ticket.barred === null) return;
     for (const barred of ticket.barred) {
-      this.#bar(barred, this.#withRanges.size > 0 ? earlier : null);
-      barred.wake?.();
+      const from = barred.isPostponed ? barred.earlier : earlier;
+      this.#bar(barred, this.#withRanges.size > 0 ? from : null);
+      this.#wake(barred);
     }
+    ticket.barred = null;
   }
 
   /** Whether a key has a write under way, or has just had several. */
@@ -115,7 +128,8 @@ export class WriteOrder {
     ticket.sentTurn = this.#turn;
     ticket.route = route;
     this.#endTurnSoon();
-    for (let link = ticket.links; link !== null; link = link.sibling) link.later?.ticket.wake?.();
+    for (let link = ticket.links; link !== null; link = link.sibling)
+      if (link.later !== null) this.#wake(link.later.ticket);
   }
 
   /**
@@ -123,36 +137,18 @@ export class WriteOrder {
    * `client-closed`, `deadline-exceeded` or `cancelled`.
    */
   wait(ticket: WriteTicket, deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
-    const { clock } = this.#settings;
-    return new Promise((resolve, reject) => {
-      // One signal with the listeners of many writes would warn of a leak.
-      const linked = signal === undefined ? null : new LinkedSignal(signal);
-      const end = (error: QuorateError | null): void => {
-        ticket.wake = null;
-        cancelTimer();
-        linked?.[Symbol.dispose]();
-        if (error === null) resolve();
-        else reject(error);
-      };
-      const cancelTimer = clock.setTimer(Math.max(0, Math.ceil(deadlineMs - clock.nowMs())), () =>
-        end(this.#endpoints.waitedTooLong('no answer in time to an earlier write to the same key')),
-      );
-      ticket.wake = () => {
-        if (signal?.aborted === true) end(cancelled(signal, 'none'));
-        else if (this.#isClosed) end(new QuorateError('client-closed', 'the client is closed'));
-        else if (this.maySend(ticket, null) && clock.nowMs() < deadlineMs) end(null);
-      };
-      linked?.signal.addEventListener('abort', ticket.wake);
-      if (this.#isClosed || signal?.aborted === true) ticket.wake();
+    if (signal?.aborted === true) return Promise.reject(cancelled(signal, 'none'));
+    if (this.#isClosed) return Promise.reject(closed());
+    return new Promise((resolve) => {
+      const wait = new WriteWait(ticket, deadlineMs, this.#timerFor(Math.ceil(deadlineMs)), resolve);
+      if (signal !== undefined) wait.endWith(signal);
     });
   }
 
   /** The first wait of a write, or null if it need not wait. Also rejects with `client-overloaded`. */
   admit(ticket: WriteTicket, deadlineMs: number, signal: AbortSignal | undefined): Promise<void> | null {
     if (this.maySend(ticket, null)) return null;
-    const { callsMax, queuedCallsMax } = this.#settings;
-    const isFull = this.#tickets > callsMax + queuedCallsMax;
-    if (!isFull) return this.wait(ticket, deadlineMs, signal);
+    if (!this.#isFull) return this.wait(ticket, deadlineMs, signal);
     return Promise.reject(
       new QuorateError('client-overloaded', `${this.#tickets - 1} writes are in flight or wait`),
     );
@@ -161,13 +157,42 @@ export class WriteOrder {
   /** Rejects the writes that wait. */
   close(): void {
     this.#isClosed = true;
-    for (let ticket = this.#last; ticket !== null; ticket = ticket.earlier) ticket.wake?.();
+    for (let ticket = this.#last; ticket !== null; ticket = ticket.earlier) ticket.wait?.end(closed());
+  }
+
+  get #isFull(): boolean {
+    return this.#tickets > this.#settings.callsMax + this.#settings.queuedCallsMax;
+  }
+
+  #timerFor(dueMs: number): WaitTimer {
+    if (this.#timer?.dueMs === dueMs && this.#timer.isRunning) return this.#timer;
+    return (this.#timer = new WaitTimer(this.#settings.clock, dueMs, () =>
+      this.#endpoints.waitedTooLong('no answer in time to an earlier write to the same key'),
+    ));
+  }
+
+  #wake(ticket: WriteTicket): void {
+    const { wait } = ticket;
+    if (wait !== null && this.maySend(ticket, null) && this.#settings.clock.nowMs() < wait.deadlineMs)
+      wait.end(null);
+  }
+
+  #placeAmongRanges(ticket: WriteTicket): void {
+    if (this.#isFull) {
+      // It is about to be refused, so the search would be in vain.
+      const [oldest = ticket] = this.#withRanges;
+      if (oldest !== ticket) return ticket.waitFor(oldest, true);
+    }
+    if (ticket.ranges === null) return this.#bar(ticket, this.#lastRangeOver(ticket));
+    const old = this.#latestRanges.push(ticket) > rangesMax ? this.#latestRanges.shift() : undefined;
+    if (old !== undefined && old.users > 0 && this.#withRanges.size > rangesMax) ticket.waitFor(old, true);
+    else this.#bar(ticket, ticket.earlier);
   }
 
   #remove(link: KeyLink): void {
     const { later } = link;
     this.#queues.remove(link);
-    later?.ticket.wake?.();
+    if (later !== null) this.#wake(later.ticket);
     if (later !== null || !link.wasBehind) return;
     this.#hot.add(link.hash);
     this.#endTurnSoon();
@@ -182,8 +207,7 @@ export class WriteOrder {
   /** Finds the barrier of a write, from `other` backwards. */
   #bar(ticket: WriteTicket, other: WriteTicket | null): void {
     while (other !== null && !other.covers(ticket) && !ticket.covers(other)) other = other.earlier;
-    ticket.barrier = other;
-    if (other !== null) (other.barred ??= new Set()).add(ticket);
+    ticket.waitFor(other, false);
   }
 
   #endTurnSoon(): void {
@@ -195,4 +219,8 @@ export class WriteOrder {
       if (this.#hot.size > 0) this.#hot.clear();
     });
   }
+}
+
+function closed(): QuorateError {
+  return new QuorateError('client-closed', 'the client is closed');
 }

@@ -1,3 +1,4 @@
+import type { QuorateError } from '../quorate-error.ts';
 import type { Route } from './endpoint-set.ts';
 import { covers, hashOf, type Span } from './written-keys.ts';
 
@@ -32,6 +33,8 @@ export class WriteTicket {
   later: WriteTicket | null = null;
   /** An earlier write that must end first, because a range of one of the two has a key of the other. */
   barrier: WriteTicket | null = null;
+  /** Whether `barrier` only delays the search for such a write. */
+  isPostponed = false;
   /** The writes whose barrier it is. */
   barred: Set<WriteTicket> | null = null;
   /** Null if it neither follows a write nor is followed by one before its end. */
@@ -43,14 +46,21 @@ export class WriteTicket {
   /** The call, and the reservation if it has one. The ticket ends with the last of them. */
   users = 1;
   /** Set while the write waits. */
-  wake: (() => void) | null = null;
+  wait: { readonly deadlineMs: number; end(error: QuorateError | null): void } | null = null;
+
+  waitFor(barrier: WriteTicket | null, isPostponed: boolean): void {
+    this.barrier = barrier;
+    this.isPostponed = isPostponed;
+    if (barrier !== null) (barrier.barred ??= new Set()).add(this);
+  }
 
   /** Whether one of its ranges has a key of the other write, or the beginning of one of its ranges. */
   covers(other: WriteTicket): boolean {
     if (this.ranges === null) return false;
     for (const range of this.ranges) {
+      // Keys are not copied. One whose array the caller has filled again may have been any key.
       for (let link = other.links; link !== null; link = link.sibling)
-        if (covers(range, link.key)) return true;
+        if (covers(range, link.key) || hashOf(link.key) !== link.hash) return true;
       if (other.ranges?.some(({ key }) => covers(range, key)) === true) return true;
     }
     return false;

@@ -20,6 +20,8 @@ export type WrittenKeys = { readonly spans: readonly Span[]; readonly lane: Lane
 /** A larger request may leave the stream of operations, and a larger call may need several frames. Both can be overtaken. */
 const operationMaxBytes = 256 * 1024;
 const callMaxBytes = 8 * 1024;
+/** So can a transaction that reads a range or more keys than this, while the member finds out what it costs. */
+const readKeysMax = 16;
 
 const { put, deleteRange, txn } = kvService.methods;
 
@@ -35,7 +37,27 @@ export function writtenKeysOf(path: string, request: object, bytes: number): Wri
   const { compare, success, failure } = request as TxnRequest;
   const isSingle = compare.length + failure.length === 0 && success.length === 1;
   const isIncrement = isSingle && success[0]?.request?.$case === 'requestIncrement';
-  return { spans: spansOf(request as TxnRequest), lane: laneOf(isIncrement, bytes) };
+  const readsMuch = !isIncrement && keysReadBy(request as TxnRequest) > readKeysMax;
+  return { spans: spansOf(request as TxnRequest), lane: readsMuch ? null : laneOf(isIncrement, bytes) };
+}
+
+/** Counts comparisons, reads and previous values in both branches, as a member does. */
+function keysReadBy({ compare, success, failure }: TxnRequest): number {
+  let keys = 0;
+  for (const comparison of compare) keys += keysIn(comparison);
+  for (const { request } of failure.length === 0 ? success : [...success, ...failure]) {
+    if (request?.$case === 'requestRange') keys += keysIn(request.requestRange);
+    else if (request?.$case === 'requestTxn') keys += keysReadBy(request.requestTxn);
+    else if (request?.$case === 'requestPut' && request.requestPut.prevKv) keys += 1;
+    else if (request?.$case === 'requestPutWithTtl' && request.requestPutWithTtl.prevKv) keys += 1;
+    else if (request?.$case === 'requestDeleteRange' && request.requestDeleteRange.prevKv)
+      keys += keysIn(request.requestDeleteRange);
+  }
+  return keys;
+}
+
+function keysIn(span: Span): number {
+  return isRange(span) ? Infinity : 1;
 }
 
 function laneOf(isLight: boolean, bytes: number): Lane | null {
