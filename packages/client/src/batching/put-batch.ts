@@ -23,6 +23,27 @@ const putTags = { key: 10, value: 18 };
 
 const anyPut = putCall(PutRequest.create());
 
+export type Entry = Pick<PutRequest, 'key' | 'value'>;
+
+/** A put that is in no batch yet. It has copies, because the caller may fill its arrays again at once. */
+export class WaitingPut implements Entry, TimeLimit {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly ticket: WriteTicket;
+  readonly deadlineMs: number;
+  readonly timeoutMs: number;
+  readonly resolve: BatchedPut['resolve'];
+
+  constructor({ key, value }: Entry, ticket: WriteTicket, limit: TimeLimit, resolve: BatchedPut['resolve']) {
+    this.key = Buffer.from(key);
+    this.value = Buffer.from(value);
+    this.ticket = ticket;
+    this.deadlineMs = limit.deadlineMs;
+    this.timeoutMs = limit.timeoutMs;
+    this.resolve = resolve;
+  }
+}
+
 /** A class, because it waits for an answer: see `PreparedCall`. */
 export class BatchedPut implements TimeLimit {
   readonly writeId: WriteId;
@@ -101,7 +122,7 @@ export class PutBatch implements Sendable {
     return session === first.writeId.session && Math.abs(deadlineMs - first.deadlineMs) <= toleranceMs;
   }
 
-  add({ key, value }: PutRequest, put: BatchedPut): void {
+  add({ key, value }: Entry, put: BatchedPut): void {
     put.valueAt = this.#writer.uint32(batchTags.key).bytes(key).length;
     put.end = this.#writer.uint32(batchTags.value).bytes(value).length;
     put.ticket.batch = this;

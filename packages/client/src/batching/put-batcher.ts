@@ -1,5 +1,5 @@
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
-import { PutManyResponse, type PutRequest, WireError } from '@quorate/protocol/internal';
+import { PutManyResponse, PutRequest, WireError } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller, HeldWrites } from '../calls/caller.ts';
 import type { Route } from '../calls/endpoint-set.ts';
@@ -10,7 +10,7 @@ import { defer } from '../clock.ts';
 import { type PutResult, toPutResult } from '../keys/operation.ts';
 import { rejected } from '../quorate-error.ts';
 import { refusalOf, toFailure, type TransportFailure } from '../transport/transport-failure.ts';
-import { BatchedPut, PutBatch, putCall } from './put-batch.ts';
+import { BatchedPut, type Entry, PutBatch, putCall, WaitingPut } from './put-batch.ts';
 
 /** A larger put is a call of its own. Few would fit into a batch, and it would be copied more often. */
 const putMaxBytes = 64 * 1024;
@@ -24,6 +24,8 @@ const overheadMaxBytes = 12;
  */
 export class PutBatcher implements HeldWrites {
   readonly #caller: Caller;
+  /** The puts whose wait for their key has just ended. */
+  readonly #woken: WaitingPut[] = [];
   #batch: PutBatch | null = null;
   #isSendScheduled = false;
 
@@ -38,12 +40,37 @@ export class PutBatcher implements HeldWrites {
     if (options.signal !== undefined || !this.#takes(request))
       return caller.callFor(putCall(request), options, toPutResult);
     const limit = timeLimitOf(options, caller.settings);
-    const ticket = caller.sender.order.enter([request], 'light');
-    const wait = caller.admit(ticket, limit.deadlineMs, undefined);
-    if (wait === null) return this.#add(request, ticket, limit);
-    // The caller may fill its arrays again at once.
-    const kept = { ...request, key: Buffer.from(request.key), value: Buffer.from(request.value) };
-    return wait.then(() => this.#add(kept, ticket, limit));
+    const { order } = caller.sender;
+    const ticket = order.enter([request], 'light');
+    // This is quicker than Promise.withResolvers.
+    return new Promise((resolve) => {
+      if (order.delays(ticket)) this.#wait(new WaitingPut(request, ticket, limit, resolve));
+      else this.#admit(request, ticket, limit, resolve);
+    });
+  }
+
+  /** Most puts of a hot key pass here, so they go on together and without further promises. */
+  #wait(put: WaitingPut): void {
+    const { order } = this.#caller.sender;
+    order.beginWait(put.ticket, put.deadlineMs, (failure) => {
+      if (failure !== undefined) put.resolve(failure.finally(() => order.leave(put.ticket)));
+      else if (this.#woken.push(put) === 1) queueMicrotask(() => this.#admitWoken());
+    });
+  }
+
+  #admitWoken(): void {
+    // Each put wakes the next one of its key, which makes the list longer.
+    for (const put of this.#woken) this.#admit(put, put.ticket, put, put.resolve);
+    this.#woken.length = 0;
+  }
+
+  #admit(entry: Entry, ticket: WriteTicket, limit: TimeLimit, resolve: BatchedPut['resolve']): void {
+    const wait = this.#caller.admit(ticket, limit.deadlineMs, undefined);
+    if (wait === null) return this.#add(entry, ticket, limit, resolve);
+    const kept = new WaitingPut(entry, ticket, limit, resolve);
+    wait
+      .then(() => this.#add(kept, ticket, limit, resolve))
+      .catch((error: unknown) => resolve(rejected(error)));
   }
 
   /** Begins the waiting puts as calls of their own. */
@@ -60,26 +87,22 @@ export class PutBatcher implements HeldWrites {
     return this.#batch !== null || this.#caller.sender.pick('leader').connection.takesPutMany === true;
   }
 
-  #add(request: PutRequest, ticket: WriteTicket, limit: TimeLimit): Promise<PutResult> {
+  #add(request: Entry, ticket: WriteTicket, limit: TimeLimit, resolve: BatchedPut['resolve']): void {
     const writeId = this.#caller.sessions.next();
     const { order } = this.#caller.sender;
     // A put stays in the message of the write that it follows.
     if (writeId === null || order.before(ticket)?.batch === null || !order.maySend(ticket, null)) {
-      const call = new PreparedCall(putCall(request), limit, undefined, Infinity);
+      const call = new PreparedCall(putCall(PutRequest.create(request)), limit, undefined, Infinity);
       call.writeId = writeId;
       call.ticket = ticket;
-      return this.#caller.begin(call, toPutResult);
+      return resolve(this.#caller.begin(call, toPutResult));
     }
     if (this.#batch?.takes(request.key.length + request.value.length, writeId, limit) === false) this.#send();
     const batch = (this.#batch ??= this.#open());
-    // This is quicker than Promise.withResolvers.
-    const promise = new Promise<PutResult>((resolve) =>
-      batch.add(request, new BatchedPut(writeId, ticket, limit, resolve)),
-    );
+    batch.add(request, new BatchedPut(writeId, ticket, limit, resolve));
     order.sent(ticket, null);
     // A full batch does not wait, so that the member works on it while the callers make more puts.
     if (batch.isFull) this.#send();
-    return promise;
   }
 
   #open(): PutBatch {

@@ -140,9 +140,19 @@ export class WriteOrder {
     if (signal?.aborted === true) return Promise.reject(cancelled(signal, 'none'));
     if (this.#isClosed) return Promise.reject(closed());
     return new Promise((resolve) => {
-      const wait = new WriteWait(ticket, deadlineMs, this.#timerFor(Math.ceil(deadlineMs)), resolve);
+      const wait = this.beginWait(ticket, deadlineMs, resolve);
       if (signal !== undefined) wait.endWith(signal);
     });
+  }
+
+  /** Whether `admit` would let a write wait. */
+  delays(ticket: WriteTicket): boolean {
+    return !this.maySend(ticket, null) && !this.#isFull && !this.#isClosed;
+  }
+
+  /** Like `wait`, without a promise. `resolve` is called amid a change of the queues, so it must not write at once. */
+  beginWait(ticket: WriteTicket, deadlineMs: number, resolve: (failure?: Promise<never>) => void): WriteWait {
+    return new WriteWait(ticket, deadlineMs, this.#timerFor(Math.ceil(deadlineMs)), resolve);
   }
 
   /** The first wait of a write, or null if it need not wait. Also rejects with `client-overloaded`. */
