@@ -87,7 +87,16 @@ function argumentsOf(detector: Detector): readonly string[] {
       ];
     case 'chaos': {
       const faults = detector.faults.join(',');
-      return ['tests/chaos/main.ts', '--minutes', '0.5', '--seed', '1', '--faults', faults];
+      return [
+        'tests/chaos/main.ts',
+        '--minutes',
+        '0.5',
+        '--seed',
+        '1',
+        '--faults',
+        faults,
+        ...(detector.arguments ?? []),
+      ];
     }
   }
 }

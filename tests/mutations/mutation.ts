@@ -24,7 +24,7 @@ export type Detector =
   | { readonly kind: 'simulate'; readonly seeds: number; readonly arguments: readonly string[] }
   | { readonly kind: 'tests'; readonly files: readonly string[] }
   /** Half a minute of live chaos with these kinds of faults. */
-  | { readonly kind: 'chaos'; readonly faults: readonly string[] };
+  | { readonly kind: 'chaos'; readonly faults: readonly string[]; readonly arguments?: readonly string[] };
 
 export function modelCheck(bounds: string, statesMax = 200_000): Detector {
   return { kind: 'model-check', bounds, statesMax };

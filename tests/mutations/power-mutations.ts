@@ -26,4 +26,19 @@ export const powerMutations: readonly Mutation[] = [
     ],
     detectors: [chaos('power-loss')],
   },
+  {
+    name: 'real-directory-not-flushed',
+    fault: 'a directory is not flushed after a file got its name',
+    edits: [
+      {
+        file: 'packages/storage/src/node-file-system.ts',
+        find: 'await (isWindows ? flushIfSupported(handle) : handle.sync());',
+        replace: '',
+      },
+    ],
+    // On ext4, the flushes of another engine would make the names durable, too. Few losses show it even so.
+    detectors: [
+      { kind: 'chaos', faults: ['power-loss'], arguments: ['--engine=memory', '--members=1', '--losses=70'] },
+    ],
+  },
 ];

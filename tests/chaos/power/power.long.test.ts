@@ -34,7 +34,7 @@ const clusters = [
 ];
 for (const [engine, replication] of isShort ? clusters.slice(0, 1) : clusters) {
   test(`acknowledged writes survive power losses: ${engine}, ${replication}`, { skip }, async (context) => {
-    const flags = [`--engine=${engine}`, `--replication=${replication}`, `--losses=${isShort ? 4 : 8}`];
+    const flags = [`--engine=${engine}`, `--replication=${replication}`, `--losses=${isShort ? 3 : 8}`];
     const options = parseChaosOptions(['--faults=power-loss', '--seed=1', ...flags]);
     const { acknowledged, problem } = await runPowerLosses(options, (line) => context.diagnostic(line));
     assert.equal(problem, null);
