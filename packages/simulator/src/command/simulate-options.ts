@@ -3,8 +3,18 @@ import { Command, Option } from 'commander';
 import { type FeatureChoices, features } from '../plan/draw-features.ts';
 import type { PlanChoices } from '../plan/draw-plan.ts';
 import { constantFaultKinds, faultKinds, type FaultKind } from '../plan/fault.ts';
+import type { RunPlan } from '../plan/plan.ts';
 import { workloadNames } from '../plan/workloads.ts';
 import { scenarios } from '../scenarios/scenarios.ts';
+
+/** How many processes of each program a plan has. */
+const programCounts = {
+  watchers: (plan: RunPlan): number => plan.watch.clients,
+  lessors: (plan: RunPlan): number => plan.leases.clients,
+  lockers: (plan: RunPlan): number => plan.locks.clients,
+  users: (plan: RunPlan): number => plan.access.users,
+  workers: (plan: RunPlan): number => plan.jobs.workers,
+};
 
 /** The parsed command line. */
 export type SimulateOptions = {
@@ -13,6 +23,8 @@ export type SimulateOptions = {
   /** Stop after this many minutes, even if seeds are left. Null means no limit. */
   readonly minutes: number | null;
   readonly choices: PlanChoices;
+  /** Seeds with other plans are skipped. */
+  readonly isWanted: (plan: RunPlan) => boolean;
   readonly scenario: string | null;
   readonly trace: 'off' | 'story' | 'detail';
   readonly json: boolean;
@@ -49,6 +61,9 @@ export function parseSimulateOptions(argv: readonly string[]): SimulateOptions {
     .option('--lockers <count>', 'at most this many clients of a lock', integerOf)
     .option('--users <count>', 'at most this many users whose permissions change', integerOf)
     .option('--workers <count>', 'at most this many processes with a scheduled job', integerOf)
+    .addOption(
+      new Option('--having <program>', 'skip the seeds that draw none').choices(Object.keys(programCounts)),
+    )
     .addOption(
       new Option('--scenario <name>', 'run a named scenario instead of drawn plans').choices(
         scenarios.map((scenario) => scenario.name),
@@ -88,6 +103,7 @@ type Parsed = FeatureChoices & {
   lockers?: number;
   users?: number;
   workers?: number;
+  having?: keyof typeof programCounts;
   scenario?: string;
   trace?: string | true;
   json?: true;
@@ -126,6 +142,7 @@ function toOptions(parsed: Parsed): SimulateOptions {
     seeds: parsed.seeds ?? (parsed.minutes === undefined ? 100 : Number.MAX_SAFE_INTEGER),
     minutes: parsed.minutes ?? null,
     choices,
+    isWanted: (plan) => parsed.having === undefined || programCounts[parsed.having](plan) > 0,
     scenario: parsed.scenario ?? null,
     trace: levelOf(parsed.trace),
     json: parsed.json === true,

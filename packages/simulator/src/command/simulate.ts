@@ -26,15 +26,18 @@ export async function simulate(options: SimulateOptions, streams: Streams): Prom
   const limitMs = options.minutes === null ? Number.POSITIVE_INFINITY : options.minutes * 60_000;
   const tally = new Tally();
   const failed: { seed: number; violation: RunResult['violation'] }[] = [];
+  let count = 0;
   const bar = new ProgressBar(streams.progress, () =>
-    Math.max(tally.figures.runs / options.seeds, elapsedMs() / limitMs),
+    Math.max((count + 1) / options.seeds, elapsedMs() / limitMs),
   );
   // Faults cause many errors, and their stacks are costly. A violation is run again with them.
   const { stackTraceLimit } = Error;
   if (options.trace === 'off') Error.stackTraceLimit = 0;
-  for (let count = 0; count < options.seeds && elapsedMs() < limitMs; count += 1) {
+  for (; count < options.seeds && elapsedMs() < limitMs; count += 1) {
     const seed = options.start + count;
-    const result = await runPlan(planOf(seed, options, options.choices), options.trace);
+    const plan = planOf(seed, options, options.choices);
+    if (!options.isWanted(plan)) continue;
+    const result = await runPlan(plan, options.trace);
     tally.add(result);
     bar.update(tally.progress(elapsedMs()), elapsedMs());
     if (options.trace !== 'off' && !options.json) {
@@ -82,8 +85,11 @@ async function reportViolation(
     options.shrink && options.scenario === null ? await shrinkFound(found, options, streams) : null;
   const choices = shrunk?.choices ?? options.choices;
   const plan = planOf(seed, options, choices);
-  const detailed = await runPlan(plan, 'detail');
-  const told = detailed.trace.length <= detailMaxLines ? detailed : await runPlan(plan, 'story');
+  const story = await runPlan(plan, 'story');
+  // The details include the story, and only a shrunk run has a chance to be short enough.
+  const detailed =
+    shrunk !== null && story.trace.length <= detailMaxLines ? await runPlan(plan, 'detail') : story;
+  const told = detailed.trace.length <= detailMaxLines ? detailed : story;
   const replay =
     options.scenario === null
       ? replayCommand(seed, choices)
