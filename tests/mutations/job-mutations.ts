@@ -1,4 +1,5 @@
-import { type Mutation, simulate, tests } from './mutation.ts';
+import { simulateOnly } from './aimed-simulation.ts';
+import { type Mutation, tests } from './mutation.ts';
 
 const jobs = 'packages/client/src/jobs';
 const jobTests = tests(`${jobs}/scheduled-job.test.ts`);
@@ -16,7 +17,7 @@ export const jobMutations: readonly Mutation[] = [
         replace: '.then(...writes)',
       },
     ],
-    detectors: [simulate(40), simulatedJobs, jobTests],
+    detectors: [simulateOnly('workers', 100, '--operations', '60'), simulatedJobs, jobTests],
   },
   {
     name: 'job-run-without-a-lease',

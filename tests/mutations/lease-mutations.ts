@@ -1,3 +1,4 @@
+import { simulateOnly } from './aimed-simulation.ts';
 import { type Mutation, simulate, tests } from './mutation.ts';
 
 const replica = 'packages/replica/src';
@@ -75,7 +76,7 @@ export const leaseMutations: readonly Mutation[] = [
         replace: 'return lessProposed >= lessUndone;',
       },
     ],
-    detectors: [simulate(400), tests(leaseTests)],
+    detectors: [simulateOnly('lessors', 400, '--operations', '60'), tests(leaseTests)],
   },
   {
     name: 'lease-ended-by-a-deposed-leader',
@@ -158,7 +159,7 @@ export const leaseMutations: readonly Mutation[] = [
         replace: 'timed.deadlineMs += lease.ttlSeconds * 500;',
       },
     ],
-    detectors: [simulate(100), tests(leaseTests)],
+    detectors: [simulateOnly('lessors', 100, '--operations', '60'), tests(leaseTests)],
   },
   {
     name: 'lease-clock-ignores-queued-entries',
@@ -190,7 +191,7 @@ export const leaseMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(100), tests(leaseTests)],
+    detectors: [simulateOnly('lessors', 100, '--operations', '60'), tests(leaseTests)],
   },
   {
     name: 'lease-leaves-a-key',
@@ -203,7 +204,7 @@ export const leaseMutations: readonly Mutation[] = [
           'map.deleteKeys(keys.slice(0, -1));\n    for (const key of lease.keys) map.leases.detach(key);\n  map.leases.remove(lease.id);',
       },
     ],
-    detectors: [simulate(40), tests(...kvTests)],
+    detectors: [simulateOnly('lessors', 100, '--operations', '60'), tests(...kvTests)],
   },
   {
     name: 'lease-keeps-a-detached-key',
@@ -215,7 +216,7 @@ export const leaseMutations: readonly Mutation[] = [
         replace: 'if (lease !== 0n) this.leases.attach(',
       },
     ],
-    detectors: [simulate(60), tests(...kvTests)],
+    detectors: [simulateOnly('lessors', 100, '--operations', '60'), tests(...kvTests)],
   },
   {
     name: 'put-with-ttl-not-timed',
@@ -227,7 +228,7 @@ export const leaseMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(60)],
+    detectors: [simulateOnly('lessors', 100, '--operations', '60')],
   },
   {
     name: 'put-with-ttl-apart',
@@ -239,6 +240,6 @@ export const leaseMutations: readonly Mutation[] = [
         replace: '  return executePut(map, { ...put, lease: 0n }, answer);',
       },
     ],
-    detectors: [simulate(60)],
+    detectors: [simulateOnly('lessors', 100, '--operations', '60')],
   },
 ];

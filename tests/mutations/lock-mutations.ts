@@ -1,4 +1,5 @@
-import { type Mutation, simulate, tests } from './mutation.ts';
+import { simulateOnly } from './aimed-simulation.ts';
+import { type Mutation, tests } from './mutation.ts';
 
 const ownership = 'packages/client/src/coordination/ownership.ts';
 const kvTests = [
@@ -19,7 +20,7 @@ export const lockMutations: readonly Mutation[] = [
         replace: 'return compare.target === Target.CREATE || compare.target !== Target.VALUE && holdsFor(',
       },
     ],
-    detectors: [simulate(40), tests(...kvTests)],
+    detectors: [simulateOnly('lockers', 100, '--operations', '60'), tests(...kvTests)],
   },
   {
     name: 'lock-compared-with-the-past',
@@ -32,7 +33,7 @@ export const lockMutations: readonly Mutation[] = [
           'const history = reader.map.index.get(key);\n    const version = reader.versionAt(key, reader.revision) ?? (compare.target === Target.CREATE ? (history?.at(history.modRevision - 1) ?? null) : null);',
       },
     ],
-    detectors: [simulate(40), tests(...kvTests)],
+    detectors: [simulateOnly('lockers', 100, '--operations', '60'), tests(...kvTests)],
   },
   {
     name: 'lock-kept-under-an-ended-lease',
@@ -44,7 +45,10 @@ export const lockMutations: readonly Mutation[] = [
         replace: 'request.lease < 0n',
       },
     ],
-    detectors: [simulate(100), tests('packages/kv/src/leases/leases.test.ts')],
+    detectors: [
+      simulateOnly('lockers', 100, '--operations', '60'),
+      tests('packages/kv/src/leases/leases.test.ts'),
+    ],
   },
   {
     name: 'lock-without-fencing-outside',
@@ -56,7 +60,7 @@ export const lockMutations: readonly Mutation[] = [
         replace: 'token > 0',
       },
     ],
-    detectors: [simulate(40)],
+    detectors: [simulateOnly('lockers', 100, '--operations', '60')],
   },
   {
     name: 'lock-without-fencing-inside',
@@ -68,7 +72,7 @@ export const lockMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(40)],
+    detectors: [simulateOnly('lockers', 100, '--operations', '60')],
   },
   {
     name: 'leader-seen-in-the-past',
@@ -81,7 +85,7 @@ export const lockMutations: readonly Mutation[] = [
         replace: '{ ...options, sort, limit: 1, serializable: true }',
       },
     ],
-    detectors: [simulate(200)],
+    detectors: [simulateOnly('lockers', 200, '--operations', '60')],
   },
   {
     name: 'lock-taken-after-one-wait',
@@ -93,7 +97,7 @@ export const lockMutations: readonly Mutation[] = [
         replace: 'return this.#deletionOf(before, revision + 1, signal);',
       },
     ],
-    detectors: [simulate(100)],
+    detectors: [simulateOnly('lockers', 100, '--operations', '60')],
   },
   {
     name: 'lock-function-not-told',

@@ -1,4 +1,5 @@
-import { type Mutation, simulate, tests } from './mutation.ts';
+import { simulateOnly } from './aimed-simulation.ts';
+import { type Mutation, tests } from './mutation.ts';
 
 const kv = 'packages/kv/src';
 const replica = 'packages/replica/src';
@@ -19,7 +20,7 @@ export const permissionMutations: readonly Mutation[] = [
         replace: '    } catch',
       },
     ],
-    detectors: [simulate(100), rightsTests],
+    detectors: [simulateOnly('users', 100, '--operations', '60'), rightsTests],
   },
   {
     name: 'put-many-unchecked',
@@ -43,7 +44,7 @@ export const permissionMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(60)],
+    detectors: [simulateOnly('users', 100, '--operations', '60')],
   },
   {
     name: 'reading-transaction-unchecked',
@@ -55,7 +56,7 @@ export const permissionMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(60)],
+    detectors: [simulateOnly('users', 100, '--operations', '60')],
   },
   {
     name: 'watch-unchecked',
@@ -67,7 +68,7 @@ export const permissionMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(100)],
+    detectors: [simulateOnly('users', 100, '--operations', '60')],
   },
   {
     name: 'revoked-watcher-lives-on',
@@ -79,7 +80,7 @@ export const permissionMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(60)],
+    detectors: [simulateOnly('users', 100, '--operations', '60')],
   },
   {
     name: 'previous-value-without-read',
@@ -91,7 +92,7 @@ export const permissionMutations: readonly Mutation[] = [
         replace: '    (lease === 0n',
       },
     ],
-    detectors: [simulate(100), rightsTests],
+    detectors: [simulateOnly('users', 100, '--operations', '60'), rightsTests],
   },
   {
     name: 'nested-transaction-unchecked',
@@ -103,7 +104,7 @@ export const permissionMutations: readonly Mutation[] = [
         replace: '      return true;',
       },
     ],
-    detectors: [simulate(100), rightsTests],
+    detectors: [simulateOnly('users', 100, '--operations', '60'), rightsTests],
   },
   {
     name: 'lease-keys-unchecked',
@@ -121,7 +122,7 @@ export const permissionMutations: readonly Mutation[] = [
         replace: 'passwordHash });',
       },
     ],
-    detectors: [simulate(100), modelTests],
+    detectors: [simulateOnly('users', 100, '--operations', '60'), modelTests],
   },
   {
     name: 'old-login-outlives-user',
@@ -133,13 +134,13 @@ export const permissionMutations: readonly Mutation[] = [
         replace: 'addUser(table, change.userAdd, 0);',
       },
     ],
-    detectors: [simulate(100), modelTests],
+    detectors: [simulateOnly('users', 100, '--operations', '60'), modelTests],
   },
   {
     name: 'rights-remembered',
     fault: 'what a user may do is computed once, and not again after a change',
     edits: [{ file: `${kv}/auth/auth-table.ts`, find: '    this.#rights.clear();\n', replace: '' }],
-    detectors: [simulate(60), modelTests],
+    detectors: [simulateOnly('users', 100, '--operations', '60'), modelTests],
   },
   {
     name: 'permissions-not-in-snapshot',
@@ -151,7 +152,7 @@ export const permissionMutations: readonly Mutation[] = [
         replace: 'this.sessions,',
       },
     ],
-    detectors: [simulate(60)],
+    detectors: [simulateOnly('users', 100, '--operations', '60')],
   },
   {
     name: 'refusal-without-catching-up',
@@ -163,7 +164,10 @@ export const permissionMutations: readonly Mutation[] = [
         replace: 'const mayBeWrong = isUpToDate &&',
       },
     ],
-    detectors: [simulate(100), tests(`${replica}/driver/late-permissions.test.ts`)],
+    detectors: [
+      simulateOnly('users', 100, '--operations', '60'),
+      tests(`${replica}/driver/late-permissions.test.ts`),
+    ],
   },
   {
     name: 'checkpoint-in-the-name-of-a-user',
@@ -175,7 +179,10 @@ export const permissionMutations: readonly Mutation[] = [
         replace: 'call',
       },
     ],
-    detectors: [simulate(200), tests(`${replica}/leases/lease-service.test.ts`)],
+    detectors: [
+      simulateOnly('users', 200, '--operations', '60', '--lessors', '4'),
+      tests(`${replica}/leases/lease-service.test.ts`),
+    ],
   },
   {
     name: 'fast-write-permitted-by-outdated-members',
@@ -199,6 +206,6 @@ export const permissionMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(100, '--mode', 'nilext'), fastWriteTests],
+    detectors: [simulateOnly('users', 100, '--operations', '60', '--mode', 'nilext'), fastWriteTests],
   },
 ];

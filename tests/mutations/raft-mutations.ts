@@ -1,3 +1,4 @@
+import { simulateOnly } from './aimed-simulation.ts';
 import { chaos, modelCheck, type Mutation, simulate, tests } from './mutation.ts';
 
 const raft = 'packages/raft/src';
@@ -55,7 +56,7 @@ export const raftMutations: readonly Mutation[] = [
         replace: "setRole(step, { kind: 'candidate', votes: new Map([[state.id, true]]) }, reason);",
       },
     ],
-    detectors: [simulate(100), tests(`${raft}/election.test.ts`)],
+    detectors: [simulateOnly('keys', 100, '--members', '3'), tests(`${raft}/election.test.ts`)],
   },
   {
     name: 'leader-counts-memory',
@@ -128,7 +129,7 @@ export const raftMutations: readonly Mutation[] = [
           'const commit = message.commit < state.log.lastIndex ? message.commit : state.log.lastIndex;',
       },
     ],
-    detectors: [simulate(100), tests(`${raft}/append.test.ts`)],
+    detectors: [simulateOnly('keys', 100, '--members', '3'), tests(`${raft}/append.test.ts`)],
   },
   {
     name: 'heartbeat-commit-unbounded',

@@ -1,4 +1,5 @@
-import { chaos, type Mutation, simulate, tests } from './mutation.ts';
+import { simulateOnly } from './aimed-simulation.ts';
+import { chaos, type Mutation, tests } from './mutation.ts';
 
 const replica = 'packages/replica/src';
 const replicaTests = `${replica}/**/*.test.ts`;
@@ -16,7 +17,7 @@ export const replicaMutations: readonly Mutation[] = [
           '      const done = this.#log.append(persists);\n      this.#events.durable(null, messages);\n      await done;',
       },
     ],
-    detectors: [simulate(100), tests(replicaTests)],
+    detectors: [simulateOnly('keys', 100, '--faults', 'power-loss,crash-all'), tests(replicaTests)],
   },
   {
     name: 'failed-fsync-ignored',
@@ -28,7 +29,7 @@ export const replicaMutations: readonly Mutation[] = [
         replace: '      await this.#log.append(persists).catch(() => undefined);',
       },
     ],
-    detectors: [simulate(200), tests(replicaTests)],
+    detectors: [simulateOnly('keys', 200, '--faults', 'sync-failure,power-loss'), tests(replicaTests)],
   },
   {
     name: 'commit-notice-never-sent',
@@ -64,7 +65,7 @@ export const replicaMutations: readonly Mutation[] = [
         replace: '    this.applied(index > appliedIndex ? index : appliedIndex);\n  }',
       },
     ],
-    detectors: [simulate(100), tests(replicaTests)],
+    detectors: [simulateOnly('keys', 100), tests(replicaTests)],
   },
   {
     name: 'follower-reads-locally',
@@ -76,7 +77,7 @@ export const replicaMutations: readonly Mutation[] = [
         replace: '    this.wake();',
       },
     ],
-    detectors: [simulate(50), tests(replicaTests), chaos('partition', 'delay')],
+    detectors: [simulateOnly('keys', 100), tests(replicaTests), chaos('partition', 'delay')],
   },
   {
     name: 'lost-write-called-failed',
@@ -88,7 +89,7 @@ export const replicaMutations: readonly Mutation[] = [
         replace: '  return write.proposedTerm !== undefined\n    ? new ReplicaError(code, message)',
       },
     ],
-    detectors: [simulate(200), tests(replicaTests), chaos('kill', 'isolate-leader', 'reset')],
+    detectors: [simulateOnly('keys', 200), tests(replicaTests), chaos('kill', 'isolate-leader', 'reset')],
   },
   {
     name: 'proposed-again-too-soon',
@@ -100,7 +101,7 @@ export const replicaMutations: readonly Mutation[] = [
         replace: '      if (write.proposedTerm !== null && write.proposedTerm <= term) {',
       },
     ],
-    detectors: [simulate(200), tests(replicaTests)],
+    detectors: [simulateOnly('keys', 200), tests(replicaTests)],
   },
   {
     name: 'sequence-starts-over',
@@ -112,7 +113,7 @@ export const replicaMutations: readonly Mutation[] = [
         replace: 'this.#nextSequence = 1;',
       },
     ],
-    detectors: [simulate(300), tests(replicaTests)],
+    detectors: [simulateOnly('keys', 300), tests(replicaTests)],
   },
   {
     name: 'promotion-of-a-laggard',

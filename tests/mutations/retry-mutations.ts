@@ -1,10 +1,9 @@
-import { type Mutation, simulate, tests } from './mutation.ts';
+import { simulateOnly } from './aimed-simulation.ts';
+import { type Mutation, tests } from './mutation.ts';
 
 const client = 'packages/client/src';
-/** Only the clients that read and write keys. */
-const keysOnly = ['--watchers', '0', '--lessors', '0', '--users', '0', '--workers', '0'];
-const anyMode = simulate(60, ...keysOnly);
-const nilext = simulate(100, '--mode', 'nilext', ...keysOnly);
+const anyMode = simulateOnly('keys', 60);
+const nilext = simulateOnly('keys', 100, '--mode', 'nilext');
 const recordTests = tests(`${client}/batching/record-batch.test.ts`);
 
 /** Faults in the retries, the sessions and the batches of the client library. */

@@ -1,4 +1,5 @@
-import { type Mutation, simulate, tests } from './mutation.ts';
+import { simulateOnly } from './aimed-simulation.ts';
+import { type Mutation, tests } from './mutation.ts';
 
 const storage = 'packages/storage/src';
 const storageTests = `${storage}/*.test.ts`;
@@ -15,7 +16,7 @@ export const storageMutations: readonly Mutation[] = [
         replace: '      await segment.file.write(bytes.subarray(0, length), segment.end);',
       },
     ],
-    detectors: [simulate(100), tests(storageTests)],
+    detectors: [simulateOnly('keys', 100, '--faults', 'power-loss,crash-all'), tests(storageTests)],
   },
   {
     name: 'checksum-ignored',
@@ -51,7 +52,7 @@ export const storageMutations: readonly Mutation[] = [
         replace: '    await fileSystem.rename(`${directory}/${spareName}`, path);',
       },
     ],
-    detectors: [simulate(100), tests(storageTests)],
+    detectors: [simulateOnly('keys', 100, '--faults', 'power-loss,crash-all'), tests(storageTests)],
   },
   {
     name: 'vote-not-restored',
@@ -63,7 +64,7 @@ export const storageMutations: readonly Mutation[] = [
         replace: '        this.#term = record.term;',
       },
     ],
-    detectors: [simulate(200), tests(storageTests)],
+    detectors: [simulateOnly('keys', 200), tests(storageTests)],
   },
   {
     name: 'truncation-not-written',
@@ -75,7 +76,7 @@ export const storageMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(100), tests(storageTests)],
+    detectors: [simulateOnly('keys', 100), tests(storageTests)],
   },
   {
     name: 'commit-index-before-entries',
@@ -93,7 +94,7 @@ export const storageMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(100), tests(storageTests)],
+    detectors: [simulateOnly('keys', 100), tests(storageTests)],
   },
   {
     name: 'found-tail-not-rewritten',

@@ -1,3 +1,4 @@
+import { simulateOnly } from './aimed-simulation.ts';
 import { type Mutation, simulate, tests } from './mutation.ts';
 
 const kv = 'packages/kv/src';
@@ -105,7 +106,7 @@ export const storeMutations: readonly Mutation[] = [
         replace: '      appliedIndex: Math.max(0, this.#runner.applied.index - 1),',
       },
     ],
-    detectors: [simulate(100), tests(kvTests)],
+    detectors: [simulateOnly('keys', 100, '--engine', 'durable-memory'), tests(kvTests)],
   },
   {
     name: 'entries-applied-twice',
@@ -122,7 +123,7 @@ export const storeMutations: readonly Mutation[] = [
         replace: '    { ...logged, applied: toLogIndex(Math.max(logged.firstIndex - 1, applied - 1)) },',
       },
     ],
-    detectors: [simulate(100), tests(kvTests)],
+    detectors: [simulateOnly('keys', 100, '--engine', 'durable-memory'), tests(kvTests)],
   },
   {
     name: 'revision-not-restored',
@@ -134,7 +135,7 @@ export const storeMutations: readonly Mutation[] = [
         replace: '    revision: Math.max(1, counter(20) - 1),',
       },
     ],
-    detectors: [simulate(100), tests(kvTests)],
+    detectors: [simulateOnly('keys', 100, '--engine', 'durable-memory'), tests(kvTests)],
   },
   {
     name: 'empty-delete-makes-revision',
@@ -147,7 +148,7 @@ export const storeMutations: readonly Mutation[] = [
           'const extra = deleted === 0 ? 1 : 0;\n  return { header: responseHeader(map.revision + extra), deleted, prevKvs };',
       },
     ],
-    detectors: [simulate(50), tests(kvTests)],
+    detectors: [simulateOnly('keys', 100, '--workload', 'compaction'), tests(kvTests)],
   },
   {
     name: 'comparisons-see-changes',
@@ -201,7 +202,7 @@ export const storeMutations: readonly Mutation[] = [
         replace: '    const exists = history !== undefined;',
       },
     ],
-    detectors: [simulate(50), tests(kvTests)],
+    detectors: [simulateOnly('keys', 100, '--workload', 'compaction'), tests(kvTests)],
   },
   {
     name: 'compaction-takes-the-boundary',
@@ -213,7 +214,7 @@ export const storeMutations: readonly Mutation[] = [
         replace: '    return modRevision >= compactedRevision;',
       },
     ],
-    detectors: [simulate(200), tests(kvTests)],
+    detectors: [simulateOnly('keys', 200, '--workload', 'compaction'), tests(kvTests)],
   },
   {
     name: 'compacted-revision-refused',
@@ -225,7 +226,7 @@ export const storeMutations: readonly Mutation[] = [
         replace: '    if (requested <= this.#compacted) {',
       },
     ],
-    detectors: [simulate(200), tests(kvTests)],
+    detectors: [simulateOnly('keys', 200, '--workload', 'compaction'), tests(kvTests)],
   },
   {
     name: 'limit-before-count',
@@ -238,7 +239,7 @@ export const storeMutations: readonly Mutation[] = [
           'const answered = request.countOnly ? count : kvs.length;\n  return { header, kvs, more: !request.countOnly && matches > kvs.length, count: answered };',
       },
     ],
-    detectors: [simulate(100), tests(kvTests)],
+    detectors: [simulateOnly('keys', 100, '--workload', 'transactions'), tests(kvTests)],
   },
   {
     name: 'list-of-a-later-revision',

@@ -1,3 +1,4 @@
+import { simulateOnly } from './aimed-simulation.ts';
 import { type Mutation, simulate, tests } from './mutation.ts';
 
 const watch = 'packages/kv/src/watch';
@@ -27,7 +28,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: "watcher.state.type === 'synced' && revision > 0",
       },
     ],
-    detectors: [simulate(40), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'watch-events-before-start',
@@ -39,7 +40,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: 'change.revision > 0 &&',
       },
     ],
-    detectors: [simulate(40), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'tombstone-compacted-too-early',
@@ -68,7 +69,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: 'if (change.revision > reached || isFull) {',
       },
     ],
-    detectors: [simulate(60), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'watch-held-too-late',
@@ -80,7 +81,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: 'watcher.stream.hold(watcher, revision + 1);',
       },
     ],
-    detectors: [simulate(40), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'watch-held-for-ever',
@@ -92,7 +93,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: 'if (this.#held.size > 9 && ',
       },
     ],
-    detectors: [simulate(40), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'watch-slice-repeated',
@@ -104,7 +105,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: '    cohort.next = reached;\n    cohort.position = end - 1;',
       },
     ],
-    detectors: [simulate(40), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'watch-previous-is-new',
@@ -116,7 +117,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: 'this.#map.index.get(key)?.at(revision)',
       },
     ],
-    detectors: [simulate(40), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'watch-filters-exchanged',
@@ -128,7 +129,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: 'this.wantsPuts = !request.filters.includes(FilterType.NODELETE);',
       },
     ],
-    detectors: [simulate(40), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'watch-compacted-too-early',
@@ -140,7 +141,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: 'if (cohort.next <= log.compactedRevision) {',
       },
     ],
-    detectors: [simulate(100), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'watch-range-overlooked',
@@ -152,7 +153,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(100), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'watch-resumes-late-after-snapshot',
@@ -164,7 +165,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: 'next: Math.max(map.revision + 1, watcher.startRevision)',
       },
     ],
-    detectors: [simulate(100), tests(watchTests)],
+    detectors: [simulateOnly('watchers', 100), tests(watchTests)],
   },
   {
     name: 'client-resumes-watch-late',
@@ -176,7 +177,7 @@ export const watchMutations: readonly Mutation[] = [
         replace: 'watchId, startRevision: this.wasServed ? this.next + 1 : this.next }',
       },
     ],
-    detectors: [simulate(40)],
+    detectors: [simulateOnly('watchers', 100)],
   },
   {
     name: 'pages-of-later-revisions',
@@ -188,6 +189,6 @@ export const watchMutations: readonly Mutation[] = [
         replace: '{ limit, serializable,',
       },
     ],
-    detectors: [simulate(100)],
+    detectors: [simulateOnly('watchers', 100)],
   },
 ];
