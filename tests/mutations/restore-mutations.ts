@@ -45,7 +45,7 @@ export const restoreMutations: readonly Mutation[] = [
     name: 'segment-has-the-token-key',
     fault: 'the key that signs tokens reaches the bucket',
     edits: [
-      { file: 'packages/replica/src/backup/segment.ts', find: ' && !isTokenKey(entry.data)', replace: '' },
+      { file: 'packages/backup/src/format/segment.ts', find: ' && !isTokenKey(entry.data)', replace: '' },
     ],
     detectors,
   },

@@ -186,36 +186,36 @@ export const snapshotContentMutations: readonly Mutation[] = [
     fault: 'etcd panics when it compacts an exported database',
     edits: [
       {
-        file: 'packages/server/src/etcd-snapshot/bbolt-writer.ts',
+        file: 'packages/backup/src/etcd/bbolt-writer.ts',
         find: 'height === 0 ? [] : node.elements.splice(-1)',
         replace: 'node.elements.slice(0, 0)',
       },
     ],
-    detectors: [tests('packages/server/src/etcd-snapshot/bbolt-writer.test.ts')],
+    detectors: [tests('packages/backup/src/etcd/bbolt-writer.test.ts')],
   },
   {
     name: 'export-forgets-row-numbers',
     fault: 'data that goes back to etcd has another HashKV',
     edits: [
       {
-        file: 'packages/server/src/etcd-snapshot/etcd-export.ts',
+        file: 'packages/backup/src/etcd/etcd-export.ts',
         find: 'subOfRecord(last, revision, position);',
         replace: 'position * 2;',
       },
     ],
-    detectors: [tests('packages/server/src/etcd-snapshot/export-file.property.test.ts')],
+    detectors: [tests('packages/backup/src/etcd/export-file.property.test.ts')],
   },
   {
     name: 'export-locks-root-out',
     fault: 'nobody can administer the restored etcd',
     edits: [
       {
-        file: 'packages/server/src/etcd-snapshot/etcd-export.ts',
+        file: 'packages/backup/src/etcd/etcd-export.ts',
         find: '!disableAuth) refuseLockout(table);',
         replace: 'disableAuth) refuseLockout(table);',
       },
     ],
-    detectors: [tests('packages/server/src/etcd-snapshot/export-file.property.test.ts')],
+    detectors: [tests('packages/backup/src/etcd/export-file.property.test.ts')],
   },
   {
     name: 'import-ignores-scheduled-compaction',

@@ -5,6 +5,8 @@ export { certificateBlocks, type PemBlock, PemError, pemBlocks, pemText } from '
 export { decodeTextFile, encodingOf, type TextFile } from './files/text-file.ts';
 export { editDistance } from './edit-distance.ts';
 export { Inbox } from './inbox.ts';
+export { quotaDefaultBytes, requestDefaultMaxBytes } from './default-limits.ts';
+export { MalformedValue } from './malformed-value.ts';
 // Clients import these from here, because the package's entry also loads the codecs of peers.
 export * from './messages.ts';
 export { describeUsage } from './usage-text.ts';

@@ -5,9 +5,9 @@ export {
   type IncomingCall,
   statusNumbers,
 } from '@quorate/api/internal';
-export { openBackupFile, saveBackup, type SavedBackup } from './lifecycle/backup/backup-file.ts';
-export type { EtcdSummary } from './etcd-snapshot/etcd-import.ts';
-export { convertEtcdFile, findEtcdFile, summarizeEtcdFile } from './lifecycle/backup/etcd-backup.ts';
+export { openBackupFile, saveBackup, type SavedBackup } from '@quorate/backup/internal/files';
+export type { EtcdSummary } from '@quorate/backup/internal/files';
+export { convertEtcdFile, findEtcdFile, summarizeEtcdFile } from '@quorate/backup/internal/files';
 export {
   type RestoredBackup,
   restoreBackup,

@@ -12,39 +12,39 @@ import type { BackupState } from '@quorate/protocol';
 import { type Logger, type Replica, ReplicaError } from '@quorate/replica';
 import { CleanupStack } from '@quorate/replica/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
-import { AuditLog } from './observability/audit-log.ts';
 import { BcryptThreads } from './authentication/bcrypt-threads.ts';
 import { openTokens } from './authentication/open-tokens.ts';
-import type { MemberBackup } from './backup/member-backup.ts';
-import { BackupSchedule } from './lifecycle/backup/backup-schedule.ts';
-import { defaultBcryptCost, frontOptions } from './configuration/options.ts';
-import { Fronts } from './fronts/fronts.ts';
-import { announce, announceReady } from './lifecycle/announce.ts';
-import { type Ports, takePorts } from './lifecycle/ports.ts';
 import { defaultBudgetBytes, divideBudget } from './configuration/memory-budget.ts';
 import { networkUrls } from './configuration/network-address.ts';
-import type { ServerConfiguration } from './configuration/server-configuration.ts';
-import { type MemberHost, openConfiguredMember } from './lifecycle/configured-member.ts';
+import { defaultBcryptCost, frontOptions } from './configuration/options.ts';
 import { retentionOf } from './configuration/retention.ts';
-import { historyState } from './observability/diagnosis/history-state.ts';
-import { Diagnosis } from './observability/diagnosis/diagnosis.ts';
+import type { ServerConfiguration } from './configuration/server-configuration.ts';
+import { Fronts } from './fronts/fronts.ts';
+import { announce, announceReady } from './lifecycle/announce.ts';
+import { BackupSchedule } from './lifecycle/backup/backup-schedule.ts';
+import type { MemberBackup } from './lifecycle/backup/member-backup.ts';
+import { type MemberHost, openConfiguredMember } from './lifecycle/configured-member.ts';
 import { discoverMembers } from './lifecycle/discovery/discover-members.ts';
 import { type Dns, SystemDns } from './lifecycle/discovery/dns.ts';
 import { compareWithLog } from './lifecycle/joining/compare-with-log.ts';
 import { discardFalseStart } from './lifecycle/joining/discard-false-start.ts';
+import { type Ports, takePorts } from './lifecycle/ports.ts';
+import { restartAlone } from './lifecycle/recovery/restart-alone.ts';
+import { RepairingServer } from './lifecycle/repairing-server.ts';
+import type { RunningServer } from './lifecycle/running-server.ts';
+import { toServerError } from './lifecycle/to-server-error.ts';
 import { MemberSecurity } from './network/member-security.ts';
+import { AuditLog } from './observability/audit-log.ts';
+import { Diagnosis } from './observability/diagnosis/diagnosis.ts';
+import { historyState } from './observability/diagnosis/history-state.ts';
 import { MemberRegistry } from './observability/metrics/member-registry.ts';
+import { MetricsHistory } from './observability/reports/metrics-history.ts';
+import { OwnState } from './observability/reports/own-state.ts';
 import { DiskSpace, readSpace, type Space } from './platform/disk-space.ts';
 import { memoryLimitBytes } from './platform/memory-limit.ts';
 import { SystemClock } from './platform/system-clock.ts';
 import { SystemRandom } from './platform/system-random.ts';
-import { MetricsHistory } from './observability/reports/metrics-history.ts';
-import { OwnState } from './observability/reports/own-state.ts';
-import { RepairingServer } from './lifecycle/repairing-server.ts';
-import type { RunningServer } from './lifecycle/running-server.ts';
-import { restartAlone } from './lifecycle/recovery/restart-alone.ts';
 import { ServerError } from './server-error.ts';
-import { toServerError } from './lifecycle/to-server-error.ts';
 
 export type StartOptions = {
   readonly logger: Logger;
@@ -323,7 +323,7 @@ function throwIfCancelled(signal: AbortSignal | undefined): void {
 
 /** Loaded at the start, because an upgrade may replace the files of a running member. */
 async function loadEtcdDatabase(logger: Logger): Promise<ApiOptions['etcdDatabase']> {
-  const { streamEtcdDatabase } = await import('./etcd-snapshot/export-stream.ts');
+  const { streamEtcdDatabase } = await import('./lifecycle/backup/export-stream.ts');
   return (content) => streamEtcdDatabase(content, logger.child({ component: 'api' }));
 }
 
@@ -332,6 +332,6 @@ async function loadBackup(
   logger: Logger,
 ): Promise<MemberBackup | undefined> {
   if (continuousBackup === undefined) return undefined;
-  const { openMemberBackup } = await import('./backup/member-backup.ts');
+  const { openMemberBackup } = await import('./lifecycle/backup/member-backup.ts');
   return openMemberBackup(continuousBackup, logger.child({ component: 'backup' }));
 }

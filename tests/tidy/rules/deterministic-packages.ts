@@ -19,7 +19,10 @@ type Ban = { readonly modules: RegExp | null; readonly globals: readonly string[
 /** What the production code of a package must not touch, so that the simulator can run it as it is. */
 const bans: Readonly<Record<string, Ban>> = {
   'packages/raft': { modules: /^node:/, globals: [...hostGlobals, ...clocks, 'Promise', 'console'] },
-  'packages/replica': { modules: /^node:/, globals: [...hostGlobals, ...clocks, 'console'] },
+  'packages/replica': {
+    modules: /^node:|^@quorate\/backup\/internal\//,
+    globals: [...hostGlobals, ...clocks, 'console'],
+  },
   'packages/api': { modules: /^node:(?!assert|crypto|events)/, globals: ['process', ...clocks, 'console'] },
   'packages/kv': { modules: null, globals: clocks },
 };

@@ -11,7 +11,8 @@ const arrows: Readonly<Record<string, readonly string[]>> = {
   console: ['protocol'],
   storage: ['raft'],
   kv: ['protocol'],
-  replica: ['storage', 'kv'],
+  backup: ['storage', 'kv'],
+  replica: ['backup'],
   api: ['replica'],
   server: ['api', 'grpc', 'certificates', 'console'],
   simulator: ['api', 'client'],
@@ -27,6 +28,7 @@ const bundledPackages: ReadonlySet<string> = new Set(['console']);
 
 /** What the tests of a package may import in addition. */
 const testArrows: Readonly<Record<string, readonly string[]>> = {
+  backup: ['certificates'],
   client: ['certificates', 'api'],
 };
 

@@ -1,15 +1,12 @@
 import { randomInt } from 'node:crypto';
+import { BackupError, BucketError } from '@quorate/backup/internal';
+import { openBackupReader } from '@quorate/backup/internal/node';
+import type { Target } from '@quorate/backup/internal/reader';
 import { OptionNames } from '@quorate/client/internal';
 import { EngineError } from '@quorate/kv';
 import { ServerError } from '@quorate/server';
 import { ConfigurationError } from '@quorate/server/configuration';
-import {
-  BackupError,
-  BackupReader,
-  BucketError,
-  restoreMoment,
-  type Target,
-} from '@quorate/server/internal/backup';
+import { restoreMoment } from '@quorate/server/internal/backup';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { checkOptions } from './check-options.ts';
 import { toServerError } from './member-backup.ts';
@@ -34,7 +31,7 @@ export async function restoreFromUrl(
   const { keyFile, bucket } = configuration.continuousBackup ?? {};
   const { cluster, chain, bumpRevision = 0 } = backup;
   try {
-    const reader = await BackupReader.open({
+    const reader = await openBackupReader({
       url,
       keyFile: keyFile ?? undefined,
       bucket: { ...bucket, environment: process.env },

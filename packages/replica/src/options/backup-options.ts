@@ -1,5 +1,4 @@
-import type { Bucket } from '../backup/bucket.ts';
-import type { Sealer } from '../backup/sealer.ts';
+import type { Bucket, Sealer } from '@quorate/backup/internal';
 import type { Logger } from '../ports.ts';
 
 /** Continuous backup. Give all members the same: the leader uploads, and the others keep what they need to take over. */

@@ -1,8 +1,7 @@
+import { type BackupObject, linkAfter, toBackupEntry } from '@quorate/backup/internal';
 import type { StoreEntry } from '@quorate/kv';
 import { toLogIndex } from '@quorate/raft';
 import { StorageError } from '@quorate/storage';
-import type { BackupObject } from '../backup/object-name.ts';
-import { linkAfter, toBackupEntry } from '../backup/segment.ts';
 import type { Driver } from '../driver/driver.ts';
 import { type Attempt, waitAtMost } from './job.ts';
 

@@ -1,6 +1,11 @@
-import { BackupError } from '../backup/backup-error.ts';
-import { spansOf } from '../backup/catalog.ts';
-import { type BackupObject, type ChainId, type ChainPoint, objectName } from '../backup/object-name.ts';
+import {
+  BackupError,
+  type BackupObject,
+  type ChainId,
+  type ChainPoint,
+  objectName,
+  spansOf,
+} from '@quorate/backup/internal';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import { type AppliedLog, witnessMaxEntries } from './applied-log.ts';

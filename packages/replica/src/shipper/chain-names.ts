@@ -1,13 +1,13 @@
-import { crc32 } from '@quorate/storage/internal';
-import type { Bucket } from '../backup/bucket.ts';
 import {
   type BackupObject,
+  type Bucket,
   type ChainId,
   chainPrefix,
   clusterPrefix,
   newChainName,
   parseObjectName,
-} from '../backup/object-name.ts';
+} from '@quorate/backup/internal';
+import { crc32 } from '@quorate/storage/internal';
 import type { Random } from '../ports.ts';
 import { type Attempt, withProgress } from './job.ts';
 

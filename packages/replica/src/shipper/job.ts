@@ -1,5 +1,5 @@
+import { BucketError } from '@quorate/backup/internal';
 import type { MonotonicMs } from '@quorate/raft';
-import { BucketError } from '../backup/bucket.ts';
 import type { Clock } from '../ports.ts';
 
 /** One try of a job. */

@@ -1,8 +1,8 @@
+import { type ChainId, objectName } from '@quorate/backup/internal';
 import type { MonotonicMs } from '@quorate/raft';
-import { type ChainId, objectName } from '../backup/object-name.ts';
+import { askClockSkew } from '../clock-skew.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
-import { askClockSkew } from '../clock-skew.ts';
 import { allOf, listChains, listObjects, replaces, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { MemoryBucket } from '@quorate/backup/testing';
 import { toMemberId } from '@quorate/raft';
 import { BackedUpCluster } from '../testing/backed-up-cluster.ts';
-import { MemoryBucket } from '../testing/memory-bucket.ts';
 import { plainSealer } from '../testing/plain-backup.ts';
 
 const [first, second, third] = [toMemberId(1n), toMemberId(2n), toMemberId(3n)];

@@ -1,8 +1,14 @@
+import {
+  encodeSegment,
+  type Mark,
+  objectName,
+  segmentMaxBytes,
+  type SegmentObject,
+  type SnapshotObject,
+} from '@quorate/backup/internal';
 import type { StoreEntry, StoreSnapshot } from '@quorate/kv';
 import { assert, toLogIndex } from '@quorate/raft';
 import { SnapshotEncoder, type SnapshotHeader } from '@quorate/storage';
-import { type Mark, objectName, type SegmentObject, type SnapshotObject } from '../backup/object-name.ts';
-import { encodeSegment, segmentMaxBytes } from '../backup/segment.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import { pause } from '../pause.ts';

@@ -1,6 +1,6 @@
+import type { Mark } from '@quorate/backup/internal';
 import type { DecodedCommand } from '@quorate/kv';
 import type { MonotonicMs } from '@quorate/raft';
-import type { Mark } from '../backup/object-name.ts';
 import type { Clock } from '../ports.ts';
 
 /** Entries that were applied at about the same time. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
+import { type Chain, readCatalog } from '@quorate/backup/internal';
+import { MemoryBucket } from '@quorate/backup/testing';
 import type { CommandBody } from '@quorate/kv';
 import { PutRequest } from '@quorate/protocol';
-import { type Chain, readCatalog } from '../backup/catalog.ts';
 import type { BackupLimits, BackupOptions } from '../options/backup-options.ts';
 import type { Replica } from '../replica.ts';
-import { MemoryBucket } from './memory-bucket.ts';
 import { plainSealer, restoreSpan } from './plain-backup.ts';
 import { ReplicaCluster, type ReplicaClusterOptions } from './replica-cluster.ts';
 

@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
+import {
+  BackupError,
+  type Bucket,
+  linkAfter,
+  type Mark,
+  objectName,
+  readSegment,
+  type Sealer,
+  type Span,
+} from '@quorate/backup/internal';
 import { MemoryEngine, Store } from '@quorate/kv';
 import { SnapshotFileDecoder } from '@quorate/storage';
-import { BackupError } from '../backup/backup-error.ts';
-import type { Bucket } from '../backup/bucket.ts';
-import type { Span } from '../backup/catalog.ts';
-import { type Mark, objectName } from '../backup/object-name.ts';
-import type { Sealer } from '../backup/sealer.ts';
-import { linkAfter, readSegment } from '../backup/segment.ts';
 
 /** Only puts one byte for the key before the content, so it needs no thread and no randomness. */
 export function plainSealer(key = 0): Sealer {

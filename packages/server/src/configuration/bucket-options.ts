@@ -1,17 +1,13 @@
-import { parseBucketUrl, parseS3Endpoint, parseS3Region } from './bucket-url.ts';
+import {
+  type BucketOptions,
+  parseBucketUrl,
+  parseS3Endpoint,
+  parseS3Region,
+} from '@quorate/backup/internal/bucket-url';
 import { derivedOption } from './option.ts';
 import { choice, text, textual, type ValueType } from './value-type.ts';
 
-/** How to reach an S3 bucket. A folder needs none of it. */
-export interface BucketOptions {
-  readonly endpoint?: string | undefined;
-  readonly region?: string | undefined;
-  readonly addressing?: 'path' | 'host' | undefined;
-  readonly caFile?: string | undefined;
-  readonly credentialsFile?: string | undefined;
-  /** Its `AWS_` variables supply what is not given here. Default: none. */
-  readonly environment?: Readonly<Record<string, string | undefined>> | undefined;
-}
+export type { BucketOptions };
 
 function checked(
   description: string,

@@ -1,5 +1,7 @@
 import { recognizeAcrossCopies } from '@quorate/protocol/internal';
 
+export { MalformedValue } from '@quorate/protocol/internal';
+
 /** One problem in a configuration. */
 export type ConfigurationProblem = {
   /** The place of the value, such as `--name` or `quorate.yaml, line 3, name`. Null for a conflict between options. */
@@ -24,11 +26,6 @@ export class ConfigurationError extends Error {
     super(problems.map(formatProblem).join('\n'));
     this.problems = problems;
   }
-}
-
-/** A value is malformed. The parser of a value type throws this error, and the caller adds the source. */
-export class MalformedValue extends Error {
-  override readonly name = 'MalformedValue';
 }
 
 function formatProblem(problem: ConfigurationProblem): string {

@@ -1,4 +1,5 @@
 import { isAbsolute, relative, sep } from 'node:path';
+import { parseBucketUrl } from '@quorate/backup/internal/bucket-url';
 import {
   type BucketOptions,
   type BucketOptionValues,
@@ -6,7 +7,6 @@ import {
   bucketUrl,
   toBucketOptions,
 } from './bucket-options.ts';
-import { parseBucketUrl } from './bucket-url.ts';
 import { MalformedValue } from './configuration-error.ts';
 import { formatDuration, parseDuration } from './duration.ts';
 import { derivedOption } from './option.ts';

@@ -1,6 +1,6 @@
 import { defaultCompactionPolicy } from '@quorate/replica/snapshot-options';
 import { hostNameList, originList } from './allow-list.ts';
-import { bcryptCostMax } from '@quorate/protocol/internal';
+import { bcryptCostMax, quotaDefaultBytes, requestDefaultMaxBytes } from '@quorate/protocol/internal';
 import { authToken } from './auth-token.ts';
 import { continuousBackupOptions } from './continuous-backup.ts';
 import { foundingMembers } from './founding-members.ts';
@@ -24,8 +24,6 @@ import {
 /** As in etcd. */
 export const defaultBcryptCost = 10;
 
-/** The default quota, and the largest one without a warning. Both are etcd's. */
-const quotaDefaultBytes = 2 * 1024 * 1024 * 1024;
 export const quotaWarnBytes = 8 * 1024 * 1024 * 1024;
 export const quotaMaxBytes = 1024 * 1024 * 1024 * 1024;
 
@@ -283,7 +281,7 @@ export const options = {
   maxRequestBytes: option({
     name: 'max-request-bytes',
     type: byteSize({ min: 1024, max: 16 * 1024 * 1024 }),
-    default: 1.5 * 1024 * 1024,
+    default: requestDefaultMaxBytes,
     summary: 'Limits the size of a write, keys and values together.',
     reason: 'A large write delays all that come after it.',
   }),

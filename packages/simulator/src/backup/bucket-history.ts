@@ -1,4 +1,4 @@
-import { type BackupObject, parseObjectName, type Span, spansOf } from '@quorate/replica/internal';
+import { type BackupObject, parseObjectName, type Span, spansOf } from '@quorate/backup/internal';
 import type { Violation } from '../cluster/run-observer.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
 import type { BucketChange } from './simulated-bucket.ts';

@@ -1,6 +1,6 @@
+import { type Bucket, BucketError, type ObjectContent } from '@quorate/backup/internal';
 import type { RandomStream } from '@quorate/raft/testing';
-import { type Bucket, BucketError, type ObjectContent } from '@quorate/replica/internal';
-import { MemoryBucket } from '@quorate/replica/testing/memory-bucket';
+import { MemoryBucket } from '@quorate/backup/testing/memory-bucket';
 import type { Life } from '../host/life.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';

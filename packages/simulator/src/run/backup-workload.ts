@@ -1,17 +1,17 @@
+import { type Span, toBackupEntry } from '@quorate/backup/internal';
 import { MemoryEngine, Store } from '@quorate/kv';
 import type { Entry } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import type { BackupOptions } from '@quorate/replica';
-import { type Span, toBackupEntry } from '@quorate/replica/internal';
-import { MemoryBucket } from '@quorate/replica/testing/memory-bucket';
+import { MemoryBucket } from '@quorate/backup/testing/memory-bucket';
 import { plainSealer, restoreSpan } from '@quorate/replica/testing/plain-backup';
+import { checkRemovals, newestRevision, spansIn } from '../backup/bucket-history.ts';
+import { SimulatedBucket } from '../backup/simulated-bucket.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Life } from '../host/life.ts';
 import type { BackupPlan, RunPlan } from '../plan/plan.ts';
-import type { Workload } from './workload.ts';
 import type { RunParts } from '../workload/programs.ts';
-import { checkRemovals, newestRevision, spansIn } from '../backup/bucket-history.ts';
-import { SimulatedBucket } from '../backup/simulated-bucket.ts';
+import type { Workload } from './workload.ts';
 
 export type BackupFigures = {
   readonly objects: number;

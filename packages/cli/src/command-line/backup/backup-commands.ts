@@ -1,14 +1,13 @@
 import { tmpdir } from 'node:os';
-import { EngineError } from '@quorate/kv';
 import {
   type BackupReader,
-  exactOptions,
   gapsOf,
-  restoreMoment,
   type Target,
   type Verification,
   verifyChain,
-} from '@quorate/server/internal/backup';
+} from '@quorate/backup/internal/reader';
+import { EngineError } from '@quorate/kv';
+import { exactOptions, restoreMoment } from '@quorate/server/internal/backup';
 import { CliError, usageError } from '../cli-error.ts';
 import { formatTable } from '../format/table.ts';
 import { counted, formatBytes, formatId, parseCount } from '../format/units.ts';

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
-import { BackupReader } from '@quorate/server/internal/backup';
+import { openBackupReader } from '@quorate/backup/internal/node';
+import type { BackupReader } from '@quorate/backup/internal/reader';
 import { usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import type { BackupOptions } from './backup-options.ts';
@@ -30,7 +31,7 @@ export function openReader(
   if (addressing !== undefined && addressing !== 'path' && addressing !== 'host') {
     throw usageError(`QUORATE_BACKUP_S3_ADDRESSING must be path or host, not ${JSON.stringify(addressing)}`);
   }
-  return BackupReader.open({
+  return openBackupReader({
     url,
     keyFile: file('backupKeyFile'),
     bucket: {

@@ -1,6 +1,6 @@
+import { contentOfStream } from '@quorate/backup/internal/etcd-export';
 import type { CallOptions, QuorateClient, SnapshotPart } from '@quorate/client';
 import { saveBackup } from '@quorate/server';
-import { contentOfStream } from '@quorate/server/internal/etcd-export';
 import { NodeFileSystem } from '@quorate/storage/node';
 import type { ProgressLine } from '../format/progress-line.ts';
 import { formatBytes } from '../format/units.ts';

@@ -1,4 +1,4 @@
-import { type ExportedFile, exportEtcdFile, LockoutError } from '@quorate/server/internal/etcd-export';
+import { type ExportedFile, exportEtcdFile, LockoutError } from '@quorate/backup/internal/etcd-export';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { CliError } from '../cli-error.ts';
 import type { ProgressLine } from '../format/progress-line.ts';

@@ -1,15 +1,15 @@
 import { tmpdir } from 'node:os';
+import { BackupError } from '@quorate/backup/internal';
+import type {
+  BackupReader,
+  Moment,
+  ReplayObserver,
+  StoreAside,
+  Target,
+} from '@quorate/backup/internal/reader';
 import { EngineError } from '@quorate/kv';
 import { RangeRequest } from '@quorate/protocol';
 import { printable } from '@quorate/protocol/printable';
-import {
-  BackupError,
-  type BackupReader,
-  type Moment,
-  type ReplayObserver,
-  type StoreAside,
-  type Target,
-} from '@quorate/server/internal/backup';
 import { openReader } from '../backup/open-reader.ts';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';

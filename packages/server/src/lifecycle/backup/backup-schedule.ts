@@ -1,7 +1,7 @@
 import { type BackedUpMember, openBackup } from '@quorate/api/internal';
+import { nameOfPart, saveBackup } from '@quorate/backup/internal/files';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
-import { nameOfPart, saveBackup } from './backup-file.ts';
 
 export type BackupScheduleOptions = {
   readonly member: BackedUpMember;

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { openBackup } from '@quorate/api/internal';
 import { SoloMember } from '@quorate/api/testing';
+import { openBackupFile, saveBackup } from '@quorate/backup/internal/files';
 import { encodeCommand, MemoryEngine, Store, summarizeSnapshot } from '@quorate/kv';
 import { DyingThread } from '@quorate/kv/testing';
 import { AuthUserAddRequest, PutRequest } from '@quorate/protocol';
@@ -11,7 +12,6 @@ import { ManualClock } from '@quorate/replica/testing';
 import { type FileSystem, SnapshotDirectory, WriteAheadLog } from '@quorate/storage';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 import { clusterIdentity } from '../../configuration/cluster-identity.ts';
-import { openBackupFile, saveBackup } from './backup-file.ts';
 import { restoreBackup, type RestoreOptions } from './restore-backup.ts';
 
 const file = '/backups/daily.snapshot';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { convertEtcdFile, summarizeEtcdFile } from '@quorate/backup/internal/files';
+import { diskWith, realSnapshot } from '@quorate/backup/testing';
 import { summarizeSnapshot } from '@quorate/kv';
 import { seededRandom } from '@quorate/raft/testing';
 import { type FileSystem, SnapshotDirectory } from '@quorate/storage';
 import { clusterIdentity } from '../../configuration/cluster-identity.ts';
-import { diskWith, realSnapshot } from '../../testing/etcd-files.ts';
-import { convertEtcdFile, summarizeEtcdFile } from './etcd-backup.ts';
 import { restoreBackup, type RestoredBackup } from './restore-backup.ts';
 
 const snapshot = realSnapshot('3.7');

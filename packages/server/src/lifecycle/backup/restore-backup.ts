@@ -1,3 +1,10 @@
+import {
+  afterOpening,
+  type EtcdSummary,
+  findEtcdFile,
+  openBackupFile,
+  openEtcdFile,
+} from '@quorate/backup/internal/files';
 import { restoredContent, SnapshotError, type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
 import { toLogIndex, toTerm } from '@quorate/raft';
 import { foundLog } from '@quorate/replica';
@@ -10,9 +17,6 @@ import {
 } from '@quorate/storage';
 import { foundingConfiguration, restoredClusterId } from '../../configuration/cluster-identity.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
-import type { EtcdSummary } from '../../etcd-snapshot/etcd-import.ts';
-import { openBackupFile } from './backup-file.ts';
-import { afterOpening, findEtcdFile, openEtcdFile } from './etcd-backup.ts';
 
 export type RestoreOptions = {
   readonly fileSystem: FileSystem;

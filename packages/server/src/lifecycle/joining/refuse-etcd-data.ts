@@ -1,5 +1,5 @@
+import { findEtcdFile } from '@quorate/backup/internal/files';
 import { type FileSystem, StorageError } from '@quorate/storage';
-import { findEtcdFile } from '../backup/etcd-backup.ts';
 
 /**
  * Rejects with `not-empty` if the directory has data of etcd. A member accepts etcd's flags, and would otherwise serve

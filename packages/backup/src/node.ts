@@ -1,0 +1,5 @@
+// `@quorate/backup/internal/node`: real buckets and encryption. It can change in any release.
+export * from './node/key-file.ts';
+export * from './node/open-bucket.ts';
+export * from './node/open-reader.ts';
+export * from './node/sealer.ts';

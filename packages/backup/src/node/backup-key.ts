@@ -1,0 +1,51 @@
+import { isUtf8 } from 'node:buffer';
+import { BackupError } from '../format/backup-error.ts';
+
+const keyMinBytes = 32;
+/** 32 random bytes have fewer different values with a probability below 10^-13. */
+const distinctMinBytes = 17;
+
+/**
+ * Reads the content of a key file: at least 32 random bytes in hexadecimal or base64, or exactly 32 as they are. The same
+ * bytes are the same key in every form. A password is refused, because whoever has the bucket can try passwords without limit.
+ * Throws a BackupError `key`, which names `path` and nothing of the content.
+ */
+export function parseBackupKey(content: Uint8Array, path: string): Uint8Array {
+  const refuse = (problem: string): BackupError =>
+    new BackupError('key', `the key file ${path} ${problem}. Make a key with: openssl rand -hex 32 > FILE`);
+  const bytes = Buffer.from(content);
+  const text = textOf(bytes);
+  const isRaw = bytes.length === keyMinBytes && !isUtf8(bytes) && !/^[ -~\s]*$/.test(text);
+  const lines = text
+    .split(/[\r\n]/)
+    .map((line) => line.trim())
+    .filter((line) => line !== '' && !line.startsWith('#'));
+  if (!isRaw && lines.length === 0) throw refuse('is empty');
+  const key = isRaw ? bytes : decode(lines.join(''));
+  if (key === null) throw refuse('holds no key in hexadecimal or base64, and a password is not accepted');
+  if (key.length < keyMinBytes) throw refuse(`holds a key of ${key.length} bytes, and needs ${keyMinBytes}`);
+  const steps = key.subarray(1).map((byte, at) => byte - (key[at] ?? 0));
+  const isText = key.every((byte) => byte < 0x80);
+  if (isText || Math.min(new Set(key).size, new Set(steps).size) < distinctMinBytes) {
+    throw refuse('holds a key that is not random');
+  }
+  return key;
+}
+
+/** Windows PowerShell's `>` writes UTF-16. `trim` removes a byte order mark. */
+function textOf(bytes: Buffer): string {
+  if (bytes.length % 2 === 0 && bytes.length >= 2) {
+    if (bytes.readUInt16LE() === 0xfeff) return bytes.toString('utf16le');
+    if (bytes.readUInt16BE() === 0xfeff) return Buffer.from(bytes).swap16().toString('utf16le');
+  }
+  return bytes.toString();
+}
+
+function decode(text: string): Buffer | null {
+  if (/^[0-9a-f]+$/i.test(text)) return text.length % 2 === 0 ? Buffer.from(text, 'hex') : null;
+  // Words are valid base64, too. Random base64 has both cases in plenty.
+  const hasBothCases = [/[a-z]/g, /[A-Z]/g].every(
+    (one) => (text.match(one)?.length ?? 0) >= text.length / 20,
+  );
+  return hasBothCases && /^[\w+/-]+={0,2}$/.test(text) ? Buffer.from(text, 'base64') : null;
+}

@@ -1,0 +1,21 @@
+export type Timer = { cancel(): void };
+
+/** What a bucket needs of a clock. */
+export interface Clock {
+  monotonicMs(): number;
+  wallMs(): number;
+  setTimer(delayMs: number, callback: () => void): Timer;
+}
+
+export type Random = { integer(bound: number): number };
+
+export const systemClock: Clock = {
+  monotonicMs: () => performance.now(),
+  wallMs: () => Date.now(),
+  setTimer(delayMs, callback) {
+    const timer = setTimeout(callback, delayMs);
+    return { cancel: () => clearTimeout(timer) };
+  },
+};
+
+export const systemRandom: Random = { integer: (bound) => Math.floor(Math.random() * bound) };

@@ -1,0 +1,29 @@
+import { MalformedValue } from '@quorate/protocol/internal';
+import { systemClock, systemRandom } from './clock.ts';
+import { type Bucket, BucketError } from '../format/bucket.ts';
+import { type BucketLocation, type BucketOptions, parseBucketUrl } from './bucket-url.ts';
+import { FolderBucket } from './folder-bucket.ts';
+
+/**
+ * The bucket at `file:///FOLDER` or `s3://BUCKET/PREFIX`. This reads the files that the options name, and does not contact the
+ * bucket. It fails with `denied` if the URL, an option or such a file is wrong. A bucket needs no closing.
+ */
+export async function openBucket(url: string, options: BucketOptions = {}): Promise<Bucket> {
+  const location = locate(url);
+  if (location.kind === 'folder') return new FolderBucket(location.url, location.path);
+  const [{ S3Bucket }, { readS3Settings }] = await Promise.all([
+    import('./s3-bucket.ts'),
+    import('./s3-settings.ts'),
+  ]);
+  return new S3Bucket(await readS3Settings(location, options), systemClock, systemRandom);
+}
+
+function locate(url: string): BucketLocation {
+  try {
+    return parseBucketUrl(url);
+  } catch (error) {
+    throw error instanceof MalformedValue
+      ? new BucketError('denied', `the URL of the backup ${error.message}`)
+      : error;
+  }
+}

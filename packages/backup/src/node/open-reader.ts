@@ -1,0 +1,25 @@
+import { readCatalog } from '../format/catalog.ts';
+import { BackupReader } from '../reader/backup-reader.ts';
+import type { ChainFilter } from '../reader/choose-span.ts';
+import type { BucketOptions } from './bucket-url.ts';
+import { openDiskScratch } from './disk-scratch.ts';
+import { readBackupKey } from './key-file.ts';
+import { openBucket } from './open-bucket.ts';
+import { createSealer } from './sealer.ts';
+
+export type BackupReaderOptions = ChainFilter & {
+  readonly url: string;
+  readonly keyFile?: string | undefined;
+  readonly bucket?: BucketOptions | undefined;
+  /** Ends all work of the reader. */
+  readonly signal?: AbortSignal | undefined;
+};
+
+/** Lists the backup at a URL. Rejects with a BackupError or a BucketError. */
+export async function openBackupReader(options: BackupReaderOptions): Promise<BackupReader> {
+  const { url, keyFile, signal } = options;
+  const sealer = createSealer(keyFile === undefined ? null : await readBackupKey(keyFile));
+  const bucket = await openBucket(url, options.bucket);
+  const source = { bucket, sealer, signal, openScratch: openDiskScratch };
+  return new BackupReader(source, await readCatalog(bucket, '', signal), options);
+}

@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { BucketOptions } from './bucket-url.ts';
+import { parseKeys } from './s3-keys.ts';
+import { readS3Settings, requestUrl } from './s3-settings.ts';
+
+const environment = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hunter2' };
+
+async function urlOf(bucket: string, options: BucketOptions): Promise<string> {
+  const settings = await readS3Settings(
+    { kind: 's3', url: '', bucket, prefix: '' },
+    { environment, ...options },
+  );
+  return requestUrl(settings, settings.region, 'a b/c+').href;
+}
+
+test('the address of an object follows the options, and then the variables', async () => {
+  const key = 'a%20b/c%2B';
+  const more = { ...environment, AWS_REGION: 'cn-north-1', AWS_ENDPOINT_URL: '' };
+  assert.equal(await urlOf('b', {}), `https://b.s3.us-east-1.amazonaws.com/${key}`);
+  assert.equal(
+    await urlOf('b.c', { environment: more }),
+    `https://s3.cn-north-1.amazonaws.com.cn/b.c/${key}`,
+  );
+  assert.equal(await urlOf('b', { endpoint: 'http://s3.test:9000/x/' }), `http://s3.test:9000/x/b/${key}`);
+  assert.equal(await urlOf('b', { endpoint: 's3.test', addressing: 'host' }), `https://b.s3.test/${key}`);
+});
+
+test('wrong settings are named', async () => {
+  const cases: [BucketOptions, RegExp][] = [
+    [{ environment: {} }, /^S3 needs credentials/],
+    [{ environment: { AWS_ACCESS_KEY_ID: 'id' } }, /has no AWS_SECRET_ACCESS_KEY/],
+    [{ environment: { ...environment, AWS_REGION: 'a.test/' } }, /^AWS_REGION is not a region/],
+    [{ endpoint: 'https://id:hunter2@s3.test' }, /^--backup-s3-endpoint has keys[^2]*$/],
+    [{ endpoint: 'http://127.0.0.1', addressing: 'host' }, /not an IP address/],
+    [{ credentialsFile: `${import.meta.filename}.none` }, /cannot be read: it does not exist/],
+    [{ caFile: import.meta.filename }, /has no certificate/],
+  ];
+  for (const [options, message] of cases)
+    await assert.rejects(urlOf('b', options), { code: 'denied', message });
+});
+
+test('keys are read as people save them', () => {
+  const lines = 'aws_access_key_id = id\naws_secret_access_key = a/b+c=\n';
+  for (const text of [
+    lines,
+    `[other]\naws_access_key_id = x\n\n[default] # mine\n; comment\nregion = a\n${lines}`,
+    `[profile only]\n${lines}`,
+    'export AWS_ACCESS_KEY_ID="id"\nexport AWS_SECRET_ACCESS_KEY=\'a/b+c=\' # comment',
+    '$Env:AWS_ACCESS_KEY_ID="id"\n$Env:AWS_SECRET_ACCESS_KEY="a/b+c="',
+    'Access key ID,Secret access key\nid,a/b+c=\n',
+  ]) {
+    assert.deepEqual(
+      parseKeys(text, 'file', undefined),
+      { accessKeyId: 'id', secretAccessKey: 'a/b+c=' },
+      text,
+    );
+  }
+  const two = `[a]\n${lines}[b]\n${lines}aws_session_token = token`;
+  assert.equal(parseKeys(two, 'file', 'b').sessionToken, 'token');
+  assert.throws(() => parseKeys('Access key ID,Secret access key\ni\td,a', 'file', undefined), /more values/);
+  assert.throws(() => parseKeys(two, 'file', undefined), /set AWS_PROFILE to one of: a, b/);
+  assert.throws(
+    () => parseKeys(`${lines}aws_access_key_id = x`, 'file', undefined),
+    /second aws_access_key_id in line 3/,
+  );
+  assert.throws(() => parseKeys('aws_access_key_id = “id”', 'file', undefined), /not printable ASCII/);
+});

@@ -1,0 +1,7 @@
+// `@quorate/backup/internal/reader`: reads a continuous backup. It can change in any release.
+export * from './reader/backup-reader.ts';
+export * from './reader/chain-reader.ts';
+export * from './reader/choose-span.ts';
+export * from './reader/replay.ts';
+export * from './reader/store-aside.ts';
+export * from './reader/verify-backup.ts';

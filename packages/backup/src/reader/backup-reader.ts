@@ -1,0 +1,131 @@
+import { BackupError } from '../format/backup-error.ts';
+import type { Catalog, Chain } from '../format/catalog.ts';
+import type { BackupObject, ChainPoint } from '../format/object-name.ts';
+import { type BackupSource, fetchSegment, linkWithin, type ReadSegment } from './chain-reader.ts';
+import {
+  type ChainFilter,
+  type ChainSpan,
+  chooseSpan,
+  compareMark,
+  describeMark,
+  filterChains,
+  optionsFor,
+  type Target,
+} from './choose-span.ts';
+import { Replay, type ReplayObserver } from './replay.ts';
+import { StoreAside } from './store-aside.ts';
+
+/** A state that a backup has. */
+export type Moment = ChainSpan & {
+  /** The last whole entry of the state, unless there is a `rest`. Its time and revision are those of the last mark up to it. */
+  readonly point: ChainPoint;
+  /** If the state is between two marks: the segment whose next writes lead to its revision. */
+  readonly rest: { readonly segment: ReadSegment; readonly revision: number } | null;
+};
+
+/** Reads a continuous backup, as it was listed at the start. All methods reject with a BackupError or a BucketError. */
+export class BackupReader {
+  readonly source: BackupSource;
+  readonly catalog: Catalog;
+  readonly #filter: ChainFilter;
+
+  constructor(source: BackupSource, catalog: Catalog, filter: ChainFilter = {}) {
+    this.source = source;
+    this.catalog = catalog;
+    this.#filter = filter;
+  }
+
+  /** The chains that the filter leaves, at least one. */
+  chains(): readonly Chain[] {
+    return filterChains(this.catalog, this.source.bucket.url, this.#filter);
+  }
+
+  /** Finds the last state that is not after the target. It downloads at most one segment. For a time, see `point.revision`. */
+  async locate(target: Target): Promise<Moment> {
+    const { chain, span } = chooseSpan(this.chains(), target);
+    const next = span.segments.find((segment) => compareMark(segment, target) > 0);
+    // Clocks may go back, so nothing counts after the first segment that is too late.
+    const named = [...span.snapshots, ...span.segments]
+      .filter((object) => compareMark(object, target) <= 0 && object.index < (next?.index ?? Infinity))
+      .reduce<BackupObject>((a, b) => (b.index > a.index ? b : a), span.start);
+    const isExact = target.kind === 'index' && named.index === target.index;
+    if (next === undefined || isExact) return { chain, span, point: named, rest: null };
+    const segment = await fetchSegment(this.source, next).catch((error: unknown) => {
+      // A key that does not open this object opens no other of its chain.
+      if (error instanceof BackupError && error.code === 'key') throw error;
+      throw withAlternative(error, { chain, span }, named);
+    });
+    const tooLate = segment.marks.findIndex((mark) => compareMark(mark, target) > 0);
+    const before = segment.marks[tooLate - 1];
+    const mark = before !== undefined && before.index > named.index ? before : named;
+    const index = target.kind === 'index' ? target.index : mark.index;
+    const link = index === named.index ? named.link : linkWithin(segment, index);
+    const point = { index, link, revision: mark.revision, wallMs: mark.wallMs };
+    const isBetween = target.kind === 'revision' && mark.revision < target.revision;
+    return { chain, span, point, rest: isBetween ? { segment, revision: target.revision } : null };
+  }
+
+  /**
+   * Builds the state of a moment in a scratch engine. The caller closes the result. If a snapshot is damaged,
+   * it warns and starts from an older one.
+   */
+  async openStore(moment: Moment, observer: ReplayObserver): Promise<StoreAside> {
+    const { span, point, rest } = moment;
+    const aside = await StoreAside.open(this.source);
+    const replay = new Replay(this.source, span, aside, observer);
+    try {
+      await installNewest(replay, moment, observer);
+      await replay.advance(point);
+      if (rest !== null) {
+        const { segment, revision } = rest;
+        const skipped = point.index + 1 - segment.object.firstIndex;
+        const isLinked = skipped >= 0 && linkWithin(segment, point.index) === point.link;
+        if (isLinked) await aside.applyThroughRevision(segment.entries.slice(skipped), revision);
+        if (aside.store.revision !== revision) {
+          throw new BackupError(
+            'damaged',
+            `the entries after ${point.index} do not lead to revision ${revision}`,
+          );
+        }
+      }
+      return aside;
+    } catch (error) {
+      await aside.close();
+      throw withAlternative(error, moment, replay.reached);
+    }
+  }
+}
+
+async function installNewest(
+  replay: Replay,
+  { span, point }: Moment,
+  observer: ReplayObserver,
+): Promise<void> {
+  for (const snapshot of span.snapshots.filter(({ index }) => index <= point.index).reverse()) {
+    try {
+      return await replay.install(snapshot);
+    } catch (error) {
+      const isOwnFault =
+        error instanceof BackupError && (error.code === 'damaged' || error.code === 'missing');
+      if (!isOwnFault || snapshot === span.start) throw error;
+      observer.warn(`${error.message}. An older snapshot is used instead`);
+    }
+  }
+}
+
+/** Adds to the error of an object what does not need that object. `reached` is the last state before it, if any. */
+function withAlternative(error: unknown, { chain, span }: ChainSpan, reached: ChainPoint | null): unknown {
+  if (!(error instanceof BackupError) || (error.code === 'key' && reached === null)) return error;
+  const after = span.snapshots.find(({ index }) => index > (reached ?? span.start).index);
+  const parts = [
+    ...(reached === null
+      ? []
+      : [`The last state before it is ${describeMark(reached)}, with ${optionsFor(chain, reached)}`]),
+    ...(after === undefined
+      ? []
+      : [`The next snapshot has ${describeMark(after)}, with ${optionsFor(chain, after)}`]),
+  ];
+  if (parts.length === 0)
+    parts.push('No other snapshot leads to this moment. "quorate backup list" shows the other spans');
+  return new BackupError(error.code, [error.message, ...parts].join('. '), { cause: error });
+}

@@ -1,0 +1,54 @@
+import { BackupError, BucketError } from '@quorate/backup/internal';
+import { createSealer, keyIdOf, openBucket, readBackupKey } from '@quorate/backup/internal/node';
+import type { BackupMoment, BackupState } from '@quorate/protocol';
+import type { BackupOptions, BackupStatus, Logger } from '@quorate/replica';
+import type { ContinuousBackup } from '../../configuration/continuous-backup.ts';
+import { formatDuration } from '../../configuration/duration.ts';
+import { ServerError } from '../../server-error.ts';
+
+/** The continuous backup of a member. */
+export type MemberBackup = {
+  readonly options: BackupOptions;
+  /** What the member tells about it. */
+  report(status: BackupStatus | null): BackupState | undefined;
+};
+
+/**
+ * Reads the key and the credentials, and does not contact the bucket: one that is down must not keep a member from starting.
+ * Rejects with a ServerError, `unusable-backup`.
+ */
+export async function openMemberBackup(configured: ContinuousBackup, logger: Logger): Promise<MemberBackup> {
+  const { retentionMs } = configured;
+  const { bucket, key } = await openParts(configured);
+  const { url } = bucket;
+  const keyId = key === null ? '' : keyIdOf(key).toString('hex');
+  const protection = key === null ? 'not encrypted' : `encrypted with the key ${keyId}`;
+  const sharing = /^file:/i.test(url) ? '; the leader writes it, so all members must share this folder' : '';
+  logger.info(
+    { url },
+    `continuous backup to ${url}, ${protection}, kept for ${formatDuration(retentionMs)}${sharing}`,
+  );
+  return {
+    options: { bucket, sealer: createSealer(key), retentionMs, logger },
+    report: (status) => (status === null ? undefined : { url, keyId, retentionMs, ...progressOf(status) }),
+  };
+}
+
+async function openParts({ url, keyFile, bucket }: ContinuousBackup) {
+  try {
+    const key = keyFile === null ? null : await readBackupKey(keyFile);
+    return { key, bucket: await openBucket(url, { ...bucket, environment: process.env }) };
+  } catch (error) {
+    if (!(error instanceof BucketError) && !(error instanceof BackupError)) throw error;
+    throw new ServerError('unusable-backup', `the continuous backup cannot start: ${error.message}`, error);
+  }
+}
+
+function progressOf({ state, ageMs, span, error }: BackupStatus) {
+  const moments = span === null ? {} : { oldest: momentOf(span.from), newest: momentOf(span.to) };
+  return { isWriter: state !== 'standby', ageMs: Math.round(ageMs), problem: error ?? '', ...moments };
+}
+
+function momentOf({ revision, wallMs }: NonNullable<BackupStatus['span']>['to']): BackupMoment {
+  return { revision, timeMs: wallMs };
+}
