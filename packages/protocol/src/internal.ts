@@ -1,4 +1,6 @@
 export { recognizeAcrossCopies } from './across-copies.ts';
+export * from './advice.ts';
+export type { Term } from './advice-terms.ts';
 export { bcryptCostMax } from './bcrypt-cost.ts';
 export { namesHost } from './files/host-names.ts';
 export { certificateBlocks, type PemBlock, PemError, pemBlocks, pemText } from './files/pem-file.ts';

@@ -1,4 +1,4 @@
-import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+import { carryAdvice, recognizeAcrossCopies, type Wording } from '@quorate/protocol/internal';
 import type { StorageErrorCode } from '@quorate/storage';
 
 /**
@@ -53,8 +53,9 @@ export class ServerError extends Error {
   override readonly name = 'ServerError';
   readonly code: ServerErrorCode;
 
-  constructor(code: ServerErrorCode, message: string, cause?: unknown) {
-    super(message, cause === undefined ? undefined : { cause });
+  constructor(code: ServerErrorCode, message: Wording, cause?: unknown) {
+    super(String(message), cause === undefined ? undefined : { cause });
+    carryAdvice(this, message);
     this.code = code;
   }
 }

@@ -1,3 +1,5 @@
+import { carryAdvice, type Wording } from '@quorate/protocol/internal';
+
 /**
  * - `damaged`: an object is cut, altered, or under another name than it was written with.
  * - `missing`: an object or a part of a chain is not there.
@@ -13,8 +15,9 @@ export class BackupError extends Error {
   override readonly name = 'BackupError';
   readonly code: BackupErrorCode;
 
-  constructor(code: BackupErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
+  constructor(code: BackupErrorCode, message: Wording, options?: ErrorOptions) {
+    super(String(message), options);
+    carryAdvice(this, message);
     this.code = code;
   }
 }

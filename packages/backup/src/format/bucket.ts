@@ -1,3 +1,5 @@
+import { carryAdvice, type Wording } from '@quorate/protocol/internal';
+
 /**
  * Where backups are kept: objects that are written once and never changed.
  *
@@ -54,8 +56,9 @@ export class BucketError extends Error {
   override readonly name = 'BucketError';
   readonly code: BucketErrorCode;
 
-  constructor(code: BucketErrorCode, message: string, options?: ErrorOptions) {
-    super(message, options);
+  constructor(code: BucketErrorCode, message: Wording, options?: ErrorOptions) {
+    super(String(message), options);
+    carryAdvice(this, message);
     this.code = code;
   }
 }

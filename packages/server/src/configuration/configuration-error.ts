@@ -1,4 +1,4 @@
-import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+import { carryAdvice, recognizeAcrossCopies, type Wording } from '@quorate/protocol/internal';
 
 export { MalformedValue } from '@quorate/protocol/internal';
 
@@ -9,6 +9,9 @@ export type ConfigurationProblem = {
   /** What is wrong and what to do about it, on one line, without a full stop. */
   readonly message: string;
 };
+
+/** A problem as it is found: its message may name options as terms. */
+export type Problem = { readonly source: string | null; readonly message: Wording };
 
 /**
  * The configuration of a member is invalid. The error has all problems, so that a person can repair them at once.
@@ -22,12 +25,14 @@ export class ConfigurationError extends Error {
   override readonly name = 'ConfigurationError';
   readonly problems: readonly ConfigurationProblem[];
 
-  constructor(problems: readonly ConfigurationProblem[]) {
+  constructor(problems: readonly Problem[]) {
     super(problems.map(formatProblem).join('\n'));
-    this.problems = problems;
+    this.problems = problems.map(({ source, message }) =>
+      carryAdvice({ source, message: String(message) }, message),
+    );
   }
 }
 
-function formatProblem(problem: ConfigurationProblem): string {
-  return problem.source === null ? problem.message : `${problem.source}: ${problem.message}`;
+function formatProblem({ source, message }: Problem): string {
+  return source === null ? String(message) : `${source}: ${String(message)}`;
 }
