@@ -92,6 +92,18 @@ export const replicaMutations: readonly Mutation[] = [
     detectors: [simulateOnly('keys', 200), tests(replicaTests), chaos('kill', 'isolate-leader', 'reset')],
   },
   {
+    name: 'ended-session-hides-a-write',
+    fault: 'a write that a snapshot holds is said to have had no effect, because its session has ended since',
+    edits: [
+      {
+        file: `${replica}/driver/pending-writes.ts`,
+        find: 'write.mayBeApplied && answerForgotten',
+        replace: 'false && answerForgotten',
+      },
+    ],
+    detectors: [tests(`${replica}/driver/pending-writes.test.ts`)],
+  },
+  {
     name: 'proposed-again-too-soon',
     fault: 'a write is proposed again although its first proposal may still commit',
     edits: [

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CommandResponse } from '@quorate/kv';
+import { type CommandResponse, StoreError } from '@quorate/kv';
 import { toTerm } from '@quorate/raft';
 import { PendingWrites } from './pending-writes.ts';
 import { ReplicaError } from '../replica-error.ts';
@@ -134,4 +134,22 @@ test('after a snapshot, a write of a session is proposed again, and stays uncert
   writes.refuse(2, 'no-leader');
   writes.expire(100);
   assert.equal(await codeOf(late), 'unknown-outcome');
+});
+
+test('after a snapshot, a refusal is certain only if the session still knows its answers', async () => {
+  const session = { session: 1n, sequence: 1, firstIncomplete: 1, nonce: 1 };
+  for (const [snapshotTerm, refusal, code] of [
+    [3, 'session-expired', 'unknown-outcome'],
+    [3, 'request-finished', 'unknown-outcome'],
+    [3, 'lease-not-found', 'lease-not-found'],
+    [2, 'session-expired', 'session-expired'],
+  ] as const) {
+    const writes = pendingWrites();
+    const answer = writes.add(1, data, { deadlineMs: 100, session });
+    writes.takeBatch(toTerm(3));
+    writes.snapshotInstalled(toTerm(snapshotTerm));
+    writes.takeBatch(toTerm(3));
+    writes.settle(1, { ok: false, error: new StoreError(refusal) });
+    await assert.rejects(answer, { code });
+  }
 });

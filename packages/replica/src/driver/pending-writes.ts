@@ -1,4 +1,4 @@
-import type { ApplyResult, CommandBody, CommandResponse } from '@quorate/kv';
+import type { ApplyResult, CommandBody, CommandResponse, StoreErrorCode } from '@quorate/kv';
 import type { MonotonicMs, Proposal, RefusalReason, Term } from '@quorate/raft';
 import { ReplicaError, type ReplicaErrorCode } from '../replica-error.ts';
 import type { Call, CancelSignal } from '../call.ts';
@@ -33,6 +33,9 @@ type HeldWrite = { readonly sequence: number; readonly body: CommandBody; readon
 
 /** The part of `PendingWrites` for the feature that holds writes. */
 export type HeldWriteQueue = Pick<PendingWrites, 'hasHeld' | 'held' | 'releasedBytes' | 'release' | 'settle'>;
+
+/** The refusals of a write whose client session can no longer tell whether it was executed before. */
+const answerForgotten: ReadonlySet<StoreErrorCode> = new Set(['session-expired', 'request-finished']);
 
 const once = { once: true } as const;
 
@@ -218,6 +221,8 @@ export class PendingWrites {
     this.#remove(write);
     if (outcome.ok) {
       write.resolve(outcome.response);
+    } else if (write.mayBeApplied && answerForgotten.has(outcome.error.code)) {
+      write.reject(snapshotMayHold());
     } else {
       write.reject(outcome.error);
     }
@@ -245,8 +250,7 @@ export class PendingWrites {
       if (write.proposedTerm === null || write.proposedTerm > term) continue;
       write.mayBeApplied = true;
       if (write.isInSession) this.#backToWaiting(write);
-      else
-        this.#fail(write, new ReplicaError('unknown-outcome', 'a snapshot of the leader may hold the write'));
+      else this.#fail(write, snapshotMayHold());
     }
   }
 
@@ -304,6 +308,10 @@ export class PendingWrites {
     if (this.#held.size === 0 || !this.#held.delete(write)) this.#releasedBytes -= write.data.length;
     write.signal?.removeEventListener('abort', write.cancel);
   }
+}
+
+function snapshotMayHold(): ReplicaError {
+  return new ReplicaError('unknown-outcome', 'a snapshot of the leader may hold the write');
 }
 
 /** The error for a write without an answer: `code` if it certainly has no effect, or else `unknown-outcome`. */
