@@ -23,6 +23,14 @@ export const retryMutations: readonly Mutation[] = [
     detectors: [anyMode],
   },
   {
+    name: 'call-stays-with-a-member-without-logins',
+    fault: 'a call fails at a learner with a wrong date, although the voters accept its token',
+    edits: [
+      { file: `${client}/calls/retries.ts`, find: 'sender.loginRefusals.get(route)', replace: 'undefined' },
+    ],
+    detectors: [tests(`${client}/calls/login.test.ts`)],
+  },
+  {
     name: 'retry-without-session',
     fault: 'the client retries a write without a session although it may have taken effect',
     edits: [

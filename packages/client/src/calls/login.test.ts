@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import type { QuorateClientOptions } from './client-options.ts';
 import { systemClock } from '../clock.ts';
-import { Login } from './login.ts';
+import { Login, loginsMax } from './login.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { FakeCluster } from '../testing/fake-cluster.ts';
@@ -49,6 +49,20 @@ test('a call gives up if members refuse each new token', async (context) => {
   };
   await assert.rejects(client.get('a'), { code: 'unauthenticated', outcome: 'none' });
   assert.equal(api.logins.length, 5);
+});
+
+test('a call leaves a learner that refuses the tokens of the voters, as with a wrong date', async (context) => {
+  const { client, cluster } = await start(context);
+  await client.get('a');
+  const learner = cluster.member(0);
+  learner.faultyMethods = new Set(['Range', 'Authenticate']);
+  for (let round = 0; round <= loginsMax; round += 1) {
+    learner.faults.push(
+      { kind: 'status', code: 16, details: 'etcdserver: invalid auth token' },
+      { kind: 'status', code: 9, details: 'etcdserver: rpc not supported for learner' },
+    );
+  }
+  assert.equal(await client.get('a'), null);
 });
 
 test('a login is retried like any call if only learners have answered', async (context) => {

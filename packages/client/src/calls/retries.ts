@@ -58,13 +58,18 @@ export async function tryUntilDone<Response extends object>(
     const { error } = failure;
     if (error.outcome === 'unknown') call.uncertain = error;
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);
-    if (logins < loginsMax && mayLogInAgain(sender, failure, token)) {
+    // A member that accepts only its own tokens and issues none is of no use, but the others may be.
+    const loginRefusal =
+      logins > 1 && failure.advice === 'log-in' ? sender.loginRefusals.get(route) : undefined;
+    if (loginRefusal !== undefined) {
+      sender.noteUnavailable(route);
+    } else if (logins < loginsMax && mayLogInAgain(sender, failure, token)) {
       logins += 1;
       if (logins > 1) again = sender.loginRoute = route;
       continue;
     }
     if (error.code === 'session-expired') await sessions?.renew(call);
-    const pauseMs = policy.pauseAfter(route, failure);
+    const pauseMs = policy.pauseAfter(route, loginRefusal ?? failure);
     if (pauseMs === null) continue;
     await pauses.wait(pauseMs, call.signal);
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);

@@ -39,6 +39,8 @@ export class Sender implements LegSender {
    * only its own tokens.
    */
   loginRoute: Route | null = null;
+  /** The members that passed their latest login on to others, as learners do, and why. */
+  readonly loginRefusals = new WeakMap<Route, CallFailure>();
 
   constructor(settings: Settings) {
     this.settings = settings;
