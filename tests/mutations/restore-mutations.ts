@@ -1,7 +1,7 @@
 import { type Mutation, tests } from './mutation.ts';
 
-const backup = 'packages/server/src/backup';
-const detectors = [tests(`${backup}/reading/backup-reader.test.ts`)];
+const backup = 'packages/backup/src';
+const detectors = [tests(`${backup}/reader/backup-reader.test.ts`)];
 
 /** Faults in the format of a continuous backup, and in its restoration. */
 export const restoreMutations: readonly Mutation[] = [
@@ -10,7 +10,7 @@ export const restoreMutations: readonly Mutation[] = [
     fault: 'a restore applies all writes of the entry that has its revision',
     edits: [
       {
-        file: `${backup}/reading/store-aside.ts`,
+        file: `${backup}/reader/store-aside.ts`,
         find: 'if (store.revision >= revision) return;',
         replace: '',
       },
@@ -22,7 +22,7 @@ export const restoreMutations: readonly Mutation[] = [
     fault: 'the state before a gap passes for the newest',
     edits: [
       {
-        file: `${backup}/reading/choose-span.ts`,
+        file: `${backup}/reader/choose-span.ts`,
         find: 'if (isAfter) expectNothingLater(chains, newest);',
         replace: '',
       },
@@ -34,7 +34,7 @@ export const restoreMutations: readonly Mutation[] = [
     fault: 'a segment is applied after entries that it does not follow',
     edits: [
       {
-        file: `${backup}/reading/replay.ts`,
+        file: `${backup}/reader/replay.ts`,
         find: 'linkWithin(segment, at.index) === at.link',
         replace: 'true',
       },
@@ -53,8 +53,12 @@ export const restoreMutations: readonly Mutation[] = [
     name: 'object-is-not-bound-to-its-name',
     fault: 'an object can take the place of another',
     edits: [
-      { file: `${backup}/sealer.ts`, find: 'Buffer.concat([header, Buffer.from(name)])', replace: 'header' },
+      {
+        file: `${backup}/node/sealer.ts`,
+        find: 'Buffer.concat([header, Buffer.from(name)])',
+        replace: 'header',
+      },
     ],
-    detectors: [tests(`${backup}/sealer.test.ts`)],
+    detectors: [tests(`${backup}/node/sealer.test.ts`)],
   },
 ];

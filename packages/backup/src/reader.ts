@@ -2,6 +2,7 @@
 export * from './reader/backup-reader.ts';
 export * from './reader/chain-reader.ts';
 export * from './reader/choose-span.ts';
+export * from './reader/moment-source.ts';
 export * from './reader/replay.ts';
 export * from './reader/store-aside.ts';
 export * from './reader/verify-backup.ts';

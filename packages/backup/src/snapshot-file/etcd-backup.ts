@@ -72,21 +72,42 @@ export async function convertEtcdFile(
   progress: Progress = () => undefined,
 ): Promise<{ readonly summary: EtcdSummary; readonly saved: SavedBackup }> {
   const etcd = await openEtcdFile(fileSystem, from, progress);
-  async function* bytes(): AsyncGenerator<Uint8Array, void> {
-    // The file does not say which cluster it is from, and a restore needs neither that nor the members.
-    const configuration = { voters: [], outgoingVoters: [], learners: [], learnersNext: [], addresses: [] };
-    const description = { index: toLogIndex(1), term: toTerm(1), configuration };
-    const encoder = new SnapshotEncoder({ clusterId: BigInt(`0x${etcd.digest.slice(0, 16)}`), description });
-    yield encoder.header();
-    for await (const chunk of etcd.content(afterOpening(progress))) yield encoder.block(chunk);
-    yield encoder.footer();
-  }
   try {
-    const saved = await saveBackup(fileSystem, to, bytes());
+    const saved = await saveContent(fileSystem, to, {
+      clusterId: null,
+      digest: etcd.digest,
+      content: () => etcd.content(afterOpening(progress)),
+    });
     return { summary: await etcd.summary(), saved };
   } finally {
     await etcd.close();
   }
+}
+
+/** Saves content that has no header as a snapshot of Quorate, like `saveBackup`. */
+export function saveContent(
+  fileSystem: FileSystem,
+  file: string,
+  source: {
+    readonly clusterId: bigint | null;
+    readonly digest: string;
+    content(): AsyncIterable<Uint8Array>;
+  },
+  index = 1,
+): Promise<SavedBackup> {
+  async function* bytes(): AsyncGenerator<Uint8Array, void> {
+    // etcd's file does not say which cluster it is from, and a restore needs neither that nor the members.
+    const configuration = { voters: [], outgoingVoters: [], learners: [], learnersNext: [], addresses: [] };
+    const description = { index: toLogIndex(index), term: toTerm(1), configuration };
+    const encoder = new SnapshotEncoder({
+      clusterId: source.clusterId ?? BigInt(`0x${source.digest.slice(0, 16)}`),
+      description,
+    });
+    yield encoder.header();
+    for await (const chunk of source.content()) yield encoder.block(chunk);
+    yield encoder.footer();
+  }
+  return saveBackup(fileSystem, file, bytes());
 }
 
 /** The progress of the work after `openEtcdFile`, as a part of the whole. */
@@ -114,7 +135,10 @@ async function refuseUnlessStopped(fileSystem: FileSystem, file: string): Promis
   );
 }
 
-async function listIfDirectory(fileSystem: FileSystem, name: string): Promise<readonly string[] | null> {
+export async function listIfDirectory(
+  fileSystem: FileSystem,
+  name: string,
+): Promise<readonly string[] | null> {
   try {
     return await fileSystem.list(name);
   } catch (error) {

@@ -1,11 +1,14 @@
-import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { BackupError } from '@quorate/backup/internal';
+import type { ReplayObserver } from '@quorate/backup/internal/reader';
+import { openSource } from '@quorate/backup/internal/source';
 import type { QuorateClient } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
 import { SnapshotError } from '@quorate/kv';
-import { restoreBackup, saveBackup, ServerError } from '@quorate/server';
+import { saveBackup, ServerError } from '@quorate/server';
 import { ConfigurationError } from '@quorate/server/configuration';
+import { restore } from '@quorate/server/internal/restore';
 import { StorageError } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { checkOptions } from './check-options.ts';
@@ -42,19 +45,21 @@ export async function restoreDirectory(member: OpenMemberOptions, backup: Restor
   if (message !== null) throw new ConfigurationError([{ source: null, message }]);
   const configuration = configure(options);
   try {
-    const { etcd } = await restoreBackup({
-      fileSystem: new NodeFileSystem(),
-      file: backup.file,
-      configuration,
-      random: { integer: (bound) => randomInt(bound) },
-      bumpRevision: backup.bumpRevision ?? 0,
-      progress: () => undefined,
-    });
-    for (const warning of etcd?.warnings ?? [])
-      process.emitWarning(`${backup.file}: ${warning}`, 'QuorateWarning');
+    const { file: path, bumpRevision = 0 } = backup;
+    await using source = await openSource({ fileSystem: new NodeFileSystem(), path }, observerFor(options));
+    const { etcd } = await restore(source, configuration, { bumpRevision, warn });
+    for (const warning of etcd?.warnings ?? []) warn(`${path}: ${warning}`);
   } catch (error) {
     throw new OptionWords(options.settings ?? {}).error(toServerError(error));
   }
+}
+
+export function warn(message: string): void {
+  process.emitWarning(message, 'QuorateWarning');
+}
+
+export function observerFor({ signal }: OpenMemberOptions): ReplayObserver {
+  return { progress: () => signal?.throwIfAborted(), warn };
 }
 
 function valueProblem(backup: Partial<RestoreOptions> | undefined): string | null {
@@ -69,5 +74,6 @@ function valueProblem(backup: Partial<RestoreOptions> | undefined): string | nul
 
 export function toServerError(error: unknown): unknown {
   if (error instanceof StorageError) return new ServerError(error.code, error.message, error);
+  if (error instanceof BackupError) return new ServerError('unusable-backup', error.message, error);
   return error instanceof SnapshotError ? new ServerError('damaged', error.message, error) : error;
 }

@@ -1,15 +1,15 @@
-import { randomInt } from 'node:crypto';
+import assert from 'node:assert/strict';
 import { BackupError, BucketError } from '@quorate/backup/internal';
 import { openBackupReader } from '@quorate/backup/internal/node';
 import type { Target } from '@quorate/backup/internal/reader';
+import { openSource } from '@quorate/backup/internal/source';
 import { OptionNames } from '@quorate/client/internal';
 import { EngineError } from '@quorate/kv';
 import { ServerError } from '@quorate/server';
 import { ConfigurationError } from '@quorate/server/configuration';
-import { restoreMoment } from '@quorate/server/internal/backup';
-import { NodeFileSystem } from '@quorate/storage/node';
+import { restore } from '@quorate/server/internal/restore';
 import { checkOptions } from './check-options.ts';
-import { toServerError } from './member-backup.ts';
+import { observerFor, toServerError, warn } from './member-backup.ts';
 import { configure } from './member-configuration.ts';
 import type { BackupMoment, OpenMemberOptions, RestoredMoment } from './member-options.ts';
 
@@ -39,14 +39,10 @@ export async function restoreFromUrl(
       chain,
       signal: options.signal,
     });
-    const moment = await reader.locate(targetOf(backup));
-    const random = { integer: (bound: number) => randomInt(bound) };
-    const { revision } = await restoreMoment(
-      reader,
-      moment,
-      { fileSystem: new NodeFileSystem(), configuration, random, bumpRevision },
-      { progress: () => undefined, warn: (warning) => process.emitWarning(warning, 'QuorateWarning') },
-    );
+    await using source = await openSource({ reader, target: targetOf(backup) }, observerFor(options));
+    assert(source.kind === 'moment');
+    const { moment } = source;
+    const { revision } = await restore(source, configuration, { bumpRevision, warn });
     const place = moment.rest === null ? { index: moment.point.index } : { revision: moment.rest.revision };
     const sameMoment = { url, chain: moment.chain.chain, ...place, bumpRevision };
     return { revision, time: new Date(moment.point.wallMs), sameMoment };

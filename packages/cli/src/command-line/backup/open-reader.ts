@@ -1,25 +1,43 @@
 import { resolve } from 'node:path';
 import { openBackupReader } from '@quorate/backup/internal/node';
 import type { BackupReader } from '@quorate/backup/internal/reader';
+import type { ServerConfiguration } from '@quorate/server/configuration';
+import { bucketOptions } from '@quorate/server/internal/bucket-options';
 import { usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
+import { flagsOf, readConfiguration } from '../serve/read-configuration.ts';
 import type { BackupOptions } from './backup-options.ts';
 
-/** Opens and lists a backup. An option that is not given comes from the variable that a member would read. */
+/** The flags of a member that would write to this URL. */
+export function backupFlags(url: string, options: BackupOptions): readonly string[] {
+  const bucketKeys = Object.keys(bucketOptions) as (keyof typeof bucketOptions)[];
+  return [`--backup-url=${url}`, ...flagsOf(options, ['configFile', 'backupKeyFile', ...bucketKeys])];
+}
+
+/** Without a configuration file, the other variables of a member need not be complete. */
+function configure(url: string, options: BackupOptions, context: Context): ServerConfiguration {
+  const hasFile = (options.configFile ?? context.environment['QUORATE_CONFIG_FILE'] ?? '') !== '';
+  const variables = Object.entries(context.environment).filter(
+    ([name]) => hasFile || name.startsWith('QUORATE_BACKUP_'),
+  );
+  return readConfiguration(backupFlags(url, options), {
+    ...context,
+    environment: Object.fromEntries(variables),
+  }).configuration;
+}
+
+/** Opens and lists a backup, with the key and the bucket options that a member would have. */
 export function openReader(
   url: string,
   options: BackupOptions,
-  { environment, directory }: Context,
+  context: Context,
   signal?: AbortSignal,
+  { continuousBackup }: ServerConfiguration = configure(url, options, context),
 ): Promise<BackupReader> {
-  const given = (key: keyof BackupOptions): string | undefined => {
-    const variable = environment[`QUORATE_${key.replaceAll(/[A-Z]/g, '_$&').toUpperCase()}`];
-    return options[key] ?? (variable === '' ? undefined : variable);
-  };
-  const file = (key: keyof BackupOptions): string | undefined => {
-    const path = given(key);
-    return path === undefined ? undefined : resolve(directory, path);
-  };
+  const { environment, directory } = context;
+  const { keyFile, bucket } = continuousBackup ?? {};
+  const file = (path: string | null = null): string | undefined =>
+    path === null ? undefined : resolve(directory, path);
   const { cluster, chain } = options;
   if (cluster !== undefined && !/^[0-9a-f]{1,16}$/i.test(cluster)) {
     throw usageError(
@@ -27,19 +45,13 @@ export function openReader(
       '"quorate backup list" shows the ids.',
     );
   }
-  const addressing = given('backupS3Addressing');
-  if (addressing !== undefined && addressing !== 'path' && addressing !== 'host') {
-    throw usageError(`QUORATE_BACKUP_S3_ADDRESSING must be path or host, not ${JSON.stringify(addressing)}`);
-  }
   return openBackupReader({
     url,
-    keyFile: file('backupKeyFile'),
+    keyFile: file(keyFile),
     bucket: {
-      endpoint: given('backupS3Endpoint'),
-      region: given('backupS3Region'),
-      addressing,
-      caFile: file('backupCaFile'),
-      credentialsFile: file('backupCredentialsFile'),
+      ...bucket,
+      caFile: file(bucket?.caFile),
+      credentialsFile: file(bucket?.credentialsFile),
       environment,
     },
     clusterId: cluster === undefined ? undefined : BigInt(`0x${cluster}`),

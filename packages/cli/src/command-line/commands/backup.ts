@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import type { ReadOptions, RestoreMomentOptions } from '../backup/backup-commands.ts';
+import type { ReadOptions } from '../backup/backup-commands.ts';
 import { withBackupOptions } from '../backup/backup-options.ts';
 import type { Invocation } from '../invocation.ts';
-import { withRestoreOptions } from './snapshot.ts';
+import { declareRestore } from './snapshot.ts';
 
 const listDescription = `Shows which moments a continuous backup can restore: every one from FROM to TO of each line.
 
@@ -11,6 +11,8 @@ A chain is one history of a cluster. The cluster begins a new one when it cannot
 const restoreDescription = `Creates the data directory of a member of a new cluster, with the keys, leases, users and revisions of one moment. Without --at, --revision or --index that is the newest one. The command says which moment it took.
 
 TIME is for example "2026-12-26 14:05", "2026-12-26T13:05:30Z", "14:05 Europe/Berlin", "yesterday 14:05" or "10m ago". Without a zone it is this host's local time. It is compared with the clock of the member that led at that time.
+
+The command reads the configuration as "quorate serve" does: --config-file, variables, and any of its flags after the URL.
 
 For a cluster of several members the command prints the options that name the moment exactly. Restore every other member with those, and with the same --initial-cluster, --initial-cluster-token and --bump-revision. Then start each with "quorate serve". The new cluster has a new id. "quorate snapshot restore --help" says when --bump-revision is needed.
 
@@ -39,13 +41,7 @@ export function addBackup(program: Command, cli: Invocation): void {
   withBackupOptions(declare('list', 'show what can be restored', listDescription))
     .option('--json', 'print JSON')
     .action(async (url: string, options: ReadOptions) => (await load()).listBackup(url, options, cli));
-  const restore = declare('restore', 'create a new cluster from one moment', restoreDescription)
-    .option('--at <time>', 'the last state that was recorded at or before this time')
-    .option('--revision <n>', 'the state at this revision')
-    .option('--index <n>', 'the state after this log entry, as the command prints it for other members');
-  withBackupOptions(withRestoreOptions(restore)).action(async (url: string, options: RestoreMomentOptions) =>
-    (await load()).restoreFromBackup(url, options, cli),
-  );
+  declareRestore(declare('restore', 'create a new cluster from one moment', restoreDescription), cli);
   withBackupOptions(declare('verify', 'restore aside, and compare hashes', verifyDescription))
     .option('--json', 'print JSON')
     .action(async (url: string, options: ReadOptions) => (await load()).verifyBackup(url, options, cli));

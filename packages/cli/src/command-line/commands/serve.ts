@@ -1,13 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
 import { createLogger, etcdVersion, type RunningServer, ServerError, startServer } from '@quorate/server';
 import {
   configFileOption,
   configurationHelp,
   flagOf,
   options as serverOptions,
-  parseConfiguration,
-  type ParsedConfiguration,
   type ServerConfiguration,
 } from '@quorate/server/configuration';
 import { withOrigins } from '@quorate/server/internal/origins';
@@ -20,6 +16,7 @@ import { type ExitCode, exitCodes } from '../exit-code.ts';
 import type { Invocation } from '../invocation.ts';
 import { letHeapGrow, optimizeEarly, tuneHeapForRequests } from '../serve/heap-tuning.ts';
 import { LoggedWarnings } from '../serve/logged-warnings.ts';
+import { readConfiguration } from '../serve/read-configuration.ts';
 import { SelfAdmission, type SelfAdmissionOptions } from '../../self-admission/self-admission.ts';
 import { StatefulSet } from '../../self-admission/stateful-set.ts';
 import { reportToServiceManager } from '../serve/service-manager.ts';
@@ -93,7 +90,7 @@ async function serve(flags: readonly string[], given: ServeOptions, cli: Invocat
   const { context } = cli;
   limitYoungGeneration([...process.execArgv, context.environment['NODE_OPTIONS'] ?? '']);
   const isSupervised = given['supervised'] === true;
-  const { configuration, warnings } = configure(flags, context);
+  const { configuration, warnings } = readConfiguration(flags, context);
   const statefulSet = statefulSetOf(given['statefulSet'], configuration, context);
   const logger = createLogger(configuration, context.stderr);
   for (const warning of warnings) logger.warn({}, warning);
@@ -163,15 +160,6 @@ function statefulSetOf(
   return statefulSet;
 }
 
-function configure(flags: readonly string[], context: Context): ParsedConfiguration {
-  return parseConfiguration({
-    flags,
-    environment: memberEnvironment(context),
-    readFile: (path) => readFileSync(resolve(context.directory, path)),
-    hasData: (dataDir) => existsSync(resolve(dataDir, 'identity.json')),
-  });
-}
-
 type Report = (report: MemberReport) => void;
 
 /** Runs a member until `stopWanted` resolves. Rejects if it cannot start, or had to stop itself. */
@@ -216,12 +204,6 @@ async function runMember(
   const cause = failure ?? closeFailure;
   if (cause === null) return;
   throw new CliError(`the member had to stop: ${messageOf(cause)}`, { cause, exitCode: exitCodeFor(cause) });
-}
-
-/** The variables without those of clients, which would look like misspelt ones. */
-function memberEnvironment({ environment }: Context): Context['environment'] {
-  const others = new Set<string>(Object.values(clientVariables));
-  return Object.fromEntries(Object.entries(environment).filter(([name]) => !others.has(name)));
 }
 
 /** Closes the server. Resolves to the error if that fails, else to null. */

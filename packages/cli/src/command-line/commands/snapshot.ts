@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { withSourceOptions } from '../backup/backup-options.ts';
 import { withConnection } from '../connection/connection.ts';
 import type { Invocation, JsonOption } from '../invocation.ts';
 import type { ConvertOptions } from '../snapshot/convert-snapshot.ts';
@@ -11,7 +12,7 @@ The data comes from the first endpoint that answers. To choose a member, give on
 
 With --format etcd, FILE is for "etcdutl snapshot restore" of etcd 3.5 or later. The command prints etcd's HashKV, and says what etcd cannot take, such as scrypt passwords. It fails if nobody could log in to administer etcd.`;
 
-const convertDescription = `Writes a snapshot of Quorate in etcd's format, or one of etcd in Quorate's format.
+const convertDescription = `Writes a snapshot of Quorate in etcd's format, or one of etcd in Quorate's format. A moment of a continuous backup can be written in either, by default in Quorate's.
 
 SOURCE is anything that "quorate snapshot status" reads. The command creates FILE, or replaces an older one, only when it is complete and on disk. It prints etcd's HashKV of the data, and says what it has left out, as "quorate snapshot save --format etcd" does.`;
 
@@ -22,6 +23,8 @@ const statusDescription = `Checks a whole snapshot file, and prints its revision
 The file may come from "quorate snapshot save", from "etcdctl snapshot save", or from --backup-dir. It may also be a snapshot of etcd 3.4 to 3.7, or the data directory of one that has stopped cleanly: then the command prints etcd's HashKV.`;
 
 const restoreDescription = `Creates the data directory of a member of a new cluster, with the content of a snapshot. That may be one of etcd 3.4 to 3.7, or the data directory of an etcd that has stopped cleanly.
+
+The command reads the configuration as "quorate serve" does: --config-file, variables, and any of its flags after the file.
 
 Restore the same file for every member of the new cluster, with the same --initial-cluster, --initial-cluster-token and --bump-revision, but with a different --name. Then start each member with "quorate serve" and the same options. The new cluster has a new id. It refuses members of the old cluster, and members that were started without the snapshot.
 
@@ -51,43 +54,48 @@ export function addSnapshot(program: Command, cli: Invocation): void {
     const { saveSnapshot } = await import('../snapshot/save-snapshot.ts');
     await saveSnapshot(file, options, cli);
   });
-  snapshot
+  const status = snapshot
     .command('status')
     .summary('check a snapshot file')
     .description(statusDescription)
-    .argument('<file>', 'the snapshot file')
-    .option('--json', 'print JSON')
-    .action(async (file: string, options: JsonOption) => {
-      const { printSnapshotStatus } = await import('../snapshot/snapshot-status.ts');
-      await printSnapshotStatus(file, options, cli);
-    });
+    .argument('<file>', 'a snapshot, a folder of snapshots, or the URL of a continuous backup')
+    .option('--json', 'print JSON');
+  withSourceOptions(status).action(async (file: string, options: JsonOption) => {
+    const { printSnapshotStatus } = await import('../snapshot/snapshot-status.ts');
+    await printSnapshotStatus(file, options, cli);
+  });
   const restore = snapshot
     .command('restore')
     .summary('create a new cluster from a snapshot')
     .description(restoreDescription)
-    .argument('<file>', 'the snapshot file');
-  withRestoreOptions(restore).action(async (file: string, options: RestoreOptions) => {
-    const { restoreSnapshot } = await import('../snapshot/restore-snapshot.ts');
-    await restoreSnapshot(file, options, cli);
-  });
+    .argument('<file>', 'a snapshot, a folder of snapshots, or the URL of a continuous backup');
+  declareRestore(restore, cli);
   addConvert(snapshot, cli);
 }
 
-/** Declares `RestoreOptions`. */
-export function withRestoreOptions(command: Command): Command {
-  return command
+/** Gives a command the options and the action of a restore. */
+export function declareRestore(command: Command, cli: Invocation): void {
+  command
     .option('--data-dir <dir>', 'the new data directory; must be empty if it exists (default: NAME.quorate)')
-    .option('--name <name>', 'the name of the member', 'default')
+    .option('--name <name>', 'the name of the member (default: default)')
     .option('--initial-cluster <list>', 'all members of the new cluster: n1=http://10.0.0.1:2380,...')
     .option('--initial-cluster-token <token>', 'a word that makes the ids of the new cluster unique')
     .option('--initial-advertise-peer-urls <url>', 'the URL at which other members reach this one')
     .option('--bump-revision <n>', 'raise the revision by this number, and compact all history')
     .option('--mark-compacted', 'has no effect: --bump-revision implies it (for compatibility with etcdutl)')
     .option('--json', 'print JSON');
+  // The server reads its other flags itself, and reports unknown ones.
+  withSourceOptions(command)
+    .allowUnknownOption()
+    .allowExcessArguments()
+    .action(async () => {
+      const { restoreSnapshot } = await import('../snapshot/restore-snapshot.ts');
+      await restoreSnapshot(command.args, command.opts<RestoreOptions>(), cli);
+    });
 }
 
 function addConvert(snapshot: Command, cli: Invocation): void {
-  snapshot
+  const convert = snapshot
     .command('convert')
     .summary("convert a snapshot to or from etcd's format")
     .description(convertDescription)
@@ -95,9 +103,9 @@ function addConvert(snapshot: Command, cli: Invocation): void {
     .argument('<file>', 'the file to write; replaced if it exists')
     .addOption(formatOption('the format of FILE (default: the one that SOURCE does not have)'))
     .option('--disable-auth', disableAuthDescription)
-    .option('--json', 'print JSON')
-    .action(async (source: string, file: string, options: ConvertOptions) => {
-      const { convertSnapshot } = await import('../snapshot/convert-snapshot.ts');
-      await convertSnapshot({ source, file, options }, cli);
-    });
+    .option('--json', 'print JSON');
+  withSourceOptions(convert).action(async (source: string, file: string, options: ConvertOptions) => {
+    const { convertSnapshot } = await import('../snapshot/convert-snapshot.ts');
+    await convertSnapshot(source, file, options, cli);
+  });
 }

@@ -1,6 +1,8 @@
 import { open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { type EtcdSummary, restoreBackup } from '@quorate/server';
+import { openSource } from '@quorate/backup/internal/source';
+import type { EtcdSummary } from '@quorate/server';
+import { restore } from '@quorate/server/internal/restore';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { CliError } from '../cli-error.ts';
 import { Check, type Finding } from '../doctor/examination.ts';
@@ -27,7 +29,7 @@ export async function copyData(
   await download(copy, file);
   let first: { snapshot: EtcdSummary; hash: Finding } | undefined;
   for (const member of copy.members) {
-    const snapshot = await restore(copy, file, member, directory);
+    const snapshot = await createMember(copy, file, member, directory);
     first ??= { snapshot, hash: await checkHash(copy, snapshot) };
   }
   if (first === undefined) throw new TypeError('the new cluster has no members');
@@ -61,20 +63,18 @@ async function download({ source, endpoint, line }: Copy, path: string): Promise
   await file.sync();
 }
 
-async function restore(
+async function createMember(
   { line }: Copy,
   file: string,
   { configuration }: NewMember,
   directory: string,
 ): Promise<EtcdSummary> {
-  const { etcd } = await restoreBackup({
-    fileSystem: new NodeFileSystem(),
-    file,
-    configuration: { ...configuration, dataDir: join(directory, basename(configuration.dataDir)) },
-    random: { integer: (bound) => Math.floor(Math.random() * bound) },
-    bumpRevision: 0,
-    progress: (portion) => line.update(portion, `creating the data directory of ${configuration.name}`),
-  });
+  const warn = (message: string): void => process.emitWarning(message, 'QuorateWarning');
+  const progress = (portion: number): void =>
+    line.update(portion, `creating the data directory of ${configuration.name}`);
+  await using source = await openSource({ fileSystem: new NodeFileSystem(), path: file }, { progress, warn });
+  const dataDir = join(directory, basename(configuration.dataDir));
+  const { etcd } = await restore(source, { ...configuration, dataDir }, { bumpRevision: 0, warn });
   if (etcd === undefined) throw new CliError("the source has sent a snapshot that is not in etcd's format");
   return etcd;
 }

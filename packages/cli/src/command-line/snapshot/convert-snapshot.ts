@@ -1,78 +1,49 @@
 import { statSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { convertEtcdFile, findEtcdFile, openBackupFile } from '@quorate/server';
+import { saveContent } from '@quorate/backup/internal/files';
 import { NodeFileSystem } from '@quorate/storage/node';
+import type { SourceOptions } from '../backup/backup-options.ts';
 import { usageError } from '../cli-error.ts';
 import { formatBytes } from '../format/units.ts';
 import type { Invocation, JsonOption } from '../invocation.ts';
-import { describeEtcdData, expectSnapshotSource, warnAbout } from './etcd-source.ts';
+import { describeEtcdData, warnAbout } from './etcd-source.ts';
+import { readSource } from './read-source.ts';
 import { checkFormat, type FormatOptions, targetPath } from './target-file.ts';
-import { transfer } from './transfer.ts';
 import { describeForEtcd, writeEtcdSnapshot } from './write-etcd-snapshot.ts';
 
-export type ConvertOptions = JsonOption & FormatOptions;
+export type ConvertOptions = JsonOption & FormatOptions & SourceOptions;
 
-type Conversion = { readonly source: string; readonly file: string; readonly options: ConvertOptions };
-
-/** Writes a snapshot of Quorate in etcd's format, or one of etcd in Quorate's. */
-export async function convertSnapshot(conversion: Conversion, cli: Invocation): Promise<void> {
-  const { source, file, options } = conversion;
-  const { directory } = cli.context;
-  const found = await expectSnapshotSource(source, cli.context);
-  if (options.format === found) throw usageError(`${source} has the format ${found} already`);
-  checkFormat({ ...options, format: found === 'etcd' ? 'quorate' : 'etcd' });
-  const path = resolve(directory, source);
-  const sourceFile = (await findEtcdFile(new NodeFileSystem(), path)) ?? path;
-  const target = targetPath(file, cli.context);
-  if (isSameFile(sourceFile, target)) {
-    throw usageError(`${file} is the file to convert`, 'Name another one, so that the original stays.');
-  }
-  await (found === 'etcd' ? fromEtcd : toEtcd)(conversion, path, target, cli);
-}
-
-async function fromEtcd(
-  { source, file, options }: Conversion,
-  from: string,
-  to: string,
+/** Writes a source as a snapshot in a format that it does not have. */
+export function convertSnapshot(
+  name: string,
+  file: string,
+  options: ConvertOptions,
   cli: Invocation,
 ): Promise<void> {
-  const { summary: etcd, saved } = await transfer(file, cli.context, ({ line }) =>
-    convertEtcdFile(new NodeFileSystem(), from, to, (portion) => line.update(portion, 'converting')),
-  );
-  warnAbout(etcd, cli.context);
-  const { sizeBytes, digest } = saved;
-  const text = `converted ${source} to ${file}, ${formatBytes(sizeBytes)} in Quorate's format\n`;
-  await cli.print(
-    options,
-    { file, format: 'quorate', sizeBytes, digest, etcd },
-    text + describeEtcdData(etcd),
-  );
-}
-
-async function toEtcd(
-  { source, file, options }: Conversion,
-  from: string,
-  to: string,
-  cli: Invocation,
-): Promise<void> {
-  const written = await transfer(file, cli.context, async ({ line }) => {
-    const backup = await openBackupFile(new NodeFileSystem(), from);
-    async function* content(): AsyncGenerator<Uint8Array> {
-      let readBytes = 0;
-      for await (const bytes of backup.content()) {
-        yield bytes;
-        readBytes += bytes.length;
-        line.update(readBytes / backup.sizeBytes, 'converting');
-      }
+  return readSource({ name, options, output: file }, cli.context, async ({ source, line }) => {
+    const found = { snapshot: 'quorate', etcd: 'etcd', moment: null }[source.kind];
+    const format = options.format ?? (found === 'quorate' ? 'etcd' : 'quorate');
+    if (format === found) throw usageError(`${name} has the format ${found} already`);
+    checkFormat({ ...options, format });
+    const target = targetPath(file, cli.context);
+    if (found !== null && isSameFile(source.name, target)) {
+      throw usageError(`${file} is the file to convert`, 'Name another one, so that the original stays.');
     }
-    try {
-      return await writeEtcdSnapshot(to, content(), options.disableAuth === true, line);
-    } finally {
-      await backup.close();
+    if (format === 'etcd') {
+      const written = await writeEtcdSnapshot(target, source.content(), options.disableAuth === true, line);
+      line.clear();
+      const text = `converted ${name} to ${file}, ${formatBytes(written.sizeBytes)} in etcd's format\n`;
+      return cli.print(options, { file, ...written }, text + describeForEtcd(written));
     }
+    const index = source.kind === 'moment' ? source.moment.point.index : undefined;
+    const { sizeBytes, digest } = await saveContent(new NodeFileSystem(), target, source, index);
+    line.clear();
+    const json = { file, format: 'quorate', sizeBytes, digest };
+    const text = `converted ${name} to ${file}, ${formatBytes(sizeBytes)} in Quorate's format\n`;
+    if (source.kind !== 'etcd') return cli.print(options, json, text);
+    const etcd = await source.etcd.summary();
+    warnAbout(etcd, cli.context);
+    return cli.print(options, { ...json, etcd }, text + describeEtcdData(etcd));
   });
-  const text = `converted ${source} to ${file}, ${formatBytes(written.sizeBytes)} in etcd's format\n`;
-  await cli.print(options, { file, ...written }, text + describeForEtcd(written));
 }
 
 function isSameFile(first: string, second: string): boolean {

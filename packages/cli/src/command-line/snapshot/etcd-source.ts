@@ -1,18 +1,6 @@
-import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { type EtcdSummary, findEtcdFile } from '@quorate/server';
-import { NodeFileSystem } from '@quorate/storage/node';
+import type { EtcdSummary } from '@quorate/server';
 import type { Context } from '../context.ts';
 import { counted } from '../format/units.ts';
-import { expectFile } from './file-names.ts';
-
-/** Checks that the name is that of a file or of etcd's data directory, and tells whose data it seems to have. */
-export async function expectSnapshotSource(name: string, context: Context): Promise<'etcd' | 'quorate'> {
-  const path = resolve(context.directory, name);
-  if (existsSync(path) && (await findEtcdFile(new NodeFileSystem(), path)) !== null) return 'etcd';
-  expectFile(name, context);
-  return 'quorate';
-}
 
 /** The lines about a file of etcd that follow a command's result. */
 export function describeEtcdData(etcd: EtcdSummary): string {

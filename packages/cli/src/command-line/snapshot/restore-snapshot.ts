@@ -1,18 +1,22 @@
 import { resolve } from 'node:path';
-import { restoreBackup } from '@quorate/server';
-import { parseConfiguration, type ServerConfiguration } from '@quorate/server/configuration';
-import { NodeFileSystem } from '@quorate/storage/node';
+import { type Moment, optionsFor, type Target } from '@quorate/backup/internal/reader';
+import type { ParsedConfiguration } from '@quorate/server/configuration';
+import { restore } from '@quorate/server/internal/restore';
+import type { SourceOptions } from '../backup/backup-options.ts';
+import { backupFlags } from '../backup/open-reader.ts';
+import { formatTime } from '../backup/parse-time.ts';
 import { usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { counted, formatId, parseCount } from '../format/units.ts';
 import type { Invocation } from '../invocation.ts';
-import { describeEtcdData, expectSnapshotSource, warnAbout } from './etcd-source.ts';
-import { transfer } from './transfer.ts';
+import { flagsOf, readConfiguration } from '../serve/read-configuration.ts';
+import { describeEtcdData, warnAbout } from './etcd-source.ts';
+import { isUrl, readSource } from './read-source.ts';
 
-export type RestoreOptions = {
+export type RestoreOptions = SourceOptions & {
   readonly json?: boolean;
   readonly dataDir?: string;
-  readonly name: string;
+  readonly name?: string;
   readonly initialCluster?: string;
   readonly initialClusterToken?: string;
   readonly initialAdvertisePeerUrls?: string;
@@ -20,62 +24,104 @@ export type RestoreOptions = {
   readonly markCompacted?: boolean;
 };
 
-/** Creates the data directory of a member of a new cluster from a snapshot file. */
-export async function restoreSnapshot(file: string, options: RestoreOptions, cli: Invocation): Promise<void> {
-  const { context } = cli;
-  const { dataDir, restoration } = restorationOf(options, context);
-  await expectSnapshotSource(file, context);
-  const { members, name } = restoration.configuration;
-  const restored = await transfer(dataDir, context, ({ line }) =>
-    restoreBackup({
-      ...restoration,
-      file: resolve(context.directory, file),
-      progress: (portion) => line.update(portion, 'restoring'),
-    }),
-  );
-  const clusterId = formatId(restored.clusterId);
-
-  const { keys, revision, etcd } = restored;
-  if (etcd !== undefined) warnAbout(etcd, context);
-  const rest =
-    members.length === 1 ? '' : ' Restore the same file for every other member before you start any of them.';
-  const text = `restored ${counted(keys, 'key')} at revision ${revision} to ${dataDir}, for member ${name} of cluster ${clusterId}.${rest}\n${etcd === undefined ? '' : describeEtcdData(etcd)}`;
-  await cli.print(options, { ...restored, clusterId, dataDir }, text);
-}
-
-/** What the options say about the new member. `dataDir` is as the user wrote it. */
-export function restorationOf(
+/** `quorate snapshot restore` and `quorate backup restore`. The arguments are the source, and other flags of `serve`. */
+export async function restoreSnapshot(
+  [name = '', ...flags]: readonly string[],
   options: RestoreOptions,
-  context: Context,
-): {
-  readonly dataDir: string;
-  readonly restoration: Omit<Parameters<typeof restoreBackup>[0], 'file' | 'progress'>;
-} {
+  cli: Invocation,
+): Promise<void> {
+  const { context } = cli;
   const bumpRevision = parseCount('--bump-revision', options.bumpRevision ?? '0');
   if (options.markCompacted === true && bumpRevision === 0) {
     throw usageError('--mark-compacted needs --bump-revision');
   }
-  const configuration = configure(options, context);
-  const { dataDir } = configuration;
-  return {
-    dataDir,
-    restoration: {
-      fileSystem: new NodeFileSystem(),
-      configuration: { ...configuration, dataDir: resolve(context.directory, dataDir) },
-      random: { integer: (bound) => Math.floor(Math.random() * bound) },
-      bumpRevision,
-    },
-  };
+  const { configuration, warnings: doubts } = configure(name, flags, options, context);
+  const { dataDir, members, discovery } = configuration;
+  const request = { name, options, output: dataDir, configuration };
+  const { source, target, warnings, restored } = await readSource(request, context, async (reading) => {
+    const { warn } = reading;
+    for (const doubt of doubts) warn(doubt);
+    const member = { ...configuration, dataDir: resolve(context.directory, dataDir) };
+    return { ...reading, restored: await restore(reading.source, member, { bumpRevision, warn }) };
+  });
+  const { keys, revision, etcd } = restored;
+  const clusterId = formatId(restored.clusterId);
+  const json = { ...restored, clusterId, dataDir, warnings };
+  const done = `restored ${counted(keys, 'key')} at revision ${revision} to ${dataDir}, for member ${configuration.name} of cluster ${clusterId}.`;
+  const isAlone = members.length === 1 && discovery === null;
+  if (source.kind === 'moment') {
+    const { lines, ...facts } = describeMoment(source.moment, target, revision - bumpRevision);
+    const rest = `Restore every other member before you start any of them, and name the moment exactly so: ${facts.sameMoment}\n`;
+    await cli.print(options, { ...json, ...facts }, [done, ...lines, isAlone ? '' : rest].join('\n'));
+    return;
+  }
+  if (etcd !== undefined) warnAbout(etcd, context);
+  const rest = isAlone ? '' : ' Restore the same file for every other member before you start any of them.';
+  const text = `${done}${rest}\n${etcd === undefined ? '' : describeEtcdData(etcd)}`;
+  await cli.print(options, { ...json, file: source.name }, text);
 }
 
-function configure(options: RestoreOptions, context: Context): ServerConfiguration {
-  const flags = Object.entries({
-    name: options.name,
-    'data-dir': options.dataDir,
-    'initial-cluster': options.initialCluster,
-    'initial-cluster-token': options.initialClusterToken,
-    'initial-advertise-peer-urls': options.initialAdvertisePeerUrls,
-  }).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]));
-  const { environment } = context;
-  return parseConfiguration({ flags, environment, readFile: () => Buffer.alloc(0) }).configuration;
+function configure(
+  name: string,
+  flags: readonly string[],
+  options: RestoreOptions,
+  context: Context,
+): ParsedConfiguration {
+  if (name.startsWith('--')) {
+    throw usageError(`unknown option ${name}`, 'Options of "quorate serve" go after the file or URL.');
+  }
+  const own = flagsOf(options, [
+    'name',
+    'dataDir',
+    'initialCluster',
+    'initialClusterToken',
+    'initialAdvertisePeerUrls',
+  ]);
+  const others = isUrl(name) ? backupFlags(name, options) : flagsOf(options, ['configFile']);
+  return readConfiguration([...own, ...others, ...flags], context);
+}
+
+type MomentReport = {
+  readonly lines: readonly string[];
+  readonly source: { readonly clusterId: string; readonly chain: string; readonly time: string };
+  readonly isNewest: boolean;
+  /** The options that give the same moment on any host and at any later time. */
+  readonly sameMoment: string;
+};
+
+/** `revision` is that of the state before the bump. */
+function describeMoment(
+  { chain, span, point, rest }: Moment,
+  target: Target,
+  revision: number,
+): MomentReport {
+  const isNewest = point.index === chain.spans.at(-1)?.end.index;
+  const isMarked = rest === null && point.revision === revision;
+  const lines = [
+    ...(target.kind === 'time' ? [`--at means ${formatTime(target.wallMs)}.`] : []),
+    `This is the state of cluster ${formatId(chain.clusterId)} ${isMarked ? 'at' : 'just after'} ${formatTime(point.wallMs)}, ${ageOf(point.wallMs)}.`,
+    isNewest
+      ? 'The chain ends there. If the cluster took writes later, they are not in it.'
+      : `The backup goes on to revision ${span.end.revision}, at ${formatTime(span.end.wallMs)}.`,
+  ];
+  const source = {
+    clusterId: formatId(chain.clusterId),
+    chain: chain.chain,
+    time: new Date(point.wallMs).toISOString(),
+  };
+  const sameMoment =
+    rest === null ? optionsFor(chain, point) : `--chain ${chain.chain} --revision ${rest.revision}`;
+  return { lines, source, isNewest, sameMoment };
+}
+
+function ageOf(wallMs: number): string {
+  const seconds = (Date.now() - wallMs) / 1_000;
+  if (seconds < 0) return "which is ahead of this host's clock";
+  const steps = [
+    [86_400, 'day'],
+    [3_600, 'hour'],
+    [60, 'minute'],
+  ] as const;
+  const [size, unit] = steps.find(([length]) => seconds >= 2 * length) ?? [1, 'second'];
+  return `${counted(Math.floor(seconds / size), unit)} ago`;
 }

@@ -1,49 +1,42 @@
-import { resolve } from 'node:path';
+import { tmpdir } from 'node:os';
+import { afterOpening, type EtcdSummary } from '@quorate/backup/internal/files';
 import { type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
-import { openBackupFile, summarizeEtcdFile } from '@quorate/server';
-import { NodeFileSystem } from '@quorate/storage/node';
-import { ProgressLine } from '../format/progress-line.ts';
+import type { SourceOptions } from '../backup/backup-options.ts';
 import { formatTable } from '../format/table.ts';
 import { formatBytes, formatId } from '../format/units.ts';
 import type { Invocation, JsonOption } from '../invocation.ts';
-import { freePassedDataEarly } from '../serve/heap-tuning.ts';
-import { describeEtcdData, expectSnapshotSource, warnAbout } from './etcd-source.ts';
+import { describeEtcdData, warnAbout } from './etcd-source.ts';
+import { readSource } from './read-source.ts';
 
-/** Checks a whole snapshot file, and prints a summary of its content. */
-export async function printSnapshotStatus(file: string, options: JsonOption, cli: Invocation): Promise<void> {
-  const { context } = cli;
-  if ((await expectSnapshotSource(file, context)) === 'etcd') return printEtcdStatus(file, options, cli);
-  const backup = await openBackupFile(new NodeFileSystem(), resolve(context.directory, file));
-  const line = new ProgressLine(context.stderr);
-  try {
+/** Checks a whole source, and prints a summary of its content. */
+export function printSnapshotStatus(
+  name: string,
+  options: JsonOption & SourceOptions,
+  cli: Invocation,
+): Promise<void> {
+  return readSource({ name, options, output: tmpdir() }, cli.context, async ({ source, line }) => {
+    if (source.kind === 'etcd') {
+      const etcd = await source.etcd.summary(afterOpening((portion) => line.update(portion, 'checking')));
+      line.clear();
+      return printEtcdStatus(etcd, options, cli);
+    }
     let readBytes = 0;
     async function* content(): AsyncGenerator<Uint8Array> {
-      for await (const bytes of backup.content()) {
+      for await (const bytes of source.content()) {
         yield bytes;
         readBytes += bytes.length;
-        line.update(readBytes / backup.sizeBytes, formatBytes(readBytes));
       }
     }
     const summary = await summarizeSnapshot(content());
     line.clear();
-    const { sizeBytes, digest, header } = backup;
-    const figures = { sizeBytes, digest, clusterId: formatId(header.clusterId) };
-    await cli.print(options, { ...summary, ...figures }, toTable(summary, figures));
-  } finally {
-    line.clear();
-    await backup.close();
-  }
+    const sizeBytes = source.kind === 'snapshot' ? source.sizeBytes : readBytes;
+    const figures = { sizeBytes, digest: source.digest, clusterId: formatId(source.clusterId) };
+    return cli.print(options, { ...summary, ...figures }, toTable(summary, figures));
+  });
 }
 
-async function printEtcdStatus(file: string, options: JsonOption, cli: Invocation): Promise<void> {
-  freePassedDataEarly();
-  const { context } = cli;
-  using line = new ProgressLine(context.stderr);
-  const etcd = await summarizeEtcdFile(new NodeFileSystem(), resolve(context.directory, file), (portion) =>
-    line.update(portion, 'checking'),
-  );
-  line.clear();
-  warnAbout(etcd, context);
+async function printEtcdStatus(etcd: EtcdSummary, options: JsonOption, cli: Invocation): Promise<void> {
+  warnAbout(etcd, cli.context);
   const { revision, compactedRevision, keys, records, leases, sizeBytes, digest } = etcd;
   const figures = { revision, compactedRevision, keys, records, leases };
   const headings = ['HASH', 'REVISION', 'COMPACTED', 'KEYS', 'RECORDS', 'LEASES', 'SIZE'];

@@ -1,3 +1,5 @@
+import { tmpdir } from 'node:os';
+import { EngineError } from '@quorate/kv';
 import { StorageError } from '@quorate/storage';
 import { CliError, messageOf } from '../cli-error.ts';
 import type { Context } from '../context.ts';
@@ -32,6 +34,11 @@ export async function transfer<Result>(
 
 /** The errors of the disk advise a member. */
 function reworded(name: string, cause: unknown): unknown {
+  if (cause instanceof EngineError) {
+    const problem = cause.code === 'disk-full' ? 'no space is left' : cause.message;
+    const hint = 'Set TMPDIR to a directory with room for the whole store.';
+    return new CliError(`cannot build the state in ${tmpdir()}: ${problem}`, { hint, cause });
+  }
   if (!(cause instanceof StorageError)) return cause;
   if (cause.code === 'disk-full') {
     const hint = 'Nothing was written. Free some space, or choose another disk.';

@@ -1,0 +1,55 @@
+import { join } from 'node:path';
+import { type FileSystem, StorageError } from '@quorate/storage';
+import { BackupError } from '../format/backup-error.ts';
+import { openBackupFile } from './backup-file.ts';
+import { listIfDirectory } from './etcd-backup.ts';
+
+type Candidate = { readonly name: string; readonly clusterId: bigint; readonly index: number };
+
+/**
+ * `path` itself if it is no folder. Else the `*.snapshot` in it that is furthest in the log, because clocks may be wrong.
+ * Rejects if it is not certain which is the newest: an older state must be the user's choice.
+ */
+export async function chooseSnapshot(fileSystem: FileSystem, path: string): Promise<string> {
+  const names = await listIfDirectory(fileSystem, path);
+  if (names === null) return path;
+  const whole: Candidate[] = [];
+  const damaged = new Map<string, StorageError>();
+  for (const name of names.filter((each) => /^[^.].*\.snapshot$/.test(each)).sort()) {
+    try {
+      const file = await openBackupFile(fileSystem, join(path, name));
+      await file.close();
+      whole.push({ name, clusterId: file.header.clusterId, index: file.header.description.index });
+    } catch (error) {
+      if (!(error instanceof StorageError) || error.code !== 'damaged') throw error;
+      damaged.set(name, error);
+    }
+  }
+  whole.sort((a, b) => a.index - b.index);
+  const newest = whole.at(-1);
+  for (const [name, error] of damaged) {
+    if (newest === undefined) throw error;
+    if (whole.some((other) => isDatedAfter(other.name, name))) continue;
+    throw new BackupError('damaged', `${error.message}. To do without it, name ${join(path, newest.name)}`, {
+      cause: error,
+    });
+  }
+  if (newest === undefined) throw new BackupError('missing', `${path} has no *.snapshot: name a file in it`);
+  // A cluster that was founded again has its old id and a shorter log.
+  const rival = whole.findLast(
+    ({ name, clusterId }) => clusterId !== newest.clusterId || isDatedAfter(name, newest.name),
+  );
+  if (rival === undefined) return join(path, newest.name);
+  const reason =
+    rival.clusterId === newest.clusterId ? 'has a later date but a shorter log' : 'is of another cluster';
+  throw new BackupError(
+    'ambiguous',
+    `in ${path}, ${rival.name} ${reason} than ${newest.name}: name the file to take`,
+  );
+}
+
+/** Whether the schedule of one member has named both files, and the first one later. */
+function isDatedAfter(first: string, second: string): boolean {
+  const [a, b] = [first, second].map((name) => /^(.*)-\d{8}T\d{6}Z\.snapshot$/.exec(name)?.[1]);
+  return a !== undefined && a === b && first > second;
+}

@@ -1,0 +1,156 @@
+import { existsSync } from 'node:fs';
+import { readdir, rm } from 'node:fs/promises';
+import type { EtcdSummary } from '@quorate/backup/internal/files';
+import type { Source } from '@quorate/backup/internal/source';
+import { restoredContent, SnapshotError, type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
+import { toLogIndex, toTerm } from '@quorate/raft';
+import { foundLog, type Random } from '@quorate/replica';
+import {
+  DataDirectory,
+  type FileSystem,
+  SnapshotDirectory,
+  type SnapshotHeader,
+  StorageError,
+  WriteAheadLog,
+} from '@quorate/storage';
+import { NodeFileSystem } from '@quorate/storage/node';
+import { foundingConfiguration, restoredClusterId } from '../configuration/cluster-identity.ts';
+import { ConfigurationError } from '../configuration/configuration-error.ts';
+import type { ServerConfiguration } from '../configuration/server-configuration.ts';
+import { SystemClock } from '../platform/system-clock.ts';
+import { SystemRandom } from '../platform/system-random.ts';
+import { discoverMembers } from './discovery/discover-members.ts';
+import { type Dns, SystemDns } from './discovery/dns.ts';
+
+export type RestoredBackup = SnapshotSummary & {
+  readonly clusterId: bigint;
+  /** What the file had, if it is one of etcd. */
+  readonly etcd?: EtcdSummary;
+};
+
+export type Founder = Pick<
+  ServerConfiguration,
+  'dataDir' | 'name' | 'memberId' | 'clusterId' | 'members' | 'initialClusterToken'
+>;
+
+type Restoration = {
+  readonly fileSystem: FileSystem;
+  readonly random: Random;
+  /** The number by which the revision is raised. If it is not 0, the history is compacted, too. */
+  readonly bumpRevision: number;
+  readonly warn: (message: string) => void;
+};
+
+/** The log position of a new cluster's founding configuration. */
+const restoredAt = { index: toLogIndex(1), term: toTerm(1) };
+
+/**
+ * Creates the data directory with which the member of `configuration` founds a new cluster that has the state of `source`.
+ * Rejects with the error of the source, or a ConfigurationError, ServerError, StorageError or SnapshotError, and then leaves
+ * no data behind.
+ */
+export async function restore(
+  source: Source,
+  configuration: ServerConfiguration,
+  options: Pick<Restoration, 'bumpRevision' | 'warn'> & { readonly dns?: Dns },
+): Promise<RestoredBackup> {
+  const { dataDir, name, discovery, initialClusterState } = configuration;
+  const parts = { dns: options.dns ?? new SystemDns(), clock: new SystemClock(), signal: undefined };
+  const founder =
+    discovery === null
+      ? configuration
+      : await discoverMembers({ ...configuration, initialClusterState: 'new' }, parts);
+  const founders = founder.initialCluster.map((member) => member.name).join(', ');
+  if (!founder.members.some(({ id }) => id === founder.memberId)) {
+    const message = `${name} does not found the cluster; restore only ${founders}, and let ${name} join them without data`;
+    throw new ConfigurationError([{ source: null, message }]);
+  }
+  if (initialClusterState === 'existing') {
+    options.warn(
+      `${name} is configured to join, but now founds a cluster of ${founders}: restore each with that same list`,
+    );
+  }
+  const isNew = !existsSync(dataDir);
+  try {
+    const host = { fileSystem: new NodeFileSystem(), random: new SystemRandom() };
+    return await createDirectory(source, founder, { ...options, ...host });
+  } catch (error) {
+    // A directory that is locked belongs to another process.
+    const isLocked = error instanceof StorageError && error.code === 'locked';
+    if (isNew && !isLocked && existsSync(dataDir)) await removeVacant(dataDir);
+    throw error;
+  }
+}
+
+/**
+ * The part of `restore` that works on any file system. The directory gets the log of a new cluster, and a snapshot as the
+ * state after its first entry. The first start loads it into the member's engine.
+ */
+export async function createDirectory(
+  source: Source,
+  founder: Founder,
+  restoration: Restoration,
+): Promise<RestoredBackup> {
+  const { fileSystem, random, bumpRevision } = restoration;
+  const { dataDir: path, name, memberId, members } = founder;
+  const clusterId = restoredClusterId(founder.clusterId, source.digest, bumpRevision);
+  const identity = { clusterId, memberId, name, token: founder.initialClusterToken };
+  const founding = foundingConfiguration(members);
+  let summary: SnapshotSummary | undefined;
+  await DataDirectory.create({ fileSystem, path, identity }, async (parts) => {
+    const description = { ...restoredAt, configuration: founding };
+    summary = await writeSnapshot(source, restoration, parts.snapshotDirectory, { clusterId, description });
+    const log = await WriteAheadLog.open({ fileSystem, directory: parts.logDirectory, random });
+    try {
+      await foundLog(log, founding);
+    } finally {
+      await log.close();
+    }
+    return summary.formatVersion;
+  });
+  if (summary === undefined) throw new TypeError('the directory was made without a snapshot');
+  return { ...summary, clusterId, ...(source.kind === 'etcd' && { etcd: await source.etcd.summary() }) };
+}
+
+async function writeSnapshot(
+  source: Source,
+  { fileSystem, bumpRevision }: Restoration,
+  directory: string,
+  header: SnapshotHeader,
+): Promise<SnapshotSummary> {
+  // What comes from etcd is checked, and is already the content of a new cluster.
+  const known = source.kind === 'etcd' && bumpRevision === 0 ? source.etcd.contentSummary : null;
+  const snapshots = await SnapshotDirectory.open(fileSystem, directory);
+  const writer = await snapshots.create(header);
+  try {
+    const markCompacted = bumpRevision > 0;
+    const { index: appliedIndex, term: appliedTerm } = restoredAt;
+    const restoration = { appliedIndex, appliedTerm, bumpRevision, markCompacted };
+    const chunks = known === null ? restoredContent(() => source.content(), restoration) : source.content();
+    for await (const chunk of chunks) await writer.write(chunk);
+    await writer.finish();
+  } catch (error) {
+    await writer.discard();
+    if (!(error instanceof SnapshotError)) throw error;
+    throw new SnapshotError(error.code, `${source.name}: ${error.message}`, { cause: error });
+  }
+  return known ?? summarizeWritten(fileSystem, directory);
+}
+
+/** Reads the written snapshot again, which verifies it. */
+async function summarizeWritten(fileSystem: FileSystem, directory: string): Promise<SnapshotSummary> {
+  const snapshots = await SnapshotDirectory.open(fileSystem, directory);
+  const written = await snapshots.openFile(restoredAt);
+  try {
+    return await summarizeSnapshot(written.content());
+  } finally {
+    await written.close();
+  }
+}
+
+/** Removes the lock file and the empty folders that a failed restoration leaves, unless there is anything else. */
+async function removeVacant(dataDir: string): Promise<void> {
+  const entries = await readdir(dataDir, { recursive: true, withFileTypes: true });
+  if (entries.every((entry) => entry.isDirectory() || entry.name === 'lock'))
+    await rm(dataDir, { recursive: true });
+}
