@@ -216,7 +216,7 @@ export const operationsMutations: readonly Mutation[] = [
     fault: 'an undo overwrites a key that has changed since its preview',
     edits: [
       {
-        file: 'packages/cli/src/command-line/undo/change-writer.ts',
+        file: 'packages/client/src/undo/change-writer.ts',
         find: "compare(key, 'modRevision', '=', seenRevision)",
         replace: "compare(key, 'modRevision', '>', -1 - seenRevision)",
       },

@@ -33,7 +33,10 @@ describe('undo', () => {
 
   function undo(prefix: string, to: number | string, flags = '', options: CommandOptions = {}) {
     const args = ['undo', '--prefix', prefix, '--to', String(to), ...flags.split(' ').filter(Boolean)];
-    return runCommand([...args, '--timeout', '2m', '-e', member.clientUrls.join()], options);
+    return runCommand(
+      [...args, '--state-dir', join(directory, 'undo'), '--timeout', '2m', '-e', member.clientUrls.join()],
+      options,
+    );
   }
 
   /** Says yes after `meanwhile`. */

@@ -10,7 +10,7 @@ const description = `Puts the keys with a prefix back as they were at a time or 
 
 It shows the difference and asks first. The changes are new revisions, which watchers see. If a key that it would write has changed since the preview, it names the key and fails. Keys whose lease has ended come back only with --ttl or --make-permanent. That includes a deleted or overwritten key that had a TTL.
 
-What fits into one transaction is atomic. More takes several, and if the command stops between them, a second run completes it. It prints the revision that undoes the undo.`;
+What fits into one transaction is atomic. More takes several, and the old values are kept in --state-dir until the last. If the command stops between them, a second run completes it, and leaves what others have written meanwhile. It prints the revision that undoes the undo.`;
 
 /** `quorate undo` */
 export function addUndo(program: Command, cli: Invocation): void {
@@ -32,6 +32,14 @@ export function addUndo(program: Command, cli: Invocation): void {
     )
     .option('--make-permanent', 'bring back keys whose lease has ended, without a lease')
     .option('--skip-changed', 'leave keys that have changed since the preview, and write the others')
+    .option('--include-jobs', 'put back the keys of scheduled jobs too, which may repeat finished runs')
+    .option(
+      '--state-dir <dir>',
+      'where an unfinished undo is kept (default: quorate-undo in $XDG_STATE_HOME or ~/.local/state)',
+    )
+    .addOption(
+      new Option('--discard', 'give up the unfinished undo to this revision').conflicts(['dryRun', 'json']),
+    )
     .option('--json', 'print JSON');
   withEscapes(command)
     .optionsGroup('Backup:')

@@ -7,24 +7,24 @@ import type {
   StoreAside,
   Target,
 } from '@quorate/backup/internal/reader';
-import { EngineError } from '@quorate/kv';
+import {
+  type Cluster,
+  type Entry,
+  hasCode,
+  type Pair,
+  type Past,
+  type PastMoment,
+  pastInStore,
+  revisionOf,
+} from '@quorate/client/internal/undo';
+import { EngineError, thisMember } from '@quorate/kv';
 import { RangeRequest } from '@quorate/protocol';
 import { printable } from '@quorate/protocol/printable';
 import { openReader } from '../backup/open-reader.ts';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { formatId } from '../format/units.ts';
-import { type Cluster, type Entry, hasCode, type Pair, type ReadPage, rangeOf } from './entries.ts';
-import type { UndoOptions } from './undo-options.ts';
-
-/** A state of the backup, restored aside. */
-export type BackupState = {
-  readonly revision: number;
-  readonly count: number;
-  readonly read: ReadPage;
-  /** Throws if the pair shows that this is not the cluster's past. */
-  readonly check: (pair: Pair) => void;
-};
+import type { UndoCommand } from './undo-options.ts';
 
 /** So many keys of the whole store are compared with the backup, because the prefix may have none left. */
 const witnessesMax = 200;
@@ -35,34 +35,36 @@ const otherHistory =
 export class ClusterBackup implements AsyncDisposable {
   readonly #reader: BackupReader;
   readonly #cluster: Cluster;
-  /** The user has named a cluster or a chain, such as the one that this cluster was restored from. */
+  readonly #prefix: Uint8Array;
+  /** The user has named a chain or another cluster, whose history need not be this cluster's. */
   readonly #isChosen: boolean;
   #aside: StoreAside | null = null;
 
   static async open(
     url: string,
     cluster: Cluster,
-    options: UndoOptions,
+    { options, clusterId, origin, prefix }: UndoCommand,
     context: Context,
   ): Promise<ClusterBackup> {
-    const id = options.cluster ?? formatId(await clusterIdOf(cluster));
+    const id = options.cluster ?? formatId(clusterId);
     const reader = await openReader(url, { ...options, cluster: id }, context, cluster.call.signal);
-    const ids = new Set(reader.catalog.chains.map(({ clusterId }) => formatId(clusterId)));
+    const ids = new Set(reader.catalog.chains.map((chain) => formatId(chain.clusterId)));
     if (options.cluster === undefined && ids.size > 0 && !ids.has(id)) {
       throw new CliError(`the backup is of cluster ${[...ids].join(', ')}, and this cluster is ${id}`, {
         hint: 'If this cluster was restored from that one, name it with --cluster.',
       });
     }
-    return new ClusterBackup(reader, cluster, (options.cluster ?? options.chain) !== undefined);
+    return new ClusterBackup(reader, cluster, prefix, origin !== '');
   }
 
-  private constructor(reader: BackupReader, cluster: Cluster, isChosen: boolean) {
+  private constructor(reader: BackupReader, cluster: Cluster, prefix: Uint8Array, isChosen: boolean) {
+    this.#prefix = prefix;
     this.#reader = reader;
     this.#cluster = cluster;
     this.#isChosen = isChosen;
   }
 
-  async locate(target: Target, prefix: Uint8Array): Promise<Moment> {
+  async locate(target: Target): Promise<Moment> {
     const moment = await this.#reader.locate(target).catch((cause: unknown) => {
       const hasOthers = this.#reader.chains().length < this.#reader.catalog.chains.length;
       if (this.#isChosen || !hasOthers || !(cause instanceof BackupError) || cause.code !== 'moment')
@@ -72,9 +74,9 @@ export class ClusterBackup implements AsyncDisposable {
         cause,
       });
     });
-    const { client, call } = this.#cluster;
-    const { revision } = await client.rangePage({ prefix }, { ...call, countOnly: true });
-    const reached = (this.#isChosen ? moment.point : moment.span.end).revision;
+    if (this.#isChosen) return moment;
+    const revision = await revisionOf(this.#cluster, this.#prefix);
+    const reached = moment.span.end.revision;
     if (reached <= revision) return moment;
     const message = `the backup has revision ${reached}, and the cluster is only at ${revision}`;
     throw new CliError(message, { hint: otherHistory });
@@ -82,16 +84,23 @@ export class ClusterBackup implements AsyncDisposable {
 
   /** Whether it is the chain that the cluster writes, so that its revisions are the cluster's. */
   isCurrent({ chain }: Moment): boolean {
-    return !this.#isChosen && chain === this.#reader.chains().at(-1);
+    return chain === this.#reader.chains().at(-1);
   }
 
   /** The state can be read until this is disposed of. */
-  async restore(moment: Moment, prefix: Uint8Array, observer: ReplayObserver): Promise<BackupState> {
+  async restore(located: Moment, moment: PastMoment, observer: ReplayObserver): Promise<Past> {
     await this.#aside?.close();
-    this.#aside = await this.#reader.openStore(moment, observer).catch(reworded);
+    this.#aside = await this.#reader.openStore(located, observer).catch(reworded);
     const { store } = this.#aside;
-    const range = (request: Partial<RangeRequest>) => store.range(RangeRequest.create(request));
     const { revision } = store;
+    // Whoever can read the backup has all of its keys. The cluster decides which of them the user may write.
+    const range = (request: Partial<RangeRequest>) => store.range(RangeRequest.create(request), thisMember);
+    const restored = await pastInStore(this.#prefix, { ...moment, revision }, async (request) => {
+      // This lets Ctrl-C through, also if the cluster has no keys to read.
+      await this.#aside?.pause();
+      return range(request);
+    });
+    if (this.#isChosen) return restored;
     const check = ({ key, past, present }: Pair): void => {
       if (present === null || isLaterStateOf(past, present, revision)) return;
       const message = `the backup contradicts the cluster: ${printable(key)} was not the same at revision ${revision}`;
@@ -101,14 +110,7 @@ export class ClusterBackup implements AsyncDisposable {
       const past = range({ key: present.key, keysOnly: true }).kvs[0] ?? null;
       check({ key: present.key, past, present });
     }
-    const read: ReadPage = async ({ from, to = Uint8Array.of(0) }, limit) => {
-      // This lets Ctrl-C through, also if the cluster has no keys to read.
-      await this.#aside?.pause();
-      const { kvs, more } = range({ key: from, rangeEnd: to, limit });
-      return { items: kvs, more };
-    };
-    const { from, to = Uint8Array.of(0) } = rangeOf(prefix);
-    return { revision, count: range({ key: from, rangeEnd: to, countOnly: true }).count, read, check };
+    return { ...restored, check };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -133,14 +135,6 @@ function isLaterStateOf(past: Entry | null, present: Entry, revision: number): b
   if (past === null || past.createRevision !== present.createRevision) return false;
   if (present.modRevision > revision) return true;
   return past.modRevision === present.modRevision && Buffer.compare(past.value, present.value) === 0;
-}
-
-async function clusterIdOf({ client, call }: Cluster): Promise<bigint> {
-  const statuses = client.endpoints.map((endpoint) => client.status(endpoint, call));
-  const { clusterId } = await Promise.any(statuses).catch((error: unknown) => {
-    throw error instanceof AggregateError ? error.errors[0] : error;
-  });
-  return clusterId;
 }
 
 function reworded(cause: unknown): never {

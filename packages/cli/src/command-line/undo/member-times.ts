@@ -1,7 +1,7 @@
 import { QuorateError, type RevisionTimes } from '@quorate/client';
+import type { Cluster } from '@quorate/client/internal/undo';
 import { locateMembers } from '../connection/located-member.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
-import type { Cluster } from './entries.ts';
 
 /** A revision, and a time at which it was the latest. */
 export type Moment = { readonly revision: number; readonly atMs: number };
@@ -43,8 +43,7 @@ export async function askMembers(
  */
 export function momentAt(answers: readonly MemberTimes[], atMs: number): Moment | null {
   // Marks are dated by the median of the members' clocks, and newer notes by the clock of the one that answers.
-  const lags = answers.map(({ nowMs, receivedMs }) => receivedMs - nowMs).sort((a, b) => a - b);
-  const medianMs = lags[(lags.length - 1) >> 1] ?? 0;
+  const medianMs = medianLagMs(answers);
   const moments = answers.flatMap(({ spans, nowMs, receivedMs }): Moment[] => {
     // A clock that is behind dates revisions too early. So they must be early enough by this machine's clock, too.
     const behindMs = Math.max(0, medianMs, receivedMs - nowMs);
@@ -54,4 +53,28 @@ export function momentAt(answers: readonly MemberTimes[], atMs: number): Moment 
       : [{ revision: span.revision, atMs: Math.min(atMs, span.untilMs + behindMs) }];
   });
   return moments.sort((a, b) => b.revision - a.revision || b.atMs - a.atMs)[0] ?? null;
+}
+
+/** Less than this may be the time that an answer takes. */
+const clocksDifferMs = 5_000;
+
+/**
+ * If the cluster's clock and this machine's disagree so that it matters: by how much the cluster's is ahead, and the revision
+ * by the clock that `momentAt` has not believed.
+ */
+export function otherReading(
+  answers: readonly MemberTimes[],
+  atMs: number,
+): { aheadMs: number; revision: number } | null {
+  const aheadMs = -medianLagMs(answers);
+  if (Math.abs(aheadMs) < clocksDifferMs) return null;
+  const revision = momentAt(answers, atMs + Math.abs(aheadMs))?.revision;
+  return revision === undefined || revision === momentAt(answers, atMs)?.revision
+    ? null
+    : { aheadMs, revision };
+}
+
+function medianLagMs(answers: readonly MemberTimes[]): number {
+  const lags = answers.map(({ nowMs, receivedMs }) => receivedMs - nowMs).sort((a, b) => a - b);
+  return lags[(lags.length - 1) >> 1] ?? 0;
 }

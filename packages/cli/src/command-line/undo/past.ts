@@ -1,52 +1,40 @@
-import { CliError, messageOf } from '../cli-error.ts';
+import type { Moment } from '@quorate/backup/internal/reader';
+import {
+  type Cluster,
+  hasCode,
+  type Past,
+  type PastMoment,
+  type PastSource,
+  pastInHistory,
+  revisionOf,
+} from '@quorate/client/internal/undo';
+import { CliError, messageOf, usageError } from '../cli-error.ts';
 import type { ProgressLine } from '../format/progress-line.ts';
 import type { Invocation } from '../invocation.ts';
 import type { ClusterBackup } from './backup-past.ts';
-import { type Cluster, hasCode, type Pair, pagesAt, type ReadPage } from './entries.ts';
-import { askMembers, momentAt } from './member-times.ts';
-import type { UndoRequest } from './undo-options.ts';
-
-export type PastDescription = {
-  readonly source: 'history' | 'backup';
-  readonly revision: number;
-  /** A time at which the revision was the latest. Null if nobody knows one. */
-  readonly atMs: number | null;
-  /** Null if a revision was asked for. */
-  readonly askedMs: number | null;
-};
-
-/** The state that an undo goes back to. */
-export type Past = {
-  readonly description: PastDescription;
-  /** The number of its keys with the prefix. */
-  readonly count: number;
-  readonly read: ReadPage;
-  /** Throws if the pair shows that this is not the cluster's past. */
-  readonly check?: (pair: Pair) => void;
-};
-
-type Moment = Omit<PastDescription, 'source'>;
+import { askMembers, momentAt, otherReading } from './member-times.ts';
+import type { UndoCommand } from './undo-options.ts';
 
 /** Finds the state that an undo goes back to: in the cluster's history, or else in the backup. */
-export class Pasts implements AsyncDisposable {
+export class Pasts implements PastSource, AsyncDisposable {
   readonly #cluster: Cluster;
-  readonly #request: UndoRequest;
+  readonly #request: UndoCommand;
   readonly #cli: Invocation;
   readonly #line: ProgressLine;
   #opened: ClusterBackup | null = null;
   #restored: Past | null = null;
 
-  constructor(cluster: Cluster, request: UndoRequest, cli: Invocation, line: ProgressLine) {
+  constructor(cluster: Cluster, request: UndoCommand, cli: Invocation, line: ProgressLine) {
     this.#cluster = cluster;
     this.#request = request;
     this.#cli = cli;
     this.#line = line;
   }
 
-  /** Call it again if the history was compacted meanwhile. */
   async open(): Promise<Past> {
     if (this.#restored !== null) return this.#restored;
-    const { to, prefix } = this.#request;
+    const { to, origin } = this.#request;
+    if (origin !== '') return this.#inNamedHistory();
     const known = 'revision' in to ? { ...to, atMs: null, askedMs: null } : await this.#askMembers(to.atMs);
     const better = 'atMs' in to ? await this.#askBackup(to.atMs, known) : null;
     const moment = better?.moment ?? known;
@@ -55,32 +43,63 @@ export class Pasts implements AsyncDisposable {
     if (past !== null) return past;
     const backup = await this.#backup();
     if (backup === null) throw notKept(moment);
-    const located =
-      better?.located ?? (await backup.locate({ kind: 'revision', revision: moment.revision }, prefix));
-    const { revision, ...state } = await backup.restore(located, prefix, {
-      progress: (portion, step) => this.#line.update(portion, step),
-      warn: (message) => this.#cli.context.stderr.write(`warning: ${message}\n`),
-    });
-    this.#restored = { description: { source: 'backup', ...moment, revision }, ...state };
-    return this.#restored;
+    const located = better?.located ?? (await backup.locate({ kind: 'revision', revision: moment.revision }));
+    return this.#restore(backup, located, moment);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#opened?.[Symbol.asyncDispose]();
   }
 
-  async #askMembers(askedMs: number): Promise<Moment | null> {
-    const moment = momentAt(await askMembers(this.#cluster, this.#request.options, this.#cli), askedMs);
+  /** The members are not asked: their revisions and times are those of another history. */
+  async #inNamedHistory(): Promise<Past> {
+    const { to, origin } = this.#request;
+    const backup = await this.#backup();
+    if (backup === null)
+      throw usageError(`only a backup has the past of ${origin}`, 'Give it with --backup-url.');
+    if ('revision' in to) {
+      return this.#restore(backup, await backup.locate({ kind: 'revision', ...to }), {
+        ...to,
+        atMs: null,
+        askedMs: null,
+      });
+    }
+    const located = await backup.locate({ kind: 'time', wallMs: to.atMs });
+    const { revision, wallMs } = located.point;
+    return this.#restore(backup, located, { revision, atMs: wallMs, askedMs: to.atMs });
+  }
+
+  async #restore(backup: ClusterBackup, located: Moment, moment: PastMoment): Promise<Past> {
+    this.#restored = await backup.restore(located, moment, {
+      progress: (portion, step) => this.#line.update(portion, step),
+      warn: (message) => this.#cli.context.stderr.write(`warning: ${message}\n`),
+    });
+    return this.#restored;
+  }
+
+  async #askMembers(askedMs: number): Promise<PastMoment | null> {
+    const answers = await askMembers(this.#cluster, this.#request.options, this.#cli);
+    const moment = momentAt(answers, askedMs);
+    const other = otherReading(answers, askedMs);
+    if (other !== null) {
+      const by = `${Math.round(Math.abs(other.aheadMs) / 1_000)} s ${other.aheadMs > 0 ? 'ahead of' : 'behind'}`;
+      const earlier = moment === null ? 'before the first mark of time' : `--to ${moment.revision}`;
+      const [ours, theirs] =
+        other.aheadMs > 0 ? [`--to ${other.revision}`, earlier] : [earlier, `--to ${other.revision}`];
+      throw new CliError(`the cluster's clock is ${by} this machine's, so the time is ambiguous`, {
+        hint: `By this machine's clock it is ${ours}, and by the cluster's ${theirs}. --dry-run shows what a revision has.`,
+      });
+    }
     return moment === null ? null : { ...moment, askedMs };
   }
 
   /** Null unless the backup knows a later revision than the members. */
-  async #askBackup(askedMs: number, known: Moment | null) {
+  async #askBackup(askedMs: number, known: PastMoment | null) {
     const isExact = known?.atMs === askedMs;
     try {
       const backup = await this.#backup();
       if (backup === null) return null;
-      const located = await backup.locate({ kind: 'time', wallMs: askedMs }, this.#request.prefix);
+      const located = await backup.locate({ kind: 'time', wallMs: askedMs });
       const { revision, wallMs } = located.point;
       const isForeign = !backup.isCurrent(located);
       // A restored cluster does not know what its predecessor did after the restored state.
@@ -103,23 +122,20 @@ export class Pasts implements AsyncDisposable {
     const url = options.backupUrl ?? context.environment['QUORATE_BACKUP_URL'] ?? '';
     if (url === '') return null;
     const loaded = await import('./backup-past.ts');
-    this.#opened ??= await loaded.ClusterBackup.open(url, this.#cluster, options, context);
+    this.#opened ??= await loaded.ClusterBackup.open(url, this.#cluster, this.#request, context);
     return this.#opened;
   }
 
   /** Null if the revision is compacted. */
-  async #inHistory(moment: Moment): Promise<Past | null> {
-    const { client, call } = this.#cluster;
+  async #inHistory(moment: PastMoment): Promise<Past | null> {
     const { prefix } = this.#request;
     const { revision } = moment;
     try {
-      const { count } = await client.rangePage({ prefix }, { ...call, revision, countOnly: true });
-      return { description: { source: 'history', ...moment }, count, read: pagesAt(this.#cluster, revision) };
+      return await pastInHistory(this.#cluster, prefix, moment);
     } catch (cause) {
-      if (hasCode(cause, 'compacted')) return null;
       if (!hasCode(cause, 'future-revision')) throw cause;
-      const present = await client.rangePage({ prefix }, { ...call, countOnly: true });
-      throw new CliError(`revision ${revision} does not exist yet: the cluster is at ${present.revision}`, {
+      const present = await revisionOf(this.#cluster, prefix);
+      throw new CliError(`revision ${revision} does not exist yet: the cluster is at ${present}`, {
         hint: 'Digits alone are a revision. Write a time as "14:05", "2026-12-26 14:05" or "10m ago".',
         cause,
       });
@@ -127,7 +143,7 @@ export class Pasts implements AsyncDisposable {
   }
 }
 
-function notKept(moment: Moment | null): CliError {
+function notKept(moment: PastMoment | null): CliError {
   if (moment === null) {
     return new CliError('no member knows the revision of that time: it is before the first mark of time', {
       hint: 'Give a revision, or the backup with --backup-url.',

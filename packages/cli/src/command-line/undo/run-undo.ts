@@ -1,4 +1,5 @@
 import { QuorateError } from '@quorate/client';
+import { type Cluster, hasCode, type Undo, UndoError } from '@quorate/client/internal/undo';
 import { CliError } from '../cli-error.ts';
 import { confirm } from '../confirm.ts';
 import { exitCodeOf } from '../exit-code.ts';
@@ -7,73 +8,82 @@ import { counted } from '../format/units.ts';
 import { Interruption } from '../interruption.ts';
 import type { Invocation } from '../invocation.ts';
 import { write } from '../output.ts';
-import { ChangeWriter } from './change-writer.ts';
-import { type Cluster, hasCode } from './entries.ts';
-import { makePreview, type Preview } from './preview.ts';
-import { toRequest, type UndoOptions } from './undo-options.ts';
-import { conflictsText, keyToJson, previewText, previewToJson } from './undo-text.ts';
+import { prepareUndo, progressOn } from './preview.ts';
+import { originOf, toRequest, type UndoCommand, type UndoOptions } from './undo-options.ts';
+import { conflictsText, keyToJson, previewText, previewToJson, toCliError } from './undo-text.ts';
+import { discard, journalOf, warnOfUnfinished } from './unfinished.ts';
 
 type Status = 'dry-run' | 'nothing-to-do' | 'done' | 'failed';
 
 export async function runUndo(prefix: Uint8Array, options: UndoOptions, cli: Invocation): Promise<void> {
-  const { context } = cli;
-  const request = toRequest(prefix, options);
+  const asked = toRequest(prefix, options);
   await cli.request(options, async (client, call) => {
-    const preview = await makePreview(client, request, cli);
-    await using changes = preview.changes;
-    const writer = new ChangeWriter({ client, call }, changes);
-    const isAtomic = await writer.fitsOneTransaction();
-    const asks = options.yes !== true && options.dryRun !== true && changes.count > 0;
-    if (options.json !== true || asks) {
-      await write(options.json === true ? context.stderr : context.stdout, previewText(preview, isAtomic));
+    const clusterId = await clusterIdOf({ client, call });
+    const request = { ...asked, origin: originOf(options, clusterId), clusterId, options };
+    const journal = journalOf(request, cli.context);
+    try {
+      if (options.discard === true) return await discard(journal, request, cli.context);
+      await using undo = await prepareUndo(client, journal, request, cli).catch(async (error: unknown) => {
+        // A plan may have what the cluster has compacted.
+        if (!(error instanceof UndoError)) await warnOfUnfinished(journal, request, undefined, cli.context);
+        throw error;
+      });
+      await warnOfUnfinished(journal, request, undo.kept?.path, cli.context);
+      await confirmAndApply(undo, request, cli);
+    } catch (error) {
+      throw error instanceof UndoError ? toCliError(error) : error;
     }
-    const finish = (status: Status, text: string): Promise<void> =>
-      cli.print(options, { status, ...previewToJson(preview), ...resultToJson(writer, isAtomic) }, text);
-    if (changes.count === 0) {
-      const hasSkipped = preview.difference.counts.skip > 0;
-      const text = hasSkipped
-        ? 'nothing was brought back: add --ttl or --make-permanent'
-        : 'nothing to change';
-      return await finish('nothing-to-do', `${text}\n`);
-    }
-    if (options.dryRun === true) return await finish('dry-run', 'dry run: nothing was changed\n');
-    if (asks && (!(await confirm(context)) || context.signal?.aborted === true)) {
-      throw new CliError('nothing was changed');
-    }
-    const problem = await apply({ client, call }, writer, { preview, isAtomic, options }, cli);
-    if (problem === null) return await finish('done', doneText(writer));
-    await finish('failed', '');
-    throw problem;
   });
 }
 
-type Plan = { readonly preview: Preview; readonly isAtomic: boolean; readonly options: UndoOptions };
+async function clusterIdOf({ client, call }: Cluster): Promise<bigint> {
+  const statuses = client.endpoints.map((endpoint) => client.status(endpoint, call));
+  const { clusterId } = await Promise.any(statuses).catch((error: unknown) => {
+    throw error instanceof AggregateError ? error.errors[0] : error;
+  });
+  return clusterId;
+}
+
+async function confirmAndApply(undo: Undo, request: UndoCommand, cli: Invocation): Promise<void> {
+  const { context } = cli;
+  const { options } = request;
+  const { preview, changes } = undo;
+  const asks = options.yes !== true && options.dryRun !== true && changes.count > 0;
+  if (options.json !== true || asks) {
+    await write(options.json === true ? context.stderr : context.stdout, previewText(request, undo));
+  }
+  const finish = (status: Status, text: string): Promise<void> =>
+    cli.print(options, { status, ...previewToJson(preview), ...resultToJson(undo) }, text);
+  if (changes.count === 0) {
+    // This removes the plans that are complete, or taken back.
+    if (options.dryRun !== true) await undo.write(true);
+    const hasSkipped = preview.difference.counts.skip > 0;
+    const text = hasSkipped ? 'nothing was brought back: add --ttl or --make-permanent' : 'nothing to change';
+    return await finish('nothing-to-do', `${text}\n`);
+  }
+  if (options.dryRun === true) return await finish('dry-run', 'dry run: nothing was changed\n');
+  if (asks && (!(await confirm(context)) || context.signal?.aborted === true)) {
+    throw new CliError('nothing was changed');
+  }
+  const problem = await apply(undo, request, cli);
+  if (problem === null) return await finish('done', doneText(undo, request));
+  await finish('failed', '');
+  throw problem;
+}
 
 /** Resolves to the error if not everything was written. */
-async function apply(
-  { client, call }: Cluster,
-  writer: ChangeWriter,
-  { preview, isAtomic, options }: Plan,
-  { context }: Invocation,
-): Promise<CliError | null> {
+async function apply(undo: Undo, request: UndoCommand, { context }: Invocation): Promise<CliError | null> {
   using interruption = new Interruption(context);
   using line = new ProgressLine(context.stderr, interruption.signal);
-  const { count } = preview.changes;
-  const progress = (verb: string) => (keys: number) => {
-    if (keys < count) line.update(keys / count, `${verb} ${keys} of ${count} keys`);
-  };
-  const skips = options.skipChanged === true;
+  const { writer } = undo;
   try {
-    // A conflict that exists already should not stop the undo halfway.
-    if (!isAtomic && !skips) {
-      const { revision } = await client.rangePage({ prefix: preview.prefix }, { ...call, countOnly: true });
-      if (revision !== preview.presentRevision || preview.difference.leases.kept > 0) {
-        await writer.check(progress('checked'));
-      }
-    }
-    if (writer.conflictCount === 0) await writer.write(skips, progress('wrote'));
+    if (await undo.write(request.options.skipChanged === true, progressOn(line))) return null;
   } catch (cause) {
-    const state = stateText(writer, preview, cause instanceof QuorateError && cause.outcome === 'unknown');
+    const state = stateText(undo, request, cause instanceof QuorateError && cause.outcome === 'unknown');
+    if (cause instanceof UndoError) {
+      const { message, hint } = toCliError(cause);
+      return new CliError(message, { hint: `${hint} ${state}`, cause });
+    }
     if (interruption.signal.aborted) return new CliError('interrupted', { hint: state, cause });
     if (!(cause instanceof QuorateError)) throw cause;
     const hint = hasCode(cause, 'permission-denied')
@@ -85,39 +95,52 @@ async function apply(
       cause,
     });
   }
-  if (writer.conflictCount === 0 || skips) return null;
   return new CliError(conflictsText(writer.conflicts, writer.conflictCount), {
-    hint: `${stateText(writer, preview, false)} --skip-changed leaves such keys and writes the others.`,
+    hint: `${stateText(undo, request, false)} ${undo.kept === null ? '--skip-changed' : 'The next run'} leaves such keys and writes the others.`,
   });
 }
 
 /** Names the revision, because a time such as `10m ago` is another one in the second run. */
-function stateText({ written, revisions }: ChangeWriter, preview: Preview, isUncertain: boolean): string {
+function stateText(undo: Undo, request: UndoCommand, isUncertain: boolean): string {
+  const { writer, preview, kept, changes } = undo;
   const again = `Run it again with --to ${preview.past.revision}`;
-  if (revisions === null && !isUncertain) return `Nothing was changed. ${again}.`;
-  const part = `${isUncertain ? 'At least ' : ''}${written} of ${counted(preview.changes.count, 'key')}`;
-  const back = revisions === null ? preview.presentRevision : revisions.first - 1;
-  return `${part} were written. ${again} to complete it, or with --to ${back} to take them back.`;
+  const rest = kept === null ? '' : ` The old values are kept in ${kept.path}.`;
+  if (writer.revisions === null && !isUncertain && !undo.isResumed)
+    return `Nothing was changed. ${again}.${rest}`;
+  const part = `${isUncertain ? 'At least ' : ''}${writer.written} of ${counted(changes.count, 'key')}`;
+  return `${part} were written. ${again} to complete it, or ${backText(undo.startRevision, request)} to take them back.${rest}`;
 }
 
-function doneText({ written, transactions, revisions, conflicts, conflictCount }: ChangeWriter): string {
+/** The revision is this cluster's, also if the undo has read another one's past. */
+function backText(revision: number, { origin }: UndoCommand): string {
+  return `with --to ${revision}${origin === '' ? '' : ' and without --cluster and --chain'}`;
+}
+
+function undoRevisionOf({ isResumed, startRevision, writer: { revisions } }: Undo): number {
+  return isResumed || revisions === null ? startRevision : revisions.first - 1;
+}
+
+function doneText(undo: Undo, request: UndoCommand): string {
+  const { written, transactions, revisions, conflicts, conflictCount } = undo.writer;
   const skipped = conflictCount === 0 ? '' : `left as they are: ${conflictsText(conflicts, conflictCount)}\n`;
   if (revisions === null) return `${skipped}nothing was changed\n`;
   const how =
     transactions === 1
       ? `in one transaction, revision ${revisions.last}`
       : `in ${transactions} transactions, revisions ${revisions.first} to ${revisions.last}`;
-  return `${skipped}${counted(written, 'key')} put back ${how}\nto undo this undo, run it with --to ${revisions.first - 1}\n`;
+  return `${skipped}${counted(written, 'key')} put back ${how}\nto undo this undo, run it ${backText(undoRevisionOf(undo), request)}\n`;
 }
 
-function resultToJson(writer: ChangeWriter, isAtomic: boolean) {
-  const { written, transactions, revisions, conflicts, conflictCount } = writer;
+function resultToJson(undo: Undo) {
+  const { written, transactions, revisions, conflicts, conflictCount } = undo.writer;
   return {
-    atomic: isAtomic && transactions <= 1,
+    resumed: undo.isResumed,
+    planFile: undo.kept?.path ?? null,
+    atomic: undo.isAtomic && transactions <= 1,
     written,
     transactions,
     revision: revisions?.last ?? null,
-    undoRevision: revisions === null ? null : revisions.first - 1,
+    undoRevision: revisions === null && !undo.isResumed ? null : undoRevisionOf(undo),
     conflictCount,
     conflicts: conflicts.map(({ key, reason }) => ({ ...keyToJson(key), reason })),
   };

@@ -1,8 +1,8 @@
+import type { UndoRequest } from '@quorate/client/internal/undo';
 import type { BackupOptions } from '../backup/backup-options.ts';
 import { parseTime } from '../backup/parse-time.ts';
-import { parseCount, parseTtl } from '../format/units.ts';
+import { formatId, parseCount, parseTtl } from '../format/units.ts';
 import type { RequestOptions } from '../invocation.ts';
-import type { DifferenceOptions } from './difference.ts';
 
 export type UndoOptions = RequestOptions &
   BackupOptions & {
@@ -17,29 +17,34 @@ export type UndoOptions = RequestOptions &
     readonly makePermanent?: boolean;
     readonly ttl?: string;
     readonly skipChanged?: boolean;
+    readonly includeJobs?: boolean;
+    readonly stateDir?: string;
+    readonly discard?: boolean;
   };
 
-export type UndoRequest = DifferenceOptions & {
-  /** Empty for `--all`. */
-  readonly prefix: Uint8Array;
-  readonly to: { readonly revision: number } | { readonly atMs: number };
-  readonly options: UndoOptions;
-};
+export type UndoCommand = UndoRequest & { readonly clusterId: bigint; readonly options: UndoOptions };
+
+/** Empty unless the user has named a chain, or another cluster than this one. */
+export function originOf({ cluster, chain }: UndoOptions, clusterId: bigint): string {
+  if (chain !== undefined) return `chain ${chain}`;
+  const id = cluster?.toLowerCase().replace(/^0+/, '');
+  return id === undefined || id === formatId(clusterId) ? '' : `cluster ${id}`;
+}
 
 /** Throws a usage error. */
-export function toRequest(prefix: Uint8Array, options: UndoOptions): UndoRequest {
+export function toRequest(prefix: Uint8Array, options: UndoOptions): Omit<UndoRequest, 'origin'> {
   return {
     prefix,
     to: targetOf(options.to.trim()),
     limit: parseCount('--limit', options.limit ?? '20', 0, 100_000),
     makePermanent: options.makePermanent === true,
     newTtlSeconds: options.ttl === undefined ? 0 : parseTtl('--ttl', options.ttl),
-    options,
+    includesJobs: options.includeJobs === true,
   };
 }
 
 /** Digits alone are always a revision, also if they could be a time of day, a date or seconds since 1970. */
 function targetOf(text: string): UndoRequest['to'] {
   if (/^\d+$/.test(text)) return { revision: parseCount('the revision', text, 1) };
-  return { atMs: parseTime('--to', text) };
+  return { atMs: parseTime('--to', text), text };
 }

@@ -1,27 +1,47 @@
+import { dirname } from 'node:path';
+import type {
+  Action,
+  Conflict,
+  Difference,
+  Preview,
+  Shown,
+  ShownValue,
+  Undo,
+  UndoError,
+  UndoRequest,
+} from '@quorate/client/internal/undo';
 import { decodeStrictly, printable } from '@quorate/protocol/printable';
 import { formatTime } from '../backup/parse-time.ts';
+import { CliError, messageOf } from '../cli-error.ts';
 import { toBase64 } from '../format/entry-json.ts';
 import { counted, formatId } from '../format/units.ts';
-import type { Conflict } from './change-writer.ts';
-import type { Action, Difference, Shown, ShownValue } from './difference.ts';
-import type { Preview } from './preview.ts';
 
 const signs: Readonly<Record<Action, string>> = { create: '+', update: '~', delete: '-', skip: '!' };
 const columnsMax = { key: 200, value: 60 };
 
-export function previewText(
-  { prefix, past, presentRevision, difference, changes }: Preview,
-  isAtomic: boolean,
-): string {
+export function previewText({ prefix, origin }: UndoRequest, undo: Undo): string {
+  const { changes, isAtomic, kept, writer } = undo;
+  const { past, presentRevision, difference } = undo.preview;
   const keys = prefix.length === 0 ? 'all keys' : `prefix "${keyText(prefix)}"`;
-  const source = past.source === 'history' ? "the cluster's history" : 'the backup';
+  const source =
+    past.source === 'history' ? "the cluster's history" : `the backup${origin === '' ? '' : ` of ${origin}`}`;
   const when = past.atMs === null ? '' : `, as of ${formatTime(past.atMs)}`;
+  if (kept !== null) {
+    const rest = `${changes.count} of ${counted(kept.header.count, 'key')} remain`;
+    const left =
+      writer.conflictCount === 0
+        ? ''
+        : `Not overwritten: ${conflictsText(writer.conflicts, writer.conflictCount)}\n`;
+    return `${keys}: resuming the undo to revision ${past.revision}${when}, read from ${kept.path}\n${rest}\n${left}`;
+  }
   const head = `${keys}: from revision ${presentRevision} back to revision ${past.revision}${when}, read from ${source}\n`;
   const gapMs = past.askedMs === null || past.atMs === null ? 0 : past.askedMs - past.atMs;
   const gap = `That is ${Math.round(gapMs / 1_000)} s before the time asked for. Writes in between, if any, are undone too.\n`;
   const parts = 'Not atomic: this takes several transactions, and readers see the states between them.\n';
   const body = changes.count + difference.counts.skip === 0 ? '' : differenceText(difference);
-  return `${head}${gapMs >= 1_000 ? gap : ''}${body}${isAtomic ? '' : parts}`;
+  const { left } = difference.jobs;
+  const jobs = `Scheduled jobs stay as they are, so that no finished run is repeated. --include-jobs puts them back too: ${counted(left, 'key')}\n`;
+  return `${head}${gapMs >= 1_000 ? gap : ''}${body}${left > 0 ? jobs : ''}${isAtomic ? '' : parts}`;
 }
 
 export function previewToJson({ past, presentRevision, difference }: Preview) {
@@ -32,11 +52,12 @@ export function previewToJson({ past, presentRevision, difference }: Preview) {
     previewRevision: presentRevision,
     counts: difference.counts,
     leases: difference.leases,
+    jobs: difference.jobs,
     shown: difference.shown.map(shownToJson),
   };
 }
 
-function differenceText({ counts, leases, shown }: Difference): string {
+function differenceText({ counts, leases, jobs, shown }: Difference): string {
   const hidden = counts.create + counts.update + counts.delete + counts.skip - shown.length;
   const notes = [
     [
@@ -50,6 +71,7 @@ function differenceText({ counts, leases, shown }: Difference): string {
     ],
     [leases.kept, 'Back with a lease that still lives. A lock among them is taken again'],
     [leases.disturbed, 'Overwritten or deleted in spite of a live lease. A lock among them is lost'],
+    [jobs.written, 'Of scheduled jobs. Runs that have finished since may be repeated'],
   ] as const;
   return [
     ...shown.map(lineOf),
@@ -112,4 +134,31 @@ function valueToJson(value: ShownValue | null) {
   if (value === null) return null;
   const { start, bytes, lease } = value;
   return { start: toBase64(start), startText: decodeStrictly(start), bytes, lease: String(lease) };
+}
+
+export function toCliError({ problem, cause }: UndoError): CliError {
+  const error = (message: string, hint: string): CliError => new CliError(message, { hint, cause });
+  switch (problem.code) {
+    case 'scratch':
+      return error(
+        `cannot use a temporary file in ${dirname(problem.path)}: ${messageOf(cause)}`,
+        'Set TMPDIR to a directory with room for the old values.',
+      );
+    case 'journal':
+      return error(
+        `cannot use ${problem.path} for the plan of the undo: ${messageOf(cause)}`,
+        '--state-dir must be a lasting directory with room for the old values. --discard gives up a damaged plan.',
+      );
+    case 'other-time':
+    case 'other-options':
+      return error(
+        `an undo of these keys is unfinished, and began with ${problem.code === 'other-time' ? 'another time' : 'other options'}`,
+        `Complete it with its options and --to ${problem.revision}, or give it up with --to ${problem.revision} --discard.`,
+      );
+    case 'too-large':
+      return error(
+        `${keyText(problem.key)} is too large for the cluster: it takes ${problem.bytes} bytes`,
+        'Raise --max-request-bytes of the members.',
+      );
+  }
 }

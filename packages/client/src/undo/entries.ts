@@ -1,4 +1,7 @@
-import { type CallOptions, type KeyValue, type QuorateClient, QuorateError } from '@quorate/client';
+import type { CallOptions } from '../calls/call-options.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import type { QuorateClient } from '../quorate-client.ts';
+import { QuorateError } from '../quorate-error.ts';
 
 /** A key as it was at some revision. */
 export type Entry = Pick<KeyValue, 'key' | 'value' | 'lease' | 'createRevision' | 'modRevision'>;
@@ -13,6 +16,11 @@ export type ReadPage = (
 ) => Promise<{ readonly items: readonly Entry[]; readonly more: boolean }>;
 
 const page = { bytes: 2 * 1024 * 1024, keysMax: 5_000 };
+
+/** The cluster's revision, by a read that the user of an undo is allowed. */
+export async function revisionOf({ client, call }: Cluster, prefix: Uint8Array): Promise<number> {
+  return (await client.rangePage({ prefix }, { ...call, countOnly: true })).revision;
+}
 
 export function pagesAt({ client, call }: Cluster, revision: number): ReadPage {
   return (range, limit) => client.rangePage(range, { ...call, revision, limit });

@@ -1,12 +1,18 @@
-import { compare, operation, type Transaction } from '@quorate/client';
-import type { Change, ChangeList } from './change-list.ts';
+import { compare } from '../keys/compare.ts';
+import { operation } from '../keys/operation.ts';
+import type { Transaction } from '../keys/transaction.ts';
+import type { Change, Changes } from './change-list.ts';
 import { endedLeases } from './difference.ts';
-import { type Cluster, hasCode } from './entries.ts';
+import { type Cluster, type Entry, hasCode } from './entries.ts';
+import type { Progress } from './journal.ts';
+import { UndoError } from './undo-error.ts';
 
 /** The defaults of `--max-txn-ops` and, with room for the envelope, `--max-request-bytes`. No method tells a member's own. */
 const defaults = { operations: 128, bytes: 1.5 * 1024 * 1024 - 1024 };
 /** The highest `--max-txn-ops`. */
 const operationsMax = 10_000;
+/** The highest `--max-request-bytes`, and by how much a request that only reads may exceed a member's. */
+const request = { maxBytes: 16 * 1024 * 1024, slackBytes: 512 * 1024 };
 /** What a comparison and a put take besides keys and value, at most. */
 const overheadBytes = 56;
 const namedMax = 20;
@@ -16,6 +22,13 @@ export type Conflict = {
   readonly key: Uint8Array;
   readonly reason: 'created' | 'changed' | 'deleted' | 'lease-ended';
 };
+
+/** What lets a later run go on. */
+export interface WriteLog {
+  /** Makes the changes durable, unless they are. */
+  keep(): Promise<void>;
+  record(progress: Progress): Promise<void>;
+}
 
 /** Writes the changes of a preview, each on the condition that its key is still as the preview saw it. */
 export class ChangeWriter {
@@ -27,15 +40,21 @@ export class ChangeWriter {
   /** The first ones. */
   readonly conflicts: Conflict[] = [];
   readonly #cluster: Cluster;
-  readonly #changes: ChangeList;
+  readonly #changes: Changes;
+  readonly #log: WriteLog;
+  readonly #isResumed: boolean;
   #limits = defaults;
+  /** The first change that the cluster refuses for its size. */
+  #refused: UndoError | null = null;
 
-  constructor(cluster: Cluster, changes: ChangeList) {
+  constructor(cluster: Cluster, changes: Changes, log: WriteLog, isResumed: boolean) {
     this.#cluster = cluster;
     this.#changes = changes;
+    this.#log = log;
+    this.#isResumed = isResumed;
   }
 
-  /** Whether one transaction takes all changes. It finds the cluster's limit of operations by reads. */
+  /** Whether one transaction takes all changes. It finds the cluster's limits by reads. */
   async fitsOneTransaction(): Promise<boolean> {
     const { count } = this.#changes;
     let operations = count <= operationsMax ? count : defaults.operations;
@@ -43,6 +62,12 @@ export class ChangeWriter {
       operations = operations > defaults.operations ? defaults.operations : Math.floor(operations / 2);
     }
     this.#limits = { ...defaults, operations };
+    if (operations === count) {
+      let bytes = 0;
+      for await (const change of this.#changes) bytes += sizeOf([change]);
+      const mayFit = bytes > defaults.bytes && bytes <= request.maxBytes;
+      if (mayFit && (await this.#allows(1, bytes + request.slackBytes))) this.#limits = { operations, bytes };
+    }
     for await (const batch of this.#batches()) return batch.length === count;
     return true;
   }
@@ -59,10 +84,13 @@ export class ChangeWriter {
 
   /** Stops at the first transaction with a conflict, unless it `skipsConflicts`. */
   async write(skipsConflicts: boolean, onProgress: (keys: number) => void): Promise<void> {
+    this.conflictCount = 0;
+    this.conflicts.length = 0;
     for await (const batch of this.#batches()) {
       if (!(await this.#writeBatch(batch, skipsConflicts))) return;
       onProgress(this.written);
     }
+    if (this.#refused !== null) throw this.#refused;
   }
 
   async #writeBatch(batch: readonly Change[], skipsConflicts: boolean): Promise<boolean> {
@@ -71,6 +99,8 @@ export class ChangeWriter {
       const outcome = await this.#commit(rest);
       if (outcome === 'written') return true;
       if (outcome === 'too-large') {
+        await this.#log.keep();
+        if (rest.length === 1) return (await this.#writeAlone(rest)) || skipsConflicts;
         const half = Math.ceil(rest.length / 2);
         this.#limits = { ...this.#limits, bytes: Math.min(this.#limits.bytes, sizeOf(rest) / 2) };
         if (!(await this.#writeBatch(rest.slice(0, half), skipsConflicts))) return false;
@@ -101,23 +131,96 @@ export class ChangeWriter {
       // Without the signal: Ctrl-C waits for the answer, so that the command knows what it has written.
       const { succeeded, revision } = await transaction.commit();
       if (!succeeded) return 'conflict';
-      this.written += batch.length;
-      this.transactions += 1;
-      this.revisions = { first: this.revisions?.first ?? revision, last: revision };
+      await this.#count(batch, revision);
       return 'written';
     } catch (error) {
       if (hasCode(error, 'lease-not-found')) return 'conflict';
-      if (batch.length > 1 && hasCode(error, 'request-too-large', 'too-many-operations')) return 'too-large';
+      if (hasCode(error, 'request-too-large', 'too-many-operations')) return 'too-large';
       throw error;
     }
   }
 
-  /** Notes the conflicts, and returns the other changes. */
+  /**
+   * Writes a value that leaves no room for a condition in its request. So it checks the key before and after, and if another
+   * write came between, it puts that back. Resolves to false at a conflict.
+   */
+  async #writeAlone(batch: readonly Change[]): Promise<boolean> {
+    const [change] = await this.#withoutConflicts(batch);
+    if (change === undefined) return false;
+    const { key, value, lease, ttlSeconds, seenRevision } = change;
+    const { client } = this.#cluster;
+    const options = { previous: true, ...(ttlSeconds > 0 ? { ttlSeconds } : { lease }) };
+    const result =
+      value === null
+        ? null
+        : await client.put(key, value, options).catch((error: unknown) => {
+            if (hasCode(error, 'request-too-large')) return null;
+            throw error;
+          });
+    if (result === null) {
+      this.#refused ??= new UndoError({ code: 'too-large', key, bytes: sizeOf(batch) });
+      return true;
+    }
+    const { previous, revision } = result;
+    if ((previous?.modRevision ?? 0) === seenRevision) {
+      await this.#count(batch, revision);
+      return true;
+    }
+    await this.#transaction()
+      .if(compare(key, 'modRevision', '=', revision))
+      .then(
+        previous === null
+          ? operation.delete(key)
+          : operation.put(key, previous.value, { lease: previous.lease }),
+      )
+      .commit();
+    this.#note(key, 'changed');
+    return false;
+  }
+
+  async #count(batch: readonly Change[], revision: number): Promise<void> {
+    this.written += batch.length;
+    this.transactions += 1;
+    this.revisions = { first: this.revisions?.first ?? revision, last: revision };
+    const last = batch.at(-1);
+    // The next run must come back to a change that was refused.
+    if (last !== undefined && this.#refused === null)
+      await this.#log.record({ position: last.index + 1, revision });
+  }
+
+  /** The changes that an earlier run has made after its last record. Others may have deleted such a key since. */
+  async #madeBefore(batch: readonly Change[], revisions: readonly number[]): Promise<Set<Change>> {
+    const { client, call } = this.#cluster;
+    const made = new Set<Change>();
+    let revision = 0;
+    for (const [index, change] of batch.entries()) {
+      if (revisions[index] === change.seenRevision) continue;
+      const entry = revisions[index] === 0 ? null : await client.get(change.key, call);
+      if (!isResultOf(change, entry)) continue;
+      made.add(change);
+      revision ||= entry?.modRevision ?? 0;
+    }
+    const absent = batch.filter(({ seenRevision }, index) => seenRevision === 0 && revisions[index] === 0);
+    try {
+      for (const change of revision === 0 ? [] : absent) {
+        if ((await client.get(change.key, { ...call, revision })) !== null) made.add(change);
+      }
+    } catch (error) {
+      // Nothing tells any more whether such a key was back. To bring it back loses no value.
+      if (!hasCode(error, 'compacted')) throw error;
+    }
+    return made;
+  }
+
+  /** Notes the conflicts, and returns the changes that are still to be made. */
   async #withoutConflicts(batch: readonly Change[]): Promise<Change[]> {
     const revisions = await this.#revisionsOf(batch);
+    const made = this.#isResumed ? await this.#madeBefore(batch, revisions) : null;
     const leases = batch.map(({ lease }) => lease);
     const ended = await endedLeases(this.#cluster, leases);
-    return batch.filter(({ key, seenRevision, lease }, index) => {
+    return batch.filter((change, index) => {
+      if (made?.has(change) === true) return false;
+      const { key, seenRevision, lease } = change;
       const revision = revisions[index];
       if (revision === seenRevision && !ended.has(lease)) return true;
       if (revision === seenRevision) this.#note(key, 'lease-ended');
@@ -149,10 +252,14 @@ export class ChangeWriter {
     if (this.conflicts.length < namedMax) this.conflicts.push({ key: Uint8Array.from(key), reason });
   }
 
-  async #allows(operations: number): Promise<boolean> {
+  async #allows(operations: number, valueBytes = 0): Promise<boolean> {
     for await (const { key } of this.#changes) {
       if (operations * (key.length + overheadBytes) > defaults.bytes) return false;
-      const conditions = Array.from({ length: operations }, () => compare(key, 'version', '=', 0));
+      const condition =
+        valueBytes === 0
+          ? compare(key, 'version', '=', 0)
+          : compare(key, 'value', '=', new Uint8Array(valueBytes));
+      const conditions = Array.from({ length: operations }, () => condition);
       try {
         await this.#transaction()
           .if(...conditions)
@@ -188,6 +295,13 @@ export class ChangeWriter {
   #transaction(): Transaction {
     return this.#cluster.client.transaction();
   }
+}
+
+function isResultOf({ value, lease, ttlSeconds }: Change, entry: Entry | null): boolean {
+  if (value === null || entry === null) return value === entry;
+  return (
+    (ttlSeconds > 0 ? entry.lease !== 0n : entry.lease === lease) && Buffer.compare(entry.value, value) === 0
+  );
 }
 
 function sizeOf(changes: readonly Change[]): number {

@@ -1,3 +1,4 @@
+import { jobsPrefix } from '../jobs/job-records.ts';
 import type { ChangeList } from './change-list.ts';
 import type { Cluster, Entry, Pair } from './entries.ts';
 
@@ -21,19 +22,27 @@ export type Difference = {
    * now, and are written.
    */
   readonly leases: { kept: number; dropped: number; replaced: number; disturbed: number };
+  /** The keys of scheduled jobs that differ: those left as they are, and those written on request. */
+  readonly jobs: { left: number; written: number };
   /** The first keys of each action. */
   readonly shown: Shown[];
 };
 
-export type DifferenceOptions = {
+export type DifferenceOptions = WriteRules & {
   /** The most keys to show of each action. */
   readonly limit: number;
+};
+
+export type WriteRules = {
+  /** The keys of scheduled jobs are put back too, so that finished runs may be repeated. */
+  readonly includesJobs: boolean;
   /** Keys whose lease has ended come back without one. */
   readonly makePermanent: boolean;
   /** Unless it is 0, they come back with this time to live. */
   readonly newTtlSeconds: number;
 };
 
+const jobKey = new RegExp(`^${jobsPrefix}[^/]+/(?:job|requested|running|runs/[\\d:.T-]{23}Z)$`);
 const shownValueBytes = 256;
 /** The leases of so many keys are looked up at the same time. */
 const group = { keysMax: 128, bytes: 4 * 1024 * 1024 };
@@ -43,15 +52,21 @@ export async function findDifference(
   cluster: Cluster,
   pairs: AsyncIterable<Pair>,
   changes: ChangeList,
-  { limit, makePermanent, newTtlSeconds }: DifferenceOptions,
+  { limit, makePermanent, newTtlSeconds, includesJobs }: DifferenceOptions,
 ): Promise<Difference> {
   const counts = { create: 0, update: 0, delete: 0, skip: 0 };
   const leases = { kept: 0, dropped: 0, replaced: 0, disturbed: 0 };
+  const jobs = { left: 0, written: 0 };
   const shown: Shown[] = [];
   for await (const differing of groupsThatDiffer(pairs)) {
     const pastLeases = differing.map(({ past }) => past?.lease ?? 0n);
     const ended = await endedLeases(cluster, pastLeases);
     for (const { key, past, present } of differing) {
+      const isJob = isOfJob(past) || isOfJob(present);
+      if (isJob && !includesJobs) {
+        jobs.left += 1;
+        continue;
+      }
       const hasEnded = past !== null && ended.has(past.lease);
       const lease = hasEnded ? 0n : (past?.lease ?? 0n);
       const ttlSeconds = hasEnded ? newTtlSeconds : 0;
@@ -62,6 +77,7 @@ export async function findDifference(
         shown.push({ action, key: Uint8Array.from(key), past: toShown(past), present: toShown(present) });
       }
       if (action === 'skip') continue;
+      if (isJob) jobs.written += 1;
       if (hasEnded) leases[makePermanent ? 'dropped' : 'replaced'] += 1;
       if (lease !== 0n) leases.kept += 1;
       if (present !== null && present.lease !== 0n) leases.disturbed += 1;
@@ -74,7 +90,7 @@ export async function findDifference(
       });
     }
   }
-  return { counts, leases, shown };
+  return { counts, leases, jobs, shown };
 }
 
 /** Those of these leases that do not exist any more. 0n, which is no lease, is never among them. */
@@ -99,6 +115,15 @@ async function* groupsThatDiffer(pairs: AsyncIterable<Pair>): AsyncGenerator<Pai
     bytes = 0;
   }
   yield differing;
+}
+
+/**
+ * Whether it is one of the keys of `JobRecords`. Each of them can repeat a run if it goes back: the record of a run by
+ * vanishing, a request by returning, and a definition by its earlier `since`.
+ */
+function isOfJob(entry: Entry | null): boolean {
+  // Their values are JSON objects.
+  return entry?.value[0] === 0x7b && jobKey.test(Buffer.from(entry.key).toString('latin1'));
 }
 
 function copyOf(entry: Entry | null): Entry | null {

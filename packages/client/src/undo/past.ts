@@ -1,0 +1,62 @@
+import { RangeRequest, type RangeResponse } from '@quorate/protocol';
+import { type Cluster, hasCode, type Pair, pagesAt, type ReadPage, rangeOf } from './entries.ts';
+
+export type PastMoment = {
+  readonly revision: number;
+  /** A time at which the revision was the latest. Null if nobody knows one. */
+  readonly atMs: number | null;
+  /** Null if a revision was asked for. */
+  readonly askedMs: number | null;
+};
+
+export type PastDescription = PastMoment & { readonly source: 'history' | 'backup' };
+
+/** The state that an undo goes back to. */
+export type Past = {
+  readonly description: PastDescription;
+  /** The number of its keys with the prefix. */
+  readonly count: number;
+  readonly read: ReadPage;
+  /** Throws if the pair shows that this is not the cluster's past. */
+  readonly check?: (pair: Pair) => void;
+};
+
+export interface PastSource {
+  /** It is called again if the history was compacted meanwhile. */
+  open(): Promise<Past>;
+}
+
+/** Null if the revision is compacted. */
+export async function pastInHistory(
+  cluster: Cluster,
+  prefix: Uint8Array,
+  moment: PastMoment,
+): Promise<Past | null> {
+  const { revision } = moment;
+  try {
+    const { count } = await cluster.client.rangePage(
+      { prefix },
+      { ...cluster.call, revision, countOnly: true },
+    );
+    return { description: { ...moment, source: 'history' }, count, read: pagesAt(cluster, revision) };
+  } catch (error) {
+    if (hasCode(error, 'compacted')) return null;
+    throw error;
+  }
+}
+
+/** `range` reads a store into which the backup was restored. */
+export async function pastInStore(
+  prefix: Uint8Array,
+  moment: PastMoment,
+  range: (request: RangeRequest) => Promise<RangeResponse>,
+): Promise<Past> {
+  const ask = ({ from, to = Uint8Array.of(0) }: Parameters<ReadPage>[0], rest: Partial<RangeRequest>) =>
+    range(RangeRequest.create({ key: from, rangeEnd: to, ...rest }));
+  const read: ReadPage = async (keys, limit) => {
+    const { kvs, more } = await ask(keys, { limit });
+    return { items: kvs, more };
+  };
+  const { count } = await ask(rangeOf(prefix), { countOnly: true });
+  return { description: { ...moment, source: 'backup' }, count, read };
+}

@@ -1,0 +1,130 @@
+import type { ChangeList } from './change-list.ts';
+import { type Difference, type DifferenceOptions, findDifference } from './difference.ts';
+import { type Cluster, entriesOf, hasCode, type Pair, pagesAt, pairsOf, revisionOf } from './entries.ts';
+import type { KeptPlan, UndoJournal } from './journal.ts';
+import type { Past, PastDescription, PastSource } from './past.ts';
+import { UndoError } from './undo-error.ts';
+
+export type UndoRequest = DifferenceOptions & {
+  /** Empty for all keys. */
+  readonly prefix: Uint8Array;
+  /** `text` is the time as the user wrote it. */
+  readonly to: { readonly revision: number } | { readonly atMs: number; readonly text?: string };
+  /** Names the cluster or chain whose state is meant. Empty for the cluster's own past. */
+  readonly origin: string;
+};
+
+/** It may throw to stop the undo. */
+export type OnProgress = (step: 'compared' | 'checked' | 'wrote', keys: number, total: number) => void;
+
+/** What an undo would do. */
+export type Preview = {
+  readonly past: PastDescription;
+  readonly presentRevision: number;
+  readonly difference: Difference;
+};
+
+const attemptsMax = 4;
+/** For so long, a repeated `10m ago` means the unfinished undo. Later it is more likely about another mistake. */
+const repetitionMaxMs = 60 * 60 * 1000;
+
+/** Compares the prefix as it is with what it was. If a compaction interferes, it begins again. The caller closes `changes`. */
+export async function makePlan(
+  cluster: Cluster,
+  journal: UndoJournal,
+  request: UndoRequest,
+  source: PastSource,
+  onProgress: OnProgress,
+): Promise<{ preview: Preview; changes: ChangeList }> {
+  for (let attempt = 1; ; attempt += 1) {
+    const changes = journal.newChanges();
+    try {
+      return { preview: await compare(cluster, await source.open(), request, changes, onProgress), changes };
+    } catch (error) {
+      await changes[Symbol.asyncDispose]();
+      if (!hasCode(error, 'compacted') || attempt === attemptsMax) throw error;
+    }
+  }
+}
+
+async function compare(
+  cluster: Cluster,
+  past: Past,
+  request: UndoRequest,
+  changes: ChangeList,
+  onProgress: OnProgress,
+): Promise<Preview> {
+  const { prefix } = request;
+  const { revision, count } = await cluster.client.rangePage(
+    { prefix },
+    { ...cluster.call, countOnly: true },
+  );
+  async function* pairs(): AsyncGenerator<Pair, void> {
+    let seen = 0;
+    const presents = entriesOf(pagesAt(cluster, revision), prefix);
+    for await (const pair of pairsOf(entriesOf(past.read, prefix), presents)) {
+      past.check?.(pair);
+      seen += 1;
+      if (seen % 1_000 === 0) onProgress('compared', seen, Math.max(seen, count, past.count));
+      yield pair;
+    }
+  }
+  const difference = await findDifference(cluster, pairs(), changes, request);
+  return { past: past.description, presentRevision: revision, difference };
+}
+
+/** The paths of the unfinished plan that a request continues, or else of those that it takes back. */
+export async function findPlans(
+  cluster: Cluster,
+  journal: UndoJournal,
+  request: UndoRequest,
+): Promise<{ resumed: string | null; reverted: string[] }> {
+  const { to } = request;
+  const reverted: string[] = [];
+  let doubt: UndoError | null = null;
+  for (const { path, revision, isInScope } of await journal.list(request)) {
+    if (!isInScope) continue;
+    await using plan = await journal.open(path);
+    if (!(await isOfThisHistory(cluster, request.prefix, plan))) continue;
+    if (isMeant(plan, to)) {
+      if (asksForMore(request, plan)) throw new UndoError({ code: 'other-options', revision });
+      return { resumed: path, reverted: [] };
+    }
+    if ('atMs' in to) doubt = new UndoError({ code: 'other-time', revision });
+    else if (to.revision === plan.header.startRevision) reverted.push(path);
+  }
+  if (doubt !== null) throw doubt;
+  return { resumed: null, reverted };
+}
+
+function isMeant({ header: { past, askedText } }: KeptPlan, to: UndoRequest['to']): boolean {
+  if ('revision' in to) return to.revision === past.revision;
+  if (past.askedMs === null) return false;
+  return Math.abs(to.atMs - past.askedMs) <= (to.text === askedText ? repetitionMaxMs : 0);
+}
+
+function asksForMore(request: UndoRequest, { header: { rules } }: KeptPlan): boolean {
+  return (
+    (request.makePermanent && !rules.makePermanent) ||
+    (request.includesJobs && !rules.includesJobs) ||
+    (request.newTtlSeconds !== 0 && request.newTtlSeconds !== rules.newTtlSeconds)
+  );
+}
+
+/** A cluster that is founded again has the same id. It does not have the plan's last write, though. */
+async function isOfThisHistory(cluster: Cluster, prefix: Uint8Array, plan: KeptPlan): Promise<boolean> {
+  const { position, revision } = plan.progress;
+  if ((await revisionOf(cluster, prefix)) < revision) return false;
+  if (position === 0) return true;
+  for await (const { key, value } of plan.changesFrom(position - 1)) {
+    try {
+      const entry = await cluster.client.get(key, { ...cluster.call, revision });
+      if (value === null) return entry === null;
+      return entry?.modRevision === revision && Buffer.compare(entry.value, value) === 0;
+    } catch (error) {
+      if (!hasCode(error, 'compacted')) throw error;
+      break;
+    }
+  }
+  return true;
+}
