@@ -3,5 +3,6 @@ export * from './format/backup-error.ts';
 export * from './format/bucket.ts';
 export * from './format/catalog.ts';
 export * from './format/object-name.ts';
+export * from './format/restore-record.ts';
 export * from './format/sealer.ts';
 export * from './format/segment.ts';

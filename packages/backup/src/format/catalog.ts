@@ -7,6 +7,7 @@ import {
   type SegmentObject,
   type SnapshotObject,
 } from './object-name.ts';
+import { parseRecordName, type RestoreRecord, undisputed } from './restore-record.ts';
 
 /** A part of a chain without a gap. Every moment from its first snapshot to `end` can be restored. */
 export type Span = {
@@ -30,13 +31,77 @@ export type Chain = ChainId & {
 export type Catalog = {
   /** By cluster, then by age. */
   readonly chains: readonly Chain[];
+  readonly restores: readonly RestoreRecord[];
   /** The number of objects with other names. */
   readonly unknownObjects: number;
 };
 
 /** Lists a bucket, or what is under a `clusterPrefix` or a `chainPrefix`. Rejects with a BucketError. */
-export function readCatalog(bucket: Bucket, prefix = '', signal?: AbortSignal): Promise<Catalog> {
-  return catalogOf(bucket.list(prefix, {}, signal));
+export async function readCatalog(bucket: Bucket, prefix = '', signal?: AbortSignal): Promise<Catalog> {
+  const catalog = await catalogOf(bucket.list(prefix, {}, signal));
+  const chains: Chain[] = [];
+  for (const chain of catalog.chains) {
+    if (isUnbroken(chain)) {
+      chains.push(chain);
+      continue;
+    }
+    // A listing is not atomic. It shows a gap if a snapshot arrives or expires after the segments were listed.
+    const again = await relist(bucket, chain, signal);
+    const isVanishing =
+      again === undefined || (again.spans.length === 0 && again.sizeBytes < chain.sizeBytes);
+    if (!isVanishing || !isSuperseded(catalog, chain)) chains.push(again ?? chain);
+  }
+  return { ...catalog, chains };
+}
+
+function isUnbroken(chain: Chain): boolean {
+  return chain.spans.length === 1 && chain.spans[0]?.end === lastObjectOf(chain);
+}
+
+/**
+ * Lists a chain with the snapshots that exist both before and after its segments are listed. A snapshot is uploaded after the
+ * segments that lead to it, and removed before those that follow it, so a gap between these is real.
+ */
+async function relist(bucket: Bucket, id: ChainId, signal?: AbortSignal): Promise<Chain | undefined> {
+  const before = new Set<string>();
+  for await (const { name } of bucket.list(chainPrefix(id, 'snapshot'), {}, signal)) before.add(name);
+  async function* listing(): AsyncGenerator<ListedObject> {
+    yield* bucket.list(chainPrefix(id, 'segment'), {}, signal);
+    let isFirst = true;
+    for await (const snapshot of bucket.list(chainPrefix(id, 'snapshot'), {}, signal)) {
+      if (isFirst || before.has(snapshot.name)) yield snapshot;
+      isFirst = false;
+    }
+  }
+  return (await catalogOf(listing())).chains[0];
+}
+
+/** Whether a later chain or cluster has taken over, so that retention may remove all of this chain. */
+function isSuperseded({ chains, restores }: Catalog, { clusterId, chain }: ChainId): boolean {
+  return (
+    chains.some((other) => other.clusterId === clusterId && other.chain > chain && other.spans.length > 0) ||
+    undisputed(restores).some(({ replacedId }) => replacedId === clusterId)
+  );
+}
+
+/**
+ * The index from which retention has kept a chain of `catalog` by now; Infinity if it has removed the chain. An object that
+ * ends before it has expired, and any other that is missing was lost.
+ */
+export async function keptFrom(
+  bucket: Bucket,
+  catalog: Catalog,
+  id: ChainId,
+  signal?: AbortSignal,
+): Promise<number> {
+  const { chains } = await catalogOf(bucket.list(chainPrefix(id, 'snapshot'), {}, signal));
+  return chains[0]?.spans[0]?.start.index ?? (isSuperseded(catalog, id) ? Infinity : 0);
+}
+
+/** The object with the highest index, whether or not a snapshot leads to it. */
+export function lastObjectOf({ spans, stranded }: Chain): BackupObject {
+  const ends = [...spans.map(({ end }) => end), ...stranded.slice(-1)];
+  return ends.reduce((a, b) => (b.index > a.index ? b : a));
 }
 
 /** `listing` is in the order of the names. */
@@ -45,11 +110,14 @@ export async function catalogOf(
 ): Promise<Catalog> {
   type Found = { id: ChainId; snapshots: SnapshotObject[]; segments: SegmentObject[]; sizeBytes: number };
   const found = new Map<string, Found>();
+  const restores: RestoreRecord[] = [];
   let unknownObjects = 0;
   for await (const { name, sizeBytes } of listing) {
     const object = parseObjectName(name);
     if (object === null) {
-      unknownObjects += 1;
+      const record = parseRecordName(name);
+      if (record === null) unknownObjects += 1;
+      else restores.push(record);
       continue;
     }
     const id = { clusterId: object.clusterId, chain: object.chain };
@@ -64,7 +132,7 @@ export async function catalogOf(
     ...spansOf(snapshots, segments),
     sizeBytes,
   }));
-  return { chains, unknownObjects };
+  return { chains, restores, unknownObjects };
 }
 
 /** Both lists are sorted by last index. */

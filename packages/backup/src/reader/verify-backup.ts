@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { BackupError } from '../format/backup-error.ts';
-import type { Chain, Span } from '../format/catalog.ts';
-import { objectName, type SnapshotObject } from '../format/object-name.ts';
+import { type Chain, keptFrom, readCatalog, type Span } from '../format/catalog.ts';
+import { chainPrefix, objectName, type SegmentObject, type SnapshotObject } from '../format/object-name.ts';
 import type { BackupReader } from './backup-reader.ts';
 import { type BackupSource, fetchSegment, snapshotContent } from './chain-reader.ts';
 import { gapsOf } from './choose-span.ts';
@@ -10,7 +10,7 @@ import { StoreAside } from './store-aside.ts';
 
 export type Verification = {
   readonly chain: Chain;
-  /** The objects that were read: all of the chain, or none if the key does not open it. */
+  /** The objects that were read: all that have not expired meanwhile, or none if the key does not open the chain. */
   readonly objects: number;
   /** The snapshots whose SHA-256 equals that of the state which the objects before them lead to. */
   readonly matchingSnapshots: number;
@@ -19,16 +19,40 @@ export type Verification = {
   readonly problems: readonly string[];
 };
 
-/** Reads every object of a chain, and restores each span aside from its start to its end. Rejects if the bucket fails. */
+/**
+ * Reads every object of a chain, and restores each span aside from its start to its end. What retention removes meanwhile is no
+ * problem. Rejects if the bucket fails.
+ */
 export async function verifyChain(
-  { source }: BackupReader,
+  reader: BackupReader,
   chain: Chain,
   progress: ReplayObserver['progress'],
 ): Promise<Verification> {
-  const verifier = new Verifier(source, progress);
+  const first = await verifyListed(reader, chain, progress);
+  if (!isOvertaken(first)) return first;
+  const { bucket, signal } = reader.source;
+  const [current] = (await readCatalog(bucket, chainPrefix(chain), signal)).chains;
+  if (current === undefined || current.spans.length === 0) return first;
+  const second = await verifyListed(reader, current, progress);
+  return isOvertaken(second)
+    ? { ...second, problems: ['its snapshots expire before they can be read'] }
+    : second;
+}
+
+/** Whether every listed snapshot has expired, so that nothing was shown. */
+function isOvertaken({ restored, problems }: Verification): boolean {
+  return restored.length === 0 && problems.length === 0;
+}
+
+async function verifyListed(
+  reader: BackupReader,
+  chain: Chain,
+  progress: ReplayObserver['progress'],
+): Promise<Verification> {
+  const verifier = new Verifier(reader, chain, progress);
   try {
     for (const span of chain.spans) await verifier.verify(span);
-    for (const segment of chain.stranded) await verifier.attempt(() => fetchSegment(source, segment));
+    await verifier.read(chain.stranded);
   } catch (error) {
     // The chain has another key. That must not keep the other chains from being verified.
     if (!(error instanceof BackupError)) throw error;
@@ -37,7 +61,7 @@ export async function verifyChain(
   const { problems, matchingSnapshots, restored } = verifier;
   const objects = chain.spans.reduce(
     (sum, { snapshots, segments }) => sum + snapshots.length + segments.length,
-    chain.stranded.length,
+    chain.stranded.length - verifier.expired,
   );
   return { chain, objects, matchingSnapshots, restored, problems: [...problems, ...gapsOf(chain)] };
 }
@@ -47,10 +71,18 @@ class Verifier implements ReplayObserver {
   readonly restored: { from: number; to: number }[] = [];
   readonly progress: ReplayObserver['progress'];
   readonly #source: BackupSource;
+  readonly #catalog: BackupReader['catalog'];
+  readonly #chain: Chain;
+  /** What ends before this index is known to have expired. */
+  #keptFrom = 0;
   matchingSnapshots = 0;
+  /** The number of objects that expired before they were read. */
+  expired = 0;
 
-  constructor(source: BackupSource, progress: ReplayObserver['progress']) {
+  constructor({ source, catalog }: BackupReader, chain: Chain, progress: ReplayObserver['progress']) {
     this.#source = source;
+    this.#catalog = catalog;
+    this.#chain = chain;
     this.progress = progress;
   }
 
@@ -58,17 +90,30 @@ class Verifier implements ReplayObserver {
     this.problems.add(message);
   }
 
-  /** Notes a fault of the backup, and returns whether there was none. */
-  async attempt(work: () => Promise<unknown>): Promise<boolean> {
+  /** Notes a fault of the backup. `work` needs the objects from `index` on. */
+  async #attempt(index: number, work: () => Promise<unknown>): Promise<'done' | 'failed' | 'expired'> {
+    if (index < this.#keptFrom) return 'expired';
     try {
       await work();
-      return true;
+      return 'done';
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
       // One key serves a whole chain, so every object would have this problem.
       if (error.code === 'key' && this.restored.length === 0) throw error;
+      if (error.code === 'missing') {
+        const { bucket, signal } = this.#source;
+        this.#keptFrom = await keptFrom(bucket, this.#catalog, this.#chain, signal);
+        if (index < this.#keptFrom) return 'expired';
+      }
       this.problems.add(error.message);
-      return false;
+      return 'failed';
+    }
+  }
+
+  async read(segments: Iterable<SegmentObject>): Promise<void> {
+    for (const segment of segments) {
+      const outcome = await this.#attempt(segment.index, () => fetchSegment(this.#source, segment));
+      if (outcome === 'expired') this.expired += 1;
     }
   }
 
@@ -80,20 +125,20 @@ class Verifier implements ReplayObserver {
     for (const stop of new Set([...span.snapshots, span.end])) {
       if (isWhole) {
         replay.used.clear();
-        isWhole = await this.attempt(() => replay.advance(stop));
+        isWhole = (await this.#attempt(replay.reached?.index ?? 0, () => replay.advance(stop))) === 'done';
         if (isWhole) for (const segment of replay.used) unread.delete(segment);
         const run = this.restored.at(-1);
         if (run !== undefined && replay.reached !== null) run.to = replay.reached.revision;
       }
       if (stop.kind === 'segment') break;
-      if (isWhole) {
-        await this.attempt(() => this.#compare(aside, stop));
-      } else {
-        isWhole = await this.attempt(() => replay.install(stop));
-        if (isWhole) this.restored.push({ from: stop.revision, to: stop.revision });
-      }
+      const work = isWhole ? () => this.#compare(aside, stop) : () => replay.install(stop);
+      const outcome = await this.#attempt(stop.index, work);
+      if (outcome === 'expired') this.expired += 1;
+      if (isWhole || outcome !== 'done') continue;
+      isWhole = true;
+      this.restored.push({ from: stop.revision, to: stop.revision });
     }
-    for (const segment of unread) await this.attempt(() => fetchSegment(this.#source, segment));
+    await this.read(unread);
   }
 
   async #compare({ store }: StoreAside, object: SnapshotObject): Promise<void> {
