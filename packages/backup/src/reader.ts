@@ -5,4 +5,6 @@ export * from './reader/choose-span.ts';
 export * from './reader/moment-source.ts';
 export * from './reader/replay.ts';
 export * from './reader/store-aside.ts';
+export * from './reader/lineage.ts';
+export * from './reader/plan-restore.ts';
 export * from './reader/verify-backup.ts';

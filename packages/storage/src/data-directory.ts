@@ -117,16 +117,18 @@ export class DataDirectory {
   /**
    * Creates a directory with content. `fill` writes the log and the snapshots, and may resolve with the format version
    * that they need. The identity is written after that, so that no member starts on an incomplete directory. The
-   * directory must be missing or empty.
+   * directory must be missing or empty. An identity that is a function is called after `fill`.
    *
    * Rejects with `not-empty`, with the error of `fill`, or as `open` does. It then tries to remove all files, so that
    * the caller may try again.
    */
   static async create(
-    options: Pick<DataDirectoryOptions, 'fileSystem' | 'path'> & { readonly identity: Identity },
+    options: Pick<DataDirectoryOptions, 'fileSystem' | 'path'> & {
+      readonly identity: Identity | (() => Identity);
+    },
     fill: (parts: NewDirectory) => Promise<number | void>,
   ): Promise<void> {
-    const { fileSystem, identity } = options;
+    const { fileSystem } = options;
     const path = withoutLastSlashes(options.path);
     const parts = { logDirectory: logDirectory(path), snapshotDirectory: snapshotDirectory(path) };
     const directories = [parts.logDirectory, parts.snapshotDirectory, stateDirectory(path)];
@@ -138,6 +140,7 @@ export class DataDirectory {
       await syncWithParents(fileSystem, path);
       try {
         const formatVersion = Math.max((await fill(parts)) ?? 0, commonFormatVersion);
+        const identity = typeof options.identity === 'function' ? options.identity() : options.identity;
         await writeIdentity(fileSystem, path, { identity, formatVersion });
       } catch (error) {
         for (const directory of directories) await removeFiles(fileSystem, directory);

@@ -21,6 +21,18 @@ export type Identity = {
    * not the one with which the member started.
    */
   readonly unpublished?: true;
+  /** Where the cluster's first state came from, if this member was restored or recovered. */
+  readonly origin?: Origin;
+};
+
+type Origin = {
+  /** The cluster that had the state. */
+  readonly sourceId: bigint;
+  /** The revision of the state there and, after the bump, here. Both are 0 if they are unknown. */
+  readonly sourceRevision: number;
+  readonly startRevision: number;
+  /** The clusters of earlier restores whose place this one takes. */
+  readonly replaces: readonly bigint[];
 };
 
 type JoinedPeer = { readonly id: MemberId; readonly urls: readonly string[] };
@@ -60,8 +72,9 @@ export async function writeIdentity(
         ? {}
         : { joinedPeers: identity.joinedPeers.map(({ id, urls }) => ({ id: id.toString(16), urls })) }),
       ...(identity.unpublished === undefined ? {} : { unpublished: true }),
+      origin: identity.origin,
     },
-    null,
+    (_, value: unknown) => (typeof value === 'bigint' ? value.toString(16) : value),
     2,
   );
   try {
@@ -116,7 +129,7 @@ function parseIdentity(text: string, path: string): IdentityFile {
   if (typeof version !== 'number' || version < 1 || !Number.isInteger(version)) {
     throw damaged(path, null, 'it has no valid formatVersion');
   }
-  const { name, token, joinedAt, joinedPeers, unpublished } = fields;
+  const { name, token, joinedAt, joinedPeers, unpublished, origin } = fields;
   if (typeof name !== 'string') throw damaged(path, null, 'it has no name');
   if (token !== undefined && typeof token !== 'string') throw damaged(path, null, 'its token is no string');
   const identity = {
@@ -127,8 +140,18 @@ function parseIdentity(text: string, path: string): IdentityFile {
     ...(joinedAt === undefined ? {} : { joinedAt: parseIndex(joinedAt, path) }),
     ...(joinedPeers === undefined ? {} : { joinedPeers: parsePeers(joinedPeers, path) }),
     ...(unpublished === true ? ({ unpublished } as const) : {}),
+    ...(origin === undefined ? {} : { origin: parseOrigin(origin, path) }),
   };
   return { identity, formatVersion: version };
+}
+
+function parseOrigin(value: unknown, path: string): Origin {
+  const { sourceId, sourceRevision, startRevision, replaces } = (value ?? {}) as Record<string, unknown>;
+  if (typeof sourceRevision !== 'number' || typeof startRevision !== 'number' || !Array.isArray(replaces)) {
+    throw damaged(path, null, 'its origin is incomplete');
+  }
+  const idOf = (id: unknown): bigint => parseId(id, 'origin', path);
+  return { sourceId: idOf(sourceId), sourceRevision, startRevision, replaces: replaces.map(idOf) };
 }
 
 function parseIndex(value: unknown, path: string): LogIndex {

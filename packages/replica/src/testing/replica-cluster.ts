@@ -13,6 +13,7 @@ import {
   toMemberId,
 } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
+import type { Identity } from '@quorate/storage';
 import { MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
 import type { PeerRequest } from '../peers/peer-call.ts';
 import { PeerCalls } from '../peers/peer-calls.ts';
@@ -41,7 +42,7 @@ export type ReplicaClusterOptions = {
   readonly raft?: Partial<RaftOptions>;
   readonly limits?: Partial<ReplicaLimits>;
   /** More about founding members, as their data directories say it. */
-  readonly identity?: { readonly unpublished: true };
+  readonly identity?: Partial<Pick<Identity, 'unpublished' | 'clusterId' | 'origin'>>;
   /** Default 0: never. */
   readonly corruptionCheckIntervalMs?: number;
   readonly compaction?: Partial<CompactionPolicy>;

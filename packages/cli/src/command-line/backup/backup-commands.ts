@@ -1,5 +1,11 @@
 import { tmpdir } from 'node:os';
-import { type BackupReader, gapsOf, type Verification, verifyChain } from '@quorate/backup/internal/reader';
+import {
+  type BackupReader,
+  describeOrigin,
+  gapsOf,
+  type Verification,
+  verifyChain,
+} from '@quorate/backup/internal/reader';
 import { CliError } from '../cli-error.ts';
 import { formatTable } from '../format/table.ts';
 import { counted, formatBytes, formatId } from '../format/units.ts';
@@ -35,6 +41,18 @@ export async function listBackup(url: string, options: ReadOptions, cli: Invocat
   );
   const sizeBytes = chains.reduce((sum, chain) => sum + chain.sizeBytes, 0);
   const gaps = chains.flatMap((chain) => gapsOf(chain).map((gap) => `chain ${chain.chain}: ${gap}\n`));
+  const origins = new Map(reader.catalog.restores.map((record) => [record.clusterId, record]));
+  const line = [...origins.values()]
+    .sort((a, b) => a.wallMs - b.wallMs)
+    .map(
+      (one) =>
+        `cluster ${formatId(one.clusterId)} began at ${formatTime(one.wallMs)}, ${describeOrigin(one)}\n`,
+    );
+  const restores = [...origins.values()].map(({ clusterId, wallMs, sourceId, sourceRevision }) => ({
+    clusterId: formatId(clusterId),
+    time: new Date(wallMs).toISOString(),
+    source: { clusterId: formatId(sourceId), revision: sourceRevision === 0 ? null : sourceRevision },
+  }));
   const pointJson = ({ revision, index, wallMs }: Chain['spans'][number]['end']) => ({
     time: new Date(wallMs).toISOString(),
     revision,
@@ -52,7 +70,11 @@ export async function listBackup(url: string, options: ReadOptions, cli: Invocat
     })),
     gaps: gapsOf(chain),
   }));
-  await cli.print(options, { chains: json }, `${table}${gaps.join('')}${formatBytes(sizeBytes)} in all\n`);
+  await cli.print(
+    options,
+    { chains: json, restores },
+    `${table}${line.join('')}${gaps.join('')}${formatBytes(sizeBytes)} in all\n`,
+  );
 }
 
 /** `quorate backup verify` */

@@ -58,7 +58,8 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
       await moveSnapshot(snapshots, clusterId);
       // No peer can have other data of the new cluster, so the directory counts as published.
       const { unpublished: _, ...identity } = directory.identity;
-      await directory.changeIdentity({ ...identity, clusterId });
+      const origin = { sourceId: identity.clusterId, sourceRevision: 0, startRevision: 0, replaces: [] };
+      await directory.changeIdentity({ ...identity, clusterId, origin });
       // Write this after the identity. After a crash in between, the member must not lead alone with the old cluster's
       // id.
       await appendConfiguration(log, configuration);

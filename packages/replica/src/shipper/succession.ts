@@ -1,0 +1,160 @@
+import {
+  type ChainId,
+  endOf,
+  parseRecordName,
+  reachable,
+  recordName,
+  type RestoreRecord,
+  restoresPrefix,
+  undisputed,
+} from '@quorate/backup/internal';
+import { advice, flag, flags, logged } from '@quorate/protocol/internal';
+import type { Driver } from '../driver/driver.ts';
+import type { BackupOptions } from '../options/backup-options.ts';
+import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
+import { type Attempt, withProgress } from './job.ts';
+
+/** Keeps the records that say which cluster has taken the place of which (FORMAT.md of the backup, "Restores"). */
+export class Succession {
+  readonly #driver: Driver;
+  readonly #options: BackupOptions;
+
+  constructor(driver: Driver, options: BackupOptions) {
+    this.#driver = driver;
+    this.#options = options;
+  }
+
+  /** Records where a restored cluster came from. Call it before a chain gets its first object. */
+  async announce(attempt: Attempt): Promise<void> {
+    const { options, clock, store } = this.#driver;
+    const { clusterId } = options;
+    const origin = options.data?.directory.identity.origin;
+    if (origin === undefined) return;
+    const { sourceId, sourceRevision, startRevision } = origin;
+    const own = await this.#lastObject(clusterId, attempt);
+    // A later record would cover what a replaced cluster has written meanwhile.
+    if (own !== undefined) return this.#warnOfReuse([own], store.revision);
+    const records = await this.#list(attempt);
+    const wallMs = Math.floor(clock.wallMs());
+    const replaced = new Set([...origin.replaces, sourceId]);
+    const lasts: (Stored | undefined)[] = [];
+    for (const replacedId of replaced) {
+      if (records.some((one) => one.clusterId === clusterId && one.replacedId === replacedId)) continue;
+      lasts.push(await this.#lastObject(replacedId, attempt));
+      const began = { clusterId, startRevision, wallMs, sourceId, sourceRevision };
+      await this.#create(
+        { ...began, replacedId, replacedEnd: endOf(lasts.at(-1)), isDisputed: false },
+        attempt,
+      );
+    }
+    // The restore of a file has not seen the bucket, which may have other restores of the same source.
+    for (const id of reachable(records, [sourceId], 'later')) {
+      if (!replaced.has(id) && !records.some(({ replacedId }) => replacedId === id))
+        lasts.push(await this.#lastObject(id, attempt));
+    }
+    this.#warnOfReuse(lasts, startRevision === 0 ? store.revision : startRevision);
+  }
+
+  /**
+   * Disputes records by which this cluster was replaced, and removes the clusters that it has replaced before the cutoff, the
+   * oldest first. `removeChain` resolves with whether the chain is gone.
+   */
+  async maintain(
+    cutoffMs: number,
+    removeChain: (id: ChainId) => Promise<boolean>,
+    attempt: Attempt,
+  ): Promise<void> {
+    const { clusterId } = this.#driver.options;
+    const { bucket } = this.#options;
+    const records = await this.#list(attempt);
+    const claims = undisputed(records);
+    for (const claim of claims) if (claim.replacedId === clusterId) await this.#dispute(claim, attempt);
+    const earlier = reachable(claims, [clusterId], 'earlier');
+    let line = claims.filter((one) => earlier.has(one.clusterId) && one.replacedId !== clusterId);
+    for (const id of [...earlier].toReversed()) {
+      if (!(await this.#hasExpired(id, line, cutoffMs, attempt))) continue;
+      for (const chain of await listChains(bucket, id, attempt)) {
+        if (!(await removeChain({ clusterId: id, chain }))) return;
+      }
+      for (const record of records.filter((one) => one.replacedId === id || one.clusterId === id)) {
+        attempt.progressed();
+        await bucket.remove(recordName(record), attempt.signal);
+      }
+      line = line.filter(({ replacedId }) => replacedId !== id);
+    }
+  }
+
+  /** Whether a cluster is the oldest of the line, has stayed silent, and a later one has a snapshot from before the cutoff. */
+  async #hasExpired(
+    id: bigint,
+    line: readonly RestoreRecord[],
+    cutoffMs: number,
+    attempt: Attempt,
+  ): Promise<boolean> {
+    if (line.some(({ clusterId }) => clusterId === id)) return false;
+    const old = line.filter(({ wallMs }) => wallMs <= cutoffMs);
+    const claims = old.filter(({ replacedId }) => replacedId === id);
+    if (claims.length === 0) return false;
+    const last = await this.#lastObject(id, attempt);
+    if ((last?.wallMs ?? 0) > cutoffMs) return false;
+    const successors = claims.flatMap((one) => (endOf(last) <= one.replacedEnd ? one.clusterId : []));
+    const { bucket } = this.#options;
+    for (const clusterId of reachable(old, successors, 'later')) {
+      for (const chain of await listChains(bucket, clusterId, attempt)) {
+        const snapshots = await allOf(
+          listObjects(bucket, { clusterId, chain }, { kind: 'snapshot' }, attempt),
+        );
+        if (snapshots.some(({ wallMs }) => wallMs <= cutoffMs)) return true;
+      }
+    }
+    return false;
+  }
+
+  /** An idle cluster uploads nothing else that would show that it runs. */
+  async #dispute(claim: RestoreRecord, attempt: Attempt): Promise<void> {
+    await this.#create({ ...claim, isDisputed: true }, attempt);
+    const { logger = this.#driver.logger, bucket } = this.#options;
+    const own = flags({ cluster: claim.replacedId.toString(16) });
+    const message = advice`the restored cluster ${claim.clusterId.toString(16)} also backs up to ${bucket.url}. A restore of this cluster now needs ${own}`;
+    logger.warn(...logged({}, message));
+  }
+
+  #warnOfReuse(lasts: readonly (Stored | undefined)[], revision: number): void {
+    const highest = Math.max(0, ...lasts.map((last) => last?.revision ?? 0));
+    if (highest <= revision) return;
+    const { logger = this.#driver.logger, bucket } = this.#options;
+    const message = advice`goes on from revision ${revision}, but ${bucket.url} shows that an earlier cluster has reached ${highest}, so revisions and fencing tokens are given out again. A restore with a larger ${flag('bump-revision')} avoids that`;
+    logger.warn(...logged({}, message));
+  }
+
+  /** The last object of a cluster's newest chain. */
+  async #lastObject(clusterId: bigint, attempt: Attempt): Promise<Stored | undefined> {
+    const { bucket } = this.#options;
+    for (const chain of (await listChains(bucket, clusterId, attempt)).toReversed()) {
+      const id = { clusterId, chain };
+      let last = (await allOf(listObjects(bucket, id, { kind: 'snapshot' }, attempt))).at(-1);
+      const fromIndex = last?.index ?? 0;
+      for await (const segment of listObjects(bucket, id, { kind: 'segment', fromIndex }, attempt))
+        last = segment;
+      if (last !== undefined) return last;
+    }
+    return undefined;
+  }
+
+  async #list(attempt: Attempt): Promise<readonly RestoreRecord[]> {
+    const records: RestoreRecord[] = [];
+    const listing = this.#options.bucket.list(restoresPrefix, {}, attempt.signal);
+    for await (const { name } of withProgress(listing, attempt)) {
+      const record = parseRecordName(name);
+      if (record !== null) records.push(record);
+    }
+    return records;
+  }
+
+  async #create(record: RestoreRecord, attempt: Attempt): Promise<void> {
+    const { bucket, sealer } = this.#options;
+    const name = recordName(record);
+    await bucket.create(name, sealer.seal(name, new Uint8Array(0)), attempt.signal);
+    attempt.progressed();
+  }
+}
