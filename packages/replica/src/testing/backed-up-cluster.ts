@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { type Chain, readCatalog } from '@quorate/backup/internal';
 import { MemoryBucket } from '@quorate/backup/testing';
+import { type BackupReader, type ChainFilter, verifyChain } from '@quorate/backup/internal/reader';
 import type { CommandBody } from '@quorate/kv';
 import { PutRequest } from '@quorate/protocol';
 import type { BackupLimits, BackupOptions } from '../options/backup-options.ts';
 import type { Replica } from '../replica.ts';
-import { plainSealer, restoreSpan } from './plain-backup.ts';
+import { openMemoryReader, plainSealer } from './plain-backup.ts';
 import { ReplicaCluster, type ReplicaClusterOptions } from './replica-cluster.ts';
 
-export type BackedUpOptions = Partial<Pick<ReplicaClusterOptions, 'members' | 'seed'>> & {
+export type BackedUpOptions = Partial<Pick<ReplicaClusterOptions, 'members' | 'seed' | 'dateAheadMs'>> & {
   /** The content of the bucket, which another cluster may share. */
   readonly objects?: Map<string, Uint8Array>;
   readonly retentionMs?: number;
@@ -36,6 +37,7 @@ export class BackedUpCluster extends ReplicaCluster {
     super({
       members: options.members ?? 3,
       seed: options.seed ?? 100,
+      ...(options.dateAheadMs === undefined ? {} : { dateAheadMs: options.dateAheadMs }),
       compaction: { entries: 3, tailEntries: 0 },
       backup: (member) => {
         const own = options.differs === undefined ? {} : options.differs(member);
@@ -87,16 +89,23 @@ export class BackedUpCluster extends ReplicaCluster {
     return (await readCatalog(new MemoryBucket(undefined, this.bucket.objects))).chains;
   }
 
-  /** The revision that each chain restores, which must have no gap. `keys` are those of the chains. */
+  /** A reader of what the bucket has now, without its faults. */
+  reader(key = 0, filter: ChainFilter = {}): Promise<BackupReader> {
+    return openMemoryReader(new MemoryBucket(undefined, this.bucket.objects), {
+      sealer: plainSealer(key),
+      ...filter,
+    });
+  }
+
+  /** The revision that each chain restores, which must verify. `keys` are those of the chains. */
   async restored(keys: readonly number[] = []): Promise<number[]> {
-    const bucket = new MemoryBucket(undefined, this.bucket.objects);
     const revisions: number[] = [];
-    for (const [at, { spans }] of (await this.chains()).entries()) {
-      const [span] = spans;
-      assert(span !== undefined && spans.length === 1, 'the chain has a snapshot, and no gap');
-      revisions.push(
-        (await restoreSpan({ bucket, sealer: plainSealer(keys[at]) }, span, span.start)).revision,
-      );
+    for (const [at, chain] of (await this.chains()).entries()) {
+      const reader = await this.reader(keys[at], { chain: chain.chain });
+      const observer = { progress: () => undefined, warn: assert.fail };
+      assert.deepEqual((await verifyChain(reader, chain, observer.progress)).problems, []);
+      await using aside = await reader.openStore(await reader.locate({ kind: 'newest' }), observer);
+      revisions.push(aside.store.revision);
     }
     return revisions;
   }

@@ -9,6 +9,8 @@ import {
   type Sealer,
   type Span,
 } from '@quorate/backup/internal';
+import { readCatalog } from '@quorate/backup/internal';
+import { BackupReader, type BackupSource, type ChainFilter } from '@quorate/backup/internal/reader';
 import { MemoryEngine, Store } from '@quorate/kv';
 import { SnapshotFileDecoder } from '@quorate/storage';
 
@@ -68,4 +70,22 @@ export async function restoreSpan(
     );
   }
   return store;
+}
+
+/** The production reader, with its scratch stores in memory. It needs no turn of the event loop. */
+export async function openMemoryReader(
+  bucket: Bucket,
+  options: ChainFilter & Partial<BackupSource> = {},
+): Promise<BackupReader> {
+  const nothing = async (): Promise<void> => undefined;
+  const openScratch: BackupSource['openScratch'] = async () => ({
+    engine: new MemoryEngine(),
+    pause: nothing,
+    remove: nothing,
+  });
+  return new BackupReader(
+    { bucket, sealer: plainSealer(), openScratch, ...options },
+    await readCatalog(bucket),
+    options,
+  );
 }
