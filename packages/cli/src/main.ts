@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Program } from './command-line/context.ts';
 import { exitCodes } from './command-line/exit-code.ts';
+import { exitIfHung } from './command-line/force-exit.ts';
 import { runQuorate } from './command-line/run.ts';
 
 // The reader of the output, such as `head`, may close the pipe early. That is no error.
@@ -23,6 +24,7 @@ void runQuorate(process.argv.slice(2), {
   program: thisProgram(),
 }).then((code) => {
   process.exitCode = code;
+  exitIfHung(code);
 });
 
 function thisProgram(): Program {

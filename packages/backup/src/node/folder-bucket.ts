@@ -14,6 +14,8 @@ import {
   type ListOptions,
   type ObjectContent,
 } from '../format/bucket.ts';
+import { systemClock } from './clock.ts';
+import { HangGuard } from './hang-guard.ts';
 
 const pieceBytes = 256 * 1024;
 /** A draft that has not grown for this long belongs to a writer that was killed. */
@@ -28,66 +30,86 @@ export class FolderBucket implements Bucket {
   readonly url: string;
   readonly #root: string;
   readonly #drafts: string;
+  readonly #guard: HangGuard;
   readonly #disk = new NodeFileSystem();
 
   constructor(url: string, path: string) {
     this.url = url;
     this.#root = resolve(path);
     this.#drafts = join(this.#root, '.drafts');
+    this.#guard = new HangGuard(url, systemClock);
   }
 
   async create(name: string, content: ObjectContent, signal?: AbortSignal): Promise<CreateOutcome> {
+    return this.#guard.run(async () => this.#create(name, content, signal), signal);
+  }
+
+  read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array> {
+    return this.#guard.iterate(this.#read(name, signal), signal);
+  }
+
+  list(prefix: string, options: ListOptions = {}, signal?: AbortSignal): AsyncIterable<ListedObject> {
+    return this.#guard.iterate(this.#list(prefix, options, signal), signal);
+  }
+
+  async remove(name: string, signal?: AbortSignal): Promise<void> {
+    return this.#guard.run(async () => this.#remove(name), signal);
+  }
+
+  async #create(name: string, content: ObjectContent, signal?: AbortSignal): Promise<CreateOutcome> {
     const path = this.#pathOf(name);
     const draft = join(this.#drafts, randomUUID());
-    const write = <T>(step: Promise<T>): Promise<T> => this.#explained('write', step);
-    signal?.throwIfAborted();
-    await write(this.#makeDirectory(this.#drafts));
-    await write(this.#removeOldDrafts());
-    const file = await write(fs.open(draft, 'wx', 0o600));
+    const write = <T>(step: () => Promise<T>): Promise<T> => this.#explained('write', step);
+    await write(async () => this.#makeDirectory(this.#drafts));
+    await write(async () => this.#removeOldDrafts());
+    const file = await write(async () => fs.open(draft, 'wx', 0o600));
     try {
       try {
         for await (const piece of content instanceof Uint8Array ? [content] : content) {
           signal?.throwIfAborted();
-          await write(file.writeFile(piece));
+          await write(async () => file.writeFile(piece));
         }
-        await write(file.sync());
+        await write(async () => file.sync());
       } finally {
-        await write(file.close());
+        await write(async () => file.close());
       }
       signal?.throwIfAborted();
-      return await write(this.#publish(draft, path));
+      return await write(async () => this.#publish(draft, path));
     } finally {
-      await write(unlessGone(this.#disk.remove(draft)));
+      await write(async () => unlessGone(this.#disk.remove(draft)));
     }
   }
 
-  async *read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array> {
+  async *#read(name: string, signal?: AbortSignal): AsyncGenerator<Uint8Array, void> {
     const path = this.#pathOf(name);
-    signal?.throwIfAborted();
-    const file = await this.#explained('read', unlessGone(fs.open(path, 'r')));
+    const file = await this.#explained('read', async () => unlessGone(fs.open(path, 'r')));
     if (file === null) throw new BucketError('missing', `${this.url}/${name} does not exist`);
     try {
-      const { size } = await this.#explained('read', file.stat());
+      const { size } = await this.#explained('read', async () => file.stat());
       for (let offset = 0; offset < size; ) {
         signal?.throwIfAborted();
         const piece = Buffer.allocUnsafe(Math.min(pieceBytes, size - offset));
-        const { bytesRead } = await this.#explained('read', file.read(piece, 0, piece.length, offset));
+        const { bytesRead } = await this.#explained('read', async () =>
+          file.read(piece, 0, piece.length, offset),
+        );
         if (bytesRead === 0) return;
         offset += bytesRead;
         yield piece.subarray(0, bytesRead);
       }
     } finally {
-      await file.close();
+      await this.#guard.step(async () => file.close());
     }
   }
 
-  async *list(prefix: string, options: ListOptions = {}, signal?: AbortSignal): AsyncIterable<ListedObject> {
+  async *#list(
+    prefix: string,
+    options: ListOptions,
+    signal?: AbortSignal,
+  ): AsyncGenerator<ListedObject, void> {
     const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
     if (folder !== '' && !isObjectName(folder.slice(0, -1))) return;
     const after = options.after ?? '';
-    signal?.throwIfAborted();
-    const entries = await this.#explained(
-      'list',
+    const entries = await this.#explained('list', async () =>
       unlessGone(fs.readdir(join(this.#root, folder), { withFileTypes: true })),
     );
     const names = (entries ?? [])
@@ -99,22 +121,21 @@ export class FolderBucket implements Bucket {
       const isLater = compareNames(name, after) > 0;
       if (!name.endsWith('/')) {
         const stats = isLater
-          ? await this.#explained('list', unlessGone(fs.stat(join(this.#root, name))))
+          ? await this.#explained('list', async () => unlessGone(fs.stat(join(this.#root, name))))
           : null;
         if (stats?.isFile() === true) yield { name, sizeBytes: stats.size };
       } else if (options.folders === true) {
         if (isLater && (await this.#hasObjects(name, signal))) yield { name, sizeBytes: 0 };
       } else if (isLater || after.startsWith(name)) {
-        yield* this.list(name, options, signal);
+        yield* this.#list(name, options, signal);
       }
     }
   }
 
-  async remove(name: string, signal?: AbortSignal): Promise<void> {
+  async #remove(name: string): Promise<void> {
     const path = this.#pathOf(name);
-    signal?.throwIfAborted();
-    await this.#explained('remove from', unlessGone(this.#disk.remove(path)));
-    await this.#explained('remove from', this.#removeEmptyFolders(dirname(path)));
+    await this.#explained('remove from', async () => unlessGone(this.#disk.remove(path)));
+    await this.#explained('remove from', async () => this.#removeEmptyFolders(dirname(path)));
   }
 
   #pathOf(name: string): string {
@@ -123,7 +144,7 @@ export class FolderBucket implements Bucket {
   }
 
   async #hasObjects(folder: string, signal: AbortSignal | undefined): Promise<boolean> {
-    for await (const _ of this.list(folder, {}, signal)) return true;
+    for await (const _ of this.#list(folder, {}, signal)) return true;
     return false;
   }
 
@@ -170,9 +191,9 @@ export class FolderBucket implements Bucket {
     }
   }
 
-  async #explained<T>(action: string, step: Promise<T>): Promise<T> {
+  async #explained<T>(action: string, step: () => Promise<T>): Promise<T> {
     try {
-      return await step;
+      return await this.#guard.step(step);
     } catch (error) {
       throw folderError(`cannot ${action} ${this.url}`, error);
     }

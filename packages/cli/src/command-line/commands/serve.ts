@@ -13,6 +13,7 @@ import { helpWidth } from '../command-setup.ts';
 import { clientVariables } from '../connection/client-variables.ts';
 import type { Context } from '../context.ts';
 import { type ExitCode, exitCodes } from '../exit-code.ts';
+import { forceExit } from '../force-exit.ts';
 import type { Invocation } from '../invocation.ts';
 import { letHeapGrow, optimizeEarly, tuneHeapForRequests } from '../serve/heap-tuning.ts';
 import { LoggedWarnings } from '../serve/logged-warnings.ts';
@@ -97,7 +98,7 @@ async function serve(flags: readonly string[], given: ServeOptions, cli: Invocat
   using _warnings = new LoggedWarnings(logger);
   using signals = new StopSignals();
   // A second signal ends the process at once. No write is lost, because the log is durable.
-  void signals.second.then(() => process.exit(1));
+  void signals.second.then(() => forceExit(1));
   const stopWanted = isSupervised ? superviseMember(signals) : signals.first;
   const run = async (until: Promise<void>): Promise<void> =>
     runMember(configuration, logger, until, isSupervised ? reportToSupervisor : null);

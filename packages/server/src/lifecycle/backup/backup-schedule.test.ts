@@ -117,3 +117,13 @@ test('a full disk removes no older backup, and the backup is retried soon', asyn
   await scheduled.pass(60_000);
   assert.equal((await scheduled.files()).length, 2);
 });
+
+test('a directory that hangs is logged, and does not hold up the stop', async () => {
+  const scheduled = new Scheduled();
+  scheduled.fileSystem.list = async () => Promise.withResolvers<never>().promise;
+  scheduled.schedule.start();
+  await scheduled.pass(60_000);
+  assert.match(JSON.stringify(scheduled.logger), /check its disk or mount/);
+  await Promise.all([scheduled.schedule.stop(), scheduled.pass(2000)]);
+  assert.equal(scheduled.clock.pendingTimers, 0);
+});

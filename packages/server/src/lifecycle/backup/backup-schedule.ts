@@ -19,6 +19,9 @@ export type BackupScheduleOptions = {
 
 /** A failed backup is repeated after this time, or after the interval if that is shorter. */
 const retryMs = 60_000;
+/** Work that takes this long is logged, because a mount that hangs gives no error. */
+const overdueMs = 60_000;
+const stopMaxMs = 2000;
 
 /**
  * Saves a backup of one member each interval, and removes the oldest ones beyond `keep`. After a restart, the next one
@@ -37,23 +40,37 @@ export class BackupSchedule {
 
   /** Called once. */
   start(): void {
+    this.#warnIfOverdue();
     this.#running = this.#firstDelayMs().then(
       (delayMs) => this.#schedule(delayMs),
       () => this.#schedule(0), // Saving will report the same problem.
     );
   }
 
-  /** Abandons a running backup. Resolves when nothing runs any more. */
+  /** Abandons a running backup. Resolves when nothing runs any more, or after two seconds if the directory hangs. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#timer?.cancel();
     this.#backup?.close();
-    await this.#running;
+    await new Promise<void>((resolve, reject) => {
+      this.#timer = this.#options.clock.setTimer(stopMaxMs, resolve);
+      this.#running.then(resolve, reject);
+    });
+    this.#timer?.cancel();
+  }
+
+  #warnIfOverdue(): void {
+    const { clock, logger, directory } = this.#options;
+    this.#timer = clock.setTimer(overdueMs, () =>
+      logger.warn({}, `a backup to ${directory} has taken over a minute so far; check its disk or mount`),
+    );
   }
 
   #schedule(delayMs: number): void {
     if (this.#isStopped) return;
+    this.#timer?.cancel();
     this.#timer = this.#options.clock.setTimer(delayMs, () => {
+      this.#warnIfOverdue();
       this.#running = this.#save().then((nextMs) => this.#schedule(nextMs));
     });
   }
@@ -72,6 +89,7 @@ export class BackupSchedule {
     try {
       await fileSystem.makeDirectory(directory);
       await this.#removeParts();
+      if (this.#isStopped) return intervalMs;
       const backup = openBackup(member);
       this.#backup = backup;
       try {
