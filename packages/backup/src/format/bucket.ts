@@ -15,9 +15,14 @@ export interface Bucket {
    *
    * After a failure or an abort the object may exist, or appear later, so a retry may be answered with `exists`. If `content`
    * throws, nothing is written and its error is passed on. `content` may be left unfinished, and must not change a piece that it
-   * has handed over.
+   * has handed over. A bucket that buffers the content calls `progressed`, which must not throw, while it sends the buffer.
    */
-  create(name: string, content: ObjectContent, signal?: AbortSignal): Promise<CreateOutcome>;
+  create(
+    name: string,
+    content: ObjectContent,
+    signal?: AbortSignal,
+    progressed?: () => void,
+  ): Promise<CreateOutcome>;
   /** The bytes of an object, in pieces of any size. It fails with `missing` if there is none. */
   read(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>;
   /** The objects whose names begin with `prefix`, in the order of their names' UTF-8 bytes. */

@@ -1,4 +1,4 @@
-import { MalformedValue } from '@quorate/protocol/internal';
+import { advice, adviceOf, MalformedValue } from '@quorate/protocol/internal';
 import { systemClock, systemRandom } from './clock.ts';
 import { type Bucket, BucketError } from '../format/bucket.ts';
 import { type BucketLocation, type BucketOptions, parseBucketUrl } from './bucket-url.ts';
@@ -6,7 +6,8 @@ import { FolderBucket } from './folder-bucket.ts';
 
 /**
  * The bucket at `file:///FOLDER` or `s3://BUCKET/PREFIX`. This reads the files that the options name, and does not contact the
- * bucket. It fails with `denied` if the URL, an option or such a file is wrong. A bucket needs no closing.
+ * bucket. It fails with `denied` if the URL, an option or such a file is wrong. A setting without effect gives a process
+ * warning. A bucket needs no closing.
  */
 export async function openBucket(url: string, options: BucketOptions = {}): Promise<Bucket> {
   const location = locate(url);
@@ -15,7 +16,10 @@ export async function openBucket(url: string, options: BucketOptions = {}): Prom
     import('./s3-bucket.ts'),
     import('./s3-settings.ts'),
   ]);
-  return new S3Bucket(await readS3Settings(location, options), systemClock, systemRandom);
+  const settings = await readS3Settings(location, options);
+  for (const warning of settings.warnings)
+    process.emitWarning(warning, { type: 'QuorateWarning', code: 'QUORATE_SETTING' });
+  return new S3Bucket(settings, systemClock, systemRandom);
 }
 
 function locate(url: string): BucketLocation {
@@ -23,7 +27,7 @@ function locate(url: string): BucketLocation {
     return parseBucketUrl(url);
   } catch (error) {
     throw error instanceof MalformedValue
-      ? new BucketError('denied', `the URL of the backup ${error.message}`)
+      ? new BucketError('denied', advice`the URL of the backup ${adviceOf(error)}`)
       : error;
   }
 }

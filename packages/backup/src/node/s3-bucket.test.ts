@@ -54,10 +54,17 @@ async function scripted(context: TestContext, answers: Answer[], reloaded = keys
     else limits.add(callback);
     return { cancel: () => void limits.delete(callback) };
   };
+  let current = keys;
   const settings = {
     ...{ url: 's3://b', bucket: 'b', prefix: '', region: 'us-east-1', addressing: 'path', ca: null },
     endpoint: new URL(`http://127.0.0.1:${(server.address() as AddressInfo).port}`),
-    keySource: { name: 'the file', keys, reload: async () => reloaded },
+    keySource: {
+      name: 'the file',
+      current: async () => current,
+      replace: async (refused: object) => (current = reloaded) !== refused,
+    },
+    proxyFor: () => null,
+    warnings: [],
   } as const;
   const clock = { wallMs: () => Date.now(), monotonicMs: () => 0, defer: setImmediate, setTimer };
   const sizes = { partBytes: 4, partsMax: 2, pageNames: 2 };
@@ -112,15 +119,61 @@ describe('a bucket on an S3 server that fails', () => {
     });
   }
 
-  test('writes without If-None-Match if the server refuses it', async (context) => {
-    const { bucket, requests } = await scripted(context, [
+  const dialects = {
+    '501': [refusal(501, 'NotImplemented'), missing],
+    '400': [refusal(400, 'NotImplemented'), missing],
+    '412 for a missing object': [taken, missing, taken, missing],
+  };
+  for (const [title, answers] of Object.entries(dialects)) {
+    test(`writes without If-None-Match if the server refuses it with ${title}`, async (context) => {
+      const { bucket, requests } = await scripted(context, [missing, ...answers, ok, missing, ok]);
+      for (const name of ['a', 'b']) {
+        assert.equal(await bucket.create(name, small), 'created');
+        assert.equal(requests.at(-1)?.headers['if-none-match'], undefined);
+      }
+    });
+  }
+
+  test('takes neither a 412 nor a web page for a stored object', async (context) => {
+    const webPage = answer(200, '<html></html>', { 'content-type': 'text/html' });
+    const { bucket } = await scripted(context, [
       missing,
-      refusal(501, 'NotImplemented'),
+      taken,
       missing,
-      ok,
+      taken,
+      missing,
+      taken,
+      missing,
+      webPage,
     ]);
-    assert.equal(await bucket.create('a', small), 'created');
-    assert.equal(requests[3]?.headers['if-none-match'], undefined);
+    await assert.rejects(bucket.create('a', small), /412/);
+    await assert.rejects(bucket.create('a', small), /not S3's/);
+  });
+
+  test('asks the listing whether 403 means a missing object', async (context) => {
+    const denied = refusal(403, 'AccessDenied');
+    const listed = page('<Contents><Key>a</Key><Size>1</Size></Contents>');
+    const { bucket } = await scripted(context, [
+      denied,
+      page(''),
+      ok,
+      denied,
+      ok,
+      denied,
+      page(''),
+      denied,
+      listed,
+    ]);
+    for (const name of ['a', 'b']) assert.equal(await bucket.create(name, small), 'created');
+    await assert.rejects(readObject(bucket, 'c'), { code: 'missing' });
+    await assert.rejects(readObject(bucket, 'a'), { code: 'denied' });
+  });
+
+  test('continues a listing of the first version at its last name', async (context) => {
+    const first = page('<Contents><Key>a</Key><Size>1</Size></Contents><IsTruncated>true</IsTruncated>');
+    const { bucket, requests } = await scripted(context, [first, page('')]);
+    assert.deepEqual(await listNames(bucket), ['a']);
+    assert.match(requests[1]?.url ?? '', /&marker=a/);
   });
 
   test('takes the region from a redirect, the time from a refusal, and replaced keys', async (context) => {

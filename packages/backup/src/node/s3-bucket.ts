@@ -28,11 +28,17 @@ export const s3Sizes: S3Sizes = { partBytes: 8 * 1024 * 1024, partsMax: 10_000, 
 
 /** Marks an object with the call that wrote it, so that a retry after a lost answer knows its own. */
 const writerHeader = 'x-amz-meta-quorate-writer';
+const listRequest = { action: 'list', method: 'GET', key: '', root: 'ListBucketResult' } as const;
 const completionSilenceMaxMs = 120_000;
 /** An abort also runs while a member stops, so it gets one short attempt. */
 const abortSilenceMaxMs = 5000;
 
-type Write = { readonly key: string; readonly writer: string; readonly signal: AbortSignal | undefined };
+/** How servers without `If-None-Match` refuse it, besides with 501. */
+const unsupportedCodes =
+  /NotImplemented|NotSupported|Unsupported|Invalid(?:Argument|Request|Header)|BadRequest/;
+
+type Write = Pick<S3Request, 'key' | 'signal' | 'progressed'> & { readonly writer: string };
+type Commit = Omit<S3Request, 'action' | 'key' | 'signal'>;
 
 /**
  * A bucket on an S3 server. `If-None-Match` makes a write atomic. Some servers ignore that header or refuse it, so each write
@@ -44,6 +50,8 @@ export class S3Bucket implements Bucket {
   readonly #client: S3Client;
   readonly #sizes: S3Sizes;
   #hasConditions = true;
+  /** The refusal that a listing has shown to mean a missing object on this server. */
+  #missingAnswer: string | null = null;
 
   constructor(settings: S3Settings, clock: Clock, random: Random, sizes = s3Sizes) {
     this.url = settings.url;
@@ -52,8 +60,13 @@ export class S3Bucket implements Bucket {
     this.#sizes = sizes;
   }
 
-  async create(name: string, content: ObjectContent, signal?: AbortSignal): Promise<CreateOutcome> {
-    const write = { key: this.#keyOf(name), writer: randomUUID(), signal };
+  async create(
+    name: string,
+    content: ObjectContent,
+    signal?: AbortSignal,
+    progressed?: () => void,
+  ): Promise<CreateOutcome> {
+    const write = { key: this.#keyOf(name), writer: randomUUID(), signal, progressed };
     // This also finds a missing bucket, which some servers would create for a write.
     if ((await this.#find(write)) !== null) return 'exists';
     const parts = partsOf(content, this.#sizes.partBytes, signal);
@@ -78,9 +91,12 @@ export class S3Bucket implements Bucket {
     let offset = 0;
     let etag: string | undefined;
     for (let failures = 1; ; failures++) {
-      const response = await this.#client.open(
-        offset === 0 ? request : { ...request, headers: { range: `bytes=${offset}-` } },
-      );
+      const response = await this.#client
+        .open(offset === 0 ? request : { ...request, headers: { range: `bytes=${offset}-` } })
+        .catch(async (error: unknown) => {
+          if (!isAmbiguous(error) || (await this.#isListed(request))) throw error;
+          throw new BucketError('missing', `${this.url}/${name} does not exist`);
+        });
       const isContinuation =
         offset === 0 ||
         (response.headers.etag === etag &&
@@ -113,9 +129,10 @@ export class S3Bucket implements Bucket {
     };
     let position: Record<string, string> = after === '' ? {} : { 'start-after': this.#prefix + after };
     for (const tokens = new Set<string>(); ; ) {
-      const request = { action: 'list', method: 'GET', key: '', root: 'ListBucketResult', signal } as const;
+      const request = { ...listRequest, signal };
       const { text } = await this.#client.call({ ...request, query: { ...query, ...position } });
-      for (const { name: key, sizeBytes } of pageOf(text)) {
+      const page = pageOf(text);
+      for (const { name: key, sizeBytes } of page) {
         const name = key.slice(this.#prefix.length);
         if (
           key.startsWith(this.#prefix + prefix) &&
@@ -126,7 +143,9 @@ export class S3Bucket implements Bucket {
         }
       }
       if (textOf(text, 'IsTruncated') !== 'true') return;
-      const token = textOf(text, 'NextContinuationToken') ?? '';
+      const continuation = textOf(text, 'NextContinuationToken');
+      // A server without ListObjectsV2 answers in the first version, which continues at a marker.
+      const token = continuation ?? textOf(text, 'NextMarker') ?? page.at(-1)?.name ?? '';
       if (token === '' || tokens.has(token)) {
         throw this.#client.error(
           request,
@@ -134,7 +153,10 @@ export class S3Bucket implements Bucket {
         );
       }
       tokens.add(token);
-      position = { 'continuation-token': token };
+      position =
+        continuation === undefined
+          ? { marker: token, 'start-after': token }
+          : { 'continuation-token': token };
     }
   }
 
@@ -142,7 +164,8 @@ export class S3Bucket implements Bucket {
     try {
       await this.#client.call({ action: 'remove', method: 'DELETE', key: this.#keyOf(name), signal });
     } catch (error) {
-      if (!(error instanceof BucketError && error.code === 'missing')) throw error;
+      if (error instanceof BucketError && error.code === 'missing') return;
+      if (!isAmbiguous(error) || (await this.#isListed({ key: this.#keyOf(name), signal }))) throw error;
     }
   }
 
@@ -162,33 +185,47 @@ export class S3Bucket implements Bucket {
       if (!(error instanceof S3Refused)) throw error;
       if (error.code === 'missing') return null;
       // An empty object has no first byte.
-      if (error.status === 416) return 'exists';
-      throw error;
+      if (error.status === 416) return (await this.#isListed({ key, signal })) ? 'exists' : null;
+      if (!isAmbiguous(error)) throw error;
+      // A listing costs as much as a write, so one is enough until a write meets an object.
+      const answer = `${error.status} ${error.s3Code}`;
+      if (answer !== this.#missingAnswer && (await this.#isListed({ key, signal }))) throw error;
+      this.#missingAnswer = answer;
+      return null;
     }
   }
 
-  /** Sends the request that makes the object appear. */
-  async #commit(write: Write, request: Omit<S3Request, 'action' | 'key' | 'signal'>): Promise<CreateOutcome> {
-    const isConditional = this.#hasConditions;
+  async #isListed({ key, signal }: Pick<S3Request, 'key' | 'signal'>): Promise<boolean> {
+    const query = { 'list-type': '2', prefix: key };
+    const { text } = await this.#client.call({ ...listRequest, query, signal });
+    return pageOf(text).some(({ name }) => name === key);
+  }
+
+  /** Sends the request that makes the object appear. A refusal counts as `exists` only if the object is found. */
+  async #commit(
+    write: Write,
+    request: Commit,
+    isConditional = this.#hasConditions,
+    isRetry = false,
+  ): Promise<CreateOutcome> {
     const headers = { ...request.headers, ...(isConditional ? { 'if-none-match': '*' } : {}) };
     try {
-      await this.#client.call({ ...request, action: 'write', key: write.key, headers, signal: write.signal });
+      await this.#client.call({ ...request, ...write, action: 'write', headers });
+      if (!isConditional) this.#hasConditions = false;
       return 'created';
     } catch (error) {
       if (!(error instanceof S3Refused)) throw error;
-      const isTaken = error.status === 412 || error.s3Code === 'PreconditionFailed';
-      const isUnsupported = error.status === 501 && isConditional;
-      const mayBeTaken = ['ConditionalRequestConflict', 'NoSuchUpload'].includes(error.s3Code);
+      const isTaken = [304, 412].includes(error.status) || error.s3Code === 'PreconditionFailed';
+      const isUnsupported = error.status === 501 || unsupportedCodes.test(error.s3Code);
+      const mayBeTaken =
+        error.status === 409 || ['ConditionalRequestConflict', 'NoSuchUpload'].includes(error.s3Code);
       if (!isTaken && !isUnsupported && !mayBeTaken) throw error;
+      this.#missingAnswer = null;
       const outcome = await this.#find(write);
-      if (outcome !== null || isTaken) return outcome ?? 'exists';
-      if (!isUnsupported) throw error;
-      this.#hasConditions = false;
-      return this.#commit(write, request).catch((failure: unknown) => {
-        // The header was not what the server lacks.
-        this.#hasConditions = true;
-        throw failure;
-      });
+      if (outcome !== null) return outcome;
+      if (!isConditional || mayBeTaken) throw error;
+      // The object may just have been removed. After a second refusal, the server fails every condition.
+      return this.#commit(write, request, isTaken && !isRetry, true);
     }
   }
 
@@ -197,7 +234,7 @@ export class S3Bucket implements Bucket {
     first: Uint8Array,
     rest: AsyncGenerator<Uint8Array, undefined>,
   ): Promise<CreateOutcome> {
-    const target = { action: 'write', key: write.key, signal: write.signal };
+    const target = { ...write, action: 'write' };
     const begin = {
       ...target,
       method: 'POST',
@@ -260,6 +297,15 @@ export class S3Bucket implements Bucket {
       if (!(error instanceof BucketError)) throw error;
     }
   }
+}
+
+/** Whether a refusal may mean a missing object. S3 answers 403 for one if the right to list is limited to a prefix. */
+function isAmbiguous(error: unknown): boolean {
+  return (
+    error instanceof S3Refused &&
+    [403, 404].includes(error.status) &&
+    ['', 'AccessDenied', 'Forbidden', 'NotFound', 'NoSuchObject'].includes(error.s3Code)
+  );
 }
 
 /** Names are not asked for URL-encoded: servers disagree on what `+` means then, and XML's escapes are enough for `textOf`. */

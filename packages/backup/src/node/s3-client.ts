@@ -2,6 +2,7 @@ import { createHash, getFips } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import type { Clock, Random } from './clock.ts';
 import { AwsV4Signer } from 'aws4fetch';
+import { advice, flag, type Wording } from '@quorate/protocol/internal';
 import { BucketError } from '../format/bucket.ts';
 import { isS3Region } from './bucket-url.ts';
 import { HttpExchange, type HttpResponse, timedOut } from './http-exchange.ts';
@@ -24,6 +25,7 @@ export interface S3Request {
   readonly silenceMaxMs?: number;
   readonly attemptsMax?: number;
   readonly signal: AbortSignal | undefined;
+  readonly progressed?: (() => void) | undefined;
 }
 
 export const s3Limits = {
@@ -47,7 +49,6 @@ export class S3Client {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #exchange: HttpExchange;
-  #keys: S3Keys;
   #region: string;
   #skewMs = 0;
 
@@ -55,18 +56,20 @@ export class S3Client {
     this.#settings = settings;
     this.#clock = clock;
     this.#random = random;
-    this.#exchange = new HttpExchange(clock, settings.endpoint?.protocol !== 'http:', settings.ca);
-    this.#keys = settings.keySource.keys;
+    this.#exchange = new HttpExchange(clock, settings);
     this.#region = settings.region;
   }
 
   /** Returns a successful answer with its text. S3 can report an error in the body of an answer with status 200. */
   call(request: S3Request): Promise<{ headers: HttpResponse['headers']; text: string }> {
-    return this.#retried(request, async (response) => {
+    return this.#retried(request, async (response, keys) => {
       const text = await this.#readText(response);
-      if (isDocument(text, 'Error')) throw this.#refused(request, response, text, this.#keys);
+      if (isDocument(text, 'Error')) throw this.#refused(request, response, text, keys);
       if (request.root !== undefined && !isDocument(text, request.root)) {
-        throw this.error(request, "the answer is cut off or is not S3's; check --backup-s3-endpoint");
+        throw this.error(
+          request,
+          advice`the answer is cut off or is not S3's; check ${flag('backup-s3-endpoint')}`,
+        );
       }
       return { headers: response.headers, text };
     });
@@ -81,8 +84,8 @@ export class S3Client {
   }
 
   /** The error for an answer that makes no sense. */
-  error(request: S3Request, reason: string): BucketError {
-    return new BucketError('unavailable', `${this.#failure(request)}: ${reason}`);
+  error(request: S3Request, reason: Wording): BucketError {
+    return new BucketError('unavailable', advice`${this.#failure(request)}: ${reason}`);
   }
 
   async *#explained(request: S3Request, body: HttpResponse['body']): HttpResponse['body'] {
@@ -94,23 +97,31 @@ export class S3Client {
     }
   }
 
-  async #retried<T>(request: S3Request, take: (response: HttpResponse) => Promise<T>): Promise<T> {
+  async #retried<T>(
+    request: S3Request,
+    take: (response: HttpResponse, keys: S3Keys) => Promise<T>,
+  ): Promise<T> {
+    const { keySource } = this.#settings;
     const digests = await digestHeaders(request);
     for (let attempt = 1; ; attempt++) {
-      const signing = { keys: this.#keys, region: this.#region, skewMs: this.#skewMs };
+      const signing = { region: this.#region, skewMs: this.#skewMs };
+      let hasOtherKeys = false;
       try {
-        const response = await this.#send(request, digests);
-        if (response.status >= 200 && response.status < 300) return await take(response);
+        const keys = await keySource.current(request.signal);
+        const response = await this.#send(request, digests, keys);
+        if (isSuccess(request, response)) return await take(response, keys);
         const text = await this.#readText(response);
-        await this.#learn(response, text);
-        throw this.#refused(request, response, text, signing.keys);
+        this.#learn(response, text);
+        const refused = this.#refused(request, response, text, keys);
+        hasOtherKeys =
+          [400, 401, 403].includes(response.status) && (await keySource.replace(keys, refused.s3Code));
+        throw refused;
       } catch (cause) {
         request.signal?.throwIfAborted();
         const error = connectionError(this.#failure(request), cause);
         if (!(error instanceof BucketError) || attempt >= (request.attemptsMax ?? s3Limits.attemptsMax))
           throw error;
-        const hasLearned =
-          signing.keys !== this.#keys || signing.region !== this.#region || signing.skewMs !== this.#skewMs;
+        const hasLearned = hasOtherKeys || signing.region !== this.#region || signing.skewMs !== this.#skewMs;
         if (hasLearned) continue;
         if (error.code !== 'unavailable' || needsNewUpload(request, error)) throw error;
         await this.#pause(attempt, request.signal);
@@ -118,11 +129,15 @@ export class S3Client {
     }
   }
 
-  async #send(request: S3Request, digests: Readonly<Record<string, string>>): Promise<HttpResponse> {
+  async #send(
+    request: S3Request,
+    digests: Readonly<Record<string, string>>,
+    keys: S3Keys,
+  ): Promise<HttpResponse> {
     const { method, signal, body = new Uint8Array(), silenceMaxMs = s3Limits.silenceMaxMs } = request;
     const url = requestUrl(this.#settings, this.#region, request.key, request.query);
     const signed = await new AwsV4Signer({
-      ...this.#keys,
+      ...keys,
       method,
       url: url.href,
       headers: { ...request.headers, ...digests },
@@ -131,19 +146,24 @@ export class S3Client {
       datetime: new Date(this.#clock.wallMs() + this.#skewMs).toISOString().replaceAll(/[:-]|\.\d{3}/g, ''),
     }).sign();
     const headers = Object.fromEntries(signed.headers);
-    return this.#exchange.send({ method, url, headers, body, silenceMaxMs, signal });
+    return this.#exchange.send({
+      method,
+      url,
+      headers,
+      body,
+      silenceMaxMs,
+      signal,
+      progressed: request.progressed,
+    });
   }
 
   /** Only the name of a region is taken from a redirect. The keys go to no host that an answer names. */
-  async #learn({ status, headers }: HttpResponse, text: string): Promise<void> {
+  #learn({ status, headers }: HttpResponse, text: string): void {
     if (![301, 307, 400, 401, 403].includes(status)) return;
     const region = headers['x-amz-bucket-region'] ?? textOf(text, 'Region');
     if (typeof region === 'string' && isS3Region(region)) this.#region = region;
     const skewMs = Date.parse(headers.date ?? '') - this.#clock.wallMs();
     if (Math.abs(skewMs - this.#skewMs) > skewMaxMs) this.#skewMs = skewMs;
-    if (status < 400) return;
-    const keys = await this.#settings.keySource.reload();
-    if (JSON.stringify(keys) !== JSON.stringify(this.#keys)) this.#keys = keys;
   }
 
   async #readText({ body }: HttpResponse): Promise<string> {
@@ -167,8 +187,10 @@ export class S3Client {
 
   #failure({ action, key }: S3Request): string {
     const { url, bucket } = this.#settings;
-    const { origin } = requestUrl(this.#settings, this.#region, '');
-    return `cannot ${action} ${key === '' ? url : `s3://${bucket}/${key}`} at ${origin}`;
+    const server = requestUrl(this.#settings, this.#region, '');
+    const proxy = this.#settings.proxyFor(server);
+    const way = proxy === null ? server.origin : `${server.origin} through the proxy ${proxy.origin}`;
+    return `cannot ${action} ${key === '' ? url : `s3://${bucket}/${key}`} at ${way}`;
   }
 
   async #pause(attempt: number, signal: AbortSignal | undefined): Promise<void> {
@@ -184,6 +206,12 @@ export class S3Client {
     });
     signal?.throwIfAborted();
   }
+}
+
+/** A proxy's login page, or a web console on the wrong port, answers everything with 200. That is no stored object. */
+function isSuccess({ method, root }: S3Request, { status, headers }: HttpResponse): boolean {
+  const isPage = headers['content-type']?.startsWith('text/html') === true && headers.etag === undefined;
+  return status >= 200 && status < 300 && !(isPage && root === undefined && method !== 'DELETE');
 }
 
 /** After a conflict S3 wants a multipart upload to begin again. A single PUT may be retried. */

@@ -1,3 +1,4 @@
+import { advice, flag, type Wording } from '@quorate/protocol/internal';
 import { BucketError, type BucketErrorCode } from '../format/bucket.ts';
 import type { S3Keys } from './s3-keys.ts';
 import type { S3Settings } from './s3-settings.ts';
@@ -16,9 +17,9 @@ export class S3Refused extends BucketError {
 
   /** `failure` begins the message. Of the answer it quotes only the code and the message: the rest may repeat the request. */
   constructor(failure: string, refusal: Refusal, settings: S3Settings, keys: S3Keys) {
-    const [code, advice] = classify(refusal, settings);
+    const [code, reason] = classify(refusal, settings);
     const said = withoutKeys(`${refusal.code}${refusal.message === '' ? '' : `: ${refusal.message}`}`, keys);
-    super(code, `${failure}: ${advice} (${`HTTP ${refusal.status} ${said}`.trim()})`);
+    super(code, advice`${failure}: ${reason} (${`HTTP ${refusal.status} ${said}`.trim()})`);
     this.status = refusal.status;
     this.s3Code = refusal.code;
   }
@@ -33,7 +34,7 @@ const passingCodes = new Set([
   'XAmzContentSHA256Mismatch',
 ]);
 
-function classify({ status, code }: Refusal, { bucket, keySource }: S3Settings): [BucketErrorCode, string] {
+function classify({ status, code }: Refusal, { bucket, keySource }: S3Settings): [BucketErrorCode, Wording] {
   switch (code) {
     case 'NoSuchKey':
       return ['missing', 'it does not exist'];
@@ -41,12 +42,12 @@ function classify({ status, code }: Refusal, { bucket, keySource }: S3Settings):
     case 'InvalidBucketName':
       return [
         'denied',
-        `there is no bucket ${bucket}; create it, or check its name and --backup-s3-endpoint`,
+        advice`there is no bucket ${bucket}; create it, or check its name and ${flag('backup-s3-endpoint')}`,
       ];
     case 'InvalidAccessKeyId':
       return [
         'denied',
-        `wrong credentials: the server does not know the access key; check ${keySource.name} and --backup-s3-endpoint`,
+        advice`wrong credentials: the server does not know the access key; check ${keySource.name} and ${flag('backup-s3-endpoint')}`,
       ];
     case 'SignatureDoesNotMatch':
       return [
@@ -65,23 +66,33 @@ function classify({ status, code }: Refusal, { bucket, keySource }: S3Settings):
     case 'InvalidObjectState':
       return ['denied', 'it is in an archive storage class; restore it there first'];
     case 'AuthorizationHeaderMalformed':
-      return ['denied', 'the server expects another region or other keys; check --backup-s3-region'];
+      return [
+        'denied',
+        advice`the server expects another region or other keys; check ${flag('backup-s3-region')}`,
+      ];
   }
   if (status === 507 || /Quota|StorageFull|InsufficientStorage/.test(code)) {
     return ['full', 'the bucket is full; make room, or keep backups for a shorter time'];
   }
   if (
     (status >= 500 && status !== 501) ||
-    status < 300 ||
+    (status < 300 && code !== '') ||
     [408, 409, 429].includes(status) ||
     passingCodes.has(code)
   ) {
     return ['unavailable', 'the server is busy or has failed; try again later'];
   }
-  if (status < 400)
-    return ['denied', 'the bucket is at another address; check --backup-s3-endpoint and --backup-s3-region'];
+  if (status === 407) return ['denied', 'the proxy wants a login; put the user and password into its URL'];
+  if (status >= 300 && status < 400)
+    return [
+      'denied',
+      advice`the bucket is at another address; check ${flag('backup-s3-endpoint')} and ${flag('backup-s3-region')}`,
+    ];
   if (code === '')
-    return ['denied', "the answer is not S3's; check --backup-s3-endpoint, with its scheme and port"];
+    return [
+      'denied',
+      advice`the answer is not S3's; check ${flag('backup-s3-endpoint')}, with its scheme and port`,
+    ];
   if (status === 401 || status === 403) {
     return [
       'denied',
@@ -104,12 +115,12 @@ export function connectionError(failure: string, cause: unknown): unknown {
   if (cause instanceof BucketError || !(cause instanceof Error)) return cause;
   const { code } = cause as NodeJS.ErrnoException;
   if (typeof code !== 'string') return cause;
-  const error = (kind: BucketErrorCode, advice: string): BucketError =>
-    new BucketError(kind, `${failure}: ${advice} (${code})`);
+  const error = (kind: BucketErrorCode, reason: Wording): BucketError =>
+    new BucketError(kind, advice`${failure}: ${reason} (${code})`);
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     return error(
       'denied',
-      "the server's certificate is for another name; check --backup-s3-endpoint and --backup-s3-addressing",
+      advice`the server's certificate is for another name; check ${flag('backup-s3-endpoint')} and ${flag('backup-s3-addressing')}`,
     );
   }
   if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID') {
@@ -121,7 +132,7 @@ export function connectionError(failure: string, cause: unknown): unknown {
   if (/CERT|UNABLE_TO_VERIFY|INVALID_CA/.test(code)) {
     return error(
       'denied',
-      "the server's certificate is from an untrusted CA; give that CA's certificate with --backup-ca-file",
+      advice`the server's certificate is from an untrusted CA; give that CA's certificate with ${flag('backup-ca-file')}`,
     );
   }
   if (
@@ -131,7 +142,7 @@ export function connectionError(failure: string, cause: unknown): unknown {
   ) {
     return error(
       'denied',
-      'the TLS handshake failed; if the server has no TLS, begin --backup-s3-endpoint with http://',
+      advice`the TLS handshake failed; if the server has no TLS, begin ${flag('backup-s3-endpoint')} with http://`,
     );
   }
   const reasons: Readonly<Record<string, string>> = {
@@ -142,6 +153,6 @@ export function connectionError(failure: string, cause: unknown): unknown {
   };
   return error(
     'unavailable',
-    `${reasons[code] ?? cause.message}; check the server, the network and --backup-s3-endpoint`,
+    advice`${reasons[code] ?? cause.message}; check the server, the network and ${flag('backup-s3-endpoint')}`,
   );
 }

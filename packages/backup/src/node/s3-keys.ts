@@ -2,6 +2,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { decodeTextFile } from '@quorate/protocol/internal';
 import { diskErrorCode } from '@quorate/storage/internal';
 import { BucketError } from '../format/bucket.ts';
+import { type Profile, parseProfile } from './aws-file.ts';
 
 /** The credentials of S3. No message quotes them, or a line of their file. */
 export interface S3Keys {
@@ -13,39 +14,47 @@ export interface S3Keys {
 export interface KeySource {
   /** Where the keys come from, for messages. */
   readonly name: string;
-  readonly keys: S3Keys;
-  /** Reads the keys again, because they may have been replaced. */
-  reload(): Promise<S3Keys>;
+  current(signal: AbortSignal | undefined): Promise<S3Keys>;
+  /** The server has refused a request with these keys. Resolves with whether `current` has others for a retry. */
+  replace(refused: S3Keys, s3Code: string): Promise<boolean>;
 }
+
+/** The value of a variable, unless it is unset or empty. */
+export type Variables = (name: string) => string | undefined;
 
 const fileMaxBytes = 1024 * 1024;
 
-/** Keys come from the given file, from the variables, or from the file that a variable names, and from nowhere else. */
-export async function openKeys(
-  file: string | undefined,
-  variable: (name: string) => string | undefined,
-): Promise<KeySource> {
-  if (
-    file === undefined &&
-    (variable('AWS_ACCESS_KEY_ID') ?? variable('AWS_SECRET_ACCESS_KEY')) !== undefined
-  ) {
-    const keys = keysOf('the environment', (name) => variable(name.toUpperCase()), 'upper');
-    return { name: 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY', keys, reload: async () => keys };
-  }
-  const path = file ?? variable('AWS_SHARED_CREDENTIALS_FILE');
-  if (path === undefined) {
-    throw denied(
-      'S3 needs credentials; give --backup-credentials-file, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
-    );
-  }
-  const load = async (): Promise<S3Keys> => {
-    const { text } = await readSettingsFile('credentials file', path);
-    return parseKeys(text, `the credentials file ${path}`, variable('AWS_PROFILE'));
+export function keysOfEnvironment(variable: Variables): KeySource | null {
+  if ((variable('AWS_ACCESS_KEY_ID') ?? variable('AWS_SECRET_ACCESS_KEY')) === undefined) return null;
+  const keys = keysOf('the environment', (name) => variable(name.toUpperCase()), 'upper');
+  return {
+    name: 'AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
+    current: async () => keys,
+    replace: async () => false,
   };
+}
+
+/** Reads a credentials file. Its keys are read again after a refusal, because they may have been replaced. */
+export async function openCredentialsFile(
+  path: string,
+  wanted: string | undefined,
+): Promise<{ source: string; profile: Profile; keySource: KeySource }> {
+  const source = `the credentials file ${path}`;
   const { text, isRegular } = await readSettingsFile('credentials file', path);
-  const keys = parseKeys(text, `the credentials file ${path}`, variable('AWS_PROFILE'));
-  // A pipe can be read only once.
-  return { name: path, keys, reload: isRegular ? load : async () => keys };
+  const profile = parseProfile(text, source, wanted);
+  let keys = keysOfProfile(profile, source);
+  const replace = async (refused: S3Keys): Promise<boolean> => {
+    // A pipe can be read only once.
+    if (!isRegular) return false;
+    const fresh = parseProfile((await readSettingsFile('credentials file', path)).text, source, wanted);
+    const freshKeys = keysOfProfile(fresh, source);
+    if (['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'].some((name) => fresh.get(name) !== profile.get(name))) {
+      throw denied(`${source} names another endpoint now; restart to use it`);
+    }
+    keys = freshKeys;
+    return JSON.stringify(keys) !== JSON.stringify(refused);
+  };
+  return { source, profile, keySource: { name: path, current: async () => keys, replace } };
 }
 
 const explanations: Readonly<Record<string, string>> = {
@@ -72,80 +81,8 @@ export async function readSettingsFile(
   }
 }
 
-/**
- * Reads AWS's file of credentials, a file of variables, or the CSV file that AWS's console offers with a new key.
- * Without `profile` it takes `default`, or else the only profile.
- */
-export function parseKeys(text: string, source: string, profile: string | undefined): S3Keys {
-  const profiles = parseCsv(text, source) ?? parseProfiles(text, source);
-  const named = [...profiles.keys()].filter((name) => name !== '');
-  const fallback =
-    ['default', ''].find((name) => profiles.has(name)) ?? (named.length === 1 ? named[0] : undefined);
-  const chosen = named.length === 0 ? '' : (profile ?? fallback);
-  const settings = chosen === undefined ? undefined : profiles.get(chosen);
-  if (settings === undefined && named.length > 0) {
-    throw denied(
-      `${source} has no keys for the profile ${profile ?? 'default'}; set AWS_PROFILE to one of: ${named.join(', ')}`,
-    );
-  }
-  return keysOf(source, (name) => settings?.get(name), 'lower');
-}
-
-type Profiles = Map<string, Map<string, string>>;
-
-const settingNames = ['aws_access_key_id', 'aws_secret_access_key', 'aws_session_token'];
-
-/** The profiles that have keys. Lines before the first heading belong to the profile with the empty name. */
-function parseProfiles(text: string, source: string): Profiles {
-  const profiles: Profiles = new Map();
-  let profile = '';
-  for (const [index, whole] of text.split('\n').entries()) {
-    const line = whole.replace(/(?:^|\s)[#;].*/, '').trim();
-    if (line.startsWith('[') && line.endsWith(']')) {
-      profile = line
-        .slice(1, -1)
-        .trim()
-        .replace(/^profile\s/, '')
-        .trim();
-      continue;
-    }
-    const separator = line.replace(/^\$env:/i, '$env ').search(/[=:]/);
-    const name = line
-      .slice(0, Math.max(separator, 0))
-      .toLowerCase()
-      .replace(/^(?:export\s|set\s|\$env:)/, '')
-      .trim();
-    if (!settingNames.includes(name)) continue;
-    const value = unquoted(line.slice(separator + 1));
-    const settings = profiles.get(profile) ?? new Map<string, string>();
-    if ((settings.get(name) ?? value) !== value) {
-      throw denied(`${source} has a second ${name} in line ${index + 1}; remove one of them`);
-    }
-    profiles.set(profile, settings.set(name, value));
-  }
-  return profiles;
-}
-
-function parseCsv(text: string, source: string): Profiles | null {
-  const lines = text.split('\n').map((line) => line.split(/[,;\t]/).map(unquoted));
-  const headerAt = lines.findIndex((cells) => cells.some((cell) => /^access key id$/i.test(cell)));
-  if (headerAt === -1) return null;
-  const [row = [], ...others] = lines
-    .slice(headerAt + 1)
-    .filter((cells) => cells.some((cell) => cell !== ''));
-  if (others.length > 0)
-    throw denied(`${source} has several rows below its header; keep only the one with the key`);
-  if (row.length > (lines[headerAt]?.length ?? 0))
-    throw denied(`${source} has more values than titles; download it again`);
-  const settings = (lines[headerAt] ?? []).map((title, column): [string, string] => [
-    `aws_${title.toLowerCase().replaceAll(' ', '_')}`,
-    row[column] ?? '',
-  ]);
-  return new Map([['', new Map(settings)]]);
-}
-
-function unquoted(value: string): string {
-  return value.trim().replace(/^(["'])(.*)\1$/, '$2');
+export function keysOfProfile(profile: Profile, source: string): S3Keys {
+  return keysOf(source, (name) => profile.get(name.toUpperCase()), 'lower');
 }
 
 function keysOf(

@@ -1,10 +1,18 @@
 import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import type { BucketOptions } from './bucket-url.ts';
-import { parseKeys } from './s3-keys.ts';
+import { parseProfile } from './aws-file.ts';
+import { keysOfProfile } from './s3-keys.ts';
 import { readS3Settings, requestUrl } from './s3-settings.ts';
 
 const environment = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'hunter2' };
+
+function parseKeys(text: string, source: string, profile: string | undefined) {
+  return keysOfProfile(parseProfile(text, source, profile), source);
+}
 
 async function urlOf(bucket: string, options: BucketOptions): Promise<string> {
   const settings = await readS3Settings(
@@ -65,4 +73,40 @@ test('keys are read as people save them', () => {
     /second aws_access_key_id in line 3/,
   );
   assert.throws(() => parseKeys('aws_access_key_id = “id”', 'file', undefined), /not printable ASCII/);
+});
+
+test('no setting of a credentials file is dropped silently', async (context) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-keys-'));
+  context.after(async () => rm(directory, { recursive: true }));
+  const credentialsFile = join(directory, 'credentials');
+  const read = async (lines: string, options: BucketOptions = { credentialsFile }) => {
+    await writeFile(credentialsFile, `[default]\naws_access_key_id=a\naws_secret_access_key=b\n${lines}`);
+    return readS3Settings({ kind: 's3', url: '', bucket: 'b', prefix: '' }, options);
+  };
+  const own = 'http://127.0.0.1:1';
+  for (const lines of [
+    `export AWS_ENDPOINT_URL="${own}"`,
+    `QUORATE_BACKUP_S3_ENDPOINT=${own}`,
+    `endpoint = ${own}\noutput = json`,
+    `s3 =\n  endpoint_url = ${own}\n  addressing_style = path`,
+    `services = mine\n[services mine]\ns3 =\n  endpoint_url = ${own}`,
+  ]) {
+    for (const options of [
+      { credentialsFile },
+      { environment: { ...environment, AWS_CONFIG_FILE: credentialsFile } },
+    ]) {
+      const { endpoint, region, warnings } = await read(`region = here\n${lines}`, options);
+      assert.deepEqual([endpoint?.origin, region, warnings], [own, 'here', []], lines);
+    }
+  }
+  for (const lines of ['endpoint_url =', 'services = absent', `MINIO_ENDPOINT=${own}`]) {
+    await assert.rejects(read(lines), /would go to Amazon/, lines);
+  }
+  const { warnings, keySource } = await read('endpoint_url = 127.0.0.1:2\nrole_arn = r', {
+    credentialsFile,
+    endpoint: own,
+  });
+  assert.match(warnings.join(), /^AWS_ENDPOINT_URL .* overridden .*,AWS_ROLE_ARN .* not supported/);
+  await read(`endpoint_url = ${own}`);
+  await assert.rejects(keySource.replace(await keySource.current(undefined), ''), /another endpoint now/);
 });

@@ -1,12 +1,24 @@
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { MalformedValue } from '@quorate/protocol/internal';
+import { advice, flag, MalformedValue } from '@quorate/protocol/internal';
 import { BucketError } from '../format/bucket.ts';
 import { type BucketLocation, type BucketOptions, parseS3Endpoint, parseS3Region } from './bucket-url.ts';
-import { type KeySource, openKeys, readSettingsFile } from './s3-keys.ts';
+import { parseProfile } from './aws-file.ts';
+import { type Clock, systemClock } from './clock.ts';
+import type { HttpRoute } from './http-exchange.ts';
+import { proxyFor } from './http-proxy.ts';
+import {
+  type KeySource,
+  keysOfEnvironment,
+  openCredentialsFile,
+  readSettingsFile,
+  type Variables,
+} from './s3-keys.ts';
+import { openRole, type Sts } from './s3-role.ts';
+import { S3Variables, type SettingsFile } from './s3-variables.ts';
 
 /** Where a bucket is, and how to be let in. */
-export interface S3Settings {
+export interface S3Settings extends HttpRoute {
   readonly url: string;
   readonly bucket: string;
   readonly prefix: string;
@@ -14,44 +26,133 @@ export interface S3Settings {
   readonly endpoint: URL | null;
   readonly region: string;
   readonly addressing: 'path' | 'host';
-  /** Null for the CAs that Node.js trusts. */
-  readonly ca: readonly string[] | null;
   readonly keySource: KeySource;
+  /** The settings that have no effect. */
+  readonly warnings: readonly string[];
 }
 
-/** Completes the options from the variables, and reads the files. Fails with `denied`. */
+const endpointNames = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'];
+
+/** Completes the options from the variables and from the files that they name. Fails with `denied`. */
 export async function readS3Settings(
   { url, bucket, prefix }: Extract<BucketLocation, { kind: 's3' }>,
   options: BucketOptions,
+  clock: Clock = systemClock,
 ): Promise<S3Settings> {
-  const variable = (name: string): string | undefined => {
-    const value = options.environment?.[name]?.trim();
-    return value === '' ? undefined : value;
+  const environment: Variables = (name) => options.environment?.[name]?.trim() || undefined;
+  const { files, keys, warnings } = await readFiles(options.credentialsFile, environment);
+  const variables = new S3Variables(environment, files);
+  const endpoint = variables.first(
+    parseS3Endpoint,
+    { flag: 'backup-s3-endpoint', text: options.endpoint },
+    endpointNames,
+  );
+  const region =
+    variables.first(parseS3Region, { flag: 'backup-s3-region', text: options.region }, [
+      'AWS_REGION',
+      'AWS_DEFAULT_REGION',
+    ]) ?? 'us-east-1';
+  const addressing = addressingOf(options, variables, endpoint, bucket);
+  const caFile = variables.first(String, { flag: 'backup-ca-file', text: options.caFile }, ['AWS_CA_BUNDLE']);
+  const route: HttpRoute = {
+    ca: caFile === null ? null : await readCertificates(caFile),
+    proxyFor: (target) => proxyFor(target, variables.get),
   };
-  const first = <T>(
-    parse: (text: string) => T,
-    flag: string,
-    given: string | undefined,
-    names: string[],
-  ): T | null => {
-    const source = given === undefined ? names.find((name) => variable(name) !== undefined) : flag;
+  const findSts = (): Sts => ({ endpoint: stsEndpoint(variables, endpoint, region), region, route });
+  const keySource = keys ?? openRole(variables.get, findSts, clock);
+  if (keySource === null) {
+    throw new BucketError(
+      'denied',
+      advice`S3 needs credentials; give ${flag('backup-credentials-file')}, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the pod or container a role`,
+    );
+  }
+  const settings = { url, bucket, prefix, endpoint, region, addressing, ...route, keySource, warnings };
+  const proxy = route.proxyFor(requestUrl(settings, region, ''));
+  if (options.caFile !== undefined && endpoint?.protocol === 'http:' && proxy?.protocol !== 'https:') {
+    warnings.push(`the CA file changes nothing: ${endpoint.origin} has no TLS`);
+  }
+  warnings.push(...unusedSettings(variables, options, endpoint));
+  return settings;
+}
+
+/** Keys come from the given file, or else from the variables, or else from the file that a variable names. */
+async function readFiles(given: string | undefined, environment: Variables) {
+  const wanted = environment('AWS_PROFILE');
+  const ownKeys = given === undefined ? keysOfEnvironment(environment) : null;
+  const path = given ?? environment('AWS_SHARED_CREDENTIALS_FILE');
+  const credentials = ownKeys !== null || path === undefined ? null : await openCredentialsFile(path, wanted);
+  const files: SettingsFile[] = credentials === null ? [] : [credentials];
+  const warnings: string[] = [];
+  for (const other of [credentials === null ? path : undefined, environment('AWS_CONFIG_FILE')]) {
+    if (other === undefined) continue;
+    const source = `the AWS file ${other}`;
     try {
-      return source === undefined ? null : parse(given ?? variable(source) ?? '');
+      const { text } = await readSettingsFile('AWS file', other);
+      files.push({ source, profile: parseProfile(text, source, wanted, 'configuration') });
     } catch (error) {
-      throw error instanceof MalformedValue ? new BucketError('denied', `${source} ${error.message}`) : error;
+      // The variable may be set for another program.
+      if (!(error instanceof BucketError)) throw error;
+      warnings.push(error.message);
     }
-  };
-  const endpoint = first(parseS3Endpoint, '--backup-s3-endpoint', options.endpoint, [
-    'AWS_ENDPOINT_URL_S3',
-    'AWS_ENDPOINT_URL',
-  ]);
-  const region = first(parseS3Region, '--backup-s3-region', options.region, [
-    'AWS_REGION',
-    'AWS_DEFAULT_REGION',
-  ]);
-  // Amazon's certificates do not cover the name of a bucket with a dot.
-  const addressing =
-    options.addressing ?? (endpoint === null && /^[a-z0-9-]{1,63}$/.test(bucket) ? 'host' : 'path');
+  }
+  if (wanted !== undefined && files.length === 0) {
+    warnings.push('AWS_PROFILE changes nothing without a credentials file: ~/.aws is not read');
+  }
+  const keys = ownKeys ?? credentials?.keySource ?? null;
+  const role = [
+    'AWS_ROLE_ARN',
+    'AWS_CONTAINER_CREDENTIALS_FULL_URI',
+    'AWS_CONTAINER_CREDENTIALS_RELATIVE_URI',
+  ].find(environment);
+  if (keys !== null && role !== undefined)
+    warnings.push(`${role} changes nothing: the keys come from ${keys.name}`);
+  return { files, keys, warnings };
+}
+
+/** Returns warnings. Fails instead if a file means another server, and requests would go to Amazon. */
+function unusedSettings(
+  variables: S3Variables,
+  { environment = {} }: BucketOptions,
+  endpoint: URL | null,
+): string[] {
+  const unused = variables.unused();
+  const warnings = unused.map(({ warning }) => warning);
+  if (endpoint !== null) return warnings;
+  const consequence = "so requests would go to Amazon's default endpoint";
+  const lost = unused.find(({ name }) =>
+    /^(?:AWS_(?:ENDPOINT_URL(?:_S3)?|SERVICES|S3_(?:URL|HOST)|(?:MINIO|R2|B2)_ENDPOINT\w*)|URL)$/.test(name),
+  );
+  if (lost !== undefined) {
+    throw new BucketError(
+      'denied',
+      `${lost.warning}, ${consequence}; write endpoint_url = URL, or remove it`,
+    );
+  }
+  const others = [
+    'AWS_ENDPOINT',
+    'AWS_S3_ENDPOINT',
+    'S3_ENDPOINT',
+    'S3_ENDPOINT_URL',
+    'AWS_USE_FIPS_ENDPOINT',
+    'AWS_USE_DUALSTACK_ENDPOINT',
+  ];
+  for (const name of [...endpointNames, ...others]) {
+    if ((environment[name] ?? 'false') === 'false') continue;
+    warnings.push(
+      `${name} is ${others.includes(name) ? 'not read' : 'empty'}, ${consequence}; for another, set AWS_ENDPOINT_URL_S3`,
+    );
+  }
+  return warnings;
+}
+
+function addressingOf(
+  options: BucketOptions,
+  variables: S3Variables,
+  endpoint: URL | null,
+  bucket: string,
+): 'path' | 'host' {
+  const option = { flag: 'backup-s3-addressing', text: options.addressing };
+  const addressing = variables.first(parseAddressing, option, ['AWS_S3_ADDRESSING_STYLE']);
   if (
     addressing === 'host' &&
     endpoint !== null &&
@@ -59,20 +160,33 @@ export async function readS3Settings(
   ) {
     throw new BucketError(
       'denied',
-      '--backup-s3-addressing host needs a server with a name, not an IP address; use path',
+      advice`${flag('backup-s3-addressing')} host needs a server with a name, not an IP address; use path`,
     );
   }
-  const caFile = options.caFile ?? variable('AWS_CA_BUNDLE');
-  return {
-    url,
-    bucket,
-    prefix,
-    endpoint,
-    region: region ?? 'us-east-1',
-    addressing,
-    ca: caFile === undefined ? null : await readCertificates(caFile),
-    keySource: await openKeys(options.credentialsFile, variable),
-  };
+  // Amazon's certificates do not cover the name of a bucket with a dot.
+  return addressing ?? (endpoint === null && /^[a-z0-9-]{1,63}$/.test(bucket) ? 'host' : 'path');
+}
+
+function parseAddressing(text: string): 'path' | 'host' | null {
+  if (text === 'auto') return null;
+  if (text === 'virtual') return 'host';
+  if (text === 'path' || text === 'host') return text;
+  throw new MalformedValue('is none of path, virtual and auto');
+}
+
+/** The token of a pod goes to Amazon only if the bucket is there. */
+function stsEndpoint(variables: S3Variables, s3: URL | null, region: string): URL {
+  const named = variables.first(parseS3Endpoint, undefined, ['AWS_ENDPOINT_URL_STS', 'AWS_ENDPOINT_URL']);
+  if (named !== null) return named;
+  if (s3 === null || /\.amazonaws\.com(?:\.cn)?$/.test(s3.hostname)) return amazonEndpoint('sts', region);
+  throw new BucketError(
+    'denied',
+    `a role for ${s3.origin} needs AWS_ENDPOINT_URL_STS: the server that issues its keys`,
+  );
+}
+
+function amazonEndpoint(service: 's3' | 'sts', region: string): URL {
+  return new URL(`https://${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`);
 }
 
 /** The URL of an object, or of the bucket if `key` is empty. */
@@ -82,8 +196,7 @@ export function requestUrl(
   key: string,
   query: Readonly<Record<string, string>> = {},
 ): URL {
-  const server =
-    endpoint ?? new URL(`https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`);
+  const server = endpoint ?? amazonEndpoint('s3', region);
   const host = addressing === 'host' ? `${bucket}.${server.host}` : server.host;
   const parts = [...(addressing === 'host' ? [] : [bucket]), ...(key === '' ? [] : key.split('/'))];
   const path = `${server.pathname.replace(/\/$/, '')}/${parts.map(escape).join('/')}`;
@@ -103,12 +216,12 @@ function escape(text: string): string {
 async function readCertificates(path: string): Promise<string[]> {
   const { text } = await readSettingsFile('CA file', path);
   const bodies = [...text.matchAll(/-----BEGIN CERTIFICATE-----([^-]*)/g)].map((match) => match[1] ?? '');
-  const advice = 'give the certificate of the CA in PEM format';
+  const remedy = 'give the certificate of the CA in PEM format';
   if (bodies.length === 0)
-    throw new BucketError('denied', `the CA file ${path} has no certificate; ${advice}`);
+    throw new BucketError('denied', `the CA file ${path} has no certificate; ${remedy}`);
   try {
     return bodies.map((body) => new X509Certificate(Buffer.from(body, 'base64')).toString());
   } catch (cause) {
-    throw new BucketError('denied', `the CA file ${path} has a damaged certificate; ${advice}`, { cause });
+    throw new BucketError('denied', `the CA file ${path} has a damaged certificate; ${remedy}`, { cause });
   }
 }
