@@ -1,6 +1,7 @@
 import { QuorateClient, QuorateError } from '@quorate/client';
 import { type NameList, OptionNames } from '@quorate/client/internal';
 import { ConfigurationError, type ConfigurationProblem } from '@quorate/server/configuration';
+import { warnOnce } from './member-configuration.ts';
 import type { OpenMemberOptions } from './member-options.ts';
 import { flagNames, optionOfFlag } from './option-words.ts';
 
@@ -122,6 +123,11 @@ export function checkOptions(
     problems.unshift({ source: 'dataDir', message: 'name the directory that holds the data of this member' });
   }
   if (problems.length > 0) throw new ConfigurationError(problems);
+  // Such a value usually comes from a variable that was not set.
+  for (const flag of Object.keys(options.settings ?? {})) {
+    if (flag.startsWith('backup-') && !(flag in settings))
+      warnOnce(`settings['${flag}'] has no value, so its default applies`);
+  }
   return { ...given, settings } as OpenMemberOptions;
 }
 

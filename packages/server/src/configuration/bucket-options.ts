@@ -62,10 +62,10 @@ export const bucketOptions = {
     name: 'backup-credentials-file',
     type: text('FILE'),
     derivedDefault:
-      '`AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`, or else `AWS_SHARED_CREDENTIALS_FILE`',
+      '`AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`, `AWS_SHARED_CREDENTIALS_FILE`, or else the role of the pod or container',
     summary: "Reads the keys for S3 from this file, in AWS's format.",
     reason:
-      '`AWS_PROFILE` chooses among several profiles. The file is read again when the server refuses the keys, so they can be replaced without a restart.',
+      '`AWS_PROFILE` chooses among several profiles. An endpoint or region in the file counts, unless an option or variable gives one. The file is read again when the server refuses the keys, so they can be replaced without a restart.',
   }),
 };
 

@@ -64,7 +64,8 @@ export function readConfigurationFile(
     } else if (value instanceof Map && value.size !== yaml.entriesOf(node)?.length) {
       problems.push({ source, message: 'has a name twice; give each name once' });
     } else if (typeof meaning === 'string') {
-      if (value !== null) values.set(meaning, { source, value });
+      // A backup option without a value is reported later.
+      if (value !== null || meaning.startsWith('backup-')) values.set(meaning, { source, value });
     } else if (saysSomething(value)) {
       warnings.push(`${source} changes nothing: ${meaning.unused}`);
     }

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { continuousBackupOptions } from './continuous-backup.ts';
+import { environmentVariableOf } from './option.ts';
 import { parseConfiguration } from './parse-configuration.ts';
 
 function parse(...flags: string[]) {
@@ -45,4 +47,36 @@ test('options that protect less than they seem to give a warning', () => {
   assert.match(warningsOf('--backup-url=file:///b', '--backup-ca-file=ca'), /^backup-ca-file .* a folder$/);
   assert.match(warningsOf('--backup-url=file:///srv/data/..b'), /inside data-dir/);
   assert.equal(warningsOf('--backup-url=file:///srv/data-backup'), '');
+});
+
+test('options of one kind of backup are not taken for those of the other', () => {
+  const cases: [string[], RegExp][] = [
+    [[url, '--backup-interval=1m'], /^backup-interval changes nothing .* backup-upload-interval/],
+    [['--backup-keep=3'], /^backup-keep changes nothing without backup-dir$/],
+    [[url, '--backup-dir=/b', '--backup-key-file=/key'], /does not encrypt the snapshots/],
+    [['--backup-dir=s3://bucket'], /read as a local path/],
+    [['--backup-url=file:///b', '--backup-key-file=/b/key'], /whoever has the backup/],
+  ];
+  for (const [flags, warning] of cases) assert.match(parse(...flags).warnings.join(), warning);
+  assert.equal(
+    parse(url, '--backup-upload-interval=1m').configuration.continuousBackup?.uploadIntervalMs,
+    60_000,
+  );
+});
+
+test('no empty option passes silently, wherever it is given', () => {
+  const refused = ['backup-key-file', 'backup-retention', 'backup-s3-endpoint'];
+  for (const { name } of [...Object.values(continuousBackupOptions), { name: 'backup-dir' }]) {
+    const places = [
+      { flags: [`--${name}=`] },
+      { environment: { [environmentVariableOf({ name })]: '' } },
+      ...['', ' ""', ' ~'].map((value) => ({ line: `${name}:${value}` })),
+    ].map((place) => ({ flags: [], environment: {}, line: '', ...place }));
+    for (const { flags, environment, line } of places) {
+      const readFile = (): Buffer => Buffer.from(`backup-url: s3://bucket\n${line}`);
+      const read = () => parseConfiguration({ flags: ['--config-file=f', ...flags], environment, readFile });
+      if (refused.includes(name)) assert.throws(read, /is empty, so/, name);
+      else assert.match(read().warnings.join(), /is empty, so/, name);
+    }
+  }
 });

@@ -1,4 +1,5 @@
 import { isAbsolute, relative, sep } from 'node:path';
+import { advice, setting, type Wording } from '@quorate/protocol/internal';
 import { parseBucketUrl } from '@quorate/backup/internal/bucket-url';
 import {
   type BucketOptions,
@@ -10,7 +11,7 @@ import {
 import { MalformedValue } from './configuration-error.ts';
 import { formatDuration, parseDuration } from './duration.ts';
 import { derivedOption } from './option.ts';
-import { text, textual } from './value-type.ts';
+import { duration, text, textual } from './value-type.ts';
 
 const dayMs = 24 * 60 * 60 * 1000;
 const retentionDefaultMs = 7 * dayMs;
@@ -45,6 +46,14 @@ export const continuousBackupOptions = {
     summary: 'Keeps every moment of this last period restorable from `backup-url`.',
     reason: 'Older objects are removed. The newest state is kept whatever its age.',
   }),
+  backupUploadInterval: derivedOption({
+    name: 'backup-upload-interval',
+    type: duration({ minMs: 1000, maxMs: 60 * 60 * 1000 }),
+    derivedDefault: '`7s`',
+    summary: 'Sets the time between two uploads of changes to `backup-url`.',
+    reason:
+      'A longer one costs fewer requests. If the cluster is lost, so are the writes since the last upload.',
+  }),
   ...bucketOptions,
 };
 
@@ -60,6 +69,8 @@ type StatedBackup = BucketOptionValues & {
   readonly backupUrl?: string;
   readonly backupKeyFile?: string;
   readonly backupRetention?: number;
+  readonly backupUploadInterval?: number;
+  readonly backupDir?: string;
 };
 
 /** Where and how a member keeps the continuous backup. It names the files with secrets, and holds none. */
@@ -67,29 +78,86 @@ export type ContinuousBackup = {
   readonly url: string;
   readonly keyFile: string | null;
   readonly retentionMs: number;
+  /** The time between two uploads of changes. Default: 7,000. */
+  readonly uploadIntervalMs?: number;
   readonly bucket: BucketOptions;
 };
 
 export function continuousBackupOf(stated: StatedBackup): { readonly continuousBackup?: ContinuousBackup } {
-  const { backupUrl: url, backupKeyFile: keyFile = null, backupRetention } = stated;
+  const { backupUrl: url, backupKeyFile: keyFile = null, backupRetention, backupUploadInterval } = stated;
   if (url === undefined) return {};
   const retentionMs = backupRetention ?? retentionDefaultMs;
-  return { continuousBackup: { url, keyFile, retentionMs, bucket: toBucketOptions(stated, undefined) } };
+  const interval = backupUploadInterval === undefined ? {} : { uploadIntervalMs: backupUploadInterval };
+  return {
+    continuousBackup: { url, keyFile, retentionMs, ...interval, bucket: toBucketOptions(stated, undefined) },
+  };
+}
+
+/** An option without a value is refused where its default does harm that cannot be undone. */
+export function emptyBackupOption(
+  name: string,
+  url: string | undefined,
+): { readonly isRefused: boolean; readonly message: string } {
+  const kind = url === undefined ? null : parseBucketUrl(url).kind;
+  const harms: Readonly<Record<string, string>> = {
+    'backup-key-file': 'the backup would not be encrypted',
+    'backup-retention': 'backups older than 7 days would be removed',
+    ...(kind === 's3' && { 'backup-s3-endpoint': 'requests could go to Amazon' }),
+  };
+  const harm = kind === null ? undefined : harms[name];
+  const effect = ['backup-url', 'backup-dir'].includes(name) ? 'this backup is off' : 'its default applies';
+  return {
+    isRefused: harm !== undefined,
+    message: `is empty, so ${harm ?? effect}; give a value, or leave it out`,
+  };
 }
 
 /** Warnings about options that protect less than they seem to. */
 export function riskyBackup(stated: StatedBackup, dataDir: string): readonly string[] {
-  const given = (declared: Readonly<Record<string, { readonly name: string }>>): readonly string[] =>
-    Object.entries(declared).flatMap(([key, { name }]) => (key in stated ? name : []));
-  if (stated.backupUrl === undefined) {
-    return given(continuousBackupOptions).map((name) => `${name} changes nothing without backup-url`);
+  const { backupUrl, backupDir, backupKeyFile } = stated;
+  const given = (declared: Readonly<Record<string, { readonly name: string }>>) =>
+    Object.entries(declared).flatMap(([key, { name }]) => (key in stated ? [setting(name)] : []));
+  const [url, dir, key] = [setting('backup-url'), setting('backup-dir'), setting('backup-key-file')];
+  const location = backupUrl === undefined ? null : parseBucketUrl(backupUrl);
+  const folder = location?.kind === 'folder' ? location.path : undefined;
+  const warnings: Wording[] = [];
+  if (location === null) {
+    warnings.push(
+      ...given(continuousBackupOptions).map((name) => advice`${name} changes nothing without ${url}`),
+    );
+  } else if (folder !== undefined) {
+    warnings.push(...given(bucketOptions).map((name) => advice`${name} changes nothing: ${url} is a folder`));
   }
-  const location = parseBucketUrl(stated.backupUrl);
-  if (location.kind !== 'folder') return [];
-  const warnings = given(bucketOptions).map((name) => `${name} changes nothing: backup-url is a folder`);
-  const way = relative(dataDir, location.path);
-  const isInside = !isAbsolute(way) && way.split(sep)[0] !== '..';
-  return isInside
-    ? [...warnings, 'backup-url is inside data-dir, and is lost with it; use another disk']
-    : warnings;
+  if (backupDir === undefined) {
+    const periodic = given({
+      backupInterval: { name: 'backup-interval' },
+      backupKeep: { name: 'backup-keep' },
+    });
+    const hint =
+      location === null
+        ? ''
+        : advice`; ${url} has ${setting('backup-upload-interval')} and ${setting('backup-retention')}`;
+    warnings.push(...periodic.map((name) => advice`${name} changes nothing without ${dir}${hint}`));
+  } else {
+    if (backupKeyFile !== undefined) warnings.push(advice`${key} does not encrypt the snapshots in ${dir}`);
+    if (/^\w{2,}:\/\//.test(backupDir))
+      warnings.push(advice`${dir} is read as a local path; give a URL as ${url}`);
+  }
+  for (const [name, path] of [
+    [url, folder],
+    [dir, backupDir],
+    [key, backupKeyFile],
+  ] as const) {
+    if (isInside(path, dataDir))
+      warnings.push(advice`${name} is inside ${setting('data-dir')}, and is lost with it; use another disk`);
+  }
+  if (isInside(backupKeyFile, folder))
+    warnings.push(advice`${key} is inside ${url}, so whoever has the backup can read it`);
+  return warnings.map(String);
+}
+
+function isInside(path: string | undefined, folder: string | undefined): boolean {
+  if (path === undefined || folder === undefined) return false;
+  const way = relative(folder, path);
+  return !isAbsolute(way) && way.split(sep)[0] !== '..';
 }

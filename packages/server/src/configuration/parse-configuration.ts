@@ -7,6 +7,7 @@ import {
   readConfigurationFile,
   type ConfigurationFile,
 } from './configuration-file.ts';
+import { emptyBackupOption } from './continuous-backup.ts';
 import { editorTraceIn, markedVariables } from './editor-traces.ts';
 import { etcdFlags, findEtcdFlag } from './etcd-flags.ts';
 import { asInEtcd, isEtcdDefault } from './etcd-values.ts';
@@ -89,6 +90,7 @@ export function parseConfiguration(sources: ConfigurationSources): ParsedConfigu
     if (hasFile) findings.warnings.push(...besideFile(option, found, value, file));
   }
   checkEtcdFlags(given, findings);
+  checkEmptyBackupOptions(given, stated as StatedOptions, findings);
   if (findings.problems.length > 0) throw new ConfigurationError(findings.problems);
   const notes: string[] = [];
   let used = withoutStaleCluster(stated as StatedOptions, sources, notes);
@@ -131,7 +133,7 @@ type Findings = { readonly problems: ConfigurationProblem[]; readonly warnings: 
 /** The value of an option. Undefined if it stands for the default, or is malformed. */
 function readOption(option: AnyOption, found: GivenValue, { problems, warnings }: Findings): unknown {
   // Like in etcd, an empty value means the derived default.
-  if (isEmpty(found) && 'derivedDefault' in option) return undefined;
+  if (found.written === null || (isEmpty(found) && 'derivedDefault' in option)) return undefined;
   const flag = findEtcdFlag(option.name);
   const warn = (difference: string): void => void warnings.push(`${found.source} ${difference}`);
   const meant = flag === null ? found : asInEtcd(flag, found, warn);
@@ -179,6 +181,17 @@ function complete(stated: StatedOptions, origins: Origins): ServerConfiguration 
     throw new ConfigurationError(
       error.problems.map(({ source, message }) => ({ source, message: withOrigins(message, origins) })),
     );
+  }
+}
+
+/** An empty value usually comes from a template whose variable was not set. */
+function checkEmptyBackupOptions(given: GivenValues, stated: StatedOptions, findings: Findings): void {
+  for (const name of optionNames.filter((each) => each.startsWith('backup-'))) {
+    const found = findValue(name, given);
+    if (found === null || !(found.written === null || isEmpty(found))) continue;
+    const { isRefused, message } = emptyBackupOption(name, stated.backupUrl);
+    if (isRefused) findings.problems.push({ source: found.source, message });
+    else findings.warnings.push(`${found.source} ${message}`);
   }
 }
 

@@ -8,7 +8,7 @@ const guarding: ReadonlySet<string> = new Set(
     ...[options.listenClientUrls, options.listenPeerUrls, options.hostWhitelist],
     ...[options.authToken, options.authTokenTtl, options.auditLog, options.auditLogCalls],
     ...[options.name, options.dataDir, options.backupDir, options.discoverySrv, options.discoverySrvName],
-    ...[options.backupUrl, options.backupKeyFile, options.backupRetention],
+    ...[options.backupUrl, options.backupKeyFile, options.backupRetention, options.backupS3Endpoint],
     ...[options.initialCluster, options.initialClusterState, options.initialClusterToken],
   ].map(({ name }) => name),
 );

@@ -102,6 +102,10 @@ function backupVariables(
   context: Context,
 ): Readonly<Record<string, string>> {
   if (backupUrl !== undefined) checkBackupUrl(backupUrl);
+  if (backupKeyFile === '') throw usageError('--backup-key-file is empty; give a file, or leave it out');
+  if (backupKeyFile !== undefined && !(backupUrl ?? context.environment['QUORATE_BACKUP_URL'])) {
+    context.stderr.write('quorate: --backup-key-file changes nothing without --backup-url\n');
+  }
   return {
     ...(backupUrl !== undefined && { QUORATE_BACKUP_URL: backupUrl }),
     ...(backupKeyFile !== undefined && {

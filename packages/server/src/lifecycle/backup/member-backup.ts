@@ -18,7 +18,8 @@ export type MemberBackup = {
  * Rejects with a ServerError, `unusable-backup`.
  */
 export async function openMemberBackup(configured: ContinuousBackup, logger: Logger): Promise<MemberBackup> {
-  const { retentionMs } = configured;
+  const { retentionMs, uploadIntervalMs } = configured;
+  const limits = uploadIntervalMs === undefined ? {} : { segmentEveryMs: uploadIntervalMs };
   const { bucket, key } = await openParts(configured);
   const { url } = bucket;
   const keyId = key === null ? '' : keyIdOf(key).toString('hex');
@@ -29,7 +30,7 @@ export async function openMemberBackup(configured: ContinuousBackup, logger: Log
     `continuous backup to ${url}, ${protection}, kept for ${formatDuration(retentionMs)}${sharing}`,
   );
   return {
-    options: { bucket, sealer: createSealer(key), retentionMs, logger },
+    options: { bucket, sealer: createSealer(key), retentionMs, limits, logger },
     report: (status) => (status === null ? undefined : { url, keyId, retentionMs, ...progressOf(status) }),
   };
 }
