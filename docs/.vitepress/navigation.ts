@@ -57,6 +57,7 @@ const sections: readonly Section[] = [
       'docs/operating/backup.md',
       'docs/operating/buckets.md',
       'docs/operating/restore.md',
+      'docs/operating/restore-again.md',
       'docs/operating/undo.md',
       'docs/operating/upgrades.md',
       'docs/operating/upgrade-notes.md',

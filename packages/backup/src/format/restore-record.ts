@@ -1,6 +1,6 @@
 import type { BackupObject } from './object-name.ts';
 
-/** Says that a restored cluster has taken the place of another. Its name is all that it holds (FORMAT.md, "Restores"). */
+/** Says that a restored cluster has taken the place of another. Its name is all that it holds (RESTORES.md). */
 export type RestoreRecord = {
   readonly clusterId: bigint;
   /** The revision that the cluster began with, or 0 if that is unknown. */

@@ -54,8 +54,8 @@ export async function restoreDirectory(member: OpenMemberOptions, backup: Restor
   }
 }
 
-export function warn(message: string): void {
-  process.emitWarning(message, 'QuorateWarning');
+export function warn(message: unknown): void {
+  process.emitWarning(String(message), 'QuorateWarning');
 }
 
 export function observerFor({ signal }: OpenMemberOptions): ReplayObserver {

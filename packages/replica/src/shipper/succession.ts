@@ -14,7 +14,7 @@ import type { BackupOptions } from '../options/backup-options.ts';
 import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
 import { type Attempt, withProgress } from './job.ts';
 
-/** Keeps the records that say which cluster has taken the place of which (FORMAT.md of the backup, "Restores"). */
+/** Keeps the records that say which cluster has taken the place of which (RESTORES.md of the backup). */
 export class Succession {
   readonly #driver: Driver;
   readonly #options: BackupOptions;

@@ -13,6 +13,7 @@ export type BackedUpOptions = Partial<Pick<ReplicaClusterOptions, 'members' | 's
   /** The content of the bucket, which another cluster may share. */
   readonly objects?: Map<string, Uint8Array>;
   readonly retentionMs?: number;
+  readonly identity?: ReplicaClusterOptions['identity'];
   readonly limits?: Partial<BackupLimits>;
   /** What differs for a member. Null: it has no backup. */
   readonly differs?: (member: number) => Partial<BackupOptions> | null;
@@ -39,6 +40,7 @@ export class BackedUpCluster extends ReplicaCluster {
       seed: options.seed ?? 100,
       ...(options.dateAheadMs === undefined ? {} : { dateAheadMs: options.dateAheadMs }),
       compaction: { entries: 3, tailEntries: 0 },
+      identity: options.identity ?? {},
       backup: (member) => {
         const own = options.differs === undefined ? {} : options.differs(member);
         const { retentionMs = 3_600_000 } = options;

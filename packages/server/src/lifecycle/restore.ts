@@ -3,6 +3,7 @@ import { readdir, rm } from 'node:fs/promises';
 import type { EtcdSummary } from '@quorate/backup/internal/files';
 import type { Source } from '@quorate/backup/internal/source';
 import { restoredContent, SnapshotError, type SnapshotSummary, summarizeSnapshot } from '@quorate/kv';
+import type { Wording } from '@quorate/protocol/internal';
 import { toLogIndex, toTerm } from '@quorate/raft';
 import { foundLog, type Random } from '@quorate/replica';
 import {
@@ -14,16 +15,19 @@ import {
   WriteAheadLog,
 } from '@quorate/storage';
 import { NodeFileSystem } from '@quorate/storage/node';
-import { foundingConfiguration, restoredClusterId } from '../configuration/cluster-identity.ts';
+import { foundingConfiguration } from '../configuration/cluster-identity.ts';
 import { ConfigurationError } from '../configuration/configuration-error.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { SystemClock } from '../platform/system-clock.ts';
 import { SystemRandom } from '../platform/system-random.ts';
 import { discoverMembers } from './discovery/discover-members.ts';
 import { type Dns, SystemDns } from './discovery/dns.ts';
+import { originOf, planCluster } from './plan-cluster.ts';
 
 export type RestoredBackup = SnapshotSummary & {
   readonly clusterId: bigint;
+  /** The bump that was used, if earlier restores needed more than the requested one. */
+  readonly raisedBump?: number;
   /** What the file had, if it is one of etcd. */
   readonly etcd?: EtcdSummary;
 };
@@ -38,7 +42,7 @@ type Restoration = {
   readonly random: Random;
   /** The number by which the revision is raised. If it is not 0, the history is compacted, too. */
   readonly bumpRevision: number;
-  readonly warn: (message: string) => void;
+  readonly warn: (message: Wording) => void;
 };
 
 /** The log position of a new cluster's founding configuration. */
@@ -91,15 +95,20 @@ export async function createDirectory(
   founder: Founder,
   restoration: Restoration,
 ): Promise<RestoredBackup> {
-  const { fileSystem, random, bumpRevision } = restoration;
+  const { fileSystem, random } = restoration;
   const { dataDir: path, name, memberId, members } = founder;
-  const clusterId = restoredClusterId(founder.clusterId, source.digest, bumpRevision);
-  const identity = { clusterId, memberId, name, token: founder.initialClusterToken };
+  const plan = planCluster(source, founder, restoration.bumpRevision);
+  const { clusterId, bumpRevision } = plan;
+  const owner = { clusterId, memberId, name, token: founder.initialClusterToken };
   const founding = foundingConfiguration(members);
   let summary: SnapshotSummary | undefined;
+  const identity = () => ({ ...owner, ...originOf(source, plan, summary?.revision ?? 0) });
   await DataDirectory.create({ fileSystem, path, identity }, async (parts) => {
     const description = { ...restoredAt, configuration: founding };
-    summary = await writeSnapshot(source, restoration, parts.snapshotDirectory, { clusterId, description });
+    summary = await writeSnapshot(source, { ...restoration, bumpRevision }, parts.snapshotDirectory, {
+      clusterId,
+      description,
+    });
     const log = await WriteAheadLog.open({ fileSystem, directory: parts.logDirectory, random });
     try {
       await foundLog(log, founding);
@@ -109,7 +118,14 @@ export async function createDirectory(
     return summary.formatVersion;
   });
   if (summary === undefined) throw new TypeError('the directory was made without a snapshot');
-  return { ...summary, clusterId, ...(source.kind === 'etcd' && { etcd: await source.etcd.summary() }) };
+  for (const warning of plan.warnings) restoration.warn(warning);
+  const raised = bumpRevision > restoration.bumpRevision && { raisedBump: bumpRevision };
+  return {
+    ...summary,
+    clusterId,
+    ...raised,
+    ...(source.kind === 'etcd' && { etcd: await source.etcd.summary() }),
+  };
 }
 
 async function writeSnapshot(

@@ -69,7 +69,7 @@ async function createMember(
   { configuration }: NewMember,
   directory: string,
 ): Promise<EtcdSummary> {
-  const warn = (message: string): void => process.emitWarning(message, 'QuorateWarning');
+  const warn = (message: unknown): void => process.emitWarning(String(message), 'QuorateWarning');
   const progress = (portion: number): void =>
     line.update(portion, `creating the data directory of ${configuration.name}`);
   await using source = await openSource({ fileSystem: new NodeFileSystem(), path: file }, { progress, warn });

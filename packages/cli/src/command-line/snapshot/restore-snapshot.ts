@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { type Moment, optionsFor, type Target } from '@quorate/backup/internal/reader';
+import type { Wording } from '@quorate/protocol/internal';
 import type { ParsedConfiguration } from '@quorate/server/configuration';
 import { restore } from '@quorate/server/internal/restore';
 import type { SourceOptions } from '../backup/backup-options.ts';
@@ -39,23 +40,35 @@ export async function restoreSnapshot(
   const { dataDir, members, discovery } = configuration;
   const request = { name, options, output: dataDir, configuration };
   const { source, target, warnings, restored } = await readSource(request, context, async (reading) => {
-    const { warn } = reading;
+    const warn = (message: Wording): void => reading.warn(String(message));
     for (const doubt of doubts) warn(doubt);
     const member = { ...configuration, dataDir: resolve(context.directory, dataDir) };
     return { ...reading, restored: await restore(reading.source, member, { bumpRevision, warn }) };
   });
-  const { keys, revision, etcd } = restored;
+  const { keys, revision, etcd, raisedBump } = restored;
   const clusterId = formatId(restored.clusterId);
   const json = { ...restored, clusterId, dataDir, warnings };
   const done = `restored ${counted(keys, 'key')} at revision ${revision} to ${dataDir}, for member ${configuration.name} of cluster ${clusterId}.`;
   const isAlone = members.length === 1 && discovery === null;
   if (source.kind === 'moment') {
-    const { lines, ...facts } = describeMoment(source.moment, target, revision - bumpRevision);
+    const { lines, ...facts } = describeMoment(
+      source.moment,
+      target,
+      revision - (raisedBump ?? bumpRevision),
+    );
+    if (raisedBump !== undefined)
+      lines.push(`The revision rose by ${raisedBump}, to stay above those of earlier restores.`);
+    if (bumpRevision === 0 && facts.isNewest)
+      lines.push('Without --bump-revision, their revisions and fencing tokens are given out again.');
     const rest = `Restore every other member before you start any of them, and name the moment exactly so: ${facts.sameMoment}\n`;
     await cli.print(options, { ...json, ...facts }, [done, ...lines, isAlone ? '' : rest].join('\n'));
     return;
   }
   if (etcd !== undefined) warnAbout(etcd, context);
+  else
+    context.stderr.write(
+      `If the old cluster or an earlier restore went beyond revision ${revision}, restore with a larger --bump-revision, or fencing tokens are given out again.\n`,
+    );
   const rest = isAlone ? '' : ' Restore the same file for every other member before you start any of them.';
   const text = `${done}${rest}\n${etcd === undefined ? '' : describeEtcdData(etcd)}`;
   await cli.print(options, { ...json, file: source.name }, text);
@@ -82,7 +95,7 @@ function configure(
 }
 
 type MomentReport = {
-  readonly lines: readonly string[];
+  readonly lines: string[];
   readonly source: { readonly clusterId: string; readonly chain: string; readonly time: string };
   readonly isNewest: boolean;
   /** The options that give the same moment on any host and at any later time. */

@@ -27,7 +27,7 @@ export type RestoreOptions = {
  */
 export async function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
   const { fileSystem, file: path, configuration } = options;
-  const warn = (message: string): void => process.emitWarning(message, 'QuorateWarning');
+  const warn = (message: unknown): void => process.emitWarning(String(message), 'QuorateWarning');
   await using source = await openSource(
     { fileSystem, path },
     { progress: (portion) => options.progress(portion), warn },
