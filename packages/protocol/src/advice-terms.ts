@@ -1,7 +1,16 @@
 /** What the command and the library say differently. Options have the names of their flags, and ids are hexadecimal. */
 export type Term =
   | { readonly kind: 'flag' | 'setting'; readonly name: string }
-  | { readonly kind: 'values'; readonly values: Readonly<Record<string, string | number | true>> };
+  | { readonly kind: 'values'; readonly values: Readonly<Record<string, string | number | true>> }
+  | { readonly kind: 'unknown-option'; readonly name: string; readonly nearest: string | null }
+  | { readonly kind: 'use-tls'; readonly option: string; readonly scheme: string }
+  | { readonly kind: 'add-member'; readonly name: string; readonly peerUrl: string }
+  | { readonly kind: 'move-member'; readonly id: string; readonly peerUrls: readonly string[] }
+  | { readonly kind: 'replace-member'; readonly id: string; readonly name: string; readonly peerUrl: string }
+  | { readonly kind: 'find-data-or-rejoin'; readonly id: string }
+  | { readonly kind: 'keep-name'; readonly name: string }
+  | { readonly kind: 'restore-etcd-data'; readonly path: string }
+  | { readonly kind: 'rejoin' | 'list-members' | 'correct-members' | 'restore' | 'free-port' };
 
 /** The words of the command, which messages and the log have unless the library puts its own. */
 export function commandWords(term: Term): string {
@@ -14,5 +23,31 @@ export function commandWords(term: Term): string {
       return Object.entries(term.values)
         .map(([name, value]) => (value === true ? `--${name}` : `--${name} ${value}`))
         .join(' ');
+    case 'unknown-option':
+      return `--${term.name} is no option; ${term.nearest === null ? 'see quorate serve --help for those that exist' : `did you mean --${term.nearest}?`}`;
+    case 'use-tls':
+      return `use ${term.scheme}:// with`;
+    case 'add-member':
+      return `run "quorate member add ${term.name} --peer-url ${term.peerUrl}"`;
+    case 'move-member':
+      return `run "quorate member update ${term.id} --peer-url ${term.peerUrls.join()}"`;
+    case 'replace-member':
+      return `With the endpoints of the other members: quorate member remove ${term.id}; quorate member add ${term.name} --peer-url ${term.peerUrl}; then start this member with an empty --data-dir and --initial-cluster-state existing`;
+    case 'find-data-or-rejoin':
+      return `start it with the directory that it had, or run "quorate member remove ${term.id}" and add it again`;
+    case 'keep-name':
+      return 'change that back, or choose another data directory';
+    case 'restore-etcd-data':
+      return `run "quorate snapshot restore ${term.path} --data-dir NEW" with the --name, --initial-cluster, --initial-cluster-token and --initial-advertise-peer-urls of this member`;
+    case 'rejoin':
+      return 'add it as a new member and start it with an empty data directory';
+    case 'list-members':
+      return '"quorate member list"';
+    case 'correct-members':
+      return 'correct it, or leave it out';
+    case 'restore':
+      return 'quorate snapshot restore';
+    case 'free-port':
+      return 'stop it, or choose another port';
   }
 }

@@ -12,6 +12,15 @@ export class Advice {
     this.parts = parts;
   }
 
+  /** The options that it names. */
+  get options(): readonly string[] {
+    return this.parts.flatMap((part) => {
+      if (typeof part === 'string') return [];
+      if (part.kind === 'values') return Object.keys(part.values);
+      return part.kind === 'flag' || part.kind === 'setting' ? part.name : [];
+    });
+  }
+
   toString(words: (term: Term) => string = commandWords): string {
     return this.parts.map((part) => (typeof part === 'string' ? part : words(part))).join('');
   }
@@ -73,7 +82,7 @@ export function adviceOf(error: { readonly message: string; readonly cause?: unk
   return carried.get(error) ?? quoting(error.message, error.cause, causesMax);
 }
 
-/** The same for a line of the log, whose cause is the field `err`. */
+/** The same for a text that goes with fields, such as a line of the log. Its cause is the field `err`. */
 export function adviceOfLine(fields: object, message: string): Advice {
   return carried.get(fields) ?? quoting(message, Reflect.get(fields, 'err'), causesMax);
 }
@@ -83,6 +92,6 @@ function quoting(message: string, cause: unknown, causesLeft: number): Advice {
   const quoted = carried.get(cause);
   if (quoted === undefined) return quoting(message, cause.cause, causesLeft - 1);
   return new Advice(
-    message.split(String(quoted)).flatMap((text, index) => [...(index === 0 ? [] : quoted.parts), text]),
+    message.split(cause.message).flatMap((text, index) => [...(index === 0 ? [] : quoted.parts), text]),
   );
 }

@@ -1,3 +1,5 @@
+import { carryAdvice, type Wording } from '@quorate/protocol/internal';
+
 /**
  * Why a member could not answer.
  *
@@ -63,8 +65,9 @@ export class ReplicaError extends Error {
   override readonly name = 'ReplicaError';
   readonly code: ReplicaErrorCode;
 
-  constructor(code: ReplicaErrorCode, message: string) {
-    super(message);
+  constructor(code: ReplicaErrorCode, message: Wording) {
+    super(String(message));
+    carryAdvice(this, message);
     this.code = code;
   }
 }

@@ -9,6 +9,7 @@ import {
   Publication,
 } from '@quorate/api/internal';
 import type { BackupState } from '@quorate/protocol';
+import { logged } from '@quorate/protocol/internal';
 import { type Logger, type Replica, ReplicaError } from '@quorate/replica';
 import { CleanupStack } from '@quorate/replica/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
@@ -115,7 +116,7 @@ async function start(
   parts.defer(async () => replica.close());
   throwIfCancelled(signal);
   const { memberId, configuration: inForce } = replica.status();
-  for (const warning of compareWithLog(configuration, memberId, inForce)) logger.warn({}, warning);
+  for (const warning of compareWithLog(configuration, memberId, inForce)) logger.warn(...logged({}, warning));
 
   const running: RunningMember = { configuration, replica, host, security, backup, parts };
   const api = await serveClients(running, ports);

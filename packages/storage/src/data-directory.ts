@@ -359,7 +359,7 @@ async function takeLock(fileSystem: FileSystem, path: string): Promise<FileLock>
   throw new StorageError(
     'locked',
     `the data directory ${path} is in use by ${result.by}: stop that one first, or choose another directory for this member`,
-    { file: `${path}/lock` },
+    { file: `${path}/lock`, holder: result.by },
   );
 }
 
@@ -428,10 +428,11 @@ function checkIdentity(found: Identity, expected: Identity, path: string): void 
   const wanted = `member ${expected.memberId.toString(16)} ("${expected.name}") of cluster ${expected.clusterId.toString(16)}`;
   const isOtherCluster = found.clusterId !== expected.clusterId;
   if (!isOtherCluster && found.memberId === expected.memberId) return;
+  const reason = `the data directory ${path} belongs to ${owner}, and this is ${wanted}`;
   throw new StorageError(
     isOtherCluster ? 'wrong-cluster' : 'wrong-member',
-    `the data directory ${path} belongs to ${owner}, and this is ${wanted}: choose another data directory, or correct the configuration of this member`,
-    { file: identityPath(path) },
+    `${reason}: choose another data directory, or correct the configuration of this member`,
+    { file: identityPath(path), reason },
   );
 }
 

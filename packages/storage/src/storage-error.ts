@@ -31,6 +31,7 @@ type StorageErrorDetail = {
   readonly file?: string;
   readonly offset?: number;
   readonly reason?: string;
+  readonly holder?: string;
   readonly cause?: unknown;
 };
 
@@ -42,6 +43,8 @@ export class StorageError extends Error {
   readonly offset: number | null;
   /** The message without place and advice. */
   readonly reason: string;
+  /** Who has the data directory that is `locked`, such as `process 7`. */
+  readonly holder: string | null;
 
   constructor(code: StorageErrorCode, message: string, detail: StorageErrorDetail = {}) {
     super(message, detail.cause === undefined ? undefined : { cause: detail.cause });
@@ -49,6 +52,7 @@ export class StorageError extends Error {
     this.file = detail.file ?? null;
     this.offset = detail.offset ?? null;
     this.reason = detail.reason ?? message;
+    this.holder = detail.holder ?? null;
   }
 }
 

@@ -1,8 +1,5 @@
-import {
-  ConfigurationError,
-  parseConfiguration,
-  type ServerConfiguration,
-} from '@quorate/server/configuration';
+import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
+import { readConfiguration } from '@quorate/server/internal/read-configuration';
 import type { OpenMemberOptions } from './member-options.ts';
 import { OptionWords, optionOfFlag } from './option-words.ts';
 
@@ -21,7 +18,7 @@ export function configure(options: OpenMemberOptions): ServerConfiguration {
   const words = new OptionWords(settings);
   const own = toFlags(options);
   try {
-    const { configuration, warnings } = parseConfiguration({
+    const { configuration, warnings } = readConfiguration({
       flags: Object.entries({ ...own, ...settings }).flatMap(([flag, value]) =>
         value === undefined ? [] : [`--${flag}=${value}`],
       ),

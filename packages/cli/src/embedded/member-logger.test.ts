@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { Console } from 'node:console';
 import { Writable } from 'node:stream';
 import { test } from 'node:test';
+import { advice, logged, setting } from '@quorate/protocol/internal';
 import { createLogger } from '@quorate/server';
 import { configure } from './member-configuration.ts';
 import { memberLogger } from './member-logger.ts';
@@ -13,7 +14,7 @@ function logSome(given: Omit<OpenMemberOptions, 'dataDir'>): void {
   const logger = memberLogger(options, configure(options), new OptionWords({})).child({ component: 'raft' });
   logger.trace({}, 'committed');
   logger.info({ term: 2 }, 'now leader');
-  logger.error({ err: new Error('disk full') }, 'correct initial-cluster');
+  logger.error(...logged({ err: new Error('disk full') }, advice`correct ${setting('initial-cluster')}`));
 }
 
 function printed(settings: NonNullable<OpenMemberOptions['settings']>): string {

@@ -1,3 +1,4 @@
+import { adviceOf, adviceOfLine } from '@quorate/protocol/internal';
 import type { Logger } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import { warnOnce } from './member-configuration.ts';
@@ -7,14 +8,14 @@ import type { OptionWords } from './option-words.ts';
 const levels = ['trace', 'debug', 'info', 'warn', 'error'] as const;
 type Level = (typeof levels)[number];
 
-/** Makes the server's logger from the program's. Warnings and errors are in the words of `openMember`. */
+/** Makes the server's logger from the program's. Messages are in the words of `openMember`. */
 export function memberLogger(
   { logger, settings = {} }: OpenMemberOptions,
   { name, logLevel, continuousBackup }: ServerConfiguration,
   words: OptionWords,
 ): Logger {
   if (logger === undefined) return continuousBackup === undefined ? silentLogger : backupWarnings(words);
-  if (!takesFields(logger)) return filtered(asText(logger, name), logLevel, words);
+  if (!takesFields(logger)) return filtered(asText(logger, name, words), logLevel, words);
   return filtered(logger, 'log-level' in settings ? logLevel : 'trace', words);
 }
 
@@ -23,7 +24,7 @@ function backupWarnings(words: OptionWords, isOfBackup = false): Logger {
   return loggerOf(
     (level) =>
       isOfBackup && (level === 'warn' || level === 'error')
-        ? (_, message) => warnOnce(words.text(message), 'QUORATE_BACKUP')
+        ? (fields, message) => warnOnce(words.text(adviceOfLine(fields, message)), 'QUORATE_BACKUP')
         : ignore,
     (fields) => backupWarnings(words, isOfBackup || Reflect.get(fields, 'component') === 'backup'),
   );
@@ -38,18 +39,17 @@ function filtered(logger: Logger, lowest: Level, words: OptionWords): Logger {
   return loggerOf(
     (level) => {
       if (levels.indexOf(level) < levels.indexOf(lowest)) return ignore;
-      if (level !== 'warn' && level !== 'error') return (fields, message) => logger[level](fields, message);
-      return (fields, message) => logger[level](fields, words.text(message));
+      return (fields, message) => logger[level](fields, words.text(adviceOfLine(fields, message)));
     },
     (fields) => filtered(logger.child(fields), lowest, words),
   );
 }
 
 /** A message says what its fields say, except for the error. */
-function asText(logger: TextLogger, name: string): Logger {
+function asText(logger: TextLogger, name: string, words: OptionWords): Logger {
   const lines: Logger = loggerOf(
     (level) => (fields, message) => {
-      const cause = 'err' in fields && fields.err instanceof Error ? fields.err.message : '';
+      const cause = 'err' in fields && fields.err instanceof Error ? words.text(adviceOf(fields.err)) : '';
       const line = `quorate ${name}: ${message}${message.includes(cause) ? '' : `: ${cause}`}`;
       // `console.trace` would print a stack with each line.
       logger[level === 'trace' ? 'debug' : level]?.(line);

@@ -1,3 +1,4 @@
+import { adviceOfLine } from '@quorate/protocol/internal';
 import { isVoter } from '@quorate/raft';
 import type { RunningServer } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
@@ -27,9 +28,10 @@ export function findTrouble(server: Server, addresses: Addresses, words: OptionW
   const hasVote = isVoter(configuration, memberId);
   const hasMajority = away.length * 2 < peers.length + (hasVote ? 1 : 0);
   const list = away
-    .map(({ name, urls, problem }) => {
+    .map((peer) => {
+      const { name, urls, problem } = peer;
       const listed = addresses.initialCluster.find(({ peerUrl }) => urls.includes(peerUrl));
-      return `${listed?.name ?? name} at ${hosts(urls)} (${words.text(problem ?? '')})`;
+      return `${listed?.name ?? name} at ${hosts(urls)} (${words.text(adviceOfLine(peer, problem ?? ''))})`;
     })
     .join(', ');
   if (away.length > 0 && !hasMajority) {

@@ -1,44 +1,53 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { test } from 'node:test';
+import { inspect } from 'node:util';
+import { advice, flag, flags, setting } from '@quorate/protocol/internal';
+import { ServerError } from '@quorate/server';
+import { StorageError } from '@quorate/storage';
+import { configure } from './member-configuration.ts';
 import { OptionWords } from './option-words.ts';
 
-const words = new OptionWords({}, 'http://c:2380');
+const words = new OptionWords({ engine: 'memory' }, 'http://c:2380');
 
-test('no message of a member sends a program to a command that needs a client port', async () => {
-  const command = /quorate (member|snapshot) /;
-  const sources = ['storage/src', 'replica/src', 'server/src/lifecycle/joining', 'server/src/network/peer'];
-  const files = [join(import.meta.dirname, '../../../server/src/lifecycle/log-damage.ts')];
-  for (const source of sources) {
-    const directory = join(import.meta.dirname, '../../..', source);
-    const names = await readdir(directory, { recursive: true });
-    files.push(...names.filter((name) => /(?<!\.test)\.ts$/.test(name)).map((name) => join(directory, name)));
+test('the command and the library each name options and steps in their own words', () => {
+  for (const [message, command, library] of [
+    [flag('data-dir'), '--data-dir', 'dataDir'],
+    [setting('listen-peer-urls'), 'listen-peer-urls', 'members'],
+    [setting('audit-log'), 'audit-log', "settings['audit-log']"],
+    [flag('engine'), '--engine', "settings['engine']"],
+    [flag('bump-revision'), '--bump-revision', 'the option bumpRevision'],
+    [flags({ chain: 'a', index: 7 }), '--chain a --index 7', "{ chain: 'a', index: 7 }"],
+    [flags({ 'auto-tls': true }), '--auto-tls', "{ settings: { 'auto-tls': true } }"],
+    [
+      advice`${{ kind: 'move-member', id: 'ab', peerUrls: ['x', 'y'] }}`,
+      'run "quorate member update ab --peer-url x,y"',
+      "let a running member call client.updateMember(0xabn, ['x', 'y'])",
+    ],
+  ] as const) {
+    assert.deepEqual([String(message), words.text(message)], [command, library]);
   }
-  const lines = (await Promise.all(files.map(async (file) => readFile(file, 'utf8')))).join('\n').split('\n');
-  const messages = lines
-    .filter((line) => command.test(line) && !/^\s*(\/?\*|\/\/)/.test(line))
-    .map((line) => line.replaceAll(/\$\{[^}]*\}/g, 'ab'));
-  assert.ok(messages.length > 5);
-  for (const message of messages)
-    assert.doesNotMatch(words.text(message), /quorate (member|snapshot) | --\w/);
 });
 
-test('flags become options, but not in paths and values', () => {
-  assert.equal(
-    words.text('compare initial-cluster and initial-cluster-token; choose another data-dir.'),
-    "compare members and settings['initial-cluster-token']; choose another dataDir.",
-  );
-  const unchanged = 'the write-ahead log in /srv/data-dir/log, C:\\backup-dir, "key-file" or audit-log.txt';
-  assert.equal(words.text(unchanged), unchanged);
+test('paths and values that look like options stay as they are, also in errors that quote their causes', () => {
+  for (const path of ['audit-log', '--data-dir', 'my backup-dir $& $1', '"quorate member list"']) {
+    const cause = new ServerError('damaged', advice`${path} is damaged; change ${flag('data-dir')}`);
+    const quoting = new Error(`opening ${path}: ${cause.message}`, { cause });
+    const error = words.error(new Error(quoting.message, { cause: quoting }));
+    assert.equal(error.message, `opening ${path}: ${path} is damaged; change dataDir`);
+    assert.doesNotMatch(inspect(error), /change --/);
+    assert.equal(words.error(error).message, quoting.message);
+  }
+  const members = { 'audit-log': '127.0.0.1:1', 'data-dir': '127.0.0.1:1' };
+  assert.throws(() => configure({ dataDir: 'd', name: 'audit-log', members }), {
+    message: /^members: gives .* to both audit-log and data-dir;/,
+  });
 });
 
 test('a directory that another process has is no reason to choose another one', () => {
-  const message =
-    'the data directory d is in use by process 0: stop that one first, or choose another directory for this member';
-  const error = words.error(new Error(message, { cause: new Error(message) }));
+  const cause = new StorageError('locked', 'choose another', { file: 'audit-log/lock', holder: 'process 0' });
+  const error = words.error(new ServerError('locked', cause.message, cause));
   for (const text of [error.message, error.stack, String(error.cause)]) {
-    assert.match(text ?? '', /listenClientUrls, and use new QuorateClient/);
+    assert.match(text ?? '', /audit-log is in use by process 0: .*, and use new QuorateClient/);
     assert.doesNotMatch(text ?? '', /choose another/);
   }
 });

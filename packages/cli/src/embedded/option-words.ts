@@ -1,5 +1,15 @@
-/** The server's messages speak of flags and commands. This file says the same in the words of `openMember`. */
+/** Puts the terms of the server's advice into the words of `openMember` and the other functions of the library. */
+import { dirname } from 'node:path';
+import {
+  type Advice,
+  advice,
+  adviceOf,
+  carryAdvice,
+  type Term,
+  type Wording,
+} from '@quorate/protocol/internal';
 import { ConfigurationError, configFileOption, options } from '@quorate/server/configuration';
+import { StorageError } from '@quorate/storage';
 
 /** The flags of `quorate serve` that an option of `openMember` sets. */
 export const optionOfFlag: Readonly<Record<string, string>> = {
@@ -25,104 +35,123 @@ export const flagNames: readonly string[] = [...Object.values(options), configFi
 /** `members` sets these flags, unless `settings` does. */
 const addressFlags: readonly string[] = ['listen-peer-urls', 'initial-advertise-peer-urls'];
 
-/** A flag with its dashes, or a name with a hyphen that is no part of a path, a URL or a quotation. */
-const flagPattern = /(?<![\w/\\.'"=-])(?:--(\w[\w-]*)|([a-z]+(?:-[a-z]+)+))(?![\w/\\'-]|\.\w)/g;
-
-/** Translates messages for one member. */
+/** The words for one member. */
 export class OptionWords {
   readonly #settings: object;
-  readonly #advice: readonly (readonly [RegExp, string])[];
+  readonly #peerUrl: string;
 
   /** `peerUrl` is where the others are to reach the member, if that is known yet. */
   constructor(settings: object, peerUrl = 'URL') {
     this.#settings = settings;
-    this.#advice = adviceFor(peerUrl.replaceAll('$', '$$$$'));
+    this.#peerUrl = peerUrl;
   }
 
-  text(message: string): string {
-    const advised = this.#advice.reduce((text, [pattern, words]) => text.replace(pattern, words), message);
-    return advised.replace(flagPattern, (written, flag?: string, word?: string) => {
-      const name = flag ?? word ?? '';
-      if (Object.hasOwn(this.#settings, name)) return `settings['${name}']`;
-      if (!flagNames.includes(name)) return written;
-      return optionOfFlag[name] ?? (addressFlags.includes(name) ? 'members' : `settings['${name}']`);
-    });
+  text(message: Wording): string {
+    return typeof message === 'string' ? message : message.toString((term) => this.#term(term));
   }
 
-  /** Translates an error and its causes, which Node.js prints with it. Their classes and codes stay. */
+  /** Words an error and its causes, which Node.js prints with it. Their classes and codes stay. */
   error<Thrown>(error: Thrown): Thrown | ConfigurationError {
     if (error instanceof ConfigurationError) {
-      const problems = error.problems.map(({ source, message }) => ({
-        source: source === null ? null : this.text(source),
-        message: this.text(message),
+      const problems = error.problems.map((problem) => ({
+        source:
+          problem.source?.startsWith('--') === true ? this.#option(problem.source.slice(2)) : problem.source,
+        message: this.text(adviceOf(problem)),
       }));
       // One option can stand for two flags with the same problem.
       return new ConfigurationError([
         ...new Map(problems.map((each) => [JSON.stringify(each), each])).values(),
       ]);
     }
-    const seen = new Set<Error>();
-    for (let each: unknown = error; each instanceof Error && !seen.has(each); each = each.cause) {
-      seen.add(each);
+    const chain = new Set<Error>();
+    for (let each: unknown = error; each instanceof Error && !chain.has(each); each = each.cause) {
+      chain.add(each);
+      if (each instanceof StorageError && each.holder !== null) {
+        carryAdvice(each, directoryInUse(dirname(each.file ?? ''), each.holder));
+      }
+    }
+    for (const each of chain) {
       const { message, stack } = each;
-      const translated = this.text(message);
-      if (translated === message) continue;
-      each.message = translated;
-      if (stack !== undefined) each.stack = stack.replace(message, () => translated);
+      const worded = this.text(adviceOf(each));
+      if (worded === message) continue;
+      each.message = worded;
+      if (stack !== undefined) each.stack = stack.replace(message, () => worded);
     }
     return error;
   }
+
+  #option(name: string): string {
+    if (Object.hasOwn(this.#settings, name)) return `settings['${name}']`;
+    if (addressFlags.includes(name)) return 'members';
+    return (
+      optionOfFlag[name] ??
+      (flagNames.includes(name) ? `settings['${name}']` : `the option ${camelCase(name)}`)
+    );
+  }
+
+  #property(name: string, value: string | number | true): string {
+    const literal = typeof value === 'string' ? `'${value}'` : String(value);
+    const isSetting =
+      Object.hasOwn(this.#settings, name) || (flagNames.includes(name) && !(name in optionOfFlag));
+    return isSetting
+      ? `settings: { '${name}': ${literal} }`
+      : `${optionOfFlag[name] ?? camelCase(name)}: ${literal}`;
+  }
+
+  #term(term: Term): string {
+    const add = `client.addMember(['${'peerUrl' in term ? term.peerUrl : this.#peerUrl}'])`;
+    const rejoin = `${add}, and then open this one with joins: true`;
+    switch (term.kind) {
+      case 'flag':
+      case 'setting':
+        return this.#option(term.name);
+      case 'values': {
+        const properties = Object.entries(term.values).map(([name, value]) => this.#property(name, value));
+        return `{ ${properties.join(', ')} }`;
+      }
+      case 'unknown-option':
+        return `settings has no '${term.name}'; ${term.nearest === null ? settingsHelp : `did you mean ${this.#option(term.nearest)}?`}`;
+      case 'use-tls':
+        // The addresses in `members` have no scheme.
+        return this.#option(term.option) === 'members' ? 'state' : `use ${term.scheme}:// with`;
+      case 'add-member':
+        return `let a running member call ${add}`;
+      case 'move-member':
+        return `let a running member call client.updateMember(0x${term.id}n, ['${term.peerUrls.join("', '")}'])`;
+      case 'replace-member':
+        return `Let a running member call client.removeMember(0x${term.id}n) and ${rejoin} and an empty dataDir`;
+      case 'find-data-or-rejoin':
+        return `open it with the dataDir that it had, or let a running member call client.removeMember(0x${term.id}n) and ${rejoin}`;
+      case 'keep-name':
+        return `a member keeps its name, so open it with name: '${term.name}' and call it so in members, or give this member a dataDir of its own`;
+      case 'restore-etcd-data':
+        return `give ${term.path} to restoreMember, with the options of this member and a new dataDir`;
+      case 'rejoin':
+        return `let a running member call ${rejoin} and an empty dataDir`;
+      case 'list-members':
+        return 'client.members()';
+      case 'correct-members':
+        return 'correct it';
+      case 'restore':
+        return 'restoreMember';
+      case 'free-port':
+        return `stop it, or choose another port. ${sharing}`;
+    }
+  }
 }
 
-/** Advice that needs a client port or a command line, and what a program does instead. A test looks for more of it. */
-function adviceFor(peerUrl: string): readonly (readonly [RegExp, string])[] {
-  const add = `client.addMember(['${peerUrl}'])`;
-  const join = 'and then open this one with joins: true';
-  const joinEmpty = `${join} and an empty dataDir`;
-  return [
-    [
-      /start it with the directory that it had, or run "quorate member remove (\w+)" and add it again/,
-      `open it with the dataDir that it had, or let a running member call client.removeMember(0x$1n) and ${add}, ${join}`,
-    ],
-    [
-      /With the endpoints of the other members: quorate member remove (\w+);.*/,
-      `Let a running member call client.removeMember(0x$1n) and ${add}, ${joinEmpty}`,
-    ],
-    [
-      /add it as a new member and start it with an empty data directory/,
-      `let a running member call ${add}, ${joinEmpty}`,
-    ],
-    [/run "quorate member add [^"]*"/, `let a running member call ${add}`],
-    [
-      /run "quorate member update (\w+) --peer-url ([^"]*)"/,
-      "let a running member call client.updateMember(0x$1n, ['$2'])",
-    ],
-    [/"quorate member list"/, 'client.members()'],
-    [/\(quorate snapshot restore\)/, '(restoreMember)'],
-    [
-      /run "quorate snapshot restore (.*) --data-dir NEW" with .* of this member/,
-      'give $1 to restoreMember, with the options of this member and a new dataDir',
-    ],
-    [/(?:start it|start this member) with --(name|replication) ([^\s,]+)/, "open it with $1: '$2'"],
-    [/correct it, or leave it out/, 'correct it'],
-    [/^(listen-peer-urls has [^;]*; )use https:\/\/ with/, '$1state'],
-    [
-      new RegExp(`is in use by process ${process.pid}: .*`),
-      'is in use by this process, or by one with its id in another container: open the member once and share it, or close it before you open it again',
-    ],
-    [/stop that one first, or choose another directory for this member/, `stop that one first. ${sharing}`],
-    [/(the port is in use by another process; stop it, or choose another port)$/, `$1. ${sharing}`],
-    [
-      /(belongs to member \w+ \("([^"]*)"\) of cluster \w+, and this is member \w+ \("(?!\2")[^"]*"\) of cluster \w+): .*/,
-      "$1: a member keeps its name, so open it with name: '$2' and call it so in members, or give this member a dataDir of its own",
-    ],
-    [/--(\S+) is no option; /, "settings has no '$1'; "],
-    [
-      /see quorate serve --help for those that exist/,
-      'it takes the options of "quorate serve --help", without the dashes',
-    ],
-  ];
+/** The storage knows no terms. Its own advice, to choose another directory, would split a program's store. */
+function directoryInUse(path: string, holder: string): Advice {
+  return holder === `process ${process.pid}`
+    ? advice`the data directory ${path} is in use by this process, or by one with its id in another container: open the member once and share it, or close it before you open it again`
+    : advice`the data directory ${path} is in use by ${holder}: stop that one first. ${sharing}`;
 }
+
+function camelCase(name: string): string {
+  return name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+const settingsHelp = 'it takes the options of "quorate serve --help", without the dashes';
 
 const sharing =
   'If several processes are to share one store, as under PM2 or node:cluster, open the member in one of them with listenClientUrls, and use new QuorateClient({ endpoints }) in the others. Another dataDir alone would make a separate store';

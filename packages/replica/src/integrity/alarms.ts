@@ -1,5 +1,6 @@
 import { type CommandBody, StoreError, takesSpace, thisMember } from '@quorate/kv';
 import { type AlarmRequest, AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
+import { advice, logged, setting } from '@quorate/protocol/internal';
 import { describeUsage } from '@quorate/protocol/usage-text';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
@@ -105,8 +106,10 @@ export class Alarms implements Feature {
       if (isRaising) {
         const remedy = this.#compaction === null ? 'delete keys and compact' : 'delete keys';
         logger.warn(
-          figures,
-          `alarm NOSPACE: ${this.#usedBytes} bytes are in use and the quota is ${this.#quotaBytes}; writes are refused until you ${remedy}, or raise quota-backend-bytes`,
+          ...logged(
+            figures,
+            advice`alarm NOSPACE: ${this.#usedBytes} bytes are in use and the quota is ${this.#quotaBytes}; writes are refused until you ${remedy}, or raise ${setting('quota-backend-bytes')}`,
+          ),
         );
         // It ends with the member's reads, and the alarm must be able to clear meanwhile.
         void this.#logLargest();

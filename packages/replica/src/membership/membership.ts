@@ -1,3 +1,4 @@
+import { advice } from '@quorate/protocol/internal';
 import {
   formatMemberId,
   type Input,
@@ -164,7 +165,7 @@ export class Membership implements Feature {
   #removed(): ReplicaError {
     return new ReplicaError(
       'removed',
-      `member ${formatMemberId(this.#driver.memberId)} was removed from the cluster; to have it back, add it as a new member and start it with an empty data directory`,
+      advice`member ${formatMemberId(this.#driver.memberId)} was removed from the cluster; to have it back, ${{ kind: 'rejoin' }}`,
     );
   }
 
@@ -177,7 +178,7 @@ export class Membership implements Feature {
     this.#leave(
       new ReplicaError(
         'data-lost',
-        `member ${id} has run before, and its data is not in this data directory: start it with the directory that it had, or run "quorate member remove ${id}" and add it again`,
+        advice`member ${id} has run before, and its data is not in this data directory: ${{ kind: 'find-data-or-rejoin', id }}`,
       ),
     );
   }

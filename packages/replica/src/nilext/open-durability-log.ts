@@ -1,4 +1,5 @@
 import { firstRaisedVersion } from '@quorate/kv/internal';
+import { advice, carryAdvice, flags } from '@quorate/protocol/internal';
 import { assert } from '@quorate/raft';
 import { StorageError, toStorageError } from '@quorate/storage';
 import type { ReplicaOptions } from '../options/replica-options.ts';
@@ -39,9 +40,6 @@ export async function openDurabilityLog(
   });
   await log.close();
   if (unordered.length === 0) return null;
-  throw new StorageError(
-    'not-empty',
-    `${directory} has ${unordered.length} writes that may have no place in the log yet: start this member with --replication nilext once more, and change the mode when the cluster has version ${firstRaisedVersion}`,
-    { file: directory },
-  );
+  const message = advice`${directory} has ${unordered.length} writes that may have no place in the log yet: start this member with ${flags({ replication: 'nilext' })} once more, and change the mode when the cluster has version ${firstRaisedVersion}`;
+  throw carryAdvice(new StorageError('not-empty', String(message), { file: directory }), message);
 }

@@ -1,4 +1,5 @@
 import { SnapshotError } from '@quorate/kv';
+import { advice } from '@quorate/protocol/internal';
 import type { MemberAddress, SnapshotDescription } from '@quorate/raft';
 import { type IncomingSnapshot, StorageError } from '@quorate/storage';
 import type { ReplicaOptions } from '../options/replica-options.ts';
@@ -69,7 +70,7 @@ async function fetchSnapshot(options: RestoreStateOptions, index: number): Promi
   if (peers.length === 0) {
     throw new ReplicaError(
       'inconsistent-data',
-      `the state machine is lost up to entry ${index}, and there is no other member to get it from: restore a backup (quorate snapshot restore) into an empty directory`,
+      advice`the state machine is lost up to entry ${index}, and there is no other member to get it from: restore a backup (${{ kind: 'restore' }}) into an empty directory`,
     );
   }
   const fetching = new Fetching(options, peers, index);

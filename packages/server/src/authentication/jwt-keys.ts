@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { decodeTextFile, PemError, pemBlocks, pemText } from '@quorate/protocol/internal';
+import { advice, decodeTextFile, pemBlocks, PemError, pemText, setting } from '@quorate/protocol/internal';
 import type { Logger } from '@quorate/replica';
 import type { AuthToken } from '../configuration/auth-token.ts';
 import { ServerError } from '../server-error.ts';
@@ -64,5 +64,9 @@ async function readKey<Key>(path: string | null, parse: (bytes: Buffer) => Key):
 }
 
 export function unusableTokenKey(message: string, cause?: unknown): ServerError {
-  return new ServerError('unusable-token-key', `the keys of auth-token cannot be used: ${message}`, cause);
+  return new ServerError(
+    'unusable-token-key',
+    advice`the keys of ${setting('auth-token')} cannot be used: ${message}`,
+    cause,
+  );
 }

@@ -1,13 +1,13 @@
-import type { ConfigurationProblem } from './configuration-error.ts';
+import { advice, flag, type Wording } from '@quorate/protocol/internal';
+import type { Problem } from './configuration-error.ts';
 import { findEtcdFlag, isSwitch } from './etcd-flags.ts';
-import { flagOf } from './option.ts';
 import { nearestName } from './nearest-name.ts';
 
 /** The parsed arguments of a command: the text of each flag by its name, and the problems. */
 export type CommandLine = {
   readonly values: ReadonlyMap<string, string>;
-  readonly problems: readonly ConfigurationProblem[];
-  readonly warnings: readonly string[];
+  readonly problems: readonly Problem[];
+  readonly warnings: readonly Wording[];
 };
 
 /**
@@ -21,8 +21,8 @@ export function readCommandLine(
   switches: readonly string[],
 ): CommandLine {
   const values = new Map<string, string>();
-  const problems: ConfigurationProblem[] = [];
-  const warnings: string[] = [];
+  const problems: Problem[] = [];
+  const warnings: Wording[] = [];
   for (let position = 0; position < flags.length; position += 1) {
     const argument = flags[position] ?? '';
     const [, stated, assigned] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(argument) ?? [];
@@ -42,7 +42,7 @@ export function readCommandLine(
     if (name === undefined) {
       problems.push({
         source: null,
-        message: unknownName(`--${stated}`, nearestName(stated, names), flagOf),
+        message: advice`${{ kind: 'unknown-option', name: stated, nearest: nearestName(stated, names) }}`,
       });
       continue;
     }
@@ -51,7 +51,7 @@ export function readCommandLine(
       problems.push({ source: `--${name}`, message: 'has no value; write it as --NAME VALUE' });
     } else {
       if ((values.get(name) ?? value) !== value)
-        warnings.push(`--${name} is given twice; the last value counts`);
+        warnings.push(advice`${flag(name)} is given twice; the last value counts`);
       values.set(name, value);
     }
   }

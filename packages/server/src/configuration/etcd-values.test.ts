@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { advice, flag, setting } from '@quorate/protocol/internal';
 import { withOrigins } from './origins.ts';
 import { type ParsedConfiguration, parseConfiguration } from './parse-configuration.ts';
 
@@ -153,10 +154,10 @@ test('a message gets the origins of the options that it names, and of no others'
     ETCD_KEY_FILE: '/k',
     ETCD_INITIAL_CLUSTER: 'b=http://b:1',
   }).configuration.origins;
-  const other = 'peer-cert-file and initial-cluster-token name nothing in /data';
+  const other = advice`${setting('peer-cert-file')} names nothing in /data or in the folder cert-file`;
   assert.equal(withOrigins(other, origins), other);
   assert.equal(
-    withOrigins('/d/log is wrong: --name was a', origins),
+    String(withOrigins(advice`/d/log is wrong: ${flag('name')} was a`, origins)),
     '/d/log is wrong: --name was a (name is from ETCD_NAME; data-dir is from ETCD_DATA_DIR)',
   );
   assert.match(

@@ -1,3 +1,4 @@
+import { flag, type Wording } from '@quorate/protocol/internal';
 import type { ConfigurationFile } from './configuration-file.ts';
 import { findEtcdFlag } from './etcd-flags.ts';
 import { environmentVariableOf, etcdVariableOf, flagOf } from './option.ts';
@@ -19,8 +20,8 @@ export type GivenValue = { readonly source: string } & (
 
 /** The value with the highest priority for an option or a flag of etcd. Null if there is none. */
 export function findValue(name: string, { flags, environment, file }: GivenValues): GivenValue | null {
-  const flag = flags.get(name);
-  if (flag !== undefined) return { kind: 'flag', source: flagOf({ name }), written: flag };
+  const written = flags.get(name);
+  if (written !== undefined) return { kind: 'flag', source: flagOf({ name }), written };
   const variable = environmentVariableOf({ name });
   const value = environment[variable];
   if (value !== undefined) return { kind: 'variable', source: variable, written: value };
@@ -30,6 +31,11 @@ export function findValue(name: string, { flags, environment, file }: GivenValue
 export function fileValue(name: string, file: ConfigurationFile): GivenValue | null {
   const entry = file.values.get(name);
   return entry === undefined ? null : { kind: 'file', source: entry.source, written: entry.value };
+}
+
+/** The source of the value of an option, as a part of a message. */
+export function placeOf({ name }: { readonly name: string }, given: GivenValue): Wording {
+  return given.kind === 'flag' ? flag(name) : given.source;
 }
 
 /** Throws `MalformedValue`. */

@@ -1,3 +1,5 @@
+import { advice, type Wording } from '@quorate/protocol/internal';
+
 type Origin = {
   /** The variable, or the line of a file. */
   readonly source: string;
@@ -12,20 +14,15 @@ export type Origins = Readonly<Record<string, Origin>>;
  * Adds to a message the origins of the options and paths that it names. Its reader looks for a flag, and would not find the
  * variable that a unit or an image sets.
  */
-export function withOrigins(message: string, origins: Origins = {}): string {
+export function withOrigins(message: Wording, origins: Origins = {}): Wording {
+  const named = typeof message === 'string' ? [] : message.options;
   const notes = Object.entries(origins)
     .filter(
       ([option, { path }]) =>
-        mentionOf(option).test(message) || (path !== undefined && hasPath(message, path)),
+        named.includes(option) || (path !== undefined && hasPath(String(message), path)),
     )
     .map(([option, { source }]) => `${option} is from ${source}`);
-  return notes.length === 0 ? message : `${message} (${notes.join('; ')})`;
-}
-
-function mentionOf(option: string): RegExp {
-  // A name without a hyphen is also an ordinary word.
-  const before = option.includes('-') ? String.raw`(?<![\w/-])(--)?` : '(^|--)';
-  return new RegExp(String.raw`${before}${option}(?![\w/-])`);
+  return notes.length === 0 ? message : advice`${message} (${notes.join('; ')})`;
 }
 
 function hasPath(message: string, path: string): boolean {

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
-import type { ConfigurationProblem } from './configuration-error.ts';
+import { advice, setting, type Wording } from '@quorate/protocol/internal';
+import type { Problem } from './configuration-error.ts';
 import { bestUrlFirst } from './founding-members.ts';
 import { formatUrl, isWildcard, parseUrl } from './network-address.ts';
 import { options, type StatedOptions } from './options.ts';
@@ -19,9 +20,9 @@ export function ownPeerUrl(
   { initialCluster = [], initialAdvertisePeerUrls }: StatedOptions,
   name: string,
   listenPeerUrls: readonly string[],
-  problems: ConfigurationProblem[],
+  problems: Problem[],
 ): OwnPeerUrl {
-  const report = (message: string): void => void problems.push({ source: null, message });
+  const report = (message: Wording): void => void problems.push({ source: null, message });
   const listed = initialCluster.filter((member) => member.name === name).map(({ peerUrl }) => peerUrl);
   const advertised = initialAdvertisePeerUrls?.toSorted(bestUrlFirst);
   const [url] = listed;
@@ -29,7 +30,7 @@ export function ownPeerUrl(
   if (advertised === undefined) {
     if (listed.length > 1) {
       report(
-        `initial-cluster names the member ${name} twice; give each member a name of its own, or state all its URLs in initial-advertise-peer-urls`,
+        advice`${setting('initial-cluster')} names the member ${name} twice; give each member a name of its own, or state all its URLs in ${setting('initial-advertise-peer-urls')}`,
       );
     }
     return { url, alias: null };
@@ -38,26 +39,29 @@ export function ownPeerUrl(
   const [alias = ''] = advertised;
   if (advertised.length === 1 && listed.length === 1 && mayResolveAlike(alias, url)) return { url, alias };
   report(
-    `initial-advertise-peer-urls is ${advertised.join()}, but initial-cluster gives ${name} the URL ${listed.join()}; they must be the same`,
+    advice`${setting('initial-advertise-peer-urls')} is ${advertised.join()}, but ${setting('initial-cluster')} gives ${name} the URL ${listed.join()}; they must be the same`,
   );
   return { url, alias: null };
 }
 
 /** Why `initial-cluster` does not describe this member. Null if it does, or need not. */
-export function misfitOfInitialCluster(stated: StatedOptions): string | null {
+export function misfitOfInitialCluster(stated: StatedOptions): Wording | null {
   const { name = options.name.default, initialCluster, initialClusterState } = stated;
   if (initialCluster === undefined || initialClusterState === 'auto') return null;
   if (!initialCluster.some((member) => member.name === name)) return `it has no member ${name}`;
   if (stated.initialAdvertisePeerUrls === undefined) return null;
-  const problems: ConfigurationProblem[] = [];
+  const problems: Problem[] = [];
   ownPeerUrl(stated, name, [], problems);
-  return problems.length === 0 ? null : `it gives ${name} other URLs than initial-advertise-peer-urls`;
+  return problems.length === 0
+    ? null
+    : advice`it gives ${name} other URLs than ${setting('initial-advertise-peer-urls')}`;
 }
 
-function listening([url = '']: readonly string[], report: (message: string) => void): string {
+function listening([url = '']: readonly string[], report: (message: Wording) => void): string {
   const address = parseUrl(url);
   if ('path' in address) return url;
-  if (address.port === 0) report(`${url} cannot be connected to; state initial-advertise-peer-urls`);
+  if (address.port === 0)
+    report(advice`${url} cannot be connected to; state ${setting('initial-advertise-peer-urls')}`);
   // Like etcd, a single member that listens on all interfaces advertises localhost.
   return isWildcard(address) ? formatUrl({ ...address, host: 'localhost' }) : url;
 }

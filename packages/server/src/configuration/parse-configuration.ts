@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
-import { decodeTextFile } from '@quorate/protocol/internal';
+import { advice, adviceOf, decodeTextFile, setting, type Wording } from '@quorate/protocol/internal';
 import { readCommandLine } from './command-line.ts';
-import { ConfigurationError, type ConfigurationProblem, MalformedValue } from './configuration-error.ts';
+import { ConfigurationError, MalformedValue, type Problem } from './configuration-error.ts';
 import {
   configurationFileMaxBytes,
   readConfigurationFile,
@@ -17,6 +17,7 @@ import {
   type GivenValue,
   type GivenValues,
   isEmpty,
+  placeOf,
   readValue,
 } from './given-values.ts';
 import { guessedClientUrls } from './guessed-client-urls.ts';
@@ -61,6 +62,15 @@ const etcdOnly = etcdFlags.map((flag) => flag.name).filter((name) => !optionName
  * variable, file, default. Throws a `ConfigurationError` with all problems.
  */
 export function parseConfiguration(sources: ConfigurationSources): ParsedConfiguration {
+  const { configuration, warnings } = readConfiguration(sources);
+  return { configuration, warnings: warnings.map(String) };
+}
+
+/** Like `parseConfiguration`, with warnings that are not yet in the words of the command. */
+export function readConfiguration(sources: ConfigurationSources): {
+  readonly configuration: ServerConfiguration;
+  readonly warnings: readonly Wording[];
+} {
   const { environment } = sources;
   const commandLine = readCommandLine(sources.flags, [...optionNames, configFileOption.name], switches);
   const flags = commandLine.values;
@@ -92,7 +102,7 @@ export function parseConfiguration(sources: ConfigurationSources): ParsedConfigu
   checkEtcdFlags(given, findings);
   checkEmptyBackupOptions(given, stated as StatedOptions, findings);
   if (findings.problems.length > 0) throw new ConfigurationError(findings.problems);
-  const notes: string[] = [];
+  const notes: Wording[] = [];
   let used = withoutStaleCluster(stated as StatedOptions, sources, notes);
   // With flags or variables, etcd demands advertise-client-urls too.
   if (findValue(options.listenClientUrls.name, given)?.kind === 'file') used = withClientUrls(used, notes);
@@ -105,37 +115,38 @@ export function parseConfiguration(sources: ConfigurationSources): ParsedConfigu
 function withoutStaleCluster(
   stated: StatedOptions,
   { hasData }: ConfigurationSources,
-  warnings: string[],
+  warnings: Wording[],
 ): StatedOptions {
   const misfit = misfitOfInitialCluster(stated);
   if (misfit === null || hasData?.(dataDirOf(stated)) !== true) return stated;
   warnings.push(
-    `initial-cluster is ignored: ${misfit}, and the data directory has the members; correct it, or leave it out`,
+    advice`${setting('initial-cluster')} is ignored: ${misfit}, and the data directory has the members; ${{ kind: 'correct-members' }}`,
   );
   const { initialCluster: _, ...rest } = stated;
   return rest;
 }
 
-function withClientUrls(stated: StatedOptions, warnings: string[]): StatedOptions {
+function withClientUrls(stated: StatedOptions, warnings: Wording[]): StatedOptions {
   if (stated.advertiseClientUrls !== undefined) return stated;
   const advertiseClientUrls = guessedClientUrls(stated.listenClientUrls ?? []);
   if (advertiseClientUrls === null) return stated;
   warnings.push(
-    `clients are told to connect to ${advertiseClientUrls.join(', ')}, which is a guess; state advertise-client-urls`,
+    advice`clients are told to connect to ${advertiseClientUrls.join(', ')}, which is a guess; state ${setting('advertise-client-urls')}`,
   );
   return { ...stated, advertiseClientUrls };
 }
 
 type AnyOption = (typeof options)[OptionKey];
 
-type Findings = { readonly problems: ConfigurationProblem[]; readonly warnings: string[] };
+type Findings = { readonly problems: Problem[]; readonly warnings: Wording[] };
 
 /** The value of an option. Undefined if it stands for the default, or is malformed. */
 function readOption(option: AnyOption, found: GivenValue, { problems, warnings }: Findings): unknown {
   // Like in etcd, an empty value means the derived default.
   if (found.written === null || (isEmpty(found) && 'derivedDefault' in option)) return undefined;
   const flag = findEtcdFlag(option.name);
-  const warn = (difference: string): void => void warnings.push(`${found.source} ${difference}`);
+  const warn = (difference: string): void =>
+    void warnings.push(advice`${placeOf(option, found)} ${difference}`);
   const meant = flag === null ? found : asInEtcd(flag, found, warn);
   const trace = found.kind === 'file' ? null : editorTraceIn(found.written);
   try {
@@ -145,7 +156,7 @@ function readOption(option: AnyOption, found: GivenValue, { problems, warnings }
     return value;
   } catch (error) {
     if (!(error instanceof MalformedValue)) throw error;
-    problems.push({ source: found.source, message: trace ?? error.message });
+    problems.push({ source: found.source, message: trace ?? adviceOf(error) });
     return undefined;
   }
 }
@@ -179,7 +190,7 @@ function complete(stated: StatedOptions, origins: Origins): ServerConfiguration 
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error;
     throw new ConfigurationError(
-      error.problems.map(({ source, message }) => ({ source, message: withOrigins(message, origins) })),
+      error.problems.map((problem) => ({ ...problem, message: withOrigins(adviceOf(problem), origins) })),
     );
   }
 }
@@ -202,7 +213,7 @@ function checkEtcdFlags(given: GivenValues, { problems, warnings }: Findings): v
     const found = findValue(flag.name, given);
     if (found === null || isEtcdDefault(flag, found)) continue;
     if (flag.kind === 'idle') {
-      warnings.push(`${found.source} changes nothing: ${flag.note}`);
+      warnings.push(advice`${placeOf(flag, found)} changes nothing: ${flag.note}`);
     } else {
       const only = flag.default === '' ? 'leave it out' : `it can only be ${flag.default}`;
       const trace = found.kind === 'file' ? null : editorTraceIn(found.written);

@@ -1,3 +1,4 @@
+import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
 import { riskyBackup } from './continuous-backup.ts';
 import { isWildcard, parseUrl } from './network-address.ts';
 import { frontOptions, options, type OptionKey, quotaWarnBytes, type StatedOptions } from './options.ts';
@@ -5,18 +6,18 @@ import type { ServerConfiguration } from './server-configuration.ts';
 import { checksOfCallers, clientSide, peerSide } from './transport-security.ts';
 
 /** Warnings about values that are allowed, but probably mistakes. */
-export function riskyValues(configuration: ServerConfiguration, stated: StatedOptions): readonly string[] {
+export function riskyValues(configuration: ServerConfiguration, stated: StatedOptions): readonly Wording[] {
   const { listenClientUrls, listenPeerUrls, memcachedUrl } = configuration;
   const memberUrls = configuration.initialCluster.map(({ peerUrl }) => peerUrl);
-  const warnings: string[] = [];
+  const warnings: Wording[] = [];
   if (configuration.quotaBackendBytes > quotaWarnBytes) {
     warnings.push(
-      `${nameOf('quotaBackendBytes')} is above 8GiB: the index of all keys is in memory, and starting and joining read everything`,
+      advice`${nameOf('quotaBackendBytes')} is above 8GiB: the index of all keys is in memory, and starting and joining read everything`,
     );
   }
   if (stated.electionTimeoutMin !== undefined && configuration.reads === 'lease') {
     warnings.push(
-      `${nameOf('electionTimeoutMin')} changes nothing: with ${nameOf('reads')} lease, followers wait all of ${nameOf('electionTimeout')}`,
+      advice`${nameOf('electionTimeoutMin')} changes nothing: with ${nameOf('reads')} lease, followers wait all of ${nameOf('electionTimeout')}`,
     );
   }
   const clientUrls = frontOptions.flatMap((option) => configuration[option] ?? []);
@@ -25,13 +26,13 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
   }
   if (stated.autoCompactionMode === 'revision' && stated.autoCompactionRetention?.kind === 'time') {
     warnings.push(
-      `${nameOf('autoCompactionRetention')} is a time, which compacts nothing with ${nameOf('autoCompactionMode')} revision; state a number of revisions, or the mode periodic`,
+      advice`${nameOf('autoCompactionRetention')} is a time, which compacts nothing with ${nameOf('autoCompactionMode')} revision; state a number of revisions, or the mode periodic`,
     );
   }
   if (memcachedUrl.length > 0 && configuration.autoCompaction === null) {
-    const remedy = `state ${nameOf('autoCompactionRetention')}, such as 5m`;
+    const remedy = advice`state ${nameOf('autoCompactionRetention')}, such as 5m`;
     warnings.push(
-      `${nameOf('memcachedUrl')} serves a cache, but every value that it replaces is kept for a day or longer; ${remedy}`,
+      advice`${nameOf('memcachedUrl')} serves a cache, but every value that it replaces is kept for a day or longer; ${remedy}`,
     );
   }
   if (configuration.peerSecurity !== null && ![...listenPeerUrls, ...memberUrls].some(isSecure)) {
@@ -57,11 +58,11 @@ function uncheckedCallers(
   checks: readonly OptionKey[],
   option: OptionKey,
   urls: readonly string[],
-): readonly string[] {
+): readonly Wording[] {
   if (urls.some(isSecure)) return [];
   return checks.map(
     (check) =>
-      `${nameOf(check)} does not protect ${nameOf(option)}, which has no URL that begins with https://: callers need no certificate there`,
+      advice`${nameOf(check)} does not protect ${nameOf(option)}, which has no URL that begins with https://: callers need no certificate there`,
   );
 }
 
@@ -69,7 +70,7 @@ function uncheckedCallers(
 function unusedPeerUrls(
   { initialCluster, initialAdvertisePeerUrls, peerUrlAlias }: ServerConfiguration,
   stated: StatedOptions,
-): readonly string[] {
+): readonly Wording[] {
   const called = [...initialAdvertisePeerUrls, ...initialCluster.map(({ peerUrl }) => peerUrl)];
   const lists = [
     ['initialAdvertisePeerUrls', stated.initialAdvertisePeerUrls ?? [], initialAdvertisePeerUrls],
@@ -78,12 +79,12 @@ function unusedPeerUrls(
   return lists.flatMap(([option, urls, used]) => {
     const rest = urls.filter((url) => !used.includes(url) && url !== peerUrlAlias);
     if (rest.length === 0) return [];
-    return `${nameOf(option)} has ${rest.join(', ')}, where nobody calls: each member has one peer URL, and this one has ${initialAdvertisePeerUrls.join()}`;
+    return advice`${nameOf(option)} has ${rest.join(', ')}, where nobody calls: each member has one peer URL, and this one has ${initialAdvertisePeerUrls.join()}`;
   });
 }
 
-function unused(certificate: OptionKey, urls: OptionKey): string {
-  return `the certificate of ${nameOf(certificate)} is not used, because ${nameOf(urls)} has no URL that begins with https://`;
+function unused(certificate: OptionKey, urls: OptionKey): Advice {
+  return advice`the certificate of ${nameOf(certificate)} is not used, because ${nameOf(urls)} has no URL that begins with https://`;
 }
 
 /** Warnings about URLs at which others cannot connect. */
@@ -91,13 +92,13 @@ function advertisedInVain(
   option: OptionKey,
   advertised: readonly string[],
   listening: readonly string[],
-): readonly string[] {
+): readonly Wording[] {
   return advertised.flatMap((url) => {
     if (isWildcard(parseUrl(url))) {
-      return `${nameOf(option)} has ${url}, which means the caller's own host; advertise an address that others can reach`;
+      return advice`${nameOf(option)} has ${url}, which means the caller's own host; advertise an address that others can reach`;
     }
     if (listening.length > 0 && listening.every((each) => isSecure(each) !== isSecure(url))) {
-      return `${nameOf(option)} has ${url}, but the member listens at ${listening.join(', ')}; write https:// in both or in none, unless a proxy is between them`;
+      return advice`${nameOf(option)} has ${url}, but the member listens at ${listening.join(', ')}; write https:// in both or in none, unless a proxy is between them`;
     }
     return [];
   });
@@ -107,6 +108,6 @@ function isSecure(url: string): boolean {
   return parseUrl(url).isSecure;
 }
 
-function nameOf(option: OptionKey): string {
-  return options[option].name;
+function nameOf(option: OptionKey): Advice {
+  return setting(options[option]);
 }

@@ -1,7 +1,8 @@
+import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
 import type { MemberAddress, MemberId } from '@quorate/raft';
 import type { AutoCompactionPolicy } from '@quorate/replica';
 import { clusterIdentity } from './cluster-identity.ts';
-import { ConfigurationError, type ConfigurationProblem } from './configuration-error.ts';
+import { ConfigurationError, type Problem } from './configuration-error.ts';
 import {
   type ContinuousBackup,
   continuousBackupOf,
@@ -113,7 +114,7 @@ const heartbeatsPerSilenceMin = 3;
 
 /** Adds the defaults, checks the relations between options, and derives the ids. Throws `ConfigurationError`. */
 export function completeConfiguration(stated: StatedOptions): ServerConfiguration {
-  const problems: ConfigurationProblem[] = [];
+  const problems: Problem[] = [];
   const values = withDefaults(stated);
   const { memoryBudgetBytes, clientSnapshotFormat } = stated;
   const { name, listenClientUrls, listenPeerUrls } = values;
@@ -168,7 +169,7 @@ function withDefaults(stated: StatedOptions): PlainValues {
   return values as PlainValues;
 }
 
-function completeSecurity(stated: StatedOptions, values: PlainValues, problems: ConfigurationProblem[]) {
+function completeSecurity(stated: StatedOptions, values: PlainValues, problems: Problem[]) {
   const { listenPeerUrls } = values;
   const clientUrls = Object.fromEntries(frontOptions.map((option) => [option, values[option]]));
   return {
@@ -190,25 +191,27 @@ function discoveryOf(
     initialCluster,
     initialClusterState,
   }: StatedOptions,
-  problems: ConfigurationProblem[],
+  problems: Problem[],
 ): ServerConfiguration['discovery'] {
   if (domain === '') {
     if (suffix !== '') {
-      problems.push(conflict(`${key('discoverySrvName')} means nothing without ${key('discoverySrv')}`));
+      problems.push(
+        conflict(advice`${key('discoverySrvName')} means nothing without ${key('discoverySrv')}`),
+      );
     }
     return null;
   }
   if (initialClusterState === 'auto') {
     problems.push(
       conflict(
-        `${key('initialClusterState')} auto needs the names of the founding members: state ${key('initialCluster')} instead of ${key('discoverySrv')}`,
+        advice`${key('initialClusterState')} auto needs the names of the founding members: state ${key('initialCluster')} instead of ${key('discoverySrv')}`,
       ),
     );
   }
   if (initialCluster !== undefined) {
     problems.push(
       conflict(
-        `${key('discoverySrv')} and ${key('initialCluster')} both name the members; state one of them`,
+        advice`${key('discoverySrv')} and ${key('initialCluster')} both name the members; state one of them`,
       ),
     );
   }
@@ -227,16 +230,12 @@ function autoCompactionOf(stated: StatedOptions): AutoCompactionPolicy | null {
   return retention.kind === 'number' ? { mode, revisions: retention.number } : null;
 }
 
-function checkTiming(
-  heartbeatInterval: number,
-  electionTimeout: number,
-  problems: ConfigurationProblem[],
-): void {
+function checkTiming(heartbeatInterval: number, electionTimeout: number, problems: Problem[]): void {
   const leastMs = heartbeatInterval * heartbeatsPerElectionTimeoutMin;
   if (electionTimeout >= leastMs) return;
   problems.push(
     conflict(
-      `${key('electionTimeout')} (${electionTimeout} ms) must be at least ${heartbeatsPerElectionTimeoutMin} times ${key('heartbeatInterval')} (${heartbeatInterval} ms); set it to ${leastMs} or more`,
+      advice`${key('electionTimeout')} (${electionTimeout} ms) must be at least ${heartbeatsPerElectionTimeoutMin} times ${key('heartbeatInterval')} (${heartbeatInterval} ms); set it to ${leastMs} or more`,
     ),
   );
 }
@@ -244,14 +243,14 @@ function checkTiming(
 function shortestSilence(
   stated: StatedOptions,
   { heartbeatInterval, electionTimeout, reads }: PlainValues,
-  problems: ConfigurationProblem[],
+  problems: Problem[],
 ): Pick<ServerConfiguration, 'electionTimeoutMin'> {
   const { electionTimeoutMin: statedMs } = stated;
   const leastMs = heartbeatInterval * heartbeatsPerSilenceMin;
   if (statedMs !== undefined && (statedMs < leastMs || statedMs > electionTimeout)) {
     problems.push(
       conflict(
-        `${key('electionTimeoutMin')} (${statedMs} ms) must be at least ${heartbeatsPerSilenceMin} times ${key('heartbeatInterval')} (${heartbeatInterval} ms), and at most ${key('electionTimeout')} (${electionTimeout} ms)`,
+        advice`${key('electionTimeoutMin')} (${statedMs} ms) must be at least ${heartbeatsPerSilenceMin} times ${key('heartbeatInterval')} (${heartbeatInterval} ms), and at most ${key('electionTimeout')} (${electionTimeout} ms)`,
       ),
     );
   }
@@ -262,17 +261,13 @@ function shortestSilence(
   return { electionTimeoutMin: Math.max(silenceDefault.ms, silenceDefault.heartbeats * heartbeatInterval) };
 }
 
-function checkBudget(
-  budgetBytes: number | undefined,
-  requestBytes: number,
-  problems: ConfigurationProblem[],
-): void {
+function checkBudget(budgetBytes: number | undefined, requestBytes: number, problems: Problem[]): void {
   const minBytes = budgetMinBytes(requestBytes);
   if (budgetBytes === undefined || budgetBytes >= minBytes) return;
   const format = (bytes: number): string => options.memoryBudgetBytes.type.format(bytes);
   problems.push(
     conflict(
-      `${key('memoryBudgetBytes')} (${format(budgetBytes)}) has no room for a request of ${key('maxRequestBytes')} (${format(requestBytes)}); set it to ${format(minBytes)} or more, or allow smaller requests only`,
+      advice`${key('memoryBudgetBytes')} (${format(budgetBytes)}) has no room for a request of ${key('maxRequestBytes')} (${format(requestBytes)}); set it to ${format(minBytes)} or more, or allow smaller requests only`,
     ),
   );
 }
@@ -281,14 +276,14 @@ function checkBudget(
 function withNewcomer(
   own: FoundingMember,
   founders: readonly FoundingMember[],
-  problems: ConfigurationProblem[],
+  problems: Problem[],
 ): readonly FoundingMember[] {
   if (founders.some(({ name }) => name === own.name)) return founders;
   const other = founders.find(({ peerUrl }) => peerUrl === own.peerUrl);
   if (other !== undefined) {
     problems.push(
       conflict(
-        `${key('initialCluster')} gives the URL of ${own.name}, ${own.peerUrl}, to ${other.name}; state ${key('initialAdvertisePeerUrls')}`,
+        advice`${key('initialCluster')} gives the URL of ${own.name}, ${own.peerUrl}, to ${other.name}; state ${key('initialAdvertisePeerUrls')}`,
       ),
     );
   }
@@ -296,16 +291,12 @@ function withNewcomer(
 }
 
 /** `initial-cluster` must have this member. */
-function checkListed(
-  name: string,
-  initialCluster: readonly FoundingMember[],
-  problems: ConfigurationProblem[],
-): void {
+function checkListed(name: string, initialCluster: readonly FoundingMember[], problems: Problem[]): void {
   const names = initialCluster.map((member) => member.name);
   if (names.includes(name)) return;
   problems.push(
     conflict(
-      `${key('name')} ${name} is not in ${key('initialCluster')}, which names ${names.join(', ')}; correct one of them`,
+      advice`${key('name')} ${name} is not in ${key('initialCluster')}, which names ${names.join(', ')}; correct one of them`,
     ),
   );
 }
@@ -313,31 +304,33 @@ function checkListed(
 function checkReachable(
   listenClientUrls: readonly string[],
   advertiseClientUrls: readonly string[] | null,
-  problems: ConfigurationProblem[],
+  problems: Problem[],
 ): void {
   const wildcard = listenClientUrls.find((url) => isWildcard(parseUrl(url)));
   if (wildcard === undefined || advertiseClientUrls !== null) return;
-  problems.push(conflict(`clients cannot connect to ${wildcard}; state ${key('advertiseClientUrls')}`));
+  problems.push(conflict(advice`clients cannot connect to ${wildcard}; state ${key('advertiseClientUrls')}`));
 }
 
 /**
  * Two members with the same id would be one member with two votes. Hashing makes that improbable, but not impossible.
  */
-function checkDistinct(members: readonly MemberAddress[], problems: ConfigurationProblem[]): void {
+function checkDistinct(members: readonly MemberAddress[], problems: Problem[]): void {
   for (const [position, member] of members.entries()) {
     const other = members[position + 1];
     if (other !== undefined && other.id === member.id) {
       problems.push(
-        conflict(`${member.name} and ${other.name} get the same id; change ${key('initialClusterToken')}`),
+        conflict(
+          advice`${member.name} and ${other.name} get the same id; change ${key('initialClusterToken')}`,
+        ),
       );
     }
   }
 }
 
-function key(option: OptionKey): string {
-  return options[option].name;
+function key(option: OptionKey): Advice {
+  return setting(options[option]);
 }
 
-function conflict(message: string): ConfigurationProblem {
+function conflict(message: Wording): Problem {
   return { source: null, message };
 }

@@ -1,4 +1,5 @@
-import type { ConfigurationProblem } from './configuration-error.ts';
+import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
+import type { Problem } from './configuration-error.ts';
 import { isExposed, parseUrl } from './network-address.ts';
 import { type FrontOption, options, type OptionKey, type StatedOptions } from './options.ts';
 
@@ -93,9 +94,9 @@ export function transportSecurity(
   side: Side,
   stated: StatedOptions,
   urls: StatedUrls,
-  problems: ConfigurationProblem[],
+  problems: Problem[],
 ): TransportSecurity | null {
-  const report = (message: string): void => {
+  const report = (message: Wording): void => {
     problems.push({ source: null, message });
   };
   const [certificate, key] = side.own;
@@ -104,7 +105,7 @@ export function transportSecurity(
   const [secure] = everyUrl(urls).filter(([, url]) => parseUrl(url).isSecure);
   if (secure !== undefined && !hasCertificate) {
     const [option, url] = secure;
-    report(`${nameOf(option)} has ${url}; state ${nameOf(certificate)} and ${nameOf(key)} as well`);
+    report(advice`${nameOf(option)} has ${url}; state ${nameOf(certificate)} and ${nameOf(key)} as well`);
   }
   const [exposed] = exposedUrls(urls);
   const refusal = plaintextRefusal(stated);
@@ -112,19 +113,21 @@ export function transportSecurity(
     const [option, url] = exposed;
     const scheme = url.replace(/:.*/, 's');
     report(
-      `${nameOf(option)} has ${url}, where everyone on the network could read and change what is sent, although ${refusal}; use ${scheme}:// with ${nameOf(certificate)} and ${nameOf(key)}, or set ${nameOf('allowPlaintext')} to true if you trust the network`,
+      advice`${nameOf(option)} has ${url}, where everyone on the network could read and change what is sent, although ${refusal}; ${{ kind: 'use-tls', option: options[option].name, scheme }} ${nameOf(certificate)} and ${nameOf(key)}, or set ${nameOf('allowPlaintext')} to true if you trust the network`,
     );
   }
   const authorities = stated[side.authorities] ?? null;
   // etcd trusts the system's CAs then, which sign for anybody. Without TLS, `riskyValues` warns instead.
   if (secure !== undefined && authorities === null) {
     for (const option of checksOfCallers(side, stated)) {
-      report(`${nameOf(option)} needs certificates of callers; state ${nameOf(side.authorities)} as well`);
+      report(
+        advice`${nameOf(option)} needs certificates of callers; state ${nameOf(side.authorities)} as well`,
+      );
     }
   }
   if (own === null && stated.peerAutoTls === true && authorities !== null && side === peerSide) {
     report(
-      `no authority in ${nameOf(side.authorities)} signs what ${nameOf(side.automatic)} makes, so members would refuse each other; leave out one of them`,
+      advice`no authority in ${nameOf(side.authorities)} signs what ${nameOf(side.automatic)} makes, so members would refuse each other; leave out one of them`,
     );
   }
   const calling = side.calling === null ? null : pairOf(side.calling, stated, report);
@@ -143,12 +146,12 @@ export function transportSecurity(
  * Why the member must not talk to other hosts without TLS. Null if it may. Whoever states certificates or tokens expects
  * protection, so an `http://` URL beside them is probably a mistake.
  */
-export function plaintextRefusal(stated: StatedOptions): string | null {
+export function plaintextRefusal(stated: StatedOptions): Advice | null {
   if (stated.allowPlaintext !== undefined) {
-    return stated.allowPlaintext ? null : `${nameOf('allowPlaintext')} is false`;
+    return stated.allowPlaintext ? null : advice`${nameOf('allowPlaintext')} is false`;
   }
   const found = protectingOptions.find((option) => !isUnset(stated[option]));
-  return found === undefined ? null : `${nameOf(found)} is set`;
+  return found === undefined ? null : advice`${nameOf(found)} is set`;
 }
 
 /** The URLs without TLS that other hosts can reach, with their options. Metrics are for those without access to the data. */
@@ -163,11 +166,11 @@ export function checksOfCallers(side: Side, stated: StatedOptions): readonly Opt
   );
 }
 
-export function tlsParameters(stated: StatedOptions, problems: ConfigurationProblem[]): TlsParameters {
+export function tlsParameters(stated: StatedOptions, problems: Problem[]): TlsParameters {
   const minVersion = stated.tlsMinVersion ?? options.tlsMinVersion.default;
   const maxVersion = stated.tlsMaxVersion ?? null;
   if (maxVersion !== null && maxVersion < minVersion) {
-    const message = `${nameOf('tlsMaxVersion')} ${maxVersion} is older than ${nameOf('tlsMinVersion')} ${minVersion}; leave one of them out`;
+    const message = advice`${nameOf('tlsMaxVersion')} ${maxVersion} is older than ${nameOf('tlsMinVersion')} ${minVersion}; leave one of them out`;
     problems.push({ source: null, message });
   }
   return {
@@ -181,14 +184,14 @@ export function tlsParameters(stated: StatedOptions, problems: ConfigurationProb
 function pairOf(
   [certificate, key]: readonly [FileKey, FileKey],
   stated: StatedOptions,
-  report: (message: string) => void,
+  report: (message: Wording) => void,
 ): CertificateFiles | null {
   const files = { certificate: stated[certificate], key: stated[key] };
   if (files.certificate !== undefined && files.key !== undefined) {
     return { certificate: files.certificate, key: files.key };
   }
   if (files.certificate !== undefined || files.key !== undefined) {
-    report(`${nameOf(certificate)} and ${nameOf(key)} belong together; state both`);
+    report(advice`${nameOf(certificate)} and ${nameOf(key)} belong together; state both`);
   }
   return null;
 }
@@ -204,6 +207,6 @@ function isUnset(value: unknown): boolean {
   return value === undefined || value === false || (Array.isArray(value) && value.includes('*'));
 }
 
-function nameOf(option: OptionKey): string {
-  return options[option].name;
+function nameOf(option: OptionKey): Advice {
+  return setting(options[option]);
 }

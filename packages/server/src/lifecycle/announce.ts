@@ -1,3 +1,4 @@
+import { advice, logged, setting } from '@quorate/protocol/internal';
 import type { Logger, ReplicaStatus } from '@quorate/replica';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { isLocal, parseUrl } from '../configuration/network-address.ts';
@@ -55,8 +56,13 @@ export function announce(
   for (const { urls, security, option } of demands) {
     for (const url of urls.filter((each) => !isLocal(parseUrl(each)))) {
       if (parseUrl(url).isSecure && security?.authorities === null) {
-        const remedy = `state ${option} to admit only those with a certificate`;
-        logger.warn({ url }, `${url} demands no certificates: anyone who reaches it may connect; ${remedy}`);
+        const remedy = advice`state ${setting(option)} to admit only those with a certificate`;
+        logger.warn(
+          ...logged(
+            { url },
+            advice`${url} demands no certificates: anyone who reaches it may connect; ${remedy}`,
+          ),
+        );
       }
     }
   }

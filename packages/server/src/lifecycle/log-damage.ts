@@ -1,3 +1,4 @@
+import { advice, carryAdvice } from '@quorate/protocol/internal';
 import { DataDirectory, type FileSystem, StorageError } from '@quorate/storage';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 
@@ -16,11 +17,12 @@ export async function withReplacement(
   if (identity === null) return error;
   const { file, offset, reason } = error;
   const [peerUrl = ''] = initialAdvertisePeerUrls;
-  const message = `${error.message}. With the endpoints of the other members: quorate member remove ${identity.memberId.toString(16)}; quorate member add ${name} --peer-url ${peerUrl}; then start this member with an empty --data-dir and --initial-cluster-state existing`;
-  return new StorageError('damaged', message, {
+  const message = advice`${error.message}. ${{ kind: 'replace-member', id: identity.memberId.toString(16), name, peerUrl }}`;
+  const damage = new StorageError('damaged', String(message), {
     ...(file === null ? {} : { file }),
     ...(offset === null ? {} : { offset }),
     reason,
     cause: error,
   });
+  return carryAdvice(damage, message);
 }

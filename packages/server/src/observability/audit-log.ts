@@ -1,4 +1,5 @@
 import { type AuditedCalls, type AuditEvent, auditLine, isAudited } from '@quorate/api/internal';
+import { advice, setting } from '@quorate/protocol/internal';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import { open } from 'node:fs/promises';
 import { ServerError } from '../server-error.ts';
@@ -49,7 +50,11 @@ export class AuditLog {
       await log.#append();
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      throw new ServerError('not-writable', `the file of audit-log cannot be written: ${reason}`, error);
+      throw new ServerError(
+        'not-writable',
+        advice`the file of ${setting('audit-log')} cannot be written: ${reason}`,
+        error,
+      );
     }
     return log;
   }

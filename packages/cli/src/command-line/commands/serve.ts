@@ -1,3 +1,4 @@
+import { adviceOf } from '@quorate/protocol/internal';
 import { createLogger, etcdVersion, type RunningServer, ServerError, startServer } from '@quorate/server';
 import {
   configFileOption,
@@ -183,7 +184,7 @@ async function runMember(
     if (starting.signal.aborted) return;
     report?.({ kind: 'refused', message: messageOf(error) });
     throw error instanceof ServerError
-      ? new CliError(withOrigins(error.message, configuration.origins), {
+      ? new CliError(String(withOrigins(adviceOf(error), configuration.origins)), {
           cause: error,
           exitCode: exitCodeFor(error),
         })

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { advice, setting, type Wording } from '@quorate/protocol/internal';
 import type { Clock } from '@quorate/replica';
 import { clusterIdentity } from '../../configuration/cluster-identity.ts';
 import { MalformedValue } from '../../configuration/configuration-error.ts';
@@ -80,11 +81,11 @@ async function findMembers(
   }
   if ((await ask(unwanted, async () => dns.services(unwanted))).length > 0) {
     throw failure(
-      `only ${unwanted} has records, which are for ${isSecure ? 'http' : 'https'}:// URLs; correct initial-advertise-peer-urls, or add records for ${wanted}`,
+      advice`only ${unwanted} has records, which are for ${isSecure ? 'http' : 'https'}:// URLs; correct ${setting('initial-advertise-peer-urls')}, or add records for ${wanted}`,
     );
   }
   throw failure(
-    `${wanted} has no SRV records; add one for each member, or correct discovery-srv and discovery-srv-name`,
+    advice`${wanted} has no SRV records; add one for each member, or correct ${setting('discovery-srv')} and ${setting('discovery-srv-name')}`,
   );
 }
 
@@ -113,8 +114,8 @@ async function findOwn(
   const urls = (only === undefined ? members : matching).map(({ peerUrl }) => peerUrl).join(', ');
   throw failure(
     only === undefined
-      ? `this member, at ${advertised}, is not among those that DNS names, ${urls}; correct initial-advertise-peer-urls or the records`
-      : `several records resolve to ${advertised}: ${urls}; set initial-advertise-peer-urls to the right one`,
+      ? advice`this member, at ${advertised}, is not among those that DNS names, ${urls}; correct ${setting('initial-advertise-peer-urls')} or the records`
+      : advice`several records resolve to ${advertised}: ${urls}; set ${setting('initial-advertise-peer-urls')} to the right one`,
   );
 }
 
@@ -147,7 +148,7 @@ async function checkAlias(
   if (matching.length > 0) return;
   throw new ServerError(
     'discovery-failed',
-    `initial-advertise-peer-urls is ${alias}, but initial-cluster gives ${name} the URL ${peerUrl}; they must be the same, or resolve to the same address`,
+    advice`${setting('initial-advertise-peer-urls')} is ${alias}, but ${setting('initial-cluster')} gives ${name} the URL ${peerUrl}; they must be the same, or resolve to the same address`,
   );
 }
 
@@ -188,6 +189,6 @@ async function inTime<Result>(
   }
 }
 
-function failure(message: string, cause?: unknown): ServerError {
-  return new ServerError('discovery-failed', `the members cannot be discovered: ${message}`, cause);
+function failure(message: Wording, cause?: unknown): ServerError {
+  return new ServerError('discovery-failed', advice`the members cannot be discovered: ${message}`, cause);
 }

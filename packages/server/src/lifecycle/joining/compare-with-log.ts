@@ -1,3 +1,4 @@
+import { advice, setting, type Wording } from '@quorate/protocol/internal';
 import type { Configuration, MemberId } from '@quorate/raft';
 import { withOrigins } from '../../configuration/origins.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
@@ -13,17 +14,17 @@ export function compareWithLog(
   >,
   self: MemberId,
   logged: Configuration,
-): readonly string[] {
+): readonly Wording[] {
   const own = logged.addresses.find(({ id }) => id === self);
   // A joining member does not know the cluster yet.
   if (own === undefined) return [];
-  const warnings: string[] = [];
+  const warnings: Wording[] = [];
   const id = self.toString(16);
   const { name, initialCluster, initialClusterState, initialAdvertisePeerUrls, origins } = configuration;
-  const warn = (message: string): void => void warnings.push(withOrigins(message, origins));
+  const warn = (message: Wording): void => void warnings.push(withOrigins(message, origins));
   if (!initialAdvertisePeerUrls.every((url) => own.peerUrls.includes(url))) {
     warn(
-      `the other members call this one at ${own.peerUrls.join(',')}, and not at ${initialAdvertisePeerUrls.join(',')} as initial-advertise-peer-urls says; if it has moved, run "quorate member update ${id} --peer-url ${initialAdvertisePeerUrls.join(',')}"`,
+      advice`the other members call this one at ${own.peerUrls.join(',')}, and not at ${initialAdvertisePeerUrls.join(',')} as ${setting('initial-advertise-peer-urls')} says; if it has moved, ${{ kind: 'move-member', id, peerUrls: initialAdvertisePeerUrls }}`,
     );
   }
   // With `auto`, initial-cluster goes on naming the founding members, whoever has joined or left since.
@@ -36,7 +37,7 @@ export function compareWithLog(
   if (others.length > 0 && !(others.every(isOther) && loggedOthers.every(isNamed))) {
     const urls = logged.addresses.map(({ peerUrls }) => peerUrls.join(',')).join(', ');
     warn(
-      `the members are now at ${urls}; initial-cluster says otherwise, and counts only until a member has started: correct it, or leave it out`,
+      advice`the members are now at ${urls}; ${setting('initial-cluster')} says otherwise, and counts only until a member has started: ${{ kind: 'correct-members' }}`,
     );
   }
   return warnings;

@@ -1,3 +1,4 @@
+import { advice, joinAdvice, logged, setting, type Wording } from '@quorate/protocol/internal';
 import type { LogIndex } from '@quorate/raft';
 import type { Clock, Logger } from '@quorate/replica';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
@@ -72,9 +73,9 @@ export async function foundOrJoin(options: FoundOrJoinOptions): Promise<Joined |
     if (typeof decision !== 'string' && (decision !== null || !isEarly)) return decision;
     if (decision !== null) {
       const reason = explainWaiting(decision, peerUrl, asked);
-      if (reason !== reported.reason || clock.monotonicMs() - reported.atMs >= reportEveryMs) {
-        reported = { reason, atMs: clock.monotonicMs() };
-        logger.warn({}, reason);
+      if (String(reason) !== reported.reason || clock.monotonicMs() - reported.atMs >= reportEveryMs) {
+        reported = { reason: String(reason), atMs: clock.monotonicMs() };
+        logger.warn(...logged({}, reason));
       }
     }
     await pause(clock, options.retryMs ?? 1_000, signal);
@@ -92,7 +93,7 @@ type Obstacle =
   /** A founding member does not answer, or cannot say everything yet. */
   | 'unknown';
 
-function explainWaiting(obstacle: Obstacle, peerUrl: string, asked: readonly Asked[]): string {
+function explainWaiting(obstacle: Obstacle, peerUrl: string, asked: readonly Asked[]): Wording {
   switch (obstacle) {
     case 'taken':
       return `another process runs as this member at ${peerUrl}: stop one of the two`;
@@ -101,7 +102,7 @@ function explainWaiting(obstacle: Obstacle, peerUrl: string, asked: readonly Ask
     case 'unconfirmed':
       return 'waiting until a majority of the members says that this one was added and has not run yet';
     case 'unknown':
-      return `waiting for the founding members: ${asked.map(explain).join('; ')}`;
+      return advice`waiting for the founding members: ${joinAdvice(asked.map(explain), '; ')}`;
   }
 }
 
@@ -183,7 +184,7 @@ function latestOf(answers: readonly Answer[]): Answer | null {
   if (latest !== undefined && other !== undefined) {
     throw new ServerError(
       'clusters-differ',
-      `${latest.url} and ${other.url} belong to different clusters: name the members of one cluster in initial-cluster`,
+      advice`${latest.url} and ${other.url} belong to different clusters: name the members of one cluster in ${setting('initial-cluster')}`,
     );
   }
   return latest ?? null;
@@ -196,13 +197,13 @@ function indexOf({ description }: Answer): number {
 function notAdded(name: string, peerUrl: string): ServerError {
   return new ServerError(
     'not-added',
-    `the cluster runs without ${peerUrl}, or the certificate in peer-cert-file is not for it: run "quorate member add ${name} --peer-url ${peerUrl}"`,
+    advice`the cluster runs without ${peerUrl}, or the certificate in ${setting('peer-cert-file')} is not for it: ${{ kind: 'add-member', name, peerUrl }}`,
   );
 }
 
-function explain(asked: Asked): string {
+function explain(asked: Asked): Wording {
   if ('description' in asked && asked.description.isIncomplete) {
     return `${asked.url} has data, and has not read all of it yet`;
   }
-  return 'problem' in asked ? `${asked.url}: ${asked.problem}` : `${asked.url} is ready`;
+  return 'problem' in asked ? advice`${asked.url}: ${asked.problem}` : `${asked.url} is ready`;
 }

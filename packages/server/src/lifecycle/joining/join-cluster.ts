@@ -1,3 +1,12 @@
+import {
+  advice,
+  adviceOf,
+  flags,
+  joinAdvice,
+  logged,
+  setting,
+  type Wording,
+} from '@quorate/protocol/internal';
 import type { LogIndex, MemberAddress, MemberId } from '@quorate/raft';
 import type { Clock, Logger, Peer } from '@quorate/replica';
 import type { FoundingMember } from '../../configuration/founding-members.ts';
@@ -39,7 +48,7 @@ export type Joined = {
 
 export type Asked = { readonly url: string } & (
   | { readonly description: ClusterDescription }
-  | { readonly problem: string; readonly isUnknown: boolean }
+  | { readonly problem: Wording; readonly isUnknown: boolean }
 );
 
 /**
@@ -56,7 +65,7 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
   if (urls.length === 0) {
     throw new ServerError(
       'cluster-unreachable',
-      'initial-cluster names no other member: to join a cluster, name at least one of its members there',
+      advice`${setting('initial-cluster')} names no other member: to join a cluster, name at least one of its members there`,
     );
   }
   for (let round = 1; ; round += 1) {
@@ -64,14 +73,14 @@ export async function joinCluster(options: JoinOptions): Promise<Joined> {
     if (signal?.aborted === true) throw new ServerError('start-cancelled', 'the start was cancelled');
     const joined = judge(asked, options);
     if (joined !== null) return joined;
-    const problems = asked.map(explain).join('; ');
+    const problems = joinAdvice(asked.map(explain), '; ');
     if (round >= limits.roundsMax) {
       throw new ServerError(
         'cluster-unreachable',
-        `no member of the cluster answers: ${problems}; check the URLs in initial-cluster, and that the members run`,
+        advice`no member of the cluster answers: ${problems}; check the URLs in ${setting('initial-cluster')}, and that the members run`,
       );
     }
-    if (round === 1) logger.warn({}, `cannot join yet, will keep trying: ${problems}`);
+    if (round === 1) logger.warn(...logged({}, advice`cannot join yet, will keep trying: ${problems}`));
     await pause(clock, limits.retryMs, signal);
   }
 }
@@ -85,7 +94,7 @@ export async function ask(
   try {
     return { url, description: await inquire(url, { links, clock, timeoutMs, signal }) };
   } catch (error) {
-    const problem = error instanceof Error ? error.message : String(error);
+    const problem = error instanceof Error ? adviceOf(error) : String(error);
     return { url, problem, isUnknown: error instanceof ForeignCertificate };
   }
 }
@@ -98,7 +107,7 @@ function judge(asked: readonly Asked[], { name, peerUrl }: JoinOptions): Joined 
     if (!asked.every((each) => 'isUnknown' in each && each.isUnknown)) return null;
     throw new ServerError(
       'not-added',
-      `no member knows ${peerUrl}, or the certificate in peer-cert-file is not for it: run "quorate member add ${name} --peer-url ${peerUrl}" first, or correct the names in the certificate`,
+      advice`no member knows ${peerUrl}, or the certificate in ${setting('peer-cert-file')} is not for it: ${{ kind: 'add-member', name, peerUrl }} first, or correct the names in the certificate`,
     );
   }
   const { clusterId } = first.description;
@@ -106,7 +115,7 @@ function judge(asked: readonly Asked[], { name, peerUrl }: JoinOptions): Joined 
   if (other !== undefined) {
     throw new ServerError(
       'clusters-differ',
-      `${first.url} belongs to cluster ${clusterId.toString(16)}, and ${other.url} to cluster ${other.description.clusterId.toString(16)}: name the members of one cluster in initial-cluster`,
+      advice`${first.url} belongs to cluster ${clusterId.toString(16)}, and ${other.url} to cluster ${other.description.clusterId.toString(16)}: name the members of one cluster in ${setting('initial-cluster')}`,
     );
   }
   let latest: Found | null = null;
@@ -119,7 +128,7 @@ function judge(asked: readonly Asked[], { name, peerUrl }: JoinOptions): Joined 
   if (answers.length < asked.length) return null;
   throw new ServerError(
     'not-added',
-    `no member of cluster ${clusterId.toString(16)} knows ${peerUrl}: run "quorate member add ${name} --peer-url ${peerUrl}" first, or correct initial-advertise-peer-urls`,
+    advice`no member of cluster ${clusterId.toString(16)} knows ${peerUrl}: ${{ kind: 'add-member', name, peerUrl }} first, or correct ${setting('initial-advertise-peer-urls')}`,
   );
 }
 
@@ -159,20 +168,22 @@ export function admitted(
   if (isVoter || hasStarted) {
     throw new ServerError(
       'already-started',
-      `the member at this URL (${id}) has run before, and its data is not in this data directory: start it with the directory that it had, or run "quorate member remove ${id}" and add it again`,
+      advice`the member at this URL (${id}) has run before, and its data is not in this data directory: ${{ kind: 'find-data-or-rejoin', id }}`,
     );
   }
   if (address.name !== '' && address.name !== name) {
     throw new ServerError(
       'not-added',
-      `the member at this URL was added as ${address.name}, and this is ${name}: start it with --name ${address.name}`,
+      advice`the member at this URL was added as ${address.name}, and this is ${name}: start it with ${flags({ name: address.name })}`,
     );
   }
   return { clusterId, memberId: address.id, joinedAt: index, joinedPeers: peers };
 }
 
-function explain(asked: Asked): string {
-  return 'problem' in asked ? `${asked.url}: ${asked.problem}` : `${asked.url} does not know this member`;
+function explain(asked: Asked): Wording {
+  return 'problem' in asked
+    ? advice`${asked.url}: ${asked.problem}`
+    : `${asked.url} does not know this member`;
 }
 
 export async function pause(clock: Clock, delayMs: number, signal: AbortSignal | undefined): Promise<void> {

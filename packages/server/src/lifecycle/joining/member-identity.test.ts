@@ -81,13 +81,13 @@ describe('a configuration that the log contradicts', () => {
       compareWithLog(configure('--initial-advertise-peer-urls=http://n1:2380'), self, logged),
       [],
     );
-    const [more] = compareWithLog(configure(four), self, logged);
+    const [more] = compareWithLog(configure(four), self, logged).map(String);
     assert.match(more ?? '', /the members are now at .*n3:2380; initial-cluster says otherwise/);
     const [moved] = compareWithLog(
       configure('--allow-plaintext', '--listen-peer-urls=http://n9:2380'),
       self,
       logged,
-    );
+    ).map(String);
     assert.match(moved ?? '', /run "quorate member update 1 --peer-url http:\/\/n9:2380"/);
   });
 

@@ -1,3 +1,4 @@
+import { advice, carryAdvice, flag, joinAdvice } from '@quorate/protocol/internal';
 import { DataDirectory, type FileSystem, StorageError } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 
@@ -15,19 +16,23 @@ export async function nameTheDifference(
   const found = await DataDirectory.identityOf(fileSystem, dataDir);
   if (found === null) return error;
   const differences = [
-    ...(found.name === name ? [] : [`--name was ${found.name} and is now ${name}`]),
-    ...((found.token ?? token) === token
+    ...(found.name === name ? [] : [advice`${flag('name')} was ${found.name} and is now ${name}`]),
+    ...(found.token === undefined || found.token === token
       ? []
-      : [`--initial-cluster-token was ${found.token} and is now ${token}`]),
+      : [advice`${flag('initial-cluster-token')} was ${found.token} and is now ${token}`]),
   ];
   // Old directories do not have the token.
-  const difference = differences.join(', ') || '--initial-cluster-token or --initial-cluster has changed';
-  const owners = error.message.slice(0, error.message.lastIndexOf(': '));
-  return new StorageError(
-    error.code,
-    `${owners}: ${difference}; change that back, or choose another data directory`,
-    {
-      ...(error.file === null ? {} : { file: error.file }),
-    },
+  const difference =
+    differences.length > 0
+      ? joinAdvice(differences, ', ')
+      : advice`${flag('initial-cluster-token')} or ${flag('initial-cluster')} has changed`;
+  const remedy =
+    found.name === name
+      ? 'change that back, or choose another data directory'
+      : advice`${{ kind: 'keep-name', name: found.name }}`;
+  const message = advice`${error.reason}: ${difference}; ${remedy}`;
+  return carryAdvice(
+    new StorageError(error.code, String(message), error.file === null ? {} : { file: error.file }),
+    message,
   );
 }

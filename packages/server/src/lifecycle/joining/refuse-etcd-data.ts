@@ -1,4 +1,5 @@
 import { findEtcdFile } from '@quorate/backup/internal/files';
+import { advice, carryAdvice, setting } from '@quorate/protocol/internal';
 import { type FileSystem, StorageError } from '@quorate/storage';
 
 /**
@@ -9,10 +10,10 @@ export async function refuseEtcdData(fileSystem: FileSystem, dataDir: string): P
   if (!(await fileSystem.list(dataDir)).includes('member')) return;
   const database = await findEtcdFile(fileSystem, dataDir);
   const migrate = 'move a running cluster with "quorate migrate --from ENDPOINTS"';
-  const advice =
+  const remedy =
     database === null
-      ? `choose another data-dir, and ${migrate}`
-      : `${migrate}, or stop etcd and run "quorate snapshot restore ${dataDir} --data-dir NEW" with the --name, --initial-cluster, --initial-cluster-token and --initial-advertise-peer-urls of this member. All members must restore the data of the same one. Then start with the new data-dir`;
-  const message = `the directory ${dataDir} holds data of etcd (${database ?? 'member'}), on which Quorate cannot run. The data is unchanged: ${advice}`;
-  throw new StorageError('not-empty', message, { file: dataDir });
+      ? advice`choose another ${setting('data-dir')}, and ${migrate}`
+      : advice`${migrate}, or stop etcd and ${{ kind: 'restore-etcd-data', path: dataDir }}. All members must restore the data of the same one. Then start with the new ${setting('data-dir')}`;
+  const message = advice`the directory ${dataDir} holds data of etcd (${database ?? 'member'}), on which Quorate cannot run. The data is unchanged: ${remedy}`;
+  throw carryAdvice(new StorageError('not-empty', String(message), { file: dataDir }), message);
 }

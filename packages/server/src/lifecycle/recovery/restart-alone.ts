@@ -1,3 +1,4 @@
+import { advice, logged, setting } from '@quorate/protocol/internal';
 import type { Logger } from '@quorate/replica';
 import { DataDirectory, type FileSystem } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
@@ -27,10 +28,12 @@ export async function restartAlone(options: RestartAloneOptions): Promise<void> 
   const fields = forced === null ? {} : { cluster: forced.clusterId.toString(16), left: forced.members };
   const outcome =
     forced === null
-      ? 'force-new-cluster has nothing to do'
+      ? advice`${setting('force-new-cluster')} has nothing to do`
       : `this member is now the only one of the new cluster ${forced.clusterId.toString(16)}`;
   logger.warn(
-    fields,
-    `${outcome}; omit it at the next start, which would otherwise drop members that have joined`,
+    ...logged(
+      fields,
+      advice`${outcome}; omit it at the next start, which would otherwise drop members that have joined`,
+    ),
   );
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { lstat, unlink } from 'node:fs/promises';
 import { connect, createServer, type Server, type Socket } from 'node:net';
+import { advice, setting, type Wording } from '@quorate/protocol/internal';
 import type { Clock } from '@quorate/replica';
 import { formatUrl } from '../../configuration/network-address.ts';
 import { ServerError, type ServerErrorCode } from '../../server-error.ts';
@@ -79,7 +80,7 @@ export class Listener {
     for (const sibling of siblings) {
       const taken = sibling.#ports.find(({ own }) => bindingsOf([own, wanted]).length === 1);
       if (taken === undefined) continue;
-      const message = `cannot listen on ${wanted.url} (${option}): ${sibling.#option} has ${taken.own.url}; give each of the two options a port of its own`;
+      const message = advice`cannot listen on ${wanted.url} (${setting(option)}): ${setting(sibling.#option)} has ${taken.own.url}; give each of the two options a port of its own`;
       return new ServerError(error.code, message, error.cause);
     }
     return error;
@@ -209,26 +210,26 @@ async function removeAbandoned(path: string): Promise<void> {
 }
 
 function toServerError(error: NodeJS.ErrnoException, url: string, option: string): ServerError {
-  const where = `cannot listen on ${url} (${option})`;
+  const where = advice`cannot listen on ${url} (${setting(option)})`;
   const known = error.code === undefined ? undefined : listenErrors.get(error.code);
   return known === undefined
-    ? new ServerError('listen-failed', `${where}: ${error.message}`, error)
-    : new ServerError(known.code, `${where}: ${known.advice}`, error);
+    ? new ServerError('listen-failed', advice`${where}: ${error.message}`, error)
+    : new ServerError(known.code, advice`${where}: ${known.remedy}`, error);
 }
 
 const noSuchAddress = {
   code: 'address-unavailable',
-  advice: 'this machine has no such address; choose one that it has, or 0.0.0.0 for all',
+  remedy: 'this machine has no such address; choose one that it has, or 0.0.0.0 for all',
 } as const;
 
 /** Explanations by error code. */
-const listenErrors = new Map<string, { readonly code: ServerErrorCode; readonly advice: string }>([
+const listenErrors = new Map<string, { readonly code: ServerErrorCode; readonly remedy: Wording }>([
   [
     'EADDRINUSE',
-    { code: 'port-in-use', advice: 'the port is in use by another process; stop it, or choose another port' },
+    { code: 'port-in-use', remedy: advice`the port is in use by another process; ${{ kind: 'free-port' }}` },
   ],
   ['EADDRNOTAVAIL', noSuchAddress],
   ['ENOTFOUND', noSuchAddress],
   ['EAI_AGAIN', noSuchAddress],
-  ['EACCES', { code: 'port-not-permitted', advice: 'this user may not use the port; choose one above 1023' }],
+  ['EACCES', { code: 'port-not-permitted', remedy: 'this user may not use the port; choose one above 1023' }],
 ]);

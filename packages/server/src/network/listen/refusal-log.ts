@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { advice, logged, type Wording } from '@quorate/protocol/internal';
 import type { Clock, Logger } from '@quorate/replica';
 
 const intervalMs = 10_000;
@@ -17,7 +18,7 @@ export class RefusalLog {
     this.#logger = logger;
   }
 
-  add(remote: string, reason: string): void {
+  add(remote: string, reason: Wording): void {
     const nowMs = this.#clock.monotonicMs();
     if (nowMs >= this.#intervalEndMs) {
       this.#intervalEndMs = nowMs + intervalMs;
@@ -25,7 +26,7 @@ export class RefusalLog {
     }
     if (this.#lines === linesMax) return;
     this.#lines += 1;
-    this.#logger.warn({ remote }, `refused a caller from ${remote}: ${reason}`);
+    this.#logger.warn(...logged({ remote }, advice`refused a caller from ${remote}: ${reason}`));
   }
 }
 

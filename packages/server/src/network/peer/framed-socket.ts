@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { adviceOf, type Wording } from '@quorate/protocol/internal';
 import type { Clock, Timer } from '@quorate/replica';
 import { explainVerification } from '../tls/certificate-refusal.ts';
 import { type Traffic } from './traffic.ts';
@@ -14,7 +15,7 @@ import { encodeHeader, type Frame, FrameReader, type FrameType, MalformedFrame }
  */
 export type EndReason =
   | { readonly kind: 'closed-by-peer' }
-  | { readonly kind: 'lost'; readonly message: string }
+  | { readonly kind: 'lost'; readonly message: Wording }
   | { readonly kind: 'silent' }
   | { readonly kind: 'malformed'; readonly message: string };
 
@@ -187,5 +188,5 @@ const copiedPayloadMaxBytes = 16 * 1024;
 function reasonOf(error: NodeJS.ErrnoException): EndReason {
   if (error.code === 'ECONNRESET' || error.code === 'EPIPE') return { kind: 'closed-by-peer' };
   const refusal = explainVerification(error.code ?? '');
-  return { kind: 'lost', message: refusal === null ? error.message : `its certificate ${refusal}` };
+  return { kind: 'lost', message: refusal === null ? adviceOf(error) : `its certificate ${refusal}` };
 }

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { clusterVersionMax } from '@quorate/kv/internal';
+import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
 import * as wire from '@quorate/protocol/peer';
 import { formatMemberId, type LogIndex, type MemberId, toLogIndex } from '@quorate/raft';
 import { decodePayload } from './frame.ts';
@@ -45,7 +46,7 @@ export type Refusal =
 /** The result of checking a Hello. */
 export type CheckedHello =
   | { readonly accepted: true; readonly from: MemberId; readonly greeting: bigint | null }
-  | { readonly accepted: false; readonly refusal: Refusal; readonly explanation: string };
+  | { readonly accepted: false; readonly refusal: Refusal; readonly explanation: Wording };
 
 /**
  * A secret random number for one greeting. By it, the called member can ask the caller's known address whether the
@@ -88,14 +89,14 @@ export function checkHello(
     return { accepted: false, refusal: 'unsupported-version', explanation };
   }
   if (hello.clusterId !== own.clusterId) {
-    const explanation = `it belongs to cluster ${hello.clusterId.toString(16)}, this member to ${own.clusterId.toString(16)}; compare initial-cluster and initial-cluster-token of both`;
+    const explanation = advice`it belongs to cluster ${hello.clusterId.toString(16)}, this member to ${own.clusterId.toString(16)}; compare ${setting('initial-cluster')} and ${setting('initial-cluster-token')} of both`;
     return { accepted: false, refusal: 'wrong-cluster', explanation };
   }
   if ((hello.clusterVersionMax ?? 0) < own.requiredVersion()) {
     return { accepted: false, refusal: 'too-old', explanation: explainOldPeer(own.requiredVersion()) };
   }
   if (hello.to !== own.self) {
-    const explanation = `it took this member for ${hello.to.toString(16)}, but this is ${formatMemberId(own.self)}; a peer URL in initial-cluster belongs to the wrong member`;
+    const explanation = advice`it took this member for ${hello.to.toString(16)}, but this is ${formatMemberId(own.self)}; a peer URL in ${setting('initial-cluster')} belongs to the wrong member`;
     return { accepted: false, refusal: 'wrong-member', explanation };
   }
   if (hello.from === own.self) {
@@ -135,7 +136,7 @@ export function encodeHelloReply(
 /** Why a peer has refused this member, or this member the peer. */
 export type HelloRefusal = {
   /** An explanation for people. */
-  readonly message: string;
+  readonly message: Wording;
   readonly reason:
     | { readonly kind: 'incompatible' }
     /** The peer could not reach this member at its known address. The next attempt may succeed. */
@@ -169,7 +170,7 @@ export function checkHelloReply(
   return { message, reason: { kind: 'unknown-member', asOf: toLogIndex(reply.configurationIndex) } };
 }
 
-function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected: MemberId): string | null {
+function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected: MemberId): Wording | null {
   const { requiredVersion = 0 } = reply;
   switch (reply.status) {
     case wire.HelloReply_Status.OK:
@@ -180,18 +181,18 @@ function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected:
       }
       return `it answered as member ${reply.memberId.toString(16)} of cluster ${reply.clusterId.toString(16)}, which is another member than expected`;
     case wire.HelloReply_Status.WRONG_CLUSTER:
-      return `it belongs to another cluster (${reply.clusterId.toString(16)}, this one is ${own.clusterId.toString(16)}); compare initial-cluster and initial-cluster-token of both members`;
+      return advice`it belongs to another cluster (${reply.clusterId.toString(16)}, this one is ${own.clusterId.toString(16)}); compare ${setting('initial-cluster')} and ${setting('initial-cluster-token')} of both members`;
     case wire.HelloReply_Status.WRONG_MEMBER:
-      return `it is another member (${reply.memberId.toString(16)}, expected was ${formatMemberId(expected)}); correct the peer URLs in initial-cluster`;
+      return advice`it is another member (${reply.memberId.toString(16)}, expected was ${formatMemberId(expected)}); correct the peer URLs in ${setting('initial-cluster')}`;
     case wire.HelloReply_Status.UNSUPPORTED_VERSION:
       if (requiredVersion > clusterVersionMax) return explainOldSelf(requiredVersion);
       return `it speaks version ${reply.protocolVersion} of the peer protocol, this member speaks version ${peerProtocolVersion}; run the same release`;
     case wire.HelloReply_Status.UNKNOWN_SENDER:
-      return 'it does not know this member; it was removed from the cluster, or initial-cluster differs';
+      return advice`it does not know this member; it was removed from the cluster, or ${setting('initial-cluster')} differs`;
     case wire.HelloReply_Status.ALREADY_CONNECTED:
       return 'another process runs as this member; stop one of the two';
     case wire.HelloReply_Status.UNCONFIRMED:
-      return 'it cannot reach this member at its peer URL to confirm the connection; see "quorate member list" for the URL';
+      return advice`it cannot reach this member at its peer URL to confirm the connection; see ${{ kind: 'list-members' }} for the URL`;
     case wire.HelloReply_Status.FOREIGN_CERTIFICATE:
       return explainForeignCertificate;
     case wire.HelloReply_Status.UNSPECIFIED:
@@ -207,8 +208,7 @@ export function explainOldSelf(requiredVersion: number): string {
   return `its cluster has version ${requiredVersion}, and this release understands up to ${clusterVersionMax}; upgrade this member`;
 }
 
-export const explainForeignCertificate =
-  'it knows no member for which the certificate of this one is: the certificate must name the peer URL that "quorate member list" has, or its host; or this member was removed, or not added yet';
+export const explainForeignCertificate: Advice = advice`it knows no member for which the certificate of this one is: the certificate must name the peer URL that ${{ kind: 'list-members' }} has, or its host; or this member was removed, or not added yet`;
 
 const statusOfRefusal: Readonly<Record<Refusal, wire.HelloReply_Status>> = {
   'wrong-cluster': wire.HelloReply_Status.WRONG_CLUSTER,

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { type Wording } from '@quorate/protocol/internal';
 import type { MemberId, Message } from '@quorate/raft';
 import { type Clock, type PeerAnswer, type PeerRequest, refuse, type Timer } from '@quorate/replica';
 import { remoteOf } from '../listen/refusal-log.ts';
@@ -39,7 +40,7 @@ export type InboundConnectionOptions = {
   /** The caller was accepted. */
   readonly established: (from: MemberId) => void;
   /** The caller was refused. The connection is closed already. */
-  readonly refused: (refusal: Refusal, explanation: string) => void;
+  readonly refused: (refusal: Refusal, explanation: Wording) => void;
   readonly receive: (message: Message) => void;
   /** The caller has sent a request. `reply` sends the answer. */
   readonly asked: (from: MemberId, request: PeerRequest, reply: (answer: PeerAnswer) => void) => void;
@@ -175,7 +176,7 @@ export class InboundConnection {
     });
   }
 
-  #refuse(refusal: Refusal, explanation: string): void {
+  #refuse(refusal: Refusal, explanation: Wording): void {
     this.#stopGreeting();
     this.#socket.write('hello-reply', encodeHelloReply(this.#options.introduction(), refusal, false));
     this.#socket.closeAfterWriting();

@@ -1,4 +1,5 @@
 import { clusterVersionMax } from '@quorate/kv/internal';
+import { carryAdvice } from '@quorate/protocol/internal';
 import * as wire from '@quorate/protocol/peer';
 import { type LoggedConfiguration, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
@@ -138,11 +139,17 @@ export async function inquire(
   const socket = new FramedSocket(connection, clock, {
     receive: ({ type, payload }) => {
       if (type === 'inquiry-reply') resolve(decodeDescription(payload));
-      else if (type === 'hello-reply') reject(new ForeignCertificate(explainForeignCertificate));
+      else if (type === 'hello-reply')
+        reject(
+          carryAdvice(new ForeignCertificate(String(explainForeignCertificate)), explainForeignCertificate),
+        );
       else throw new MalformedFrame(`a ${type} frame out of turn`);
     },
     drained: () => undefined,
-    ended: (reason) => reject(new Error('message' in reason ? reason.message : 'it hung up')),
+    ended: (reason) => {
+      const message = 'message' in reason ? reason.message : 'it hung up';
+      reject(carryAdvice(new Error(String(message)), message));
+    },
   });
   const timer = clock.setTimer(timeoutMs, () => reject(new Error(`no answer within ${timeoutMs} ms`)));
   const giveUp = (): void => reject(new Error('it was cancelled'));

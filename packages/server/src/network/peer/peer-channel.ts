@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { doublings, Histogram } from '@quorate/api/internal';
+import { advice, logged, type Wording } from '@quorate/protocol/internal';
 import type { LogIndex, Message } from '@quorate/raft';
 import type {
   CallSending,
@@ -81,7 +82,7 @@ export class PeerChannel {
   #pastTraffic = noTraffic;
   /** The last logged refusal, so that it is logged only once. */
   #reported: string | null = null;
-  #lastProblem = 'no answer yet';
+  #lastProblem: Wording = 'no answer yet';
 
   constructor(options: PeerChannelOptions) {
     this.#options = options;
@@ -107,7 +108,7 @@ export class PeerChannel {
   }
 
   /** Why the peer is not connected, for people. Null if it is. */
-  get problem(): string | null {
+  get problem(): Wording | null {
     return this.isConnected ? null : this.#lastProblem;
   }
 
@@ -278,17 +279,19 @@ export class PeerChannel {
     const explanation = explain(end);
     const fields = { peer: name, url };
     if (isRefusal(end)) {
-      if (this.#reported === explanation) return;
-      this.#reported = explanation;
-      logger.error(fields, `${name} at ${url} refuses the connection: ${explanation}`);
+      if (this.#reported === String(explanation)) return;
+      this.#reported = String(explanation);
+      logger.error(...logged(fields, advice`${name} at ${url} refuses the connection: ${explanation}`));
     } else if (wasEstablished) {
-      logger.warn(fields, `lost the connection to ${name}: ${explanation}`);
+      logger.warn(...logged(fields, advice`lost the connection to ${name}: ${explanation}`));
     } else {
       this.#failures += 1;
       if (this.#failures === failuresBeforeReport) {
-        logger.warn(fields, `cannot reach ${name} at ${url}, will keep trying: ${explanation}`);
+        logger.warn(
+          ...logged(fields, advice`cannot reach ${name} at ${url}, will keep trying: ${explanation}`),
+        );
       } else {
-        logger.debug(fields, `cannot reach ${name} at ${url}: ${explanation}`);
+        logger.debug(...logged(fields, advice`cannot reach ${name} at ${url}: ${explanation}`));
       }
     }
   }
@@ -305,7 +308,7 @@ function isRefusal(end: OutboundEnd): boolean {
   return end.kind === 'malformed' || (end.kind === 'refused' && end.reason.kind !== 'unconfirmed');
 }
 
-function explain(end: OutboundEnd): string {
+function explain(end: OutboundEnd): Wording {
   switch (end.kind) {
     case 'closed-by-peer':
       return 'the peer closed it';

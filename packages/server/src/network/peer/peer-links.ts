@@ -6,6 +6,7 @@ import {
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
+import { advice, carryAdvice, setting, type Wording } from '@quorate/protocol/internal';
 import { isExposed, type NetworkAddress, parseUrl } from '../../configuration/network-address.ts';
 import type { TlsParameters, TransportSecurity } from '../../configuration/transport-security.ts';
 import { describeCertificate, isForPeerUrl } from '../tls/certificate-names.ts';
@@ -44,10 +45,13 @@ export class PlainLinks implements PeerLinks {
 
   dial(url: string): Socket {
     const address = parseUrl(url);
-    if (address.isSecure) return failed(`${url} needs TLS; state peer-cert-file and peer-key-file`);
+    if (address.isSecure)
+      return failed(
+        advice`${url} needs TLS; state ${setting('peer-cert-file')} and ${setting('peer-key-file')}`,
+      );
     if (isExposed(address) && !this.#allowsExposed) {
       return failed(
-        `everyone on the network could read what is sent to ${url}; set allow-plaintext to true to allow it`,
+        advice`everyone on the network could read what is sent to ${url}; set ${setting('allow-plaintext')} to true to allow it`,
       );
     }
     return connect(address);
@@ -134,6 +138,6 @@ function targetOf(address: NetworkAddress) {
 }
 
 /** A socket that ends with an error. */
-function failed(message: string): Socket {
-  return new Socket().destroy(new Error(message));
+function failed(message: Wording): Socket {
+  return new Socket().destroy(carryAdvice(new Error(String(message)), message));
 }

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { carryAdvice } from '@quorate/protocol/internal';
 import {
   formatMemberId,
   type LoggedConfiguration,
@@ -55,7 +56,10 @@ export type TcpPeerTransportOptions = {
 /** The connection with a peer, and the traffic since this member started. */
 export type PeerConnection = Traffic &
   Peer &
-  Pick<PeerChannel, 'name' | 'isConnected' | 'problem' | 'roundTrips' | 'sendFailures'>;
+  Pick<PeerChannel, 'name' | 'isConnected' | 'roundTrips' | 'sendFailures'> & {
+    /** Why there is no connection. The object carries the advice of this text. */
+    readonly problem: string | null;
+  };
 
 /**
  * Carries messages between members over TCP. Each member opens a connection to every peer, and sends its messages and
@@ -168,7 +172,8 @@ export class TcpPeerTransport implements PeerTransport {
       );
       const { peer, name, isConnected, problem, roundTrips, sendFailures } = channel;
       const traffic = sumOfTraffic(channel.traffic, inbound);
-      return { ...peer, name, isConnected, problem, roundTrips, sendFailures, ...traffic };
+      const state = { name, isConnected, problem: problem?.toString() ?? null, roundTrips, sendFailures };
+      return carryAdvice({ ...peer, ...state, ...traffic }, problem ?? '');
     });
   }
 
