@@ -42,6 +42,68 @@ test('times are read as people type them', () => {
   }
 });
 
+test('times are read as programs print them', () => {
+  const printed = {
+    date: [
+      'Sun Dec  6 14:05:30 CET 2026',
+      'Sun Dec  6 10:05:30 -03 2026',
+      'Sun Dec  6 08:05:30 AM EST 2026',
+      'Sun 06 Dec 2026 10:05:30 PM JST',
+      'Sun  6 Dec 13:05:30 GMT 2026',
+      'Sun, 06 Dec 2026 14:05:30 +0100',
+      '2026-12-06T10:05:30,000000000-03:00',
+      '2026-12-06-14:05:30',
+      '2026-12-06_14-05-30',
+      '20261206140530',
+      '1796562330',
+    ],
+    journalctl: [
+      'Dec 06 14:05:30',
+      'Dec 06 14:05:30.000999',
+      'Sun 2026-12-06 14:05:30 CET',
+      '2026-12-06T14:05:30+0100',
+      '1796562330.000999',
+      '1796562330000999',
+    ],
+    git: ['Sun Dec 6 08:05:30 2026 -0500', 'Sun Dec 6 14:05:30 2026', '1796562330 +0900'],
+    javascript: [
+      'Sun Dec 06 2026 14:05:30 GMT+0100 (Central European Standard Time)',
+      'Sunday, December 6, 2026 at 2:05:30\u202fPM GMT+1',
+      '"2026-12-06T13:05:30.000Z"',
+      '1796562330000',
+    ],
+    go: ['2026-12-06 10:05:30 -0300 -03'],
+    nginx: ['[06/Dec/2026:14:05:30 +0100]'],
+    quorate: [
+      '20261206T130530Z',
+      '/backups/n1-20261206T130530Z.snapshot',
+      '20261206T130530000Z-0a1b2c3d',
+      '20261201T000000000Z-0a1b2c3d/segments/0000000000000009-r7-20261206T130530000Z-0000abcd-5-00001234.segment',
+    ],
+  };
+  for (const form of Object.values(printed).flat()) {
+    assert.equal(parseTime('--at', form, present), Date.parse('2026-12-06T13:05:30Z'), form);
+  }
+});
+
+test('the zone and the date of this host settle what a time leaves open', () => {
+  const nowMs = Date.parse('2027-01-02T00:00Z');
+  for (const [zone, form, expected] of [
+    ['Asia/Tokyo', '2026-01-01-14:05', '2026-01-01T05:05Z'],
+    ['Asia/Tokyo', '2026-12-06T10-03:00', '2026-12-06T13:00Z'],
+    ['UTC', 'Dec 31 23:59:00', '2026-12-31T23:59Z'],
+    ['UTC', '12/26/2026, 2:05:00 PM', '2026-12-26T14:05Z'],
+    ['UTC', '2026-10-25 02:30 CEST', '2026-10-25T00:30Z'],
+    ['America/Chicago', '2026-11-01 01:30 CST', '2026-11-01T07:30Z'],
+    ['America/Phoenix', '2026-07-01 12:00 MST', '2026-07-01T19:00Z'],
+    ['Asia/Shanghai', '2026-12-06 12:00 CST', '2026-12-06T04:00Z'],
+    ['Europe/London', '2026-07-01 12:00 BST', '2026-07-01T11:00Z'],
+    ['Asia/Kolkata', '2026-12-06 12:00 IST', '2026-12-06T06:30Z'],
+  ] as const) {
+    assert.equal(parseTime('--at', form, { nowMs, zone }), Date.parse(expected), form);
+  }
+});
+
 test('a time that is ambiguous, impossible or in the future is refused', () => {
   for (const [message, ...forms] of [
     [/occurred twice/, '2026-10-25 02:30'],
@@ -52,6 +114,17 @@ test('a time that is ambiguous, impossible or in the future is refused', () => {
     [/unknown zone/, '2026-12-26 14:05 Europe/Nowhere'],
     [/in the future: it means 2026-12-28 14:05:00 \+01:00/, '14:05', '2026-12-28 14:05'],
     [/is not a time/, '', '10m', '10 ago', '1 month ago', '1234', 'soon'],
+    [/occurred twice/, 'Oct 25 02:30:00', 'Sun Oct 25 02:30:00 2026', '20261025-023000'],
+    [/day or the month first/, '12/6/2026, 2:05:30 PM', '12/06/26 14:05:30', '26-12-06 14:05'],
+    [/unknown or ambiguous/, 'Sun Dec  6 14:05:30 IST 2026', '2026-12-06 2:05 +01 PM', '2026-12-06T14-05'],
+    [/did not have then/, '2026-07-01 12:00 CET', '2026-07-01 12:00 EST', '2026-03-29 02:30 CEST'],
+    [/which no zone has/, '2026-12-06 14:05-14:10', '2026-12-06 14:05-15'],
+    [/is not a time/, '2026-12-06-10', '2026-12-06-1000', '2026-12-06 -10:00', '09:00-10:00', '2026120614'],
+    [/is not a time/, 'Dec 2026', 'Dec 14:05:30', 'Sun 14:05', '20261206-1405-10'],
+    [/day of the week/, 'Mon Dec  6 14:05:30 UTC 2026'],
+    [/in the future/, 'Dec 28 14:05:30', 'Jan 01 00:30:00'],
+    [/minutes or months/, '1M ago'],
+    [/UTC as in a member's log/, '00:10:30.250'],
     [/before 1970/, '9999 weeks ago'],
   ] as const) {
     for (const form of forms)

@@ -1,11 +1,20 @@
 import { parseDuration } from '@quorate/server/duration';
 import { type CliError, usageError } from '../cli-error.ts';
+import { months, type TimeFields, timeFields, weekdays } from './time-fields.ts';
+import {
+  dayMs,
+  formatOffset,
+  minuteMs,
+  offsetAt,
+  offsetsAround,
+  offsetsOf,
+  parseZone,
+  type Refuse,
+} from './time-zone.ts';
 
 /** The present, and the IANA zone of a time that names none. Default: that of this host. */
 export type Present = { readonly nowMs: number; readonly zone?: string | undefined };
 
-const minuteMs = 60_000;
-const dayMs = 24 * 60 * minuteMs;
 const examples =
   'Write for example "2026-12-26 14:05", "2026-12-26T13:05:30Z", "yesterday 14:05" or "10m ago".';
 
@@ -17,15 +26,8 @@ const units: readonly (readonly [RegExp, number])[] = [
   [/^(?:w|weeks?)$/, 7 * dayMs],
 ];
 
-const datePattern = String.raw`(?<year>\d{4})[-/.](?<month>\d\d?)[-/.](?<day>\d\d?)|(?<day2>\d\d?)\.(?<month2>\d\d?)\.(?<year2>\d{4})|(?<word>today|yesterday)`;
-const clockPattern = String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:[.,](?<fraction>\d+))?)? ?(?<half>[ap]m\b)?`;
-const timePattern = new RegExp(
-  `^(?:${datePattern})?(?:(?:^|T|,? (?:at )?)${clockPattern})? ?(?<zone>[a-z+-].*)?$`,
-  'i',
-);
-
 /**
- * Parses a time in the past as people type it, to milliseconds since 1970. A date alone means the start of that day. It
+ * Parses a time in the past as people type or paste it, to milliseconds since 1970. A date alone means the start of that day. It
  * refuses what could mean two moments. `what` names the option in errors.
  */
 export function parseTime(
@@ -33,10 +35,18 @@ export function parseTime(
   typed: string,
   { nowMs, zone }: Present = { nowMs: Date.now() },
 ): number {
-  const text = typed.trim().replaceAll(/\s+/g, ' ').replaceAll('\u2212', '-');
+  const text = typed
+    .trim()
+    .replace(/^["'([](.*)["')\]]$/, '$1')
+    .replaceAll(/\s+/g, ' ')
+    .replaceAll('\u2212', '-');
   const refuse = (problem: string, hint = examples): CliError =>
     usageError(`${what} ${JSON.stringify(typed)} ${problem}`, hint);
-  const ms = parseRelative(text.toLowerCase(), nowMs) ?? parseAbsolute(text, { nowMs, zone }, refuse);
+  if (/\d ?M\b/.test(text)) throw refuse('could mean minutes or months');
+  const ms =
+    parseEpoch(text) ??
+    parseRelative(text.toLowerCase(), nowMs) ??
+    parseAbsolute(text, { nowMs, zone }, refuse);
   if (!(ms >= 0)) throw refuse('is before 1970');
   if (ms > 8e15) throw refuse('is not a time');
   if (ms <= nowMs) return ms;
@@ -57,14 +67,8 @@ export function formatTime(ms: number, zone?: string): string {
   return `${local} ${formatOffset(offsetMs)}`;
 }
 
-function formatOffset(offsetMs: number): string {
-  if (offsetMs === 0) return 'UTC';
-  return `${offsetMs < 0 ? '-' : '+'}${new Date(Math.abs(offsetMs)).toISOString().slice(11, 16)}`;
-}
-
 function parseRelative(text: string, nowMs: number): number | null {
   if (text === 'now') return nowMs;
-  if (/^@\d+(?:\.\d+)?$/.test(text)) return Math.round(Number(text.slice(1)) * 1_000);
   const length = /^(.+?) ?ago$/.exec(text)?.[1] ?? /^(?:now ?)?- ?(.+)$/.exec(text)?.[1];
   if (length === undefined) return null;
   let agoMs = 0;
@@ -78,65 +82,84 @@ function parseRelative(text: string, nowMs: number): number | null {
   return rest === '' && !Number.isNaN(agoMs) ? nowMs - Math.round(agoMs) : null;
 }
 
-type Refuse = (problem: string, hint?: string) => CliError;
+/** Seconds since 1970, also with the offset that git adds. 13, 16 and 19 digits are smaller units. */
+function parseEpoch(text: string): number | null {
+  // This could as well be a date with an hour.
+  if (/^20\d\d[01]\d[0-3]\d[0-2]\d$/.test(text)) return null;
+  const [, seconds, fraction = ''] =
+    /^@?(\d{10})((?:\d{3}){1,3})$/.exec(text) ??
+    /^(@\d+|\d{10})(?:\.(\d+))?(?: [+-]\d{4})?$/.exec(text) ??
+    [];
+  return seconds === undefined ? null : Number(seconds.replace('@', '') + milliseconds(fraction));
+}
+
+/** Rounds down, because a later state may have the mistake that is to be undone. */
+function milliseconds(fraction: string): string {
+  return fraction.padEnd(3, '0').slice(0, 3);
+}
 
 function parseAbsolute(text: string, present: Present, refuse: Refuse): number {
-  const parts = timePattern.exec(text)?.groups ?? {};
-  const { word, hour, minute = '0', second = '0', fraction = '', half } = parts;
-  const year = parts['year'] ?? parts['year2'];
-  if ((year ?? word ?? hour) === undefined) {
-    if (/^\d\d?[/-]\d\d?[/-]\d+/.test(text)) throw refuse('could have the day or the month first');
-    throw refuse('is not a time');
+  const fields = timeFields(text);
+  if (fields === null) throw refuse(/^\d\d?[/-]\d\d?[/-]\d/.test(text) ? unknownOrder : 'is not a time');
+  if (/^\d\d:\d\d:\d\d\.\d{3}$/.test(text) && offsetAt(present.nowMs, present.zone) !== 0) {
+    throw refuse("could be local time, or UTC as in a member's log", 'Add UTC, or the offset.');
   }
-  const zone = parts['zone'] === undefined ? present.zone : parseZone(parts['zone'], refuse);
-  const offsetOf = (ms: number): number => (typeof zone === 'number' ? zone : offsetAt(ms, zone));
-  const todayMs = present.nowMs + offsetOf(present.nowMs) - (word?.toLowerCase() === 'yesterday' ? dayMs : 0);
-  const two = (value: string | number | undefined): string => String(value).padStart(2, '0');
-  const date =
-    year === undefined
-      ? new Date(todayMs).toISOString().slice(0, 10)
-      : `${year}-${two(parts['month'] ?? parts['month2'])}-${two(parts['day'] ?? parts['day2'])}`;
-  const typedHours = Number(hour ?? 0);
-  const hours = half === undefined ? typedHours : (typedHours % 12) + (/p/i.test(half) ? 12 : 0);
-  const iso = `${date}T${two(hours)}:${two(minute)}:${two(second)}.${fraction.padEnd(3, '0').slice(0, 3)}Z`;
-  const localMs = Date.parse(iso);
-  if (
-    Number.isNaN(localMs) ||
-    new Date(localMs).toISOString() !== iso ||
-    (half !== undefined && typedHours > 12)
-  ) {
-    throw refuse('is a date or a time of day that does not exist');
-  }
-  const offsets = [...new Set([offsetOf(localMs - dayMs), offsetOf(localMs + dayMs)])];
-  const [offsetMs, other] = offsets.filter((offset) => offsetOf(localMs - offset) === offset);
-  const hint = `Give the offset that you mean: ${offsets.map(formatOffset).join(' or ')}.`;
+  const zoneAt = (localMs: number): number | string | undefined =>
+    fields.zone === undefined ? present.zone : parseZone(fields.zone, localMs, present.zone, refuse);
+  const date = dateOf(fields, present.nowMs, refuse) ?? recentDate(fields, present.nowMs, zoneAt);
+  const localMs = localTimeOf(date, fields, refuse);
+  const zone = zoneAt(localMs);
+  if (typeof zone === 'number') return localMs - zone;
+  const [offsetMs, other] = offsetsOf(localMs, zone);
+  const hint = `Give the offset that you mean: ${offsetsAround(localMs, zone).map(formatOffset).join(' or ')}.`;
   if (offsetMs === undefined) throw refuse('did not occur, because the clocks were put forward', hint);
   if (other !== undefined) throw refuse('occurred twice, because the clocks were put back', hint);
   return localMs - offsetMs;
 }
 
-/** An offset in milliseconds, or the name of a zone. An abbreviation is ignored after an offset, as Go prints it. */
-function parseZone(text: string, refuse: Refuse): number | string {
-  if (/^(?:z|utc|gmt)$/i.test(text)) return 0;
-  const offset = /^(?:utc|gmt)? ?([+-])([01]?\d)(?::?([0-5]\d))?(?: \(?[a-z]+\)?|\[.+\])?$/i.exec(text);
-  if (offset !== null) {
-    const [, sign, hours, minutes = '0'] = offset;
-    return Number(`${sign}1`) * (Number(hours) * 60 + Number(minutes)) * minuteMs;
+const unknownOrder = 'could have the day or the month first';
+
+/** Such as `2026-12-26`. Null if the fields name no day of a month. */
+function dateOf({ year, month, day, left, right }: TimeFields, nowMs: number, refuse: Refuse): string | null {
+  if (left !== undefined) {
+    const [low = 0, high = 0] = [left, right].map(Number).toSorted((a, b) => a - b);
+    if (high <= 12 && low !== high) throw refuse(unknownOrder);
+    return `${year}-${two(low)}-${two(high)}`;
   }
-  const hint = 'Write UTC, an offset such as +01:00, or a name such as Europe/Berlin.';
-  // Abbreviations have several meanings: CST is in America, China and Cuba.
-  if (!text.includes('/')) throw refuse(`has the zone "${text}", which is unknown or ambiguous`, hint);
-  try {
-    offsetAt(0, text);
-    return text;
-  } catch (error) {
-    throw error instanceof RangeError ? refuse(`has the unknown zone "${text}"`, hint) : error;
-  }
+  if (month === undefined) return null;
+  const number = months.findIndex((name) => name.startsWith(month.toLowerCase())) + 1 || month;
+  const inYear = `${two(number)}-${two(day)}`;
+  // Journals omit the year. A day that is soon to come is a mistake, and does not mean last year's.
+  const latest = new Date(nowMs + 30 * dayMs);
+  return `${year ?? latest.getUTCFullYear() - (inYear > latest.toISOString().slice(5, 10) ? 1 : 0)}-${inYear}`;
 }
 
-function offsetAt(ms: number, timeZone: string | undefined): number {
-  if (timeZone === undefined) return -new Date(ms).getTimezoneOffset() * minuteMs;
-  const text = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' }).format(ms);
-  const [, sign = '+', hours = '0', minutes = '0'] = /GMT([+-])(\d\d):(\d\d)/.exec(text) ?? [];
-  return Number(`${sign}1`) * (Number(hours) * 60 + Number(minutes)) * minuteMs;
+/** The date of today or yesterday, in the zone of the time. */
+function recentDate(
+  { word }: TimeFields,
+  nowMs: number,
+  zoneAt: (localMs: number) => number | string | undefined,
+): string {
+  const ms = nowMs - (word?.toLowerCase() === 'yesterday' ? dayMs : 0);
+  const zone = zoneAt(ms);
+  return new Date(ms + (typeof zone === 'number' ? zone : offsetAt(nowMs, zone))).toISOString().slice(0, 10);
+}
+
+/** What the clock showed, taken as UTC. */
+function localTimeOf(date: string, fields: TimeFields, refuse: Refuse): number {
+  const { weekday = '', hour = '0', minute, second, fraction = '', half } = fields;
+  const hours = half === undefined ? hour : (Number(hour) % 12) + (half.toLowerCase() === 'p' ? 12 : 0);
+  const iso = `${date}T${two(hours)}:${two(minute)}:${two(second)}.${milliseconds(fraction)}Z`;
+  const local = new Date(iso);
+  if (local.toJSON() !== iso || (half !== undefined && Number(hour) > 12)) {
+    throw refuse('is a date or a time of day that does not exist');
+  }
+  if (weekdays[local.getUTCDay()]?.startsWith(weekday.toLowerCase()) !== true) {
+    throw refuse(`has a day of the week that ${date} is not`, 'Correct one of the two.');
+  }
+  return local.getTime();
+}
+
+function two(value: string | number = 0): string {
+  return String(value).padStart(2, '0');
 }
