@@ -6,6 +6,7 @@ import { before, describe, test } from 'node:test';
 import { type CommandResult, missingCommand, runCommand } from '../system/harness/command.ts';
 import { eventually } from '../system/harness/eventually.ts';
 import { freePortRange, freePorts } from '../system/harness/free-ports.ts';
+import { Guide } from '../system/harness/guide.ts';
 import { withDist } from '../system/harness/installed-package.ts';
 import { TemporaryDirectory } from '../system/harness/temporary-directory.ts';
 import { UpProcess } from '../system/harness/up-process.ts';
@@ -85,6 +86,17 @@ describe('the executable', () => {
   });
 });
 
+async function restoreByTheGuide(host: PrivateHost): Promise<void> {
+  const file = '/var/lib/quorate/saved.snapshot';
+  await host.succeed('quorate', '--timeout=120s', 'snapshot', 'save', file);
+  await host.succeed('chown', 'quorate', file);
+  await host.succeed('quorate', '--timeout=120s', 'del', 'color');
+  await host.succeed('systemctl', 'stop', 'quorate');
+  const restore = new Guide('docs/operating/restore.md').block('runuser');
+  await host.succeed('sh', '-ec', restore.replace('s3://backups/quorate', file));
+  await host.succeed('systemctl', 'start', 'quorate');
+}
+
 const skip = missingCommand('dpkg-deb', 'dpkg') || (await missingPrivateHost());
 
 test('the Debian package is installed, upgraded, removed and purged', { skip }, async () => {
@@ -120,6 +132,9 @@ test('the Debian package is installed, upgraded, removed and purged', { skip }, 
   assert.equal(await property('MainPID'), pid);
   await host.succeed('systemctl', 'restart', 'quorate');
   await host.succeed('grep', 'log-level: warn', '/etc/quorate/quorate.yaml');
+
+  await restoreByTheGuide(host);
+  assert.equal(await get(), 'blue');
 
   // A mistake in the configuration does not go away by itself.
   await host.succeed('sh', '-c', 'echo "election-timeout: soon" >>/etc/quorate/quorate.yaml');

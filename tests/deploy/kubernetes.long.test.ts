@@ -7,6 +7,7 @@ import { QuorateClient } from '@quorate/client';
 import { BackgroundWriter } from '../system/harness/background-writer.ts';
 import { eventually } from '../system/harness/eventually.ts';
 import { Guide } from '../system/harness/guide.ts';
+import { writeSmallBackup } from '../system/harness/small-backup.ts';
 import { requestTimeoutMs, TestCluster } from '../system/harness/test-cluster.ts';
 import { ControlPlane, missingKubernetes, programs } from './harness/control-plane.ts';
 import { NodeAgent } from './harness/node-agent.ts';
@@ -146,6 +147,32 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await writer.stop();
     const { items } = await client.rangePage({ prefix: '' });
     writer.assertContained(items.map((item) => `${item.keyText()}=${item.text()}`));
+  });
+
+  test('is restored by the guide', async () => {
+    await writer.stop();
+    const bucket = await writeSmallBackup(plane.directory);
+    const guide = new Guide('docs/operating/restore.md');
+    const [idle, restore, start] = guide.blocks('kubectl patch', 'kubectl exec', 'rollout undo');
+    const setUp = `export PATH=${programs}:$PATH KUBECONFIG=${join(plane.directory, 'config')}\n`;
+    await guide.succeeds(setUp + idle);
+    await eventually('the pods are idle', () =>
+      assert.equal(node.pods.filter(({ container }) => container.command !== undefined).length, 3),
+    );
+    // No kubelet serves `kubectl exec`.
+    const calls = await guide.succeeds(`kubectl() { echo "$2|$6"; }\n${restore}`);
+    for (const [name, script] of calls
+      .trim()
+      .split('\n')
+      .map((call) => call.split('|'))) {
+      const pod = node.pod(name);
+      const { from } = pod.options.mounts.find(({ to }) => to === '/tmp') ?? assert.fail();
+      await guide.succeeds(`cp -r --no-preserve=mode ${bucket} ${from}`);
+      await pod.exec(script.replace('s3://backups/quorate', 'file:///tmp/bucket'));
+    }
+    await guide.succeeds(setUp + start);
+    await members(3);
+    assert.equal((await client.get('color'))?.text(), 'blue');
   });
 
   test('grows with TLS and with users who must log in', async () => {

@@ -167,7 +167,7 @@ export const operationsMutations: readonly Mutation[] = [
     fault: 'a backup whose stream broke off is taken for whole',
     edits: [
       {
-        file: `${server}/lifecycle/backup/backup-file.ts`,
+        file: 'packages/backup/src/snapshot-file/backup-file.ts',
         find: "    decoder.expectEnd();\n    const { header, footer, verifiedBytes } = decoder;\n    if (header === null || footer === null) throw notASnapshot(file, 'it has no end');",
         replace:
           "    const { header, verifiedBytes } = decoder;\n    const footer = decoder.footer ?? { digest: '' };\n    if (header === null) throw notASnapshot(file, 'it has no end');",

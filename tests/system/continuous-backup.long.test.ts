@@ -193,7 +193,7 @@ test('the guide works, with "quorate up" for its member', async () => {
   const guide = new Guide('docs/operating/backup.md', directory.path);
   const [begin = '', check = '', goBack = ''] = [
     guide.block('openssl rand'),
-    ...new Guide('docs/operating/restore.md').blocks('backup verify', 'backup restore'),
+    ...new Guide('docs/operating/restore.md').blocks('backup verify', '10m ago'),
   ].map((block) =>
     block.replaceAll('file:///mnt', pathToFileURL(directory.path).href).replace('/var/lib/quorate/', ''),
   );

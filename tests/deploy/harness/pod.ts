@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { endWithTests } from '../../system/harness/command.ts';
 import { type ContainerResource, environmentOf, type PodResource } from './pod-resource.ts';
 
 const repository = join(import.meta.dirname, '../../..');
+const node = join('/quorate', process.execPath.slice(repository.length));
+const entrypoint = [node, '--conditions=quorate-source', '/quorate/bin/quorate.js'];
 
 /** A directory or file of this machine that the container sees at a path. */
 export type Mount = { readonly from: string; readonly to: string };
@@ -70,6 +73,13 @@ export class Pod {
     this.#ended = this.#run();
   }
 
+  /** Runs a shell script that must succeed, with the mounts and variables of the container. */
+  async exec(script: string): Promise<void> {
+    const child = this.#spawn(['sh', '-c', `quorate() { ${entrypoint.join(' ')} "$@"; }; ${script}`]);
+    const [code] = await once(child, 'exit');
+    assert.equal(code, 0, readFileSync(this.options.logFile, 'utf8').slice(-2_000));
+  }
+
   /** Kills the container, which is started again. */
   kill(): void {
     this.#child?.kill('SIGKILL');
@@ -109,7 +119,8 @@ export class Pod {
 
   async #run(): Promise<void> {
     while (!this.#isStopping) {
-      const child = this.#spawn();
+      const { command = entrypoint, args = [] } = this.container;
+      const child = this.#spawn([...command, ...args]);
       this.#child = child;
       await new Promise((resolve) => {
         child.once('exit', resolve);
@@ -118,18 +129,16 @@ export class Pod {
     }
   }
 
-  #spawn(): ChildProcess {
+  #spawn(command: readonly string[]): ChildProcess {
     const { resource, namespace, logFile, mounts, environment } = this.options;
     const { runAsUser, runAsGroup } = resource.spec.securityContext;
     const output = openSync(logFile, 'a');
-    const node = join('/quorate', process.execPath.slice(repository.length));
     const child = spawn(
       'ip',
       [
         ...['netns', 'exec', namespace, 'unshare', '--mount', 'sh', '-c', containerScript, 'sh'],
         ...['/mnt', String(runAsUser), String(runAsGroup)],
-        ...[node, '--conditions=quorate-source', '/quorate/bin/quorate.js'],
-        ...(this.container.args ?? []),
+        ...command,
       ],
       {
         stdio: ['pipe', output, output],

@@ -76,7 +76,7 @@ export type OpenMemberOptions = {
 export type RestoreOptions = {
   /**
    * A file from `member.saveBackup`, `settings['backup-dir']` or `quorate snapshot save`, or a snapshot of etcd 3.4 to 3.7.
-   * Warnings about a file of etcd go to `process.emitWarning`.
+   * A folder stands for its newest `*.snapshot`. Warnings about a file of etcd go to `process.emitWarning`.
    */
   readonly file: string;
   /**

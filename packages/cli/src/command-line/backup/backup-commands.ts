@@ -10,7 +10,7 @@ import { CliError } from '../cli-error.ts';
 import { formatTable } from '../format/table.ts';
 import { counted, formatBytes, formatId } from '../format/units.ts';
 import type { Invocation, JsonOption } from '../invocation.ts';
-import { transfer } from '../snapshot/transfer.ts';
+import { transfer } from '../transfer.ts';
 import type { BackupOptions } from './backup-options.ts';
 import { openReader } from './open-reader.ts';
 import { formatTime } from './parse-time.ts';

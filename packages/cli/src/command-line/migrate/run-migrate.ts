@@ -4,7 +4,7 @@ import type { Finding } from '../doctor/examination.ts';
 import { formatFindings } from '../doctor/format-findings.ts';
 import { counted, parseCount, parseDuration } from '../format/units.ts';
 import type { Invocation } from '../invocation.ts';
-import { type Transfer, transfer } from '../snapshot/transfer.ts';
+import { type Transfer, transfer } from '../transfer.ts';
 import { compareClusters } from './compare-clusters.ts';
 import { copyData } from './copy-data.ts';
 import { type MigrateOptions, sourceConnection, targetConnection } from './migrate-options.ts';

@@ -13,8 +13,8 @@ import { usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import type { ProgressLine } from '../format/progress-line.ts';
 import { parseCount } from '../format/units.ts';
+import { transfer } from '../transfer.ts';
 import { expectFile } from './file-names.ts';
-import { transfer } from './transfer.ts';
 
 type SourceRequest = {
   /** A path or a URL, as the user wrote it. */

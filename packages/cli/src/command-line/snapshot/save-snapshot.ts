@@ -5,8 +5,8 @@ import { NodeFileSystem } from '@quorate/storage/node';
 import type { ProgressLine } from '../format/progress-line.ts';
 import { formatBytes } from '../format/units.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
+import { transfer } from '../transfer.ts';
 import { checkFormat, type FormatOptions, targetPath } from './target-file.ts';
-import { transfer } from './transfer.ts';
 import { describeForEtcd, writeEtcdSnapshot } from './write-etcd-snapshot.ts';
 
 export type SaveOptions = RequestOptions & FormatOptions;

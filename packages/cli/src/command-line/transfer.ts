@@ -1,11 +1,11 @@
 import { tmpdir } from 'node:os';
 import { EngineError } from '@quorate/kv';
 import { StorageError } from '@quorate/storage';
-import { CliError, messageOf } from '../cli-error.ts';
-import type { Context } from '../context.ts';
-import { ProgressLine } from '../format/progress-line.ts';
-import { Interruption } from '../interruption.ts';
-import { freePassedDataEarly } from '../serve/heap-tuning.ts';
+import { CliError, messageOf } from './cli-error.ts';
+import type { Context } from './context.ts';
+import { ProgressLine } from './format/progress-line.ts';
+import { Interruption } from './interruption.ts';
+import { freePassedDataEarly } from './serve/heap-tuning.ts';
 
 /** After Ctrl-C, `signal` is aborted and `line.update` throws. */
 export type Transfer = { readonly line: ProgressLine; readonly signal: AbortSignal };

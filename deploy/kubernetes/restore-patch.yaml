@@ -1,0 +1,18 @@
+# Keeps the pods, with their variables and volumes, but runs no member in them: see docs/operating/restore.md.
+spec:
+  template:
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: quorate
+          command: [sleep]
+          args: [infinity]
+          startupProbe: null
+          livenessProbe: null
+          # A restore builds the state here.
+          volumeMounts:
+            - name: restore
+              mountPath: /tmp
+      volumes:
+        - name: restore
+          emptyDir: {}
