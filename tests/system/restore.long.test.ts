@@ -1,5 +1,6 @@
 /** Every source is restored through every entrance, and a member with the same configuration serves it. */
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -54,7 +55,7 @@ for (const isSecure of [false, true]) {
       const certificates = new CertificateDirectory(directory.path);
       await certificates.createAuthority();
       await certificates.issue([{ kind: 'member', name: 'n1', peerUrl: 'https://127.0.0.1:2380' }]);
-      await writeFile(at('key'), '0123456789abcdef'.repeat(4));
+      await writeFile(at('key'), randomBytes(32).toString('hex'));
       const passwords = { 'password-hash': 'bcrypt', 'bcrypt-cost': '4' };
       return {
         'cert-file': at('n1.crt'),
@@ -75,6 +76,7 @@ for (const isSecure of [false, true]) {
       for (const folder of ['saved', 'etcd/member/snap']) await mkdir(at(folder), { recursive: true });
       await using member = await openMember({
         ...optionsOf(at('lost')),
+        ...(isSecure && { user }),
         settings: { ...settings, 'backup-url': url },
       });
       const { client } = member;

@@ -65,7 +65,7 @@ export async function restore(
       ? configuration
       : await discoverMembers({ ...configuration, initialClusterState: 'new' }, parts);
   const founders = founder.initialCluster.map((member) => member.name).join(', ');
-  if (!founder.members.some(({ id }) => id === founder.memberId)) {
+  if (discovery === null && !founder.initialCluster.some((member) => member.name === name)) {
     const message = `${name} does not found the cluster; restore only ${founders}, and let ${name} join them without data`;
     throw new ConfigurationError([{ source: null, message }]);
   }
