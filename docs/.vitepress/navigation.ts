@@ -55,6 +55,7 @@ const sections: readonly Section[] = [
       'docs/operating/members.md',
       'docs/operating/space.md',
       'docs/operating/backup.md',
+      'docs/operating/backup-cost.md',
       'docs/operating/buckets.md',
       'docs/operating/restore.md',
       'docs/operating/restore-again.md',

@@ -31,23 +31,23 @@ export const shipperMutations: readonly Mutation[] = [
     'this.#chain?.proofIndex ?? 0)',
   ]),
   mutation('backup-uploads-when-idle', 'every entry causes an upload', [
-    'shipper',
+    'backlog',
     'isWriteWithoutRevision(command) && outcome.ok',
     'outcome.ok',
   ]),
   mutation('backup-forgets-grants', 'a restarted leader does not upload a write without a revision', [
-    'shipper',
+    'backlog',
     'this.#unseenThrough = store.appliedIndex;',
     'this.#unseenThrough = 0;',
   ]),
   mutation('backup-stops-without-rest', 'a leader that stops leaves its last writes behind', [
     'shipper',
-    'if (isStopped || (this.#term',
-    'if (true || (this.#term',
+    ' isStopped ||',
+    'true ||',
   ]),
   mutation('backup-stops-without-chain', 'a program that ends soon never has a backup', [
     'shipper',
-    'this.#hasLooked && this.#chain === null',
+    'this.#isShipping && this.#chain === null',
     'false',
   ]),
   mutation('backup-needs-leader', 'a cluster without a majority leaves its last writes behind', [
@@ -57,7 +57,7 @@ export const shipperMutations: readonly Mutation[] = [
   ]),
   mutation('backup-retries-other-segment', 'a lost answer leaves a second object', [
     'shipper',
-    'this.#unsent = segment;',
+    'state.unsent = segment;',
     '',
   ]),
   mutation('backup-splices-histories', 'a chain of another history is continued', [
@@ -70,10 +70,10 @@ export const shipperMutations: readonly Mutation[] = [
     '!(await this.#opens(end, attempt))',
     'false',
   ]),
-  mutation('backup-marks-go-back', 'a clock that goes back takes the marks with it', [
+  mutation('backup-keeps-wrong-date', 'one date in the future stays on all later marks', [
     'write-times',
+    'dateAfter(point.wallMs, ',
     'Math.max(point.wallMs, ',
-    'Math.max(0, ',
   ]),
   mutation('backup-waits-for-ever', 'an upload that hangs is never retried', [
     'job',

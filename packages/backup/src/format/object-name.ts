@@ -1,3 +1,5 @@
+import { crc32 } from '@quorate/storage/internal';
+
 /** One history of one cluster. */
 export type ChainId = {
   readonly clusterId: bigint;
@@ -5,7 +7,10 @@ export type ChainId = {
   readonly chain: string;
 };
 
-/** At `wallMs`, the entries through `index` were applied, and the store had `revision`. */
+/** Dates that are out of order by no more than this are not taken for a wrong clock. */
+export const clockToleranceMs = 1_500;
+
+/** By `wallMs`, the entries through `index` were applied, and the store had `revision`. */
 export type Mark = { readonly index: number; readonly revision: number; readonly wallMs: number };
 
 /**
@@ -40,6 +45,24 @@ const segmentPattern = new RegExp(
 /** Names a chain by its start, so that chains sort by age, and by a random integer below 2^32. */
 export function newChainName(wallMs: number, random: number): string {
   return `${formatTime(wallMs)}-${hex(random, 8)}`;
+}
+
+/** When a chain began. NaN if it is not the name of a chain. */
+export function chainStartMs(chain: string): number {
+  const snapshot = `${'0'.repeat(16)}-r1-${chain}.snapshot`;
+  return parseObjectName(chainPrefix({ clusterId: 0n, chain }, 'snapshot') + snapshot)?.wallMs ?? Number.NaN;
+}
+
+/** The last 24 bits in the name of a chain that replaces another of the same history. */
+export function replacementCheck(replaced: string, startMs: number): number {
+  return crc32(`${replaced} ${startMs}`) % 2 ** 24;
+}
+
+/** Whether `chain` was named as the replacement of `older`. */
+export function replaces(chain: string, older: string): boolean {
+  return (
+    older < chain && Number.parseInt(chain.slice(-6), 16) === replacementCheck(older, chainStartMs(chain))
+  );
 }
 
 export function clusterPrefix(clusterId: bigint): string {

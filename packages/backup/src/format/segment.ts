@@ -1,19 +1,27 @@
-import { decodeCommand, isAuthChange, type StoreEntry } from '@quorate/kv';
+import { decodeCommand, type DecodedCommand, isAuthChange, type StoreEntry } from '@quorate/kv';
 import { assert, type Entry } from '@quorate/raft';
 import { crc32 } from '@quorate/storage/internal';
-import { damagedObject } from './backup-error.ts';
+import { BackupError, damagedObject } from './backup-error.ts';
 import type { Bucket } from './bucket.ts';
 import { type ChainId, type Mark, objectName, type SegmentObject } from './object-name.ts';
 import type { Sealer } from './sealer.ts';
 
+/**
+ * No entry since the mark before took effect before `earliestMs`, which is 0 if the uploader does not know. Segments from before
+ * cluster version 4 lack it.
+ */
+export type SegmentMark = Mark & { readonly earliestMs?: number };
+
 /** Consecutive entries, at least one. The marks ascend, and the last one is that of the last entry. */
-export type Segment = { readonly entries: readonly StoreEntry[]; readonly marks: readonly Mark[] };
+export type Segment = { readonly entries: readonly StoreEntry[]; readonly marks: readonly SegmentMark[] };
 
 /** The most bytes of an encoded segment, which is held in memory. It has room for the largest entry. */
 export const segmentMaxBytes = 64 * 1024 * 1024;
 
 const headerBytes = 4;
-const markBytes = 24;
+/** Added to the number of marks if they have `earliestMs`. */
+const earliestFlag = 2 ** 31;
+const markBytesOf = (hasEarliest: boolean): number => (hasEarliest ? 32 : 24);
 const entryPrefixBytes = 12;
 
 /** An entry as a backup has it: without memberships, and without the key for tokens, with which a thief could act as any user. */
@@ -50,15 +58,16 @@ export function encodeSegment(
   assert(first !== undefined && end !== undefined, 'a segment has an entry and a mark');
   assert(end.index === first.index + entries.length - 1, 'the last mark is that of the last entry');
   assert(areAscending(marks, first.index), 'the marks ascend within the segment');
-  const entriesAt = headerBytes + marks.length * markBytes;
+  const hasEarliest = end.earliestMs !== undefined;
+  const entriesAt = headerBytes + marks.length * markBytesOf(hasEarliest);
   const length = entries.reduce((sum, { data }) => sum + entryPrefixBytes + (data?.length ?? 0), entriesAt);
   assert(length <= segmentMaxBytes, 'a segment fits in memory');
   const bytes = new Uint8Array(length);
   const view = new DataView(bytes.buffer);
-  view.setUint32(0, marks.length, true);
+  view.setUint32(0, marks.length + (hasEarliest ? earliestFlag : 0), true);
   let at = headerBytes;
-  for (const { index, revision, wallMs } of marks) {
-    for (const value of [index, revision, Math.floor(wallMs)]) {
+  for (const { index, revision, wallMs, earliestMs = 0 } of marks) {
+    for (const value of [index, revision, Math.floor(wallMs), ...(hasEarliest ? [earliestMs] : [])]) {
       view.setBigUint64(at, BigInt(value), true);
       at += 8;
     }
@@ -90,14 +99,18 @@ export function decodeSegment(object: SegmentObject, bytes: Uint8Array): Segment
   const damaged = (found: string): Error => damagedObject(objectName(object), found);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const numberAt = (at: number): number => Number(view.getBigUint64(at, true));
-  const entriesAt = bytes.length < headerBytes ? Infinity : headerBytes + view.getUint32(0, true) * markBytes;
+  const header = bytes.length < headerBytes ? 0 : view.getUint32(0, true);
+  const hasEarliest = header >= earliestFlag;
+  const markBytes = markBytesOf(hasEarliest);
+  const entriesAt = headerBytes + (header % earliestFlag) * markBytes;
   if (entriesAt >= bytes.length) throw damaged('it has no entries');
   if (crc32(bytes.subarray(entriesAt), object.previousLink) !== object.link) {
     throw damaged('its entries do not match the checksum in its name');
   }
-  const marks: Mark[] = [];
+  const marks: SegmentMark[] = [];
   for (let at = headerBytes; at < entriesAt; at += markBytes) {
-    marks.push({ index: numberAt(at), revision: numberAt(at + 8), wallMs: numberAt(at + 16) });
+    const mark = { index: numberAt(at), revision: numberAt(at + 8), wallMs: numberAt(at + 16) };
+    marks.push(hasEarliest ? { ...mark, earliestMs: numberAt(at + 24) } : mark);
   }
   const entries: StoreEntry[] = [];
   for (let at = entriesAt; at < bytes.length; ) {
@@ -139,4 +152,17 @@ export async function readSegment(
     at += piece.length;
   }
   return decodeSegment(object, bytes);
+}
+
+/** The command of an entry, if it has one. Throws a BackupError `newer-format`. */
+export function decodeEntry({ index, data }: StoreEntry): DecodedCommand | undefined {
+  try {
+    return data === null ? undefined : decodeCommand(data);
+  } catch (cause) {
+    throw new BackupError(
+      'newer-format',
+      `this release does not know the command in entry ${index} of the backup: use the release that wrote it, or a newer one`,
+      { cause },
+    );
+  }
 }

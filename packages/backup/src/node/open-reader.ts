@@ -21,5 +21,6 @@ export async function openBackupReader(options: BackupReaderOptions): Promise<Ba
   const sealer = createSealer(keyFile === undefined ? null : await readBackupKey(keyFile));
   const bucket = await openBucket(url, options.bucket);
   const source = { bucket, sealer, signal, openScratch: openDiskScratch };
-  return new BackupReader(source, await readCatalog(bucket, '', signal), options);
+  const catalog = await readCatalog(bucket, '', signal);
+  return new BackupReader({ ...source, nowMs: Date.now() }, catalog, options);
 }

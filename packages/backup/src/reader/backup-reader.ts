@@ -1,3 +1,4 @@
+import { advice, adviceOf, joinAdvice, type Wording } from '@quorate/protocol/internal';
 import { BackupError } from '../format/backup-error.ts';
 import type { Catalog, Chain } from '../format/catalog.ts';
 import type { BackupObject, ChainPoint } from '../format/object-name.ts';
@@ -7,17 +8,19 @@ import {
   type ChainSpan,
   chooseSpan,
   compareMark,
-  describeMark,
   filterChains,
-  optionsFor,
+  offer,
   type Target,
 } from './choose-span.ts';
+import { throwIfExpired } from './explain-expiry.ts';
+import { followLine } from './lineage.ts';
 import { Replay, type ReplayObserver } from './replay.ts';
+import { stateAtTime } from './state-at-time.ts';
 import { StoreAside } from './store-aside.ts';
 
 /** A state that a backup has. */
 export type Moment = ChainSpan & {
-  /** The last whole entry of the state, unless there is a `rest`. Its time and revision are those of the last mark up to it. */
+  /** The last whole entry of the state, unless there is a `rest`. Its time and revision are the last that are known up to the state. */
   readonly point: ChainPoint;
   /** If the state is between two marks: the segment whose next writes lead to its revision. */
   readonly rest: { readonly segment: ReadSegment; readonly revision: number } | null;
@@ -40,11 +43,30 @@ export class BackupReader {
     return filterChains(this.catalog, this.source.bucket.url, this.#filter);
   }
 
-  /** Finds the last state that is not after the target. It downloads at most one segment. For a time, see `point.revision`. */
+  /** Finds the state of a target. For a time, see `point.revision`; a time whose state is not known is refused. */
   async locate(target: Target): Promise<Moment> {
-    const { chain, span } = chooseSpan(this.chains(), target);
+    const place = chooseSpan(followLine(this.catalog, this.chains(), this.#filter, target), target);
+    if (target.kind !== 'time') return this.#locateIn(place, target);
+    const { index, revision, wallMs } = await stateAtTime(this.source, place, target.wallMs).catch(
+      (error: unknown) => {
+        if (error instanceof BackupError && (error.code === 'key' || error.code === 'moment')) throw error;
+        const { start, segments } = place.span;
+        throw withAlternative(
+          error,
+          place,
+          segments.findLast((one) => compareMark(one, target) <= 0) ?? start,
+        );
+      },
+    );
+    const moment = await this.#locateIn(
+      place,
+      index === null ? { kind: 'revision', revision } : { kind: 'index', index },
+    );
+    return { ...moment, point: { ...moment.point, revision, wallMs } };
+  }
+
+  async #locateIn({ chain, span }: ChainSpan, target: Exclude<Target, { kind: 'time' }>): Promise<Moment> {
     const next = span.segments.find((segment) => compareMark(segment, target) > 0);
-    // Clocks may go back, so nothing counts after the first segment that is too late.
     const named = [...span.snapshots, ...span.segments]
       .filter((object) => compareMark(object, target) <= 0 && object.index < (next?.index ?? Infinity))
       .reduce<BackupObject>((a, b) => (b.index > a.index ? b : a), span.start);
@@ -91,6 +113,7 @@ export class BackupReader {
       return aside;
     } catch (error) {
       await aside.close();
+      await throwIfExpired(this, moment.chain, point.index, error);
       throw withAlternative(error, moment, replay.reached);
     }
   }
@@ -117,15 +140,11 @@ async function installNewest(
 function withAlternative(error: unknown, { chain, span }: ChainSpan, reached: ChainPoint | null): unknown {
   if (!(error instanceof BackupError) || (error.code === 'key' && reached === null)) return error;
   const after = span.snapshots.find(({ index }) => index > (reached ?? span.start).index);
-  const parts = [
-    ...(reached === null
-      ? []
-      : [`The last state before it is ${describeMark(reached)}, with ${optionsFor(chain, reached)}`]),
-    ...(after === undefined
-      ? []
-      : [`The next snapshot has ${describeMark(after)}, with ${optionsFor(chain, after)}`]),
+  const parts: Wording[] = [
+    ...(reached === null ? [] : [advice`The last state before it is ${offer(chain, reached)}`]),
+    ...(after === undefined ? [] : [advice`The next snapshot has ${offer(chain, after)}`]),
   ];
   if (parts.length === 0)
     parts.push('No other snapshot leads to this moment. "quorate backup list" shows the other spans');
-  return new BackupError(error.code, [error.message, ...parts].join('. '), { cause: error });
+  return new BackupError(error.code, joinAdvice([adviceOf(error), ...parts], '. '), { cause: error });
 }

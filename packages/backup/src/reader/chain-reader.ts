@@ -17,12 +17,14 @@ import type { ScratchSource } from './store-aside.ts';
 export type BackupSource = ScratchSource & {
   readonly bucket: Bucket;
   readonly sealer: Sealer;
+  /** The date after the listing. With it, a restore by time notices marks from a clock that was ahead. */
+  readonly nowMs?: number | undefined;
 };
 
 export type ReadSegment = Segment & { readonly object: SegmentObject };
 
 /** Segments are small, and each costs a round trip. */
-const segmentsAhead = 4;
+const segmentsAhead = 8;
 
 export async function fetchSegment(source: BackupSource, object: SegmentObject): Promise<ReadSegment> {
   try {

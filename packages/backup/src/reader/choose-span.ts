@@ -1,6 +1,7 @@
+import { type Advice, advice, flag, flags, joinAdvice } from '@quorate/protocol/internal';
 import { BackupError } from '../format/backup-error.ts';
 import type { Catalog, Chain, Span } from '../format/catalog.ts';
-import type { Mark } from '../format/object-name.ts';
+import { chainStartMs, clockToleranceMs, type Mark, replaces } from '../format/object-name.ts';
 
 /** What to restore. `index` is that of a log entry, which tells states of one revision apart. */
 export type Target =
@@ -37,11 +38,60 @@ export function describeMark({ revision, wallMs }: Mark): string {
 
 /** The options of `quorate backup restore` for the state at a mark. */
 export function optionsFor(chain: Chain, { index }: Pick<Mark, 'index'>): string {
-  return `--chain ${chain.chain} --index ${index}`;
+  return String(flags({ chain: chain.chain, index }));
 }
 
-/** Describes what a chain lacks. Segments before its oldest snapshot are no gap: they wait for their removal. */
-export function gapsOf({ spans, stranded }: Chain): readonly string[] {
+/** Describes the state at a mark, and how to ask for it. */
+export function offer({ chain }: Chain, mark: Mark): Advice {
+  return advice`${describeMark(mark)}, with ${flags({ chain, index: mark.index })}`;
+}
+
+/** Refuses a time, and offers the states on both sides of it. */
+export function unknownMoment(
+  chain: Chain,
+  wallMs: number,
+  reason: 'clocks' | 'unrecorded',
+  sides: readonly { readonly revision: number; readonly index?: number }[],
+): BackupError {
+  const why =
+    reason === 'clocks'
+      ? 'the clocks that dated the backup disagree'
+      : 'the times of the changes around it were not recorded';
+  const offers = sides
+    .toSorted((a, b) => a.revision - b.revision)
+    .map(
+      ({ revision, index }) =>
+        advice`revision ${revision}, with ${flags({ chain: chain.chain, ...(index === undefined ? { revision } : { index }) })}`,
+    );
+  return new BackupError(
+    'moment',
+    advice`the state at ${new Date(wallMs).toISOString()} is not known: ${why}. On its two sides are ${joinAdvice(offers, ', and ')}`,
+  );
+}
+
+/**
+ * Describes what a chain lacks, also since the chain before it among `all`. Segments before its oldest snapshot are no gap: they
+ * wait for their removal.
+ */
+export function gapsOf(chain: Chain, all: readonly Chain[] = []): readonly string[] {
+  return [...gapBefore(chain, all), ...gapsWithin(chain)];
+}
+
+function gapBefore({ clusterId, chain, spans }: Chain, all: readonly Chain[]): readonly string[] {
+  const older = all.filter((other) => other.clusterId === clusterId && other.chain < chain);
+  const start = spans[0]?.start;
+  const end = older.flatMap((other) => other.spans).at(-1)?.end;
+  if (start === undefined || end === undefined || start.revision <= end.revision + 1) return [];
+  // What retention has removed from the front of a chain is no gap. It removes a replaced chain first.
+  const isWhole =
+    older.some((other) => replaces(chain, other.chain)) || start.wallMs - chainStartMs(chain) < clockSkewMs;
+  if (!isWhole) return [];
+  return [
+    `there is a gap between ${describeMark(end)} of chain ${end.chain} and ${describeMark(start)}: the revisions ${end.revision + 1} to ${start.revision - 1} are missing`,
+  ];
+}
+
+function gapsWithin({ spans, stranded }: Chain): readonly string[] {
   if (spans.length === 0) return ['there is no snapshot, so nothing of it can be restored'];
   return spans.flatMap(({ end }, at) => {
     const next = spans[at + 1]?.start;
@@ -58,7 +108,7 @@ export function filterChains(catalog: Catalog, url: string, filter: ChainFilter)
     const others = catalog.unknownObjects === 0 ? '' : ', only objects with other names';
     throw new BackupError(
       'missing',
-      `${url} has no backup${others}. Give the URL that the cluster had as --backup-url`,
+      advice`${url} has no backup${others}. Give the URL that the cluster had as ${flag('backup-url')}`,
     );
   }
   const chains = catalog.chains.filter(
@@ -71,18 +121,18 @@ export function filterChains(catalog: Catalog, url: string, filter: ChainFilter)
   throw new BackupError('missing', `${url} has no ${wanted}. ${restorable(catalog.chains)}`);
 }
 
-/** Finds the one span that has a target. A time after the newest object means the newest state. Throws a BackupError. */
+/** Finds the one span of a cluster that has a target. A time after the newest object means the newest state. Throws a BackupError. */
 export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan {
-  if (new Set(chains.map(({ clusterId }) => clusterId)).size > 1) {
-    throw new BackupError(
-      'ambiguous',
-      `the backup has several clusters: choose one with --cluster. ${restorable(chains)}`,
-    );
-  }
   const spans = spansByAge(chains);
-  const having = spans.filter(
-    ({ span }) => compareMark(span.start, target) <= 0 && compareMark(span.end, target) >= 0,
-  );
+  const having = spans.filter(({ span: { start, end } }, at) => {
+    if (compareMark(start, target) > 0) return false;
+    const next = spans[at + 1]?.span.start;
+    // If nothing was written between two spans, as around a change of the key, the first lasts until the second begins.
+    const isJoined = next?.revision === end.revision && next.index >= end.index;
+    if (isJoined && compareMark(next, target) <= 0)
+      return target.kind === 'time' && compareMark(end, target) > 0;
+    return compareMark(end, target) >= 0 || (isJoined && target.kind === 'time');
+  });
   const found = having.at(-1);
   if (found !== undefined) return unrivalled(found, having);
   const newest = spans.at(-1);
@@ -93,8 +143,9 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
   if (isAfter && (target.kind === 'newest' || target.kind === 'time')) {
     // A cluster that was wiped and founded again has the same id, and its chain is the newest.
     const { start } = newest.chain.spans[0] ?? newest.span;
+    const skewMs = target.kind === 'time' ? clockToleranceMs : clockSkewMs;
     const rivals = spans.filter(
-      ({ span: { end } }) => end.revision > start.revision || end.wallMs > start.wallMs + clockSkewMs,
+      ({ span: { end } }) => end.revision > start.revision || end.wallMs > start.wallMs + skewMs,
     );
     return unrivalled(newest, rivals);
   }
@@ -112,29 +163,31 @@ function unrivalled(found: ChainSpan, others: readonly ChainSpan[]): ChainSpan {
   if (chains.length === 1) return found;
   throw new BackupError(
     'ambiguous',
-    `the backup has several histories of this cluster, as after it was founded again or copied: choose one with --chain. ${restorable(chains)}`,
+    advice`the backup has several histories of this cluster, as after it was founded again or copied: choose one with ${flag('chain')}. ${restorable(chains)}`,
   );
 }
 
 function expectNothingLater(chains: readonly Chain[], { chain, span: { end } }: ChainSpan): void {
   for (const other of chains) {
     const later = other.stranded.filter((segment) =>
-      other === chain ? segment.index > end.index : segment.wallMs > end.wallMs,
+      other === chain
+        ? segment.index > end.index
+        : segment.wallMs > end.wallMs || (other.chain > chain.chain && segment.index > end.index),
     );
     const [first, last] = [later[0], later.at(-1)];
     if (first === undefined || last === undefined) continue;
     const lack = other === chain ? `the entries ${end.index + 1} to ${first.firstIndex - 1}` : 'a snapshot';
     throw new BackupError(
       'missing',
-      `the chain ${other.chain} goes on to ${describeMark(last)}, but has a gap: it lacks ${lack}. The newest state that can be restored is ${describeMark(end)}, with ${optionsFor(chain, end)}`,
+      advice`the chain ${other.chain} goes on to ${describeMark(last)}, but has a gap: it lacks ${lack}. The newest state that can be restored is ${offer(chain, end)}`,
     );
   }
 }
 
 function spansByAge(chains: readonly Chain[]): readonly ChainSpan[] {
-  const endMs = (chain: Chain): number => chain.spans.at(-1)?.end.wallMs ?? 0;
+  // A chain is named after all earlier ones, whatever the clock says.
   return chains
-    .toSorted((a, b) => endMs(a) - endMs(b))
+    .toSorted((a, b) => chainStartMs(a.chain) - chainStartMs(b.chain))
     .flatMap((chain) => chain.spans.map((span) => ({ chain, span })));
 }
 

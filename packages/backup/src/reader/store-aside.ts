@@ -1,13 +1,12 @@
 import {
   batchedWritesOf,
   type CommandBody,
-  decodeCommand,
   type DecodedCommand,
   type Engine,
   Store,
   type StoreEntry,
 } from '@quorate/kv';
-import { BackupError } from '../format/backup-error.ts';
+import { decodeEntry } from '../format/segment.ts';
 
 const nobody = { awaits: () => false };
 /** Entries are applied in batches of at most these sizes, between which other work runs. */
@@ -55,7 +54,7 @@ export class StoreAside implements AsyncDisposable {
     let batch: StoreEntry[] = [];
     let bytes = 0;
     for (const entry of entries) {
-      batch.push({ ...entry, decoded: decode(entry) });
+      batch.push({ ...entry, decoded: decodeEntry(entry) });
       bytes += entry.data?.length ?? 0;
       if (batch.length < batchMaxEntries && bytes < batchMaxBytes && entry !== entries.at(-1)) continue;
       while (this.store.appliedIndex < entry.index) {
@@ -73,7 +72,7 @@ export class StoreAside implements AsyncDisposable {
   async applyThroughRevision(entries: readonly StoreEntry[], revision: number): Promise<void> {
     const { store } = this;
     for (const entry of entries) {
-      const command = decode(entry);
+      const command = decodeEntry(entry);
       if (command === undefined) continue;
       for (const body of singleWrites(command)) {
         if (store.revision >= revision) return;
@@ -106,18 +105,6 @@ export class StoreAside implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-}
-
-function decode({ index, data }: StoreEntry): DecodedCommand | undefined {
-  try {
-    return data === null ? undefined : decodeCommand(data);
-  } catch (cause) {
-    throw new BackupError(
-      'newer-format',
-      `this release does not know the command in entry ${index} of the backup: use the release that wrote it, or a newer one`,
-      { cause },
-    );
   }
 }
 

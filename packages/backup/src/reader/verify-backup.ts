@@ -63,7 +63,13 @@ async function verifyListed(
     (sum, { snapshots, segments }) => sum + snapshots.length + segments.length,
     chain.stranded.length - verifier.expired,
   );
-  return { chain, objects, matchingSnapshots, restored, problems: [...problems, ...gapsOf(chain)] };
+  return {
+    chain,
+    objects,
+    matchingSnapshots,
+    restored,
+    problems: [...problems, ...gapsOf(chain, reader.chains())],
+  };
 }
 
 class Verifier implements ReplayObserver {

@@ -15,7 +15,7 @@ export type BackupOptions = {
 
 /** The rhythm of a continuous backup, and the most that it may cost. */
 export type BackupLimits = {
-  /** How long a change waits for others to share its upload, in milliseconds. */
+  /** The time between two uploads of changes, in milliseconds. A longer one also makes listings and retention rarer. */
   readonly segmentEveryMs: number;
   /** A segment ends at the first mark after so many bytes of entries. */
   readonly segmentMaxBytes: number;
@@ -42,13 +42,13 @@ export type BackupLimits = {
 };
 
 export const defaultBackupLimits: BackupLimits = {
-  segmentEveryMs: 2_000,
+  segmentEveryMs: 7_000,
   segmentMaxBytes: 8 * 1024 * 1024,
   markEveryMs: 100,
-  snapshotAfterSegments: 1_800,
+  snapshotAfterSegments: 20_000,
   snapshotAfterBytes: 64 * 1024 * 1024,
   backlogMaxBytes: 512 * 1024 * 1024,
-  lookEveryMs: 10_000,
+  lookEveryMs: 60_000,
   tidyEveryMs: 300_000,
   stallMs: 5_000,
   snapshotStallMs: 60_000,
@@ -68,7 +68,7 @@ export type BackupStatus = {
    * - `failing`: its last attempt has failed, and it retries. `error` says why.
    */
   readonly state: 'standby' | 'starting' | 'shipping' | 'failing';
-  /** The age of the oldest write that cannot be restored from the bucket yet, in milliseconds. 0 if there is none. */
+  /** The age of the oldest write that cannot be restored from the bucket yet, in milliseconds. 0 if there is none. What `segmentEveryMs` has above its default is not counted. */
   readonly ageMs: number;
   /** The newest revision that this leader knows to be restorable, or null. */
   readonly revision: number | null;

@@ -18,6 +18,8 @@ export type OwnChain = {
   /** The oldest snapshot, or null. */
   start: ChainPoint | null;
   end: ChainPoint;
+  /** The end at the last listing. */
+  readonly listedThrough: number;
   /** The first entry that another member needs to prove that the chain is its own. */
   proofIndex: number;
   /** The newest snapshot. Null if none leads to `end`, so that `end` cannot be restored. */
@@ -68,6 +70,33 @@ export class ChainFinder {
     return best;
   }
 
+  /** What has become of a chain, by one listing from its known end. Null unless it has simply stayed or grown: then examine it. */
+  async follow(known: OwnChain, attempt: Attempt): Promise<OwnChain | null> {
+    const range = { kind: 'segment', fromIndex: known.listedThrough } as const;
+    const listed = await allOf(listObjects(this.#options.bucket, known.id, range, attempt));
+    const segments = listed.filter((object) => object.kind === 'segment');
+    const isLine = segments.every(({ firstIndex, previousLink }, at) => {
+      const before = segments[at - 1];
+      if (before === undefined) return firstIndex <= known.listedThrough + 1;
+      return before.index + 1 === firstIndex && before.link === previousLink;
+    });
+    const end = segments.at(-1);
+    if (!isLine || end === undefined || end.index > this.#driver.store.appliedIndex) return null;
+    const added = segments.filter(({ index }) => index > known.end.index);
+    const isOwn =
+      added.length === 0 ? end.link === known.end.link : (await this.#log.judge(end, attempt)) === 'own';
+    if (!isOwn) return null;
+    return {
+      ...known,
+      end,
+      listedThrough: end.index,
+      proofIndex: end.firstIndex,
+      segments: known.segments + added.length,
+      segmentBytes: added.reduce((sum, { sizeBytes }) => sum + sizeBytes, known.segmentBytes),
+      isAhead: false,
+    };
+  }
+
   /** The state of a chain, or null if it cannot be shown to be the own. The end of `known` needs no proof. */
   async examine(id: ChainId, known: OwnChain | null, attempt: Attempt): Promise<OwnChain | null> {
     const { bucket } = this.#options;
@@ -103,6 +132,7 @@ export class ChainFinder {
       id,
       start: snapshots[0] ?? null,
       end,
+      listedThrough: end.index,
       proofIndex: end.kind === 'segment' ? end.firstIndex : end.index - witnessMaxEntries,
       snapshot: stranded.length === 0 ? (snapshot ?? null) : null,
       segments: later.length,

@@ -1,4 +1,6 @@
 import {
+  chainStartMs,
+  replacementCheck,
   type BackupObject,
   type Bucket,
   type ChainId,
@@ -7,7 +9,6 @@ import {
   newChainName,
   parseObjectName,
 } from '@quorate/backup/internal';
-import { crc32 } from '@quorate/storage/internal';
 import type { Random } from '../ports.ts';
 import { type Attempt, withProgress } from './job.ts';
 
@@ -22,7 +23,7 @@ export async function listChains(bucket: Bucket, clusterId: bigint, attempt: Att
     attempt,
   )) {
     const chain = name.slice(prefix.length, -1);
-    if (!Number.isNaN(startOf(chain))) chains.push(chain);
+    if (!Number.isNaN(chainStartMs(chain))) chains.push(chain);
   }
   return chains;
 }
@@ -55,24 +56,9 @@ export function nameChain(
   replaced: string | null,
   random: Random,
 ): string {
-  const startMs = Math.floor(Math.max(wallMs, newest === undefined ? 0 : startOf(newest) + 1));
-  const check = replaced === null ? random.integer(2 ** 24) : checkOf(replaced, startMs);
+  const startMs = Math.floor(Math.max(wallMs, newest === undefined ? 0 : chainStartMs(newest) + 1));
+  const check = replaced === null ? random.integer(2 ** 24) : replacementCheck(replaced, startMs);
   return newChainName(startMs, random.integer(2 ** 8) * 2 ** 24 + check);
-}
-
-/** Whether `chain` was named as the replacement of `older`. */
-export function replaces(chain: string, older: string): boolean {
-  return older < chain && Number.parseInt(chain.slice(-6), 16) === checkOf(older, startOf(chain));
-}
-
-function checkOf(replaced: string, startMs: number): number {
-  return crc32(`${replaced} ${startMs}`) % 2 ** 24;
-}
-
-/** NaN if it is not the name of a chain. Its time is written like that of an object. */
-function startOf(chain: string): number {
-  const snapshot = `${'0'.repeat(16)}-r1-${chain}.snapshot`;
-  return parseObjectName(chainPrefix({ clusterId: 0n, chain }, 'snapshot') + snapshot)?.wallMs ?? Number.NaN;
 }
 
 /** All that `listObjects` lists. */

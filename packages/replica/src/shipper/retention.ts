@@ -1,10 +1,11 @@
-import { type ChainId, objectName } from '@quorate/backup/internal';
+import { replaces, type ChainId, objectName } from '@quorate/backup/internal';
 import type { MonotonicMs } from '@quorate/raft';
 import { askClockSkew } from '../clock-skew.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
-import { allOf, listChains, listObjects, replaces, type Stored } from './chain-names.ts';
+import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
+import { Succession } from './succession.ts';
 
 /** History is removed at most so many times as fast as time passes. A wrong clock thus leaves time to notice it. */
 const speedMax = 4;
@@ -27,21 +28,40 @@ export class Retention {
     this.#creditedAtMs = driver.clock.monotonicMs();
   }
 
-  /** `own` are chains that are known to be of this history. It runs every `everyMs`. */
-  async run(current: ChainId, own: ReadonlySet<string>, everyMs: number, attempt: Attempt): Promise<void> {
+  /** `own` are chains that are known to be of this history. It runs every `everyMs`. Resolves with the snapshots that `current` keeps. */
+  async run(
+    current: ChainId,
+    own: ReadonlySet<string>,
+    everyMs: number,
+    attempt: Attempt,
+  ): Promise<readonly Stored[]> {
     const nowMs = this.#driver.clock.monotonicMs();
     this.#creditMs = Math.min(this.#creditMs + speedMax * (nowMs - this.#creditedAtMs), speedMax * everyMs);
     this.#creditedAtMs = nowMs;
     const chains = await this.#ownChains(current, own, attempt);
     const cutoffMs = (await this.#agreedWallMs()) - this.#options.retentionMs;
+    let kept: readonly Stored[] = [];
     for (const [at, chain] of chains.entries()) {
       const bases = chains
         .slice(at + 1)
         .flatMap(({ snapshots }) => snapshots.filter(({ wallMs }) => wallMs <= cutoffMs));
-      const kept = await this.#trim(chain, cutoffMs, attempt);
+      kept = await this.#trim(chain, cutoffMs, attempt);
       if (bases.length > 0 && kept.length <= 1)
         await this.#removeRest({ ...chain, snapshots: kept }, bases, attempt);
     }
+    await new Succession(this.#driver, this.#options).maintain(
+      cutoffMs,
+      async (id) => this.#removeReplaced(id, cutoffMs, attempt),
+      attempt,
+    );
+    return kept;
+  }
+
+  /** Removes a chain of a cluster that a restore has replaced. Resolves with whether it is gone. */
+  async #removeReplaced(id: ChainId, cutoffMs: number, attempt: Attempt): Promise<boolean> {
+    const snapshots = await allOf(listObjects(this.#options.bucket, id, { kind: 'snapshot' }, attempt));
+    const kept = await this.#trim({ id, snapshots }, cutoffMs, attempt);
+    return kept.length <= 1 && this.#removeRest({ id, snapshots: kept }, [{ index: Infinity }], attempt);
   }
 
   /** The oldest first, and `current` last. */
@@ -68,10 +88,14 @@ export class Retention {
 
   /** Removes what is before the newest snapshot from before the cutoff. Returns the snapshots that remain. */
   async #trim({ id, snapshots }: Listed, cutoffMs: number, attempt: Attempt): Promise<readonly Stored[]> {
+    const nowMs = cutoffMs + this.#options.retentionMs;
     let kept = snapshots;
     for (;;) {
-      const [oldest, next] = kept;
+      const [oldest, ...later] = kept;
       if (oldest === undefined) return kept;
+      // Dates in the future, and dates that go back, are from wrong clocks. The next sound snapshot decides for them.
+      const fromMs = oldest.wallMs <= nowMs ? oldest.wallMs : 0;
+      const next = later.find(({ wallMs }) => wallMs >= fromMs && wallMs <= nowMs);
       if (next === undefined || next.wallMs > cutoffMs || !this.#spend(next.wallMs - oldest.wallMs)) {
         // The segment that ends with the snapshot stays, because a new leader may need it to recognize the chain.
         await this.#removeSegmentsBefore(id, oldest.index, attempt);
@@ -83,7 +107,11 @@ export class Retention {
   }
 
   /** Removes the rest of a given-up chain, if a later chain has a snapshot from after its end and before the cutoff. */
-  async #removeRest({ id, snapshots }: Listed, bases: readonly Stored[], attempt: Attempt): Promise<void> {
+  async #removeRest(
+    { id, snapshots }: Listed,
+    bases: readonly Pick<Stored, 'index'>[],
+    attempt: Attempt,
+  ): Promise<boolean> {
     const [snapshot] = snapshots;
     let end = snapshot;
     const fromIndex = snapshot?.index ?? 0;
@@ -94,10 +122,12 @@ export class Retention {
       attempt,
     ))
       end = segment;
-    if (end === undefined || !bases.some(({ index }) => index >= end.index)) return;
-    if (!this.#spend(end.wallMs - (snapshot ?? end).wallMs)) return;
+    if (end === undefined) return true;
+    if (!bases.some(({ index }) => index >= end.index)) return false;
+    if (!this.#spend(end.wallMs - (snapshot ?? end).wallMs)) return false;
     if (snapshot !== undefined) await this.#remove(snapshot, attempt);
     await this.#removeSegmentsBefore(id, end.index + 1, attempt);
+    return true;
   }
 
   #spend(historyMs: number): boolean {

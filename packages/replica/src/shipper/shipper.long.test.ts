@@ -191,7 +191,7 @@ test('segments go on while a snapshot is uploaded, and the store is free meanwhi
   slow.resolve();
 });
 
-test('a clock that jumps neither turns marks back nor removes the history at once, and an emptied bucket is filled again', async () => {
+test('a clock that jumps is reported, leaves no date behind and does not remove the history at once, and an emptied bucket is filled again', async () => {
   await using cluster = await BackedUpCluster.begin({ members: 1, limits: { snapshotAfterSegments: 1 } });
   const { clock } = cluster;
   const trueMs = clock.wallMs.bind(clock);
@@ -203,11 +203,11 @@ test('a clock that jumps neither turns marks back nor removes the history at onc
     await clock.advance(50);
   }
   const span = async () => (await cluster.chains())[0]?.spans[0];
-  const before = await span();
+  assert.match(cluster.member(1).backupStatus()?.error ?? '', /check the clocks/);
   offsetMs = 0;
   await write(cluster, 1);
-  assert((await span())?.end.wallMs === before?.end.wallMs);
-  assert.match(cluster.member(1).backupStatus()?.error ?? '', /check the clocks/);
+  assert(((await span())?.end.wallMs ?? Infinity) <= trueMs());
+  assert.equal(cluster.member(1).backupStatus()?.error, null);
   offsetMs = 365 * 24 * 3_600_000;
   await clock.advance(50);
   const { create } = cluster.bucket.calls;

@@ -1,4 +1,3 @@
-import { decodeCommand } from '@quorate/kv';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
@@ -9,19 +8,22 @@ import {
   defaultBackupLimits,
 } from '../options/backup-options.ts';
 import { AppliedLog, witnessMaxEntries } from './applied-log.ts';
+import { Backlog } from './backlog.ts';
 import { ChainFinder, type OwnChain } from './chain-finder.ts';
 import { listChains, nameChain } from './chain-names.ts';
+import { ClusterDate, dateAfter } from './cluster-date.ts';
 import { type Attempt, Job, waitAtMost } from './job.ts';
 import { Retention } from './retention.ts';
-import { type EncodedSegment, Uploader } from './uploader.ts';
-import { isWriteWithoutRevision, WriteTimes } from './write-times.ts';
+import { Schedule } from './schedule.ts';
+import { type ChainState, type Role, shipping } from './shipper-state.ts';
+import { Succession } from './succession.ts';
+import { Uploader } from './uploader.ts';
+import { WriteTimes } from './write-times.ts';
 
-/** While there are writes, a snapshot is made at least this often, and twice in the retention period. */
-const snapshotEveryMaxMs = 24 * 3_600_000;
 /** Entries that nobody would miss are uploaded when they fill this part of the backlog's limit, so that the log can drop them. */
 const idleBacklogRatio = 1 / 16;
-/** A chain that ends later than this after the member's time is reported. */
-const clockToleranceMs = 60_000;
+/** A member that stops this soon after it has led uploads its rest. */
+const handoverMaxMs = 10_000;
 
 /**
  * Keeps the continuous backup (DESIGN.md, "Continuous backup"). The leader uploads. The others look now and then how far it has
@@ -36,39 +38,25 @@ export class Shipper implements Feature {
   readonly #finder: ChainFinder;
   readonly #uploader: Uploader;
   readonly #retention: Retention;
-  readonly #jobs: Readonly<Record<'segments' | 'snapshot' | 'retention', Job>>;
-  #chain: OwnChain | null = null;
-  /** The last chain that is known to have an object. A new one replaces it. */
-  #previous: OwnChain | null = null;
-  /** A retry uploads the same object, so that a lost answer leaves no second one. */
-  #unsent: EncodedSegment | null = null;
-  /** The term in which this member leads, or null. */
-  #term: number | null = null;
-  /** Whether it has looked for its chain since it leads. */
-  #hasLooked = false;
-  #hasUploadedSinceLook = false;
-  #isSnapshotDue = false;
-  /** The last entry of the newest snapshot. The segments must reach it even if they have no write. */
-  #dueThrough = 0;
-  /** The entries through this one were applied by an earlier process, and may have writes without a revision. */
-  #unseenThrough: number;
-  #otherWriteIndex = 0;
-  #unrestorableSinceMs: MonotonicMs | null = null;
-  #lookedMs: MonotonicMs = -Infinity;
-  #tidiedMs: MonotonicMs = -Infinity;
-  #ledMs: MonotonicMs = -Infinity;
-  #failures = 0;
-  #chainsGivenUp = 0;
+  readonly #schedule: Schedule;
+  readonly #backlog: Backlog;
+  readonly #date: ClusterDate;
+  readonly #jobs: Readonly<Record<'segments' | 'snapshot' | 'retention' | 'cutPoints', Job>>;
+  readonly #counts = { failures: 0, chainsGivenUp: 0 };
+  #role: Role = { name: 'following', term: null, ledMs: -Infinity };
+  #state: ChainState = { name: 'none', stored: null, unrestorableSinceMs: null };
 
   constructor(driver: Driver, options: BackupOptions) {
-    const { clock, store } = driver;
     this.#driver = driver;
     this.#options = options;
-    this.#limits = { ...defaultBackupLimits, ...options.limits };
+    this.#schedule = new Schedule(options);
+    this.#limits = this.#schedule.limits;
     const { markEveryMs, stallMs, snapshotStallMs, retryMaxMs, snapshotRetryMaxMs, tidyEveryMs } =
       this.#limits;
-    this.#times = new WriteTimes(clock, markEveryMs);
+    this.#times = new WriteTimes(driver.clock, markEveryMs);
     this.#log = new AppliedLog(driver);
+    this.#backlog = new Backlog(driver, this.#log, this.#times);
+    this.#date = new ClusterDate(driver);
     this.#finder = new ChainFinder(driver, options, this.#log);
     this.#uploader = new Uploader(driver, options, this.#log);
     this.#retention = new Retention(driver, options);
@@ -76,9 +64,8 @@ export class Shipper implements Feature {
       segments: this.#job('keep the backup', stallMs, retryMaxMs),
       snapshot: this.#job('upload a snapshot', snapshotStallMs, snapshotRetryMaxMs),
       retention: this.#job('remove old backups', snapshotStallMs, tidyEveryMs),
+      cutPoints: this.#job('note on its disk the backlog for the backup', snapshotStallMs, retryMaxMs),
     };
-    this.#unseenThrough = store.appliedIndex;
-    this.#times.add(store.appliedIndex, store.revision, 0);
     // A killed process may have left one.
     this.#jobs.snapshot.start(async () => this.#uploader.spool.remove());
   }
@@ -92,82 +79,78 @@ export class Shipper implements Feature {
   status(): BackupStatus {
     const { segments, snapshot, retention } = this.#jobs;
     const chain = this.#chain;
-    const isLeader = this.#term !== null;
+    const isLeader = this.#role.term !== null;
     const failure = segments.error ?? snapshot.error;
     const isRestorable = chain !== null && chain.snapshot !== null;
-    const working = isRestorable && this.#hasLooked ? 'shipping' : 'starting';
+    const working = isRestorable && this.#isShipping ? 'shipping' : 'starting';
     const nowMs = this.#driver.clock.monotonicMs();
-    const ageMs = Math.round(
-      nowMs - Math.min(this.#unrestorableSinceMs ?? nowMs, this.#pendingSinceMs ?? nowMs),
-    );
+    // A longer interval was asked for, and must not raise alerts.
+    const grantedMs = Math.max(0, this.#limits.segmentEveryMs - defaultBackupLimits.segmentEveryMs);
+    const dueSinceMs = (this.#pendingSinceMs ?? nowMs) + grantedMs;
+    const ageMs = Math.round(nowMs - Math.min(this.#state.unrestorableSinceMs ?? nowMs, dueSinceMs, nowMs));
     return {
       url: this.#options.bucket.url,
       state: isLeader ? (failure === null ? working : 'failing') : 'standby',
       ageMs: isLeader || ageMs > 3 * this.#limits.lookEveryMs ? ageMs : 0,
       revision: isRestorable ? chain.end.revision : null,
       span: isRestorable && chain.start !== null ? { from: chain.start, to: chain.end } : null,
-      error: (failure ?? retention.error)?.message ?? this.#clockFault,
+      error: (failure ?? retention.error)?.message ?? (isLeader ? this.#date.problem : null),
       ...this.#uploader.counts,
-      failures: this.#failures,
-      chainsGivenUp: this.#chainsGivenUp,
+      ...this.#counts,
     };
   }
 
-  applied({ results, last }: AppliedBatch): void {
-    for (const { index, command, outcome } of results) {
-      if (isWriteWithoutRevision(command) && outcome.ok) this.#otherWriteIndex = index;
-    }
-    // Within an entry, the store's revision may be past that of `last`.
-    const { store } = this.#driver;
-    if (!store.isWithinEntry) this.#times.add(last.index, store.revision, this.#otherWriteIndex);
+  applied(batch: AppliedBatch): void {
+    this.#backlog.applied(batch);
   }
 
   turn(): void {
-    const { core } = this.#driver;
+    const { core, clock } = this.#driver;
     const term = core.role === 'leader' ? core.term : null;
-    if (term === this.#term) return;
-    if (this.#term !== null) {
+    if (term === this.#role.term) return;
+    if (this.#role.term !== null) {
       this.#jobs.snapshot.cancel();
       this.#jobs.retention.cancel();
     }
     this.#jobs.segments.cancel();
-    this.#term = term;
-    this.#hasLooked = false;
-    this.#isSnapshotDue = false;
-    this.#dueThrough = 0;
+    this.#role =
+      term === null ? { name: 'following', term, ledMs: clock.monotonicMs() } : { name: 'searching', term };
   }
 
   ticked(nowMs: MonotonicMs): void {
     this.turn();
+    this.#noteCutPoint(nowMs);
     const { segments, snapshot, retention } = this.#jobs;
     const [maySend, maySnapshot, mayTidy] = [segments, snapshot, retention].map((job) => job.poll(nowMs));
     const { store, log, corruptionGate } = this.#driver;
-    if (this.#term === null) {
+    if (this.#role.term === null) {
       if (maySend === true && this.#isFollowDue(nowMs))
         segments.start(async (attempt) => this.#follow(attempt));
       return;
     }
-    this.#ledMs = nowMs;
-    if (store.appliedTerm !== this.#term) return;
-    if (this.#hasLooked && this.#chain !== null && this.#chain.end.index + 1 < log.firstIndex) {
+    if (store.appliedTerm !== this.#role.term) return;
+    if (this.#isShipping && this.#chain !== null && this.#chain.end.index + 1 < log.firstIndex) {
       this.#giveUp(
         `the bucket lacks more than the ${this.#limits.backlogMaxBytes} bytes of log that are kept for it`,
       );
     }
-    const chain = this.#hasLooked ? this.#chain : null;
-    if (maySend === true && (chain === null || this.#isLookDue(nowMs) || this.#isSegmentDue(chain, nowMs))) {
+    const chain = this.#isShipping ? this.#chain : null;
+    if (
+      maySend === true &&
+      (chain === null || this.#isRefreshDue(nowMs) || this.#isSegmentDue(chain, nowMs))
+    ) {
       segments.start(async (attempt) => this.#lead(attempt));
     }
-    if (chain === null) return;
-    const isWanted = (chain.snapshot === null || this.#isSnapshotDue) && segments.error === null;
+    const role = this.#role;
+    if (chain === null || role.name !== 'shipping') return;
+    const isWanted = (chain.snapshot === null || role.isSnapshotDue) && segments.error === null;
     if (maySnapshot === true && isWanted && !store.isWithinEntry && !corruptionGate.isDoubted) {
+      role.dueThrough = store.appliedIndex;
       snapshot.start(async (attempt) => this.#sendSnapshot(chain, attempt));
     }
-    if (mayTidy === true && nowMs - this.#tidiedMs >= this.#tidyEveryMs) {
-      this.#tidiedMs = nowMs;
-      retention.start(async (attempt) =>
-        this.#retention.run(chain.id, this.#finder.own, this.#tidyEveryMs, attempt),
-      );
+    if (mayTidy === true && nowMs - this.#schedule.lastMs.retention >= this.#schedule.retentionEveryMs) {
+      this.#schedule.lastMs.retention = nowMs;
+      retention.start(async (attempt) => this.#removeOld(chain, attempt));
     }
   }
 
@@ -179,23 +162,28 @@ export class Shipper implements Feature {
     const { clock, isStopped } = this.#driver;
     const { segments, snapshot, retention } = this.#jobs;
     const fromMs = clock.monotonicMs();
-    if (isStopped || (this.#term === null && fromMs - this.#ledMs > this.#limits.lookEveryMs)) return;
+    if (
+      isStopped ||
+      (this.#role.name === 'following' &&
+        fromMs - this.#role.ledMs > Math.min(handoverMaxMs, this.#limits.lookEveryMs))
+    )
+      return;
     const rest = async (): Promise<void> => {
       while (segments.isRunning) await segments.idle();
       if (!this.#driver.isStopped && this.#pendingSinceMs !== null) {
         segments.start(async (attempt) => {
-          if (!this.#hasLooked) await this.#look(attempt);
-          if (this.#hasLooked && this.#chain === null) await this.#begin(attempt);
+          if (!this.#isShipping) await this.#refreshChain(attempt);
+          if (this.#isShipping && this.#chain === null) await this.#begin(attempt);
           await this.#sendRest(attempt);
         });
         await segments.idle();
       }
-      if (this.#driver.isStopped || this.#term === null) return;
+      if (this.#driver.isStopped || this.#role.term === null) return;
       this.ticked(clock.monotonicMs());
       await Promise.all([snapshot.idle(), retention.idle()]);
     };
     await waitAtMost(clock, this.#limits.stopMaxMs, rest());
-    const lacksSinceMs = this.#unrestorableSinceMs ?? this.#pendingSinceMs ?? Infinity;
+    const lacksSinceMs = this.#state.unrestorableSinceMs ?? this.#pendingSinceMs ?? Infinity;
     if (lacksSinceMs > fromMs || this.#chain?.isAhead === true) return;
     this.#logger.warn(
       {},
@@ -215,8 +203,8 @@ export class Shipper implements Feature {
 
   /** When the oldest write was applied that is not known to be uploaded, or null. */
   get #pendingSinceMs(): MonotonicMs | null {
-    const end = (this.#chain ?? this.#previous)?.end ?? { index: 0, revision: 0 };
-    const seen = this.#term === null ? this.#finder.unproven : null;
+    const end = (this.#chain ?? this.#state.stored)?.end ?? { index: 0, revision: 0 };
+    const seen = this.#role.term === null ? this.#finder.unproven : null;
     return this.#times.firstWriteAfter(seen !== null && seen.index > end.index ? seen : end);
   }
 
@@ -224,105 +212,124 @@ export class Shipper implements Feature {
     return this.#options.logger ?? this.#driver.logger;
   }
 
-  get #tidyEveryMs(): number {
-    return Math.min(this.#limits.tidyEveryMs, this.#options.retentionMs / 4);
+  get #chain(): OwnChain | null {
+    return this.#state.name === 'open' ? this.#state.chain : null;
   }
 
-  get #clockFault(): string | null {
-    const aheadMs = (this.#chain?.end.wallMs ?? 0) - this.#driver.clock.wallMs();
-    if (aheadMs <= clockToleranceMs) return null;
-    return `the backup ends ${Math.round(aheadMs / 1000)} s after this member's time, and newer writes get that time: check the clocks of the members`;
+  get #isShipping(): boolean {
+    return this.#role.name === 'shipping';
   }
 
   #isFollowDue(nowMs: MonotonicMs): boolean {
-    const { lookEveryMs, segmentEveryMs } = this.#limits;
-    const everyMs = this.#driver.core.leader === null ? 2 * segmentEveryMs : lookEveryMs;
-    const isBehind =
-      this.#chain !== null && (this.#chain.snapshot === null || this.#hasIdleBacklog(this.#chain));
-    const sinceMs = this.#pendingSinceMs ?? (isBehind ? -Infinity : nowMs);
-    return nowMs - Math.max(this.#lookedMs, sinceMs) >= everyMs || this.#lookedMs === -Infinity;
+    const { gatherMs, lastMs } = this.#schedule;
+    const chain = this.#chain;
+    const isLong = chain !== null && this.#hasIdleBacklog(chain);
+    // A member that has no chain yet, or a long backlog, keeps log that it may not need.
+    const usualMs = Math.min(this.#limits.lookEveryMs, chain === null || isLong ? 5 * gatherMs : Infinity);
+    const everyMs = this.#driver.core.leader === null ? 2 * gatherMs : usualMs;
+    const sinceMs = this.#pendingSinceMs ?? (isLong || chain?.snapshot === null ? -Infinity : nowMs);
+    return nowMs - Math.max(lastMs.listing, sinceMs) >= everyMs || lastMs.listing === -Infinity;
   }
 
-  /** A leader looks again to notice lost objects, or a copy of its cluster that writes to its chain. */
-  #isLookDue(nowMs: MonotonicMs): boolean {
-    if (this.#chain?.snapshot === null || this.#jobs.snapshot.isRunning) return false;
-    const { lookEveryMs, tidyEveryMs } = this.#limits;
-    return nowMs - this.#lookedMs >= (this.#hasUploadedSinceLook ? lookEveryMs : tidyEveryMs);
+  #isRefreshDue(nowMs: MonotonicMs): boolean {
+    return (
+      this.#chain?.snapshot !== null && !this.#jobs.snapshot.isRunning && this.#schedule.isListingDue(nowMs)
+    );
   }
 
   #isSegmentDue(chain: OwnChain, nowMs: MonotonicMs): boolean {
-    const isLate = nowMs - (this.#pendingSinceMs ?? nowMs) >= this.#limits.segmentEveryMs;
-    return isLate || chain.end.index < this.#dueThrough || this.#hasIdleBacklog(chain);
+    const isAwaited = this.#role.name === 'shipping' && chain.end.index < this.#role.dueThrough;
+    return (
+      isAwaited || this.#schedule.isSegmentDue(this.#pendingSinceMs, nowMs) || this.#hasIdleBacklog(chain)
+    );
   }
 
   #hasIdleBacklog({ end }: OwnChain): boolean {
-    const { log, store } = this.#driver;
-    const first = log.firstWithin(this.#limits.backlogMaxBytes * idleBacklogRatio);
-    return first > Math.max(end.index + 1, log.firstIndex) && store.appliedIndex >= first;
+    return this.#backlog.exceeds(this.#limits.backlogMaxBytes * idleBacklogRatio, end.index);
+  }
+
+  #noteCutPoint(nowMs: MonotonicMs): void {
+    const { store } = this.#driver;
+    const { cutPoints } = this.#uploader;
+    if (!this.#jobs.cutPoints.poll(nowMs) || store.isWithinEntry || store.isInstalling) return;
+    const lastIndex = Math.max(cutPoints.lastIndex, this.#chain?.end.index ?? 0);
+    if (this.#backlog.exceeds(2 * this.#limits.segmentMaxBytes, lastIndex))
+      this.#jobs.cutPoints.start(async () => cutPoints.add());
+  }
+
+  async #removeOld({ id, snapshot }: OwnChain, attempt: Attempt): Promise<void> {
+    const kept = await this.#retention.run(id, this.#finder.own, this.#schedule.retentionEveryMs, attempt);
+    const chain = this.#chain;
+    if (snapshot === null || chain?.id.chain !== id.chain) return;
+    chain.start = kept[0] ?? null;
+    if (!kept.some(({ wallMs }) => wallMs === snapshot.wallMs)) this.#schedule.requestAudit();
   }
 
   /** A cluster that has lost its majority has no leader. Then each member uploads what it knows to be committed. */
   async #follow(attempt: Attempt): Promise<void> {
-    await this.#look(attempt);
+    await this.#refreshChain(attempt);
     const waitedMs = this.#driver.clock.monotonicMs() - (this.#pendingSinceMs ?? Infinity);
-    if (this.#driver.core.leader === null && waitedMs >= 2 * this.#limits.segmentEveryMs)
+    if (this.#driver.core.leader === null && waitedMs >= 2 * this.#schedule.gatherMs)
       await this.#sendRest(attempt);
   }
 
   async #lead(attempt: Attempt): Promise<void> {
     const { clock } = this.#driver;
-    if (!this.#hasLooked || this.#isLookDue(clock.monotonicMs())) await this.#look(attempt);
+    if (!this.#isShipping || this.#isRefreshDue(clock.monotonicMs())) await this.#refreshChain(attempt);
     if (this.#chain === null) await this.#begin(attempt);
     else if (this.#isSegmentDue(this.#chain, clock.monotonicMs()))
       await this.#sendSegment(this.#chain, attempt);
   }
 
-  async #look(attempt: Attempt): Promise<void> {
-    const { clock } = this.#driver;
+  async #refreshChain(attempt: Attempt): Promise<void> {
+    const { clock, store } = this.#driver;
     const known = this.#chain;
-    const isLeading = this.#hasLooked;
-    this.#lookedMs = clock.monotonicMs();
-    const same = known === null ? null : await this.#finder.examine(known.id, known, attempt);
-    // If the chain has not grown, the leader may have begun another.
-    const isCurrent = isLeading || (same !== null && known !== null && same.end.index > known.end.index);
-    const found = isCurrent ? same : await this.#finder.find(same, attempt);
-    if (found !== null) await this.#noteUnseenWrites(found, attempt);
+    this.#schedule.lastMs.listing = clock.monotonicMs();
+    await this.#date.refresh();
     attempt.progressed();
-    this.#hasLooked = this.#term !== null && this.#driver.store.appliedTerm === this.#term;
-    this.#hasUploadedSinceLook = false;
+    const found = await this.#findChain(known, attempt);
+    if (found !== null) await this.#backlog.noteUnseenWrites(found.end, attempt);
+    attempt.progressed();
+    const [role, state] = [this.#role, this.#state];
+    if (role.name === 'searching' && store.appliedTerm === role.term) this.#role = shipping(role.term);
     if (found === null) {
-      if (known !== null && this.#hasLooked)
+      if (known !== null && this.#isShipping)
         this.#giveUp('its end is not in the log of this member, or its objects have changed');
       return;
     }
-    if (found.id.chain !== known?.id.chain || found.end.index !== known.end.index) this.#unsent = null;
-    this.#chain = found;
-    this.#previous = found;
-    this.#unrestorableSinceMs =
-      found.snapshot === null ? (this.#unrestorableSinceMs ?? clock.monotonicMs()) : null;
+    const isSame = found.id.chain === known?.id.chain && found.end.index === known.end.index;
+    this.#state = {
+      name: 'open',
+      chain: found,
+      stored: found,
+      unsent: isSame && state.name === 'open' ? state.unsent : null,
+      unrestorableSinceMs:
+        found.snapshot === null ? (state.unrestorableSinceMs ?? clock.monotonicMs()) : null,
+    };
     this.#times.forgetThrough(found.end.index);
     // The bucket may have lost a segment whose times are forgotten.
-    if (found.end.index < (known?.end.index ?? 0)) this.#noteState();
+    if (found.end.index < (known?.end.index ?? 0)) this.#backlog.noteState();
   }
 
-  async #noteUnseenWrites({ end }: OwnChain, attempt: Attempt): Promise<void> {
-    if (end.revision === this.#driver.store.revision) {
-      for await (const entries of this.#log.read(end.index + 1, this.#unseenThrough, attempt)) {
-        const write = entries.findLast(
-          ({ data }) => data !== null && isWriteWithoutRevision(decodeCommand(data)),
-        );
-        if (write === undefined) continue;
-        this.#otherWriteIndex = Math.max(this.#otherWriteIndex, write.index);
-        this.#noteState();
-      }
+  async #findChain(known: OwnChain | null, attempt: Attempt): Promise<OwnChain | null> {
+    const nowMs = this.#driver.clock.monotonicMs();
+    const { name } = this.#role;
+    // If the chain has not grown, the leader may have begun another.
+    const isCurrent = (chain: OwnChain | null): boolean =>
+      name === 'shipping' || (chain?.end.index ?? 0) > (known?.end.index ?? Infinity);
+    if (
+      known !== null &&
+      known.snapshot !== null &&
+      name !== 'searching' &&
+      !this.#schedule.isAuditDue(nowMs)
+    ) {
+      const followed = await this.#finder.follow(known, attempt);
+      if (followed !== null && isCurrent(followed)) return followed;
     }
-    this.#unseenThrough = 0;
-  }
-
-  #noteState(): void {
-    const { store } = this.#driver;
-    if (!store.isWithinEntry && !store.isInstalling)
-      this.#times.add(store.appliedIndex, store.revision, this.#otherWriteIndex);
+    const same = known === null ? null : await this.#finder.examine(known.id, known, attempt);
+    const found = isCurrent(same) ? same : await this.#finder.find(same, attempt);
+    this.#schedule.lastMs.audit = nowMs;
+    return found;
   }
 
   /** Begins a chain at the applied entry. Its segments do not wait for its first snapshot. */
@@ -330,28 +337,31 @@ export class Shipper implements Feature {
     const { store, clock, random, options, electionTimeoutMs } = this.#driver;
     const { bucket } = this.#options;
     const newest = (await listChains(bucket, options.clusterId, attempt)).at(-1);
+    await this.#date.refresh();
+    await new Succession(this.#driver, this.#options).announce(attempt);
     // A deposed leader must not begin a chain, which would seem to be the newest.
     await this.#driver.linearize({ deadlineMs: clock.monotonicMs() + 5 * electionTimeoutMs }, () => []);
     attempt.progressed();
     if (store.isWithinEntry) return;
     const { appliedIndex: index, revision } = store;
-    const wallMs = Math.floor(Math.max(clock.wallMs(), this.#previous?.end.wallMs ?? 0));
-    this.#times.marksAfter({ index, wallMs });
+    const wallMs = dateAfter(this.#state.stored?.end.wallMs ?? 0, this.#date.latestMs);
+    this.#times.endPeriod();
     const link = await this.#log.firstLink(index, attempt);
     // No other member could recognize a chain without a command before it. A starting member soon publishes itself.
-    if (link === null && clock.monotonicMs() - this.#lookedMs < this.#limits.segmentEveryMs) {
+    if (link === null && clock.monotonicMs() - this.#schedule.lastMs.listing < this.#schedule.gatherMs) {
       return waitAtMost(clock, this.#limits.markEveryMs);
     }
     attempt.progressed();
-    const previous = this.#previous?.id.chain;
+    const previous = this.#state.stored?.id.chain;
     const replaced = previous !== undefined && this.#finder.own.has(previous) ? previous : null;
     const chain = nameChain(wallMs, newest, replaced, random);
     this.#finder.own.add(chain);
-    this.#unrestorableSinceMs ??= this.#pendingSinceMs ?? clock.monotonicMs();
+    this.#state.unrestorableSinceMs ??= this.#pendingSinceMs ?? clock.monotonicMs();
     this.#times.forgetThrough(index);
-    this.#chain = {
+    const begun: OwnChain = {
       id: { clusterId: options.clusterId, chain },
       end: { index, revision, wallMs, link: link ?? random.integer(2 ** 30) },
+      listedThrough: index,
       proofIndex: index - witnessMaxEntries,
       start: null,
       snapshot: null,
@@ -359,6 +369,7 @@ export class Shipper implements Feature {
       segmentBytes: 0,
       isAhead: false,
     };
+    this.#state = { ...this.#state, name: 'open', chain: begun, unsent: null };
     const message = `begins the backup chain ${chain} in ${bucket.url} with a snapshot`;
     if (newest === undefined || replaced !== null) this.#logger.info({ chain, index }, message);
     else
@@ -374,10 +385,10 @@ export class Shipper implements Feature {
       { chain },
       `gives up the backup chain ${chain}, because ${reason}. Writes after revision ${this.#chain?.end.revision} can be restored only when a new snapshot is uploaded`,
     );
-    this.#chainsGivenUp += 1;
-    this.#chain = null;
-    this.#unsent = null;
-    this.#dueThrough = 0;
+    const { stored, unrestorableSinceMs } = this.#state;
+    this.#counts.chainsGivenUp += 1;
+    this.#state = { name: 'none', stored, unrestorableSinceMs };
+    if (this.#role.name === 'shipping') this.#role = shipping(this.#role.term);
     this.#jobs.snapshot.cancel();
   }
 
@@ -391,50 +402,49 @@ export class Shipper implements Feature {
 
   /** Resolves with whether the chain has grown. */
   async #sendSegment(chain: OwnChain, attempt: Attempt): Promise<boolean> {
-    const { segmentMaxBytes, snapshotAfterSegments, snapshotAfterBytes } = this.#limits;
-    const marks = this.#times.marksAfter(chain.end);
+    const { segmentMaxBytes } = this.#limits;
+    await this.#date.refresh();
+    attempt.progressed();
+    const state = this.#state;
+    if (state.name !== 'open' || state.chain !== chain) return false;
+    this.#schedule.lastMs.segment = this.#driver.clock.monotonicMs();
+    const marks = this.#times.marksAfter(chain.end, this.#date.offsets);
     if (marks.length === 0) return false;
-    const segment = this.#unsent ?? (await this.#uploader.encode(chain, marks, segmentMaxBytes, attempt));
+    const segment = state.unsent ?? (await this.#uploader.encode(chain, marks, segmentMaxBytes, attempt));
     attempt.progressed();
     if (chain !== this.#chain) return false;
     if (segment === null) {
       this.#giveUp('too much was written between two entries whose revisions this member knows');
       return false;
     }
-    this.#unsent = segment;
+    state.unsent = segment;
     const sizeBytes = await this.#uploader.uploadSegment(segment, attempt);
     if (chain !== this.#chain) return false;
     const { object } = segment;
-    this.#unsent = null;
-    this.#previous = chain;
-    this.#hasUploadedSinceLook = true;
+    state.unsent = null;
+    state.stored = chain;
     this.#times.forgetThrough(object.index);
     chain.end = object;
     chain.proofIndex = object.firstIndex;
     chain.segments += 1;
     chain.segmentBytes += sizeBytes;
-    // A snapshot becomes due only here, so an idle cluster makes none.
-    this.#isSnapshotDue ||=
-      chain.snapshot !== null &&
-      (chain.segments >= snapshotAfterSegments ||
-        chain.segmentBytes >= Math.max(snapshotAfterBytes, chain.snapshot.sizeBytes) ||
-        object.wallMs - chain.snapshot.wallMs >= Math.min(snapshotEveryMaxMs, this.#options.retentionMs / 2));
+    if (this.#role.name === 'shipping') this.#role.isSnapshotDue ||= this.#schedule.isSnapshotDue(chain);
     return true;
   }
 
   async #sendSnapshot(chain: OwnChain, attempt: Attempt): Promise<void> {
-    const { clock, store } = this.#driver;
+    const { clock } = this.#driver;
     const { segments, segmentBytes } = chain;
     try {
-      this.#dueThrough = store.appliedIndex;
-      const object = await this.#uploader.spoolSnapshot(chain, attempt);
+      const wallMs = dateAfter(chain.end.wallMs, this.#date.latestMs);
+      const object = await this.#uploader.spoolSnapshot(chain, wallMs, attempt);
       // A new leader recognizes a chain by its last segment, so no snapshot may be ahead of that.
       while ((this.#chain?.end.index ?? 0) < object.index) {
         await waitAtMost(clock, this.#limits.markEveryMs);
         attempt.signal.throwIfAborted();
       }
       const sizeBytes = await this.#uploader.uploadSnapshot(object, attempt);
-      const { index, revision, wallMs } = object;
+      const { index, revision } = object;
       this.#logger.info(
         { index, bytes: sizeBytes },
         `uploaded a snapshot of revision ${revision}: ${sizeBytes} bytes`,
@@ -445,9 +455,9 @@ export class Shipper implements Feature {
       current.snapshot = { wallMs, sizeBytes };
       current.segments -= segments;
       current.segmentBytes -= segmentBytes;
-      this.#previous = current;
-      this.#isSnapshotDue = false;
-      this.#unrestorableSinceMs = null;
+      this.#state.stored = current;
+      if (this.#role.name === 'shipping') this.#role.isSnapshotDue = false;
+      this.#state.unrestorableSinceMs = null;
     } finally {
       await this.#uploader.spool.remove();
     }
@@ -456,7 +466,7 @@ export class Shipper implements Feature {
   #job(purpose: string, stallMs: number, retryMaxMs: number): Job {
     const { clock } = this.#driver;
     const failed = (error: Error, isFirst: boolean): void => {
-      this.#failures += 1;
+      this.#counts.failures += 1;
       const message = `could not ${purpose} in ${this.#options.bucket.url}, and retries: ${error.message}`;
       this.#logger[isFirst ? 'warn' : 'debug'](
         'code' in error ? { code: error.code } : { err: error },

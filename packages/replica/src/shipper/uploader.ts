@@ -1,12 +1,13 @@
 import {
   encodeSegment,
-  type Mark,
+  type SegmentMark,
   objectName,
   segmentMaxBytes,
   type SegmentObject,
   type SnapshotObject,
 } from '@quorate/backup/internal';
 import type { StoreEntry, StoreSnapshot } from '@quorate/kv';
+import { versionOfKind } from '@quorate/kv/internal';
 import { assert, toLogIndex } from '@quorate/raft';
 import { SnapshotEncoder, type SnapshotHeader } from '@quorate/storage';
 import type { Driver } from '../driver/driver.ts';
@@ -14,6 +15,7 @@ import type { BackupOptions } from '../options/backup-options.ts';
 import { pause } from '../pause.ts';
 import type { AppliedLog } from './applied-log.ts';
 import type { OwnChain } from './chain-finder.ts';
+import { CutPoints } from './cut-points.ts';
 import { type Attempt, withProgress } from './job.ts';
 import { Spool } from './spool.ts';
 
@@ -27,6 +29,7 @@ const marksMaxBytes = 1024 * 1024;
 export class Uploader {
   readonly counts = { segmentsUploaded: 0, snapshotsUploaded: 0, uploadedBytes: 0 };
   readonly spool: Spool;
+  readonly cutPoints: CutPoints;
   readonly #driver: Driver;
   readonly #options: BackupOptions;
   readonly #log: AppliedLog;
@@ -38,21 +41,28 @@ export class Uploader {
       'a continuous backup needs a data directory: use openMember',
     );
     this.spool = new Spool(fileSystem, data.directory.path);
+    this.cutPoints = new CutPoints(driver, fileSystem, data.directory.path);
     this.#driver = driver;
     this.#options = options;
     this.#log = log;
   }
 
   /**
-   * The next segment: up to the last of `marks`, or to the first after `wantedBytes`. It can only end at a mark, because the
+   * The next segment: up to the last of the `noted` marks, or to the first after `wantedBytes`. It can only end at a mark, because the
    * revision is known only there. Null if the entries up to the first mark do not fit into a segment.
    */
   async encode(
     { id, end }: OwnChain,
-    marks: readonly Mark[],
+    noted: readonly SegmentMark[],
     wantedBytes: number,
     attempt: Attempt,
   ): Promise<EncodedSegment | null> {
+    // Until the version is raised, the release before must be able to restore the segment.
+    const hasEarliest = this.#driver.store.versions.clusterVersion >= versionOfKind.markTimes;
+    const divided = await this.cutPoints.divide(end.index, noted);
+    const marks = hasEarliest
+      ? divided
+      : divided.map(({ index, revision, wallMs }) => ({ index, revision, wallMs }));
     const entries: StoreEntry[] = [];
     let bytes = 0;
     let taken = 0;
@@ -81,14 +91,13 @@ export class Uploader {
   }
 
   /** Writes a snapshot of the store to the spool. The store must be at the end of `chain` or later, and between two entries. */
-  async spoolSnapshot({ id, end }: OwnChain, attempt: Attempt): Promise<SnapshotObject> {
-    const { store, core, clock } = this.#driver;
+  async spoolSnapshot({ id, end }: OwnChain, wallMs: number, attempt: Attempt): Promise<SnapshotObject> {
+    const { store, core } = this.#driver;
     const snapshot = store.openSnapshot();
     const close = (): void => snapshot.close();
     attempt.signal.addEventListener('abort', close);
     try {
       const { appliedIndex: index, revision } = snapshot;
-      const wallMs = Math.max(end.wallMs, Math.floor(clock.wallMs()));
       const header = { clusterId: id.clusterId, description: core.describeSnapshot(toLogIndex(index)) };
       const { link } = await this.#log.link(end.link, end.index + 1, index, attempt);
       const object: SnapshotObject = { kind: 'snapshot', ...id, index, revision, wallMs, link };
@@ -137,7 +146,9 @@ export class Uploader {
     }
     const content = counted();
     try {
-      await this.#options.bucket.create(name, content, attempt.signal);
+      await this.#options.bucket.create(name, content, attempt.signal, () => {
+        if (!attempt.signal.aborted) attempt.progressed();
+      });
     } finally {
       // A bucket may leave the content unfinished, which has a file open.
       await content.return();

@@ -1,7 +1,8 @@
-import type { Mark } from '@quorate/backup/internal';
+import type { Mark, SegmentMark } from '@quorate/backup/internal';
 import type { DecodedCommand } from '@quorate/kv';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Clock } from '../ports.ts';
+import { dateAfter, type DateOffsets } from './cluster-date.ts';
 
 /** Entries that were applied at about the same time. */
 type Period = {
@@ -10,6 +11,8 @@ type Period = {
   revision: number;
   /** The last entry so far that `isWriteWithoutRevision`, or 0. */
   otherWriteIndex: number;
+  /** Whether the entries took effect in this period. Otherwise that may have been at any earlier time. */
+  readonly isWitnessed: boolean;
   readonly fromMs: MonotonicMs;
   toMs: MonotonicMs;
 };
@@ -22,22 +25,31 @@ const periodsMax = 16_384;
  * next. The times are monotonic until they are uploaded, so a wall clock that was wrong meanwhile leaves no trace.
  */
 export class WriteTimes {
-  readonly #clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
+  /** The last entry that was noted. */
+  lastIndex = 0;
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #precisionMs: number;
   #periods: Period[] = [];
+  #forgottenThrough = 0;
   /** The last period, unless an upload has taken it. */
   #open: Period | null = null;
 
-  constructor(clock: Pick<Clock, 'monotonicMs' | 'wallMs'>, precisionMs: number) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, precisionMs: number) {
     this.#clock = clock;
     this.#precisionMs = precisionMs;
   }
 
   /** Notes that the entries through `index` are applied. */
-  add(index: number, revision: number, otherWriteIndex: number): void {
+  add(index: number, revision: number, otherWriteIndex: number, isWitnessed: boolean): void {
     const nowMs = this.#clock.monotonicMs();
     const open = this.#open;
-    if (open !== null && nowMs - open.fromMs < this.#precisionMs) {
+    const last = this.#periods.at(-1);
+    this.lastIndex = index;
+    if (last?.index === index) {
+      last.otherWriteIndex = otherWriteIndex;
+      return;
+    }
+    if (open?.isWitnessed === isWitnessed && nowMs - open.fromMs < this.#precisionMs) {
       open.index = index;
       open.revision = revision;
       open.otherWriteIndex = otherWriteIndex;
@@ -45,7 +57,7 @@ export class WriteTimes {
       return;
     }
     if (this.#periods.length >= periodsMax) this.#coarsen();
-    this.#open = { index, revision, otherWriteIndex, fromMs: nowMs, toMs: nowMs };
+    this.#open = { index, revision, otherWriteIndex, isWitnessed, fromMs: nowMs, toMs: nowMs };
     this.#periods.push(this.#open);
   }
 
@@ -56,30 +68,38 @@ export class WriteTimes {
     return hasWrite(this.#periods.at(-1)) ? (this.#periods.find(hasWrite)?.fromMs ?? null) : null;
   }
 
-  /** The marks after `point`, none of which is earlier than it. Later entries get a new mark. */
-  marksAfter(point: Pick<Mark, 'index' | 'wallMs'>): Mark[] {
+  /** Gives later entries a new mark. */
+  endPeriod(): void {
     this.#open = null;
-    const offsetMs = this.#clock.wallMs() - this.#clock.monotonicMs();
+  }
+
+  /** The marks after `point`. It ends the period. */
+  marksAfter(point: Pick<Mark, 'index' | 'wallMs'>, { lowMs, highMs }: DateOffsets): SegmentMark[] {
+    this.endPeriod();
+    // The bucket may have lost a segment whose times are forgotten.
+    const isWhole = point.index >= this.#forgottenThrough;
     return this.#periods
       .filter(({ index }) => index > point.index)
-      .map(({ index, revision, toMs }) => ({
+      .map(({ index, revision, isWitnessed, fromMs, toMs }, at) => ({
         index,
         revision,
-        wallMs: Math.max(point.wallMs, Math.floor(toMs + offsetMs)),
+        wallMs: dateAfter(point.wallMs, Math.floor(toMs + highMs)),
+        earliestMs: isWitnessed && (isWhole || at > 0) ? Math.max(1, Math.floor(fromMs + lowMs)) : 0,
       }));
   }
 
   /** The entries through `index` are in the bucket. */
   forgetThrough(index: number): void {
+    this.#forgottenThrough = Math.max(this.#forgottenThrough, index);
     this.#periods = this.#periods.filter((period) => period.index > index);
     if (this.#periods.length === 0) this.#open = null;
   }
 
-  /** A write may only seem later than it was, so that a restore to a moment never has a write from after it. */
+  /** Within a merged period, a restore goes by the times in the log. */
   #coarsen(): void {
     const older = this.#periods.splice(0, periodsMax / 2);
     const merged = older.flatMap((period, at) =>
-      at % 2 === 0 ? [] : [{ ...period, fromMs: (older[at - 1] ?? period).fromMs }],
+      at % 2 === 0 ? [] : [{ ...period, isWitnessed: false, fromMs: (older[at - 1] ?? period).fromMs }],
     );
     this.#periods = [...merged, ...this.#periods];
   }

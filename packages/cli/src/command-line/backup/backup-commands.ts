@@ -40,7 +40,9 @@ export async function listBackup(url: string, options: ReadOptions, cli: Invocat
     5,
   );
   const sizeBytes = chains.reduce((sum, chain) => sum + chain.sizeBytes, 0);
-  const gaps = chains.flatMap((chain) => gapsOf(chain).map((gap) => `chain ${chain.chain}: ${gap}\n`));
+  const gaps = chains.flatMap((chain) =>
+    gapsOf(chain, chains).map((gap) => `chain ${chain.chain}: ${gap}\n`),
+  );
   const origins = new Map(reader.catalog.restores.map((record) => [record.clusterId, record]));
   const line = [...origins.values()]
     .sort((a, b) => a.wallMs - b.wallMs)
@@ -68,7 +70,7 @@ export async function listBackup(url: string, options: ReadOptions, cli: Invocat
       snapshots: snapshots.length,
       segments: segments.length,
     })),
-    gaps: gapsOf(chain),
+    gaps: gapsOf(chain, chains),
   }));
   await cli.print(
     options,

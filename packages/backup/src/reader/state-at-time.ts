@@ -1,0 +1,172 @@
+import { isAuthChange, type StoreEntry } from '@quorate/kv';
+import { type BackupObject, clockToleranceMs, type Mark, type SegmentObject } from '../format/object-name.ts';
+import type { SegmentMark } from '../format/segment.ts';
+import { type BackupSource, fetchSegment, type ReadSegment, segmentsBetween } from './chain-reader.ts';
+import { type ChainSpan, unknownMoment } from './choose-span.ts';
+import { LoggedTimes, precisionMs } from './logged-times.ts';
+
+/** The state had `revision` at `wallMs`. `index` is null if no mark has that revision. */
+export type TimedState = Omit<Mark, 'index'> & { readonly index: number | null };
+
+/** A mark with the entries since the one before it. */
+type Step = Required<SegmentMark> & {
+  readonly entries: readonly StoreEntry[];
+  readonly segment: ReadSegment;
+};
+
+/** A date that is later than the reader's by more than this is from a wrong clock. */
+const futureToleranceMs = 5_000;
+
+/** Finds the state that a span had at a time (FORMAT.md, "Times"). Rejects with a BackupError `moment` rather than guess. */
+export function stateAtTime(source: BackupSource, place: ChainSpan, wallMs: number): Promise<TimedState> {
+  return new TimeSearch(source, place, wallMs).run();
+}
+
+class TimeSearch {
+  readonly #source: BackupSource;
+  readonly #place: ChainSpan;
+  readonly #wallMs: number;
+  readonly #segments: readonly SegmentObject[];
+  /** The first snapshot, and the segments. */
+  readonly #objects: readonly BackupObject[];
+  #fetched: ReadSegment | null = null;
+
+  constructor(source: BackupSource, place: ChainSpan, wallMs: number) {
+    const { start, end, segments } = place.span;
+    this.#source = source;
+    this.#place = place;
+    this.#wallMs = wallMs;
+    this.#segments = segmentsBetween(segments, start.index, end);
+    this.#objects = [start, ...this.#segments];
+  }
+
+  async run(): Promise<TimedState> {
+    const before = await this.#lastMarkBefore();
+    if (await this.#seemsTooEarly(before)) throw this.#clocksDisagree(before, await this.#firstCandidate());
+    for await (const step of this.#stepsAfter(before)) {
+      if (step.earliestMs > this.#wallMs - precisionMs) {
+        if (this.#seemsTooLate(step)) throw this.#clocksDisagree(before, step);
+        break;
+      }
+      const hasChange =
+        step.revision > before.revision ||
+        step.entries.some(({ data }) => data !== null && isAuthChange(data));
+      if (hasChange) return this.#byLoggedTimes(before);
+    }
+    return before;
+  }
+
+  async #lastMarkBefore(): Promise<Mark> {
+    const isBefore = (mark: Mark): boolean => mark.wallMs <= this.#wallMs;
+    const named = this.#objects.findLast(isBefore) ?? this.#place.span.start;
+    // A segment that ends too late may begin in time if it is the next one, or if the date has gone back before it.
+    const candidates = this.#segments
+      .filter(({ index }) => index > named.index)
+      .filter(({ wallMs }, at, all) => wallMs < (all[at - 1]?.wallMs ?? Infinity));
+    for (const object of candidates.toReversed()) {
+      const mark = (await this.#fetch(object)).marks.findLast(isBefore);
+      if (mark !== undefined && mark.index > named.index) return mark;
+    }
+    return named;
+  }
+
+  /** The state that the time means if the earlier of two clocks was right. */
+  async #firstCandidate(): Promise<Mark> {
+    const at = this.#objects.findIndex(({ wallMs }, next) => {
+      const isLast = (this.#objects[next + 1]?.wallMs ?? 0) < wallMs;
+      return isLast || wallMs > this.#wallMs;
+    });
+    const object = this.#objects[at] ?? this.#place.span.start;
+    const marks = object.kind === 'segment' ? (await this.#fetch(object)).marks : [];
+    return marks.findLast(({ wallMs }) => wallMs <= this.#wallMs) ?? this.#objects[at - 1] ?? object;
+  }
+
+  /** Whether an earlier entry is known to have a later date. */
+  async #seemsTooEarly(mark: Mark): Promise<boolean> {
+    const limitMs = mark.wallMs + clockToleranceMs;
+    const earlier = this.#objects.filter(({ index }) => index < mark.index);
+    const isLater = (at: number): boolean => (earlier[at]?.wallMs ?? 0) > limitMs;
+    // Of a run of later dates, both ends are read: their writer may have doubted its clock.
+    for (const object of earlier.filter((_, at) => isLater(at) && !(isLater(at - 1) && isLater(at + 1)))) {
+      if (object.kind === 'snapshot') return true;
+      const { earliestMs = 0 } = (await this.#fetch(object)).marks.at(-1) ?? {};
+      if (earliestMs === 0 || earliestMs > limitMs) return true;
+    }
+    const [previous, own] = [earlier.at(-1), this.#segments.find(({ index }) => index >= mark.index)];
+    if (previous === undefined || own === undefined || !isHeldAt(previous, mark)) return false;
+    return lacksEarliest(await this.#fetch(own));
+  }
+
+  /** Whether the reader's clock, or a later entry, has an earlier date. */
+  #seemsTooLate(step: Step): boolean {
+    if (step.earliestMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs) return true;
+    return this.#segments.some(
+      (later) =>
+        later.index > step.segment.object.index &&
+        (later.wallMs + clockToleranceMs < step.earliestMs ||
+          (lacksEarliest(step.segment) && isHeldAt(step, later))),
+    );
+  }
+
+  /** The uploader does not know on which side of the time the entries after `before` lie. The cluster's log may. */
+  async #byLoggedTimes(before: Mark): Promise<TimedState> {
+    const times = new LoggedTimes(before, this.#wallMs);
+    const open: Mark[] = [before];
+    let isClockDoubted = false;
+    let after: Step | null = null;
+    for await (const step of this.#stepsAfter(before)) {
+      const { index, revision, wallMs, earliestMs, segment } = step;
+      // Times are logged a second after their writes, so they may be in the next segment.
+      if (after !== null && segment.object.firstIndex > after.segment.object.index + 1) break;
+      if (earliestMs > this.#wallMs) after ??= step;
+      times.read(step.entries, wallMs, after === null);
+      if (after !== null) continue;
+      open.push({ index, revision, wallMs });
+      isClockDoubted ||= earliestMs > 0;
+    }
+    const last = open.at(-1) ?? before;
+    const isFuture = times.nextMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs;
+    if (isClockDoubted || isFuture || !times.isInOrder) throw this.#clocksDisagree(before, last);
+    const { revision, wallMs, highest, isKnown } = times.conclude(last.revision);
+    if (isKnown)
+      return { revision, wallMs, index: open.find((mark) => mark.revision === revision)?.index ?? null };
+    const sides = revision === highest ? [before, last] : [{ revision }, { revision: highest }];
+    throw unknownMoment(this.#place.chain, this.#wallMs, 'unrecorded', sides);
+  }
+
+  async *#stepsAfter(from: Mark): AsyncGenerator<Step, void> {
+    let { index } = from;
+    for (const object of this.#segments.filter((segment) => segment.index > from.index)) {
+      const segment = await this.#fetch(object);
+      for (const mark of segment.marks) {
+        if (mark.index <= index) continue;
+        const entries = segment.entries.slice(
+          index + 1 - object.firstIndex,
+          mark.index + 1 - object.firstIndex,
+        );
+        // The older format does not say what the uploader has only found in its log. That is from before its own term.
+        const isFound = entries[0]?.term !== segment.entries.at(-1)?.term;
+        yield { earliestMs: isFound ? 0 : mark.wallMs, ...mark, entries, segment };
+        index = mark.index;
+      }
+    }
+  }
+
+  async #fetch(object: SegmentObject): Promise<ReadSegment> {
+    if (this.#fetched?.object !== object) this.#fetched = await fetchSegment(this.#source, object);
+    return this.#fetched;
+  }
+
+  #clocksDisagree(...sides: readonly Mark[]): Error {
+    return unknownMoment(this.#place.chain, this.#wallMs, 'clocks', sides);
+  }
+}
+
+function lacksEarliest({ marks }: ReadSegment): boolean {
+  return marks[0]?.earliestMs === undefined;
+}
+
+/** Release 0.2.0 gave a write the last date of its chain if the clock was behind that, by whatever amount. */
+function isHeldAt(earlier: Mark, later: Mark): boolean {
+  return later.wallMs === earlier.wallMs && later.revision > earlier.revision;
+}

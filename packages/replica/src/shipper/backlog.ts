@@ -1,0 +1,69 @@
+import type { Mark } from '@quorate/backup/internal';
+import { decodeCommand } from '@quorate/kv';
+import { toLogIndex } from '@quorate/raft';
+import type { Driver } from '../driver/driver.ts';
+import type { AppliedBatch } from '../driver/feature.ts';
+import type { AppliedLog } from './applied-log.ts';
+import type { Attempt } from './job.ts';
+import { isWriteWithoutRevision, type WriteTimes } from './write-times.ts';
+
+/** Notes in `WriteTimes` the writes that the bucket may lack: those that this process applies, and those of an earlier one. */
+export class Backlog {
+  readonly #driver: Driver;
+  readonly #log: AppliedLog;
+  readonly #times: WriteTimes;
+  /** The entries through this one were applied by an earlier process, and may have writes without a revision. */
+  #unseenThrough: number;
+  #otherWriteIndex = 0;
+
+  constructor(driver: Driver, log: AppliedLog, times: WriteTimes) {
+    const { store } = driver;
+    this.#driver = driver;
+    this.#log = log;
+    this.#times = times;
+    this.#unseenThrough = store.appliedIndex;
+    this.noteState();
+  }
+
+  applied({ results, last }: AppliedBatch): void {
+    for (const { index, command, outcome } of results) {
+      if (isWriteWithoutRevision(command) && outcome.ok) this.#otherWriteIndex = index;
+    }
+    const { store, core } = this.#driver;
+    // Within an entry, the store's revision may be past that of `last`.
+    if (store.isWithinEntry) return;
+    // Only the leader that has proposed an entry knows that it did not take effect long ago.
+    const firstIndex = toLogIndex(this.#times.lastIndex + 1);
+    const isWitnessed = core.role === 'leader' && core.termAt(firstIndex) === core.term;
+    this.#times.add(last.index, store.revision, this.#otherWriteIndex, isWitnessed);
+  }
+
+  /** Notes the applied entry, without a claim about when the entries up to it took effect. */
+  noteState(): void {
+    const { store } = this.#driver;
+    if (!store.isWithinEntry && !store.isInstalling)
+      this.#times.add(store.appliedIndex, store.revision, this.#otherWriteIndex, false);
+  }
+
+  /** Looks once for writes without a revision that an earlier process has applied after `end`. */
+  async noteUnseenWrites(end: Mark, attempt: Attempt): Promise<void> {
+    if (end.revision === this.#driver.store.revision) {
+      for await (const entries of this.#log.read(end.index + 1, this.#unseenThrough, attempt)) {
+        const write = entries.findLast(
+          ({ data }) => data !== null && isWriteWithoutRevision(decodeCommand(data)),
+        );
+        if (write === undefined) continue;
+        this.#otherWriteIndex = Math.max(this.#otherWriteIndex, write.index);
+        this.noteState();
+      }
+    }
+    this.#unseenThrough = 0;
+  }
+
+  /** Whether the log has more than so many bytes after an entry, some of which are applied. */
+  exceeds(bytes: number, afterIndex: number): boolean {
+    const { log, store } = this.#driver;
+    const first = log.firstWithin(bytes);
+    return first > Math.max(afterIndex + 1, log.firstIndex) && store.appliedIndex >= first;
+  }
+}
