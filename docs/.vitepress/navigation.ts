@@ -74,6 +74,7 @@ const sections: readonly Section[] = [
       'docs/reference/client-errors.md',
       'docs/reference/metrics.md',
       'docs/reference/limits.md',
+      'docs/reference/times.md',
       'docs/reference/reliability.md',
       'docs/reference/benchmarks.md',
       'docs/reference/wire-api.md',

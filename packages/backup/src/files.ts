@@ -2,3 +2,4 @@
 export type { EtcdSummary } from './etcd/etcd-import.ts';
 export * from './snapshot-file/backup-file.ts';
 export * from './snapshot-file/etcd-backup.ts';
+export * from './etcd/limit-warnings.ts';

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { advice, flags, logged } from '@quorate/protocol/internal';
 import { EtcdExport } from './etcd-export.ts';
 
 /** The most users that a line of the log names. */
@@ -19,8 +20,10 @@ export async function* etcdDatabasePages(
   const { lostPasswords } = report;
   if (lostPasswords.length > 0) {
     logger.warn(
-      { users: lostPasswords.slice(0, loggedUsersMax), count: lostPasswords.length },
-      "a snapshot in etcd's format lacks the scrypt passwords of these users: set them again under --password-hash bcrypt",
+      ...logged(
+        { users: lostPasswords.slice(0, loggedUsersMax), count: lostPasswords.length },
+        advice`a snapshot in etcd's format lacks the scrypt passwords of these users: set them again under ${flags({ 'password-hash': 'bcrypt' })}`,
+      ),
     );
   }
   yield head;

@@ -1,9 +1,10 @@
 import { bcryptCostOf, type StoreAuth } from '@quorate/kv/internal';
 import { AlarmMember, AlarmType } from '@quorate/protocol';
-import { bcryptCostMax, quotaDefaultBytes, requestDefaultMaxBytes } from '@quorate/protocol/internal';
+import { bcryptCostMax } from '@quorate/protocol/internal';
 import type { EtcdBuckets } from './etcd-buckets.ts';
 import { bucketNames } from './etcd-layout.ts';
 import type { HistoryFigures } from './import-history.ts';
+import { limitWarnings } from './limit-warnings.ts';
 
 const namedUsersMax = 10;
 
@@ -25,7 +26,6 @@ export async function importWarnings(
     .map(([name]) => JSON.stringify(name));
   const named =
     locked.slice(0, namedUsersMax).join(', ') + (locked.length > namedUsersMax ? ' and others' : '');
-  const largestBytes = Math.max(figures.largestKeyBytes, figures.largestValueBytes);
   const warnings: readonly (readonly [boolean, string])[] = [
     [
       !buckets.file.hasChecksum,
@@ -52,15 +52,9 @@ export async function importWarnings(
       locked.length > 0,
       `these users need a new password, because theirs is no bcrypt hash with a cost of at most ${bcryptCostMax}: ${named}`,
     ],
-    [
-      largestBytes > requestDefaultMaxBytes,
-      `a key or value has ${largestBytes} bytes: to write such values, start the members with a larger --max-request-bytes`,
-    ],
-    [
-      // The engine needs more than the data, and history is compacted from 80 % of the quota on.
-      figures.dataBytes > quotaDefaultBytes / 2,
-      `keys and values take ${Math.ceil(figures.dataBytes / 2 ** 20)} MiB: start the members with a --quota-backend-bytes of twice as much, or they may compact the history and refuse writes`,
-    ],
   ];
-  return warnings.filter(([applies]) => applies).map(([, text]) => text);
+  return warnings
+    .filter(([applies]) => applies)
+    .map(([, text]) => text)
+    .concat(limitWarnings(figures).map(String));
 }

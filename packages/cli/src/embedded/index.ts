@@ -7,6 +7,7 @@ export type {
   RestoredMoment,
   RestoreOptions,
   TextLogger,
+  WantedMoment,
 } from './member-options.ts';
 export type { EmbeddedMember } from './embedded-member.ts';
 export { openMember, restoreMember, restoreMemberAt } from './open-member.ts';

@@ -1,11 +1,13 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { BackupError } from '@quorate/backup/internal';
+import { BackupError, BucketError } from '@quorate/backup/internal';
+import { fileWarnings, limitWarnings } from '@quorate/backup/internal/files';
 import type { ReplayObserver } from '@quorate/backup/internal/reader';
 import { openSource } from '@quorate/backup/internal/source';
 import type { QuorateClient } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
-import { SnapshotError } from '@quorate/kv';
+import { EngineError, SnapshotError } from '@quorate/kv';
+import { advice, type Wording } from '@quorate/protocol/internal';
 import { saveBackup, ServerError } from '@quorate/server';
 import { ConfigurationError } from '@quorate/server/configuration';
 import { restore } from '@quorate/server/internal/restore';
@@ -47,19 +49,21 @@ export async function restoreDirectory(member: OpenMemberOptions, backup: Restor
   try {
     const { file: path, bumpRevision = 0 } = backup;
     await using source = await openSource({ fileSystem: new NodeFileSystem(), path }, observerFor(options));
+    const warn = warnerFor(options);
     const { etcd } = await restore(source, configuration, { bumpRevision, warn });
-    for (const warning of etcd?.warnings ?? []) warn(`${path}: ${warning}`);
+    for (const warning of etcd === undefined ? [] : [...fileWarnings(etcd), ...limitWarnings(etcd)])
+      warn(advice`${path}: ${warning}`);
   } catch (error) {
     throw new OptionWords(options.settings ?? {}).error(toServerError(error));
   }
 }
 
-export function warn(message: unknown): void {
-  process.emitWarning(String(message), 'QuorateWarning');
+export function warnerFor({ settings = {} }: OpenMemberOptions): (message: Wording) => void {
+  return (message) => process.emitWarning(new OptionWords(settings).text(message), 'QuorateWarning');
 }
 
-export function observerFor({ signal }: OpenMemberOptions): ReplayObserver {
-  return { progress: () => signal?.throwIfAborted(), warn };
+export function observerFor(options: OpenMemberOptions): ReplayObserver {
+  return { progress: () => options.signal?.throwIfAborted(), warn: warnerFor(options) };
 }
 
 function valueProblem(backup: Partial<RestoreOptions> | undefined): string | null {
@@ -74,6 +78,7 @@ function valueProblem(backup: Partial<RestoreOptions> | undefined): string | nul
 
 export function toServerError(error: unknown): unknown {
   if (error instanceof StorageError) return new ServerError(error.code, error.message, error);
-  if (error instanceof BackupError) return new ServerError('unusable-backup', error.message, error);
+  if (error instanceof BackupError || error instanceof BucketError || error instanceof EngineError)
+    return new ServerError('unusable-backup', error.message, error);
   return error instanceof SnapshotError ? new ServerError('damaged', error.message, error) : error;
 }

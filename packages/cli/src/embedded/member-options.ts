@@ -106,6 +106,12 @@ export type BackupMoment = {
   readonly bumpRevision?: number;
 };
 
+/** A `BackupMoment` whose time may be text. */
+export type WantedMoment = Omit<BackupMoment, 'at'> & {
+  /** Text is read as the command reads it, such as `'2026-12-26 14:05'` or `'10m ago'`. */
+  readonly at?: Date | string;
+};
+
 /** What `restoreMemberAt` has taken from a continuous backup. */
 export type RestoredMoment = {
   readonly revision: number;

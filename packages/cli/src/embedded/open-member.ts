@@ -1,5 +1,5 @@
 import type { EmbeddedMember } from './embedded-member.ts';
-import type { BackupMoment, OpenMemberOptions, RestoredMoment, RestoreOptions } from './member-options.ts';
+import type { OpenMemberOptions, RestoredMoment, RestoreOptions, WantedMoment } from './member-options.ts';
 
 // These functions load the server, because that takes time and a program may import them without calling them.
 
@@ -33,7 +33,7 @@ export async function restoreMember(member: OpenMemberOptions, backup: RestoreOp
  */
 export async function restoreMemberAt(
   member: OpenMemberOptions,
-  backup: BackupMoment,
+  backup: WantedMoment,
 ): Promise<RestoredMoment> {
   const { restoreFromUrl } = await import('./restore-from-url.ts');
   return restoreFromUrl(member, backup);

@@ -1,13 +1,39 @@
 import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
 import { advice, flag, flags, setting } from '@quorate/protocol/internal';
 import { ServerError } from '@quorate/server';
 import { StorageError } from '@quorate/storage';
 import { configure } from './member-configuration.ts';
-import { OptionWords } from './option-words.ts';
+import { flagNames, OptionWords } from './option-words.ts';
 
 const words = new OptionWords({ engine: 'memory' }, 'http://c:2380');
+
+/** Help texts, the syntax of files and command lines, and answers to remote callers. */
+const notForPrograms =
+  /\.test\.ts|\/testing\/|\/metrics\/|-page\.ts|configuration\/(etcd-flags|etcd-file-sections|command-line)\.ts|web-access|exported-users/;
+
+test('no message that can reach a program has an option or a step in its prose', () => {
+  const packages = join(import.meta.dirname, '../../..');
+  const files = globSync('{backup,kv,replica,server,storage}/src/**/*.ts', { cwd: packages });
+  const names = flagNames.filter((name) => name.includes('-')).join('|');
+  const inProse = new RegExp(
+    `[ '"\`(]--[a-z]+\\b(?<!migrate --from)| (${names})(?![\\w-])|['"\`](${names}) |quorate (member |snapshot restore)`,
+  );
+  const found = files
+    .filter((file) => !notForPrograms.test(file))
+    .flatMap((file) =>
+      readFileSync(join(packages, file), 'utf8')
+        .replaceAll(/^ +(summary|reason|derivedDefault):\s+['"].*|^ *(\/?\*|\/\/).*/gm, '')
+        .split('\n')
+        .filter((line) => inProse.test(line))
+        .map((line) => `${file}: ${line.trim()}`),
+    );
+  assert.ok(files.length > 100);
+  assert.deepEqual(found, [], `use the terms of packages/protocol/src/advice.ts in\n${found.join('\n')}`);
+});
 
 test('the command and the library each name options and steps in their own words', () => {
   for (const [message, command, library] of [

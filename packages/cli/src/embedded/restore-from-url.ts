@@ -1,19 +1,18 @@
 import assert from 'node:assert/strict';
-import { BackupError, BucketError } from '@quorate/backup/internal';
 import { openBackupReader } from '@quorate/backup/internal/node';
 import type { Target } from '@quorate/backup/internal/reader';
 import { openSource } from '@quorate/backup/internal/source';
 import { OptionNames } from '@quorate/client/internal';
-import { EngineError } from '@quorate/kv';
-import { ServerError } from '@quorate/server';
-import { ConfigurationError } from '@quorate/server/configuration';
+import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
 import { restore } from '@quorate/server/internal/restore';
 import { checkOptions } from './check-options.ts';
-import { observerFor, toServerError, warn } from './member-backup.ts';
+import { observerFor, toServerError, warnerFor } from './member-backup.ts';
 import { configure } from './member-configuration.ts';
-import type { BackupMoment, OpenMemberOptions, RestoredMoment } from './member-options.ts';
+import type { OpenMemberOptions, RestoredMoment, WantedMoment } from './member-options.ts';
+import { timeOf } from './moment-time.ts';
+import { OptionWords } from './option-words.ts';
 
-const names = new OptionNames<BackupMoment>(
+const names = new OptionNames<WantedMoment>(
   { url: true, at: true, revision: true, index: true, cluster: true, chain: true, bumpRevision: true },
   { spellings: { at: ['time'], bumpRevision: ['bump'] } },
 );
@@ -21,13 +20,14 @@ const names = new OptionNames<BackupMoment>(
 /** Does the work of `restoreMemberAt`. */
 export async function restoreFromUrl(
   member: OpenMemberOptions,
-  backup: BackupMoment,
+  backup: WantedMoment,
 ): Promise<RestoredMoment> {
   const options = checkOptions('restoreMemberAt', member);
   const message = names.findProblem('restoreMemberAt', backup) ?? valueProblem(backup);
   if (message !== null) throw new ConfigurationError([{ source: null, message }]);
+  const target = targetOf(backup);
   const url = String(backup.url);
-  const configuration = configure({ ...options, settings: { ...options.settings, 'backup-url': url } });
+  const configuration = configureWith(url, options);
   const { keyFile, bucket } = configuration.continuousBackup ?? {};
   const { cluster, chain, bumpRevision = 0 } = backup;
   try {
@@ -39,35 +39,44 @@ export async function restoreFromUrl(
       chain,
       signal: options.signal,
     });
-    await using source = await openSource({ reader, target: targetOf(backup) }, observerFor(options));
+    await using source = await openSource({ reader, target }, observerFor(options));
     assert(source.kind === 'moment');
     const { moment } = source;
-    const { revision } = await restore(source, configuration, { bumpRevision, warn });
+    const { revision } = await restore(source, configuration, { bumpRevision, warn: warnerFor(options) });
     const place = moment.rest === null ? { index: moment.point.index } : { revision: moment.rest.revision };
     const sameMoment = { url, chain: moment.chain.chain, ...place, bumpRevision };
     return { revision, time: new Date(moment.point.wallMs), sameMoment };
   } catch (error) {
-    if (error instanceof EngineError) throw new ServerError('unusable-backup', error.message, error);
-    if (!(error instanceof BackupError || error instanceof BucketError)) throw toServerError(error);
-    const text = error.message
-      .replaceAll(/--chain (\S+) --index (\d+)/g, "{ chain: '$1', index: $2 }")
-      .replaceAll(/--(chain|cluster)\b/g, 'the option $1');
-    throw new ServerError('unusable-backup', text, error);
+    throw new OptionWords(options.settings ?? {}).error(toServerError(error));
   }
 }
 
-function targetOf({ at, revision, index }: BackupMoment): Target {
-  if (at !== undefined) return { kind: 'time', wallMs: at.getTime() };
+/** The member's configuration, with the URL to restore from in the place of its own. */
+function configureWith(url: string, options: OpenMemberOptions): ServerConfiguration {
+  const { 'backup-url': _, ...settings } = options.settings ?? {};
+  try {
+    return configure({ ...options, settings, backupUrl: url });
+  } catch (error) {
+    if (!(error instanceof ConfigurationError)) throw error;
+    throw new ConfigurationError(
+      error.problems.map((each) => (each.source === 'backupUrl' ? { ...each, source: 'url' } : each)),
+    );
+  }
+}
+
+function targetOf({ at, revision, index }: WantedMoment): Target {
+  if (at !== undefined) return { kind: 'time', wallMs: timeOf(at) };
   if (revision !== undefined) return { kind: 'revision', revision };
   return index === undefined ? { kind: 'newest' } : { kind: 'index', index };
 }
 
-function valueProblem({ at, revision, index, cluster, bumpRevision }: BackupMoment): string | null {
+function valueProblem(backup: Partial<WantedMoment> | undefined): string | null {
+  const { url, at, revision, index, cluster, bumpRevision } = backup ?? {};
+  if (!(url instanceof URL) && (typeof url !== 'string' || url === '')) {
+    return "restoreMemberAt needs a second argument such as { url: 's3://bucket/prefix' }";
+  }
   if ([at, revision, index].filter((value) => value !== undefined).length > 1) {
     return 'give only one of at, revision and index';
-  }
-  if (at !== undefined && !(at instanceof Date && at.getTime() <= Date.now())) {
-    return `at must be a Date in the past, got ${String(at)}`;
   }
   if (cluster !== undefined && !(typeof cluster === 'string' && /^[0-9a-f]{1,16}$/i.test(cluster))) {
     return `cluster must be an id in hexadecimal, got ${cluster}`;

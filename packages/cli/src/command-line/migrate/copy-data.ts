@@ -1,5 +1,6 @@
 import { open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { fileWarnings } from '@quorate/backup/internal/files';
 import { openSource } from '@quorate/backup/internal/source';
 import type { EtcdSummary } from '@quorate/server';
 import { restore } from '@quorate/server/internal/restore';
@@ -42,8 +43,8 @@ function describe(snapshot: EtcdSummary): readonly Finding[] {
   const check = new Check('snapshot');
   const { revision, keys, leases, users, roles, isAuthEnabled } = snapshot;
   const logins = `${counted(users, 'user')}, ${counted(roles, 'role')}; authentication is ${isAuthEnabled ? 'on' : 'off'}`;
-  // These warnings assume the default limits. `checkSizes` knows those of the new members.
-  const warnings = snapshot.warnings.filter((text) => !/--(max-request|quota-backend)-bytes/.test(text));
+  // The other warnings assume the default limits. `checkSizes` knows those of the new members.
+  const warnings = fileWarnings(snapshot);
   return [
     check.ok(`revision ${revision}, ${counted(keys, 'key')}, ${counted(leases, 'lease')}, ${logins}`),
     ...warnings.map((text) => check.found('warning', text, 'See to this before you switch.')),
