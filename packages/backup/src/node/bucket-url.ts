@@ -1,6 +1,6 @@
 import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { MalformedValue } from '@quorate/protocol/internal';
+import { advice, flag, MalformedValue } from '@quorate/protocol/internal';
 
 /** How to reach an S3 bucket. A folder needs none of it. */
 export interface BucketOptions {
@@ -26,7 +26,7 @@ export function parseBucketUrl(text: string, isWindows = process.platform === 'w
   if (isAbsolute(url)) throw new MalformedValue(`is a path, not a URL; write ${pathToFileURL(url).href}`);
   if (/^https?:/i.test(url)) {
     throw new MalformedValue(
-      'is the URL of a server; write s3://BUCKET/PREFIX, and give the server with --backup-s3-endpoint',
+      advice`is the URL of a server; write s3://BUCKET/PREFIX, and give the server with ${flag('backup-s3-endpoint')}`,
     );
   }
   throw new MalformedValue('is neither file:///FOLDER nor s3://BUCKET/PREFIX');
@@ -51,7 +51,7 @@ function parseS3Url(rest: string): BucketLocation {
   const [bucket = '', ...path] = rest.split('/');
   if (rest.includes('?') || /[:@]/.test(bucket)) {
     throw new MalformedValue(
-      'has keys, a port or parameters; write s3://BUCKET/PREFIX, and use --backup-credentials-file, --backup-s3-endpoint and --backup-s3-region',
+      advice`has keys, a port or parameters; write s3://BUCKET/PREFIX, and use ${flag('backup-credentials-file')}, ${flag('backup-s3-endpoint')} and ${flag('backup-s3-region')}`,
     );
   }
   if (!/^[a-z0-9][\w.-]{0,254}$/i.test(bucket)) {
@@ -73,7 +73,7 @@ export function parseS3Endpoint(text: string): URL {
   }
   if (url.username !== '' || url.password !== '' || url.search !== '' || url.hash !== '') {
     throw new MalformedValue(
-      'has keys or parameters; give only the server, and the keys with --backup-credentials-file',
+      advice`has keys or parameters; give only the server, and the keys with ${flag('backup-credentials-file')}`,
     );
   }
   return url;

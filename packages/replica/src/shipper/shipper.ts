@@ -1,3 +1,4 @@
+import { advice, adviceOf, logged } from '@quorate/protocol/internal';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch, Feature } from '../driver/feature.ts';
@@ -467,10 +468,9 @@ export class Shipper implements Feature {
     const { clock } = this.#driver;
     const failed = (error: Error, isFirst: boolean): void => {
       this.#counts.failures += 1;
-      const message = `could not ${purpose} in ${this.#options.bucket.url}, and retries: ${error.message}`;
+      const message = advice`could not ${purpose} in ${this.#options.bucket.url}, and retries: ${adviceOf(error)}`;
       this.#logger[isFirst ? 'warn' : 'debug'](
-        'code' in error ? { code: error.code } : { err: error },
-        message,
+        ...logged('code' in error ? { code: error.code } : { err: error }, message),
       );
     };
     return new Job({ clock, stallMs, retryMaxMs, failed });
