@@ -80,3 +80,8 @@ test('no empty option passes silently, wherever it is given', () => {
     }
   }
 });
+
+test('a backup can be read with an empty key file option', () => {
+  const sources = { flags: [url, '--backup-key-file='], environment: {}, readFile: () => assert.fail() };
+  assert.match(parseConfiguration({ ...sources, writesBackup: false }).warnings.join(), /is empty/);
+});

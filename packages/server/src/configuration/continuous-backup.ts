@@ -97,11 +97,14 @@ export function continuousBackupOf(stated: StatedBackup): { readonly continuousB
 export function emptyBackupOption(
   name: string,
   url: string | undefined,
+  isWriter: boolean,
 ): { readonly isRefused: boolean; readonly message: string } {
   const kind = url === undefined ? null : parseBucketUrl(url).kind;
   const harms: Readonly<Record<string, string>> = {
-    'backup-key-file': 'the backup would not be encrypted',
-    'backup-retention': 'backups older than 7 days would be removed',
+    ...(isWriter && {
+      'backup-key-file': 'the backup would not be encrypted',
+      'backup-retention': 'backups older than 7 days would be removed',
+    }),
     ...(kind === 's3' && { 'backup-s3-endpoint': 'requests could go to Amazon' }),
   };
   const harm = kind === null ? undefined : harms[name];
@@ -113,7 +116,7 @@ export function emptyBackupOption(
 }
 
 /** Warnings about options that protect less than they seem to. */
-export function riskyBackup(stated: StatedBackup, dataDir: string): readonly string[] {
+export function riskyBackup(stated: StatedBackup, dataDir: string): readonly Wording[] {
   const { backupUrl, backupDir, backupKeyFile } = stated;
   const given = (declared: Readonly<Record<string, { readonly name: string }>>) =>
     Object.entries(declared).flatMap(([key, { name }]) => (key in stated ? [setting(name)] : []));
@@ -153,7 +156,7 @@ export function riskyBackup(stated: StatedBackup, dataDir: string): readonly str
   }
   if (isInside(backupKeyFile, folder))
     warnings.push(advice`${key} is inside ${url}, so whoever has the backup can read it`);
-  return warnings.map(String);
+  return warnings;
 }
 
 function isInside(path: string | undefined, folder: string | undefined): boolean {

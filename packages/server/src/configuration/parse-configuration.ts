@@ -40,6 +40,8 @@ export type ConfigurationSources = {
   readonly readFile: (path: string) => Buffer;
   /** Whether a member has run in this data directory. `initial-cluster` need not fit such a member. Default: no. */
   readonly hasData?: (dataDir: string) => boolean;
+  /** False for a command that only reads a backup, to which an empty key file or retention does no harm. Default: true. */
+  readonly writesBackup?: boolean;
 };
 
 export type ParsedConfiguration = {
@@ -100,7 +102,7 @@ export function readConfiguration(sources: ConfigurationSources): {
     if (hasFile) findings.warnings.push(...besideFile(option, found, value, file));
   }
   checkEtcdFlags(given, findings);
-  checkEmptyBackupOptions(given, stated as StatedOptions, findings);
+  checkEmptyBackupOptions(given, stated as StatedOptions, findings, sources.writesBackup);
   if (findings.problems.length > 0) throw new ConfigurationError(findings.problems);
   const notes: Wording[] = [];
   let used = withoutStaleCluster(stated as StatedOptions, sources, notes);
@@ -196,11 +198,16 @@ function complete(stated: StatedOptions, origins: Origins): ServerConfiguration 
 }
 
 /** An empty value usually comes from a template whose variable was not set. */
-function checkEmptyBackupOptions(given: GivenValues, stated: StatedOptions, findings: Findings): void {
+function checkEmptyBackupOptions(
+  given: GivenValues,
+  stated: StatedOptions,
+  findings: Findings,
+  isWriter = true,
+): void {
   for (const name of optionNames.filter((each) => each.startsWith('backup-'))) {
     const found = findValue(name, given);
     if (found === null || !(found.written === null || isEmpty(found))) continue;
-    const { isRefused, message } = emptyBackupOption(name, stated.backupUrl);
+    const { isRefused, message } = emptyBackupOption(name, stated.backupUrl, isWriter);
     if (isRefused) findings.problems.push({ source: found.source, message });
     else findings.warnings.push(`${found.source} ${message}`);
   }

@@ -20,10 +20,10 @@ function configure(url: string, options: BackupOptions, context: Context): Serve
   const variables = Object.entries(context.environment).filter(
     ([name]) => hasFile || name.startsWith('QUORATE_BACKUP_'),
   );
-  return readConfiguration(backupFlags(url, options), {
-    ...context,
-    environment: Object.fromEntries(variables),
-  }).configuration;
+  const own = { ...context, environment: Object.fromEntries(variables) };
+  const { configuration, warnings } = readConfiguration(backupFlags(url, options), own, false);
+  for (const warning of warnings) context.stderr.write(`quorate: warning: ${warning}\n`);
+  return configuration;
 }
 
 /** Opens and lists a backup, with the key and the bucket options that a member would have. */
