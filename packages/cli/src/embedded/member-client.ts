@@ -6,6 +6,7 @@ import {
   networkConnector,
   parseEndpoint,
 } from '@quorate/client';
+import { messageLimits } from '../message-limits.ts';
 import { LocalConnection, type LocalMember } from './local-client.ts';
 import type { OpenMemberOptions } from './member-options.ts';
 
@@ -30,6 +31,7 @@ export class MemberClient extends QuorateClient {
       clientTls !== undefined || [...clientUrls, ...peerUrls].some((url) => url.startsWith('https:'));
     const options = {
       endpoints: `${isSecure ? 'https' : 'http'}://${localAddress}`,
+      ...messageLimits,
       ...(clientTls === undefined ? {} : { tls: clientTls }),
       ...(user === undefined ? {} : { user }),
     };

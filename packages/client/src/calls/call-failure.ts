@@ -205,6 +205,9 @@ function messageOf(
   if (code === 'unavailable' || connectionCode !== undefined) return `${endpoint} is not available: ${text}`;
   if (text === 'user name is empty') return 'the cluster requires a login';
   if (code === 'cluster-version-too-low') return 'the cluster version is too low for this request';
+  if (code === 'request-too-large' && text.includes('larger than max')) {
+    return `the request is too large for the cluster: ${text}`;
+  }
   if (code === 'deadline-exceeded') return `no answer from ${endpoint} in time`;
   return text.replace(/^quorate: /, '');
 }

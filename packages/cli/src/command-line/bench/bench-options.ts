@@ -36,7 +36,7 @@ export type BenchOptions = AccessOptions & {
 };
 
 const keysMax = 100_000_000;
-const valueSizeMax = 1024 * 1024;
+const valueSizeMax = { local: 1024 * 1024, running: 16 * 1024 * 1024 };
 const clientsMax = 10_000;
 const membersMax = 9;
 const roundTripMaxMs = 10_000;
@@ -56,7 +56,12 @@ export function toBenchPlan(workload: string, options: BenchOptions, context: Co
     mix: toMix(workload, options),
     paces: toPaces(options, faults.length > 0 ? '16' : '1,64'),
     keys: count('--keys', options.keys, 1, keysMax),
-    valueSizeBytes: count('--value-size', options.valueSize, 0, valueSizeMax),
+    valueSizeBytes: count(
+      '--value-size',
+      options.valueSize,
+      0,
+      valueSizeMax[options.endpoints === undefined ? 'local' : 'running'],
+    ),
     connections: count('--connections', options.connections, 1, 1_000),
     threads: count('--threads', options.threads, 1, 64),
     seed: count('--seed', options.seed, 0, 2 ** 31 - 1),

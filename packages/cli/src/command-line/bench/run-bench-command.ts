@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { describeMachine, formatHtml, runBench, summarize, type Summary } from '@quorate/bench';
+import { messageLimits } from '../../message-limits.ts';
 import { CliError, messageOf } from '../cli-error.ts';
 import { ClientPerCommand } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
@@ -30,7 +31,7 @@ export async function runBenchCommand(
   const { signal } = interruption;
   const observer = { progress: (portion: number, text: string): void => line.update(portion, text) };
   try {
-    const results = await runBench(plan, observer, signal, access);
+    const results = await runBench(plan, observer, signal, { ...access, ...messageLimits });
     line.clear();
     const machine = describeMachine();
     const summary = summarize(plan, machine, results);

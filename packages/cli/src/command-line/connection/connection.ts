@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import type { QuorateClient, TlsOptions } from '@quorate/client';
 import type { Command } from 'commander';
+import { messageLimits } from '../../message-limits.ts';
 import { usageError } from '../cli-error.ts';
 import { clientVariables } from './client-variables.ts';
 import { defaultClientPort, endpointsIn, findLocalCluster } from './cluster-note.ts';
@@ -167,6 +168,7 @@ async function openClient(
       endpoints: endpointsOf(options, context),
       timeoutMs,
       retry: { retriesMax },
+      ...messageLimits,
       ...access,
     });
   } catch (error) {
