@@ -20,6 +20,8 @@ VOLUME /data
 ENV UV_THREADPOOL_SIZE=16
 # glibc would keep the freed memory of each thread apart.
 ENV MALLOC_ARENA_MAX=1
+# The plan of an unfinished undo must outlast the container.
+ENV XDG_STATE_HOME=/data
 ENV QUORATE_DATA_DIR=/data \
   QUORATE_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
   QUORATE_ADVERTISE_CLIENT_URLS=http://localhost:2379 \

@@ -72,12 +72,28 @@ test('undo a mistake', async () => {
   assert.match(await guide.succeeds(here(fromBackup)), /read from the backup/);
   await isBack();
 
-  // The cluster is founded again, with the same id.
   await member[Symbol.asyncDispose]();
-  await using _founded = guide.start(`quorate serve --data-dir again ${urls}`);
+  await inOtherHistories(guide, client, urls, here(fromBackup));
+});
+
+/** The cluster is founded again, with the same id. */
+async function inOtherHistories(guide: Guide, client: QuorateClient, urls: string, fromBackup: string) {
+  await using founded = guide.start(`quorate serve --data-dir again ${urls}`);
   await eventually('the member serves', () => client.count({ prefix: '' }));
-  assert.match((await guide.run(here(fromBackup).replace('--to 6', '--to "10m ago"'))).stderr, /only at 1/);
+  assert.match((await guide.run(fromBackup.replace('--to 6', '--to "10m ago"'))).stderr, /only at 1/);
   for (let count = 0; count < 7; count += 1) await client.put('other', 'history');
   await client.compact(8);
-  assert.match((await guide.run(here(fromBackup))).stderr, /the backup contradicts the cluster: other/);
-});
+  assert.match((await guide.run(fromBackup)).stderr, /the backup contradicts the cluster: other/);
+
+  // The revision of a cluster that is named is not this cluster's, though this has one of that number.
+  await founded[Symbol.asyncDispose]();
+  await using _third = guide.start(`quorate serve --data-dir third ${urls}`);
+  await eventually('the member serves', () => client.count({ prefix: '' }));
+  for (let count = 0; count < 7; count += 1) await client.put('config/color', 'red');
+  assert.match(
+    (await guide.run('quorate undo --all --to 6 --cluster abc --yes')).stderr,
+    /only a backup has/,
+  );
+  await guide.succeeds(`${fromBackup.trim()} --cluster abc`);
+  assert.equal((await client.get('config/color'))?.text(), 'blue');
+}

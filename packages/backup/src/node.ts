@@ -1,4 +1,5 @@
 // `@quorate/backup/internal/node`: real buckets and encryption. It can change in any release.
+export * from './node/disk-scratch.ts';
 export * from './node/key-file.ts';
 export * from './node/open-bucket.ts';
 export * from './node/open-reader.ts';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -168,6 +168,43 @@ describe('undo', () => {
     assert(toRevision <= to && toTime <= time, `${toRevision} at ${toTime}`);
   });
 
+  test('scheduled jobs go back only on request', async () => {
+    const { revision } = await client.put('schedule/bills/requested', '{}');
+    await client.delete('schedule/bills/requested');
+    await client.put('schedule/bills/runs/2026-01-01T00:00:00.000Z', '{}');
+    await client.put('schedule/monday/job', 'not of a job');
+    assert.match((await undo('schedule/', revision, '--yes')).stdout, /--include-jobs.*2 keys/);
+    assert.equal(await state('schedule/'), 'bills/runs/2026-01-01T00:00:00.000Z={}');
+    assert.match((await undo('schedule/', revision, '--yes --include-jobs')).stdout, /may be repeated/);
+    assert.equal(await state('schedule/'), 'bills/requested={}');
+  });
+
+  for (const end of ['completed', 'discarded']) {
+    test(`the only copy of the old values is kept, in private, until the undo is ${end}`, async () => {
+      const to = await fill(end, 'abcdef');
+      await client.deleteRange({ prefix: end });
+      const interfere = confirming(async () => client.compact(await fill(end, 'e', 'theirs')));
+      const { planFile } = JSON.parse((await undo(end, to, '--json', interfere)).stdout);
+      assert.equal((await stat(planFile)).mode & 0o777, 0o600);
+      assert.match((await undo(`${end}a`, to)).stderr, /another prefix.*is unfinished/);
+      assert.match((await undo(end, to, '--dry-run')).stdout, /resuming.*6 of 6 keys remain.*e \(created\)/s);
+      assert.equal((await undo(end, to, end === 'completed' ? '--yes' : '--yes --discard')).code, 0);
+      assert.equal(
+        await state(end),
+        end === 'completed' ? 'a=old b=old c=old d=old e=theirs f=old' : 'e=theirs',
+      );
+      assert.deepEqual(await readdir(join(directory, 'undo')), []);
+    });
+  }
+
+  test('a value comes back that leaves no room for a condition', async () => {
+    const prefix = 'g'.repeat(500);
+    const to = await fill(prefix, 'a', 'v'.repeat(599_400));
+    await client.deleteRange({ prefix });
+    assert.equal((await undo(prefix, to, '--yes')).stderr, '');
+    assert.equal((await client.get(`${prefix}a`))?.value.length, 599_400);
+  });
+
   test('what exceeds a transaction is written in parts, also if it is compacted after the preview', async () => {
     const value = 'v'.repeat(400_000);
     const to = await fill('f/', 'abcd', value);
@@ -243,4 +280,31 @@ test('a user undoes only what the user may read and write', async (context) => {
   assert.match((await undo('read/')).stderr, /permission denied.*Nothing was changed/);
   const secret = await undo('secret/');
   assert.deepEqual([secret.code, secret.stdout], [1, '']);
+  const file = join(directory, 'with-users.snapshot');
+  await run(`snapshot save ${file} --user root:password`);
+  const fromFile = (flags: string) => run(`undo --prefix secret/ --snapshot ${file} --yes ${flags}`);
+  assert.match((await fromFile(`--to ${revision} --user ann:password`)).stderr, /permission denied/);
+  assert.match((await fromFile('--to 99 --user root:password')).stderr, /has revisions 1 to 4, and not 99/);
+  assert.match((await fromFile(`--to ${revision} --user root:password`)).stdout, /1 key put back/);
+});
+
+test('commands and the client of a member take what the cluster takes', async (context) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-undo-test-'));
+  context.after(() => rm(directory, { recursive: true }));
+  await using member = await openMember({
+    dataDir: directory,
+    engine: 'memory',
+    listenClientUrls: ['http://127.0.0.1:0'],
+    settings: { 'max-request-bytes': '10MiB' },
+  });
+  const run = (line: string, stdin = '') =>
+    runCommand([...line.split(' '), '--timeout', '2m', '-e', member.clientUrls.join()], { stdin });
+  const value = 'v'.repeat(3_000_000);
+  assert.equal((await run('put a', value)).stderr, '');
+  assert.match((await run('put a', value.repeat(4))).stderr, /too large/);
+  await assert.rejects(member.client.put('a', value.repeat(4)), { code: 'request-too-large' });
+  const { revision } = await member.client.put('b', value);
+  await member.client.deleteRange({ prefix: '' });
+  assert.match((await run(`undo --all --to ${revision} --yes`)).stdout, /2 keys put back in one transaction/);
+  assert((await run('get a')).stdout.includes(value));
 });

@@ -43,6 +43,12 @@ export function addUndo(program: Command, cli: Invocation): void {
     .option('--json', 'print JSON');
   withEscapes(command)
     .optionsGroup('Backup:')
+    .addOption(
+      new Option(
+        '--snapshot <path>',
+        'read the revision from a snapshot, the newest in a folder, or data of etcd',
+      ).conflicts(['backupUrl', 'chain']),
+    )
     .option(
       '--backup-url <url>',
       'the backup, for what the cluster does not know any more (default: $QUORATE_BACKUP_URL)',

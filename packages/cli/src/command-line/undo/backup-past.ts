@@ -1,12 +1,7 @@
-import { tmpdir } from 'node:os';
+import assert from 'node:assert/strict';
 import { BackupError } from '@quorate/backup/internal';
-import type {
-  BackupReader,
-  Moment,
-  ReplayObserver,
-  StoreAside,
-  Target,
-} from '@quorate/backup/internal/reader';
+import type { BackupReader, Target } from '@quorate/backup/internal/reader';
+import { openSource, type Source } from '@quorate/backup/internal/source';
 import {
   type Cluster,
   type Entry,
@@ -14,17 +9,18 @@ import {
   type Pair,
   type Past,
   type PastMoment,
-  pastInStore,
   revisionOf,
 } from '@quorate/client/internal/undo';
-import { EngineError, thisMember } from '@quorate/kv';
-import { RangeRequest } from '@quorate/protocol';
 import { printable } from '@quorate/protocol/printable';
 import { openReader } from '../backup/open-reader.ts';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { formatId } from '../format/units.ts';
+import type { RestoredPast } from './restored-past.ts';
 import type { UndoCommand } from './undo-options.ts';
+
+/** It holds nothing that must be disposed of, because its content is not read. */
+export type Located = Extract<Source, { kind: 'moment' }>;
 
 /** So many keys of the whole store are compared with the backup, because the prefix may have none left. */
 const witnessesMax = 200;
@@ -32,74 +28,80 @@ const otherHistory =
   'It is from another history, as after a cluster was founded again. Choose another with --chain, or restore it as a cluster of its own with "quorate backup restore".';
 
 /** The backup of the cluster that is put back. */
-export class ClusterBackup implements AsyncDisposable {
+export class ClusterBackup {
   readonly #reader: BackupReader;
   readonly #cluster: Cluster;
   readonly #prefix: Uint8Array;
   /** The user has named a chain or another cluster, whose history need not be this cluster's. */
   readonly #isChosen: boolean;
-  #aside: StoreAside | null = null;
+  readonly #restored: RestoredPast;
 
   static async open(
     url: string,
     cluster: Cluster,
     { options, clusterId, origin, prefix }: UndoCommand,
     context: Context,
+    restored: RestoredPast,
   ): Promise<ClusterBackup> {
-    const id = options.cluster ?? formatId(clusterId);
-    const reader = await openReader(url, { ...options, cluster: id }, context, cluster.call.signal);
+    const id = formatId(clusterId);
+    const reader = await openReader(
+      url,
+      origin === '' ? { ...options, cluster: id } : options,
+      context,
+      cluster.call.signal,
+    );
     const ids = new Set(reader.catalog.chains.map((chain) => formatId(chain.clusterId)));
-    if (options.cluster === undefined && ids.size > 0 && !ids.has(id)) {
+    if (origin === '' && ids.size > 0 && !ids.has(id)) {
       throw new CliError(`the backup is of cluster ${[...ids].join(', ')}, and this cluster is ${id}`, {
         hint: 'If this cluster was restored from that one, name it with --cluster.',
       });
     }
-    return new ClusterBackup(reader, cluster, prefix, origin !== '');
+    return new ClusterBackup(reader, cluster, prefix, origin !== '', restored);
   }
 
-  private constructor(reader: BackupReader, cluster: Cluster, prefix: Uint8Array, isChosen: boolean) {
+  private constructor(
+    reader: BackupReader,
+    cluster: Cluster,
+    prefix: Uint8Array,
+    isChosen: boolean,
+    restored: RestoredPast,
+  ) {
+    this.#restored = restored;
     this.#prefix = prefix;
     this.#reader = reader;
     this.#cluster = cluster;
     this.#isChosen = isChosen;
   }
 
-  async locate(target: Target): Promise<Moment> {
-    const moment = await this.#reader.locate(target).catch((cause: unknown) => {
-      const hasOthers = this.#reader.chains().length < this.#reader.catalog.chains.length;
-      if (this.#isChosen || !hasOthers || !(cause instanceof BackupError) || cause.code !== 'moment')
-        throw cause;
-      throw new CliError(cause.message, {
-        hint: `The backup has other clusters, too. If this cluster was restored from one, name it with --cluster.`,
-        cause,
-      });
-    });
-    if (this.#isChosen) return moment;
+  async locate(target: Target): Promise<Located> {
+    const source = await openSource({ reader: this.#reader, target }, this.#restored.observer).catch(
+      (cause: unknown) => {
+        const hasOthers = this.#reader.chains().length < this.#reader.catalog.chains.length;
+        if (this.#isChosen || !hasOthers || !(cause instanceof BackupError) || cause.code !== 'moment')
+          throw cause;
+        throw new CliError(cause.message, {
+          hint: `The backup has other clusters, too. If this cluster was restored from one, name it with --cluster.`,
+          cause,
+        });
+      },
+    );
+    assert(source.kind === 'moment');
+    if (this.#isChosen) return source;
     const revision = await revisionOf(this.#cluster, this.#prefix);
-    const reached = moment.span.end.revision;
-    if (reached <= revision) return moment;
+    const reached = source.moment.span.end.revision;
+    if (reached <= revision) return source;
     const message = `the backup has revision ${reached}, and the cluster is only at ${revision}`;
     throw new CliError(message, { hint: otherHistory });
   }
 
   /** Whether it is the chain that the cluster writes, so that its revisions are the cluster's. */
-  isCurrent({ chain }: Moment): boolean {
-    return chain === this.#reader.chains().at(-1);
+  isCurrent({ moment }: Located): boolean {
+    return moment.chain === this.#reader.chains().at(-1);
   }
 
-  /** The state can be read until this is disposed of. */
-  async restore(located: Moment, moment: PastMoment, observer: ReplayObserver): Promise<Past> {
-    await this.#aside?.close();
-    this.#aside = await this.#reader.openStore(located, observer).catch(reworded);
-    const { store } = this.#aside;
-    const { revision } = store;
-    // Whoever can read the backup has all of its keys. The cluster decides which of them the user may write.
-    const range = (request: Partial<RangeRequest>) => store.range(RangeRequest.create(request), thisMember);
-    const restored = await pastInStore(this.#prefix, { ...moment, revision }, async (request) => {
-      // This lets Ctrl-C through, also if the cluster has no keys to read.
-      await this.#aside?.pause();
-      return range(request);
-    });
+  async restore(located: Located, moment: PastMoment): Promise<Past> {
+    const restored = await this.#restored.from(located, moment);
+    const { revision } = restored.description;
     if (this.#isChosen) return restored;
     const check = ({ key, past, present }: Pair): void => {
       if (present === null || isLaterStateOf(past, present, revision)) return;
@@ -107,14 +109,13 @@ export class ClusterBackup implements AsyncDisposable {
       throw new CliError(message, { hint: otherHistory });
     };
     for (const present of await this.#witnesses()) {
-      const past = range({ key: present.key, keysOnly: true }).kvs[0] ?? null;
-      check({ key: present.key, past, present });
+      const { key, value } = present;
+      const [past] = (await restored.read({ from: key, to: Buffer.concat([key, Uint8Array.of(0)]) }, 1))
+        .items;
+      // Witnesses are read without their values.
+      check({ key, past: past === undefined ? null : { ...past, value }, present });
     }
     return { ...restored, check };
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#aside?.close();
   }
 
   async #witnesses(): Promise<readonly Entry[]> {
@@ -135,11 +136,4 @@ function isLaterStateOf(past: Entry | null, present: Entry, revision: number): b
   if (past === null || past.createRevision !== present.createRevision) return false;
   if (present.modRevision > revision) return true;
   return past.modRevision === present.modRevision && Buffer.compare(past.value, present.value) === 0;
-}
-
-function reworded(cause: unknown): never {
-  if (!(cause instanceof EngineError)) throw cause;
-  const problem = cause.code === 'disk-full' ? 'no space is left' : cause.message;
-  const hint = 'Set TMPDIR to a directory with room for the whole store.';
-  throw new CliError(`cannot restore the backup in ${tmpdir()}: ${problem}`, { hint, cause });
 }

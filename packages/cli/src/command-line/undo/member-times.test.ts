@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type MemberTimes, momentAt } from './member-times.ts';
+import { type MemberTimes, momentAt, otherReading } from './member-times.ts';
 
 function member(spans: readonly [number, number, number][], behindMs = 0): MemberTimes {
   return {
@@ -33,4 +33,11 @@ test('the member that knows the latest revision decides', () => {
 test('a clock that is behind does not bring a later revision', () => {
   assert.equal(momentAt([member(spans, 150)], 400)?.revision, 5);
   assert.equal(momentAt([member(spans, -150)], 299)?.revision, 5);
+});
+
+test('clocks that disagree give two readings, in either direction', () => {
+  assert.deepEqual(otherReading([member(spans, 60_000)], 400), { aheadMs: -60_000, revision: 9 });
+  assert.deepEqual(otherReading([member(spans, -60_000)], 150), { aheadMs: 60_000, revision: 9 });
+  assert.equal(otherReading([member(spans, -60_000)], 400), null);
+  assert.equal(otherReading([member(spans, -150)], 299), null);
 });

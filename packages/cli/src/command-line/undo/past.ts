@@ -1,4 +1,3 @@
-import type { Moment } from '@quorate/backup/internal/reader';
 import {
   type Cluster,
   hasCode,
@@ -13,6 +12,7 @@ import type { ProgressLine } from '../format/progress-line.ts';
 import type { Invocation } from '../invocation.ts';
 import type { ClusterBackup } from './backup-past.ts';
 import { askMembers, momentAt, otherReading } from './member-times.ts';
+import type { RestoredPast } from './restored-past.ts';
 import type { UndoCommand } from './undo-options.ts';
 
 /** Finds the state that an undo goes back to: in the cluster's history, or else in the backup. */
@@ -22,6 +22,7 @@ export class Pasts implements PastSource, AsyncDisposable {
   readonly #cli: Invocation;
   readonly #line: ProgressLine;
   #opened: ClusterBackup | null = null;
+  #scratch: RestoredPast | null = null;
   #restored: Past | null = null;
 
   constructor(cluster: Cluster, request: UndoCommand, cli: Invocation, line: ProgressLine) {
@@ -34,7 +35,7 @@ export class Pasts implements PastSource, AsyncDisposable {
   async open(): Promise<Past> {
     if (this.#restored !== null) return this.#restored;
     const { to, origin } = this.#request;
-    if (origin !== '') return this.#inNamedHistory();
+    if (origin !== '') return (this.#restored = await this.#inNamedHistory());
     const known = 'revision' in to ? { ...to, atMs: null, askedMs: null } : await this.#askMembers(to.atMs);
     const better = 'atMs' in to ? await this.#askBackup(to.atMs, known) : null;
     const moment = better?.moment ?? known;
@@ -44,37 +45,40 @@ export class Pasts implements PastSource, AsyncDisposable {
     const backup = await this.#backup();
     if (backup === null) throw notKept(moment);
     const located = better?.located ?? (await backup.locate({ kind: 'revision', revision: moment.revision }));
-    return this.#restore(backup, located, moment);
+    return (this.#restored = await backup.restore(located, moment));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#opened?.[Symbol.asyncDispose]();
+    await this.#scratch?.[Symbol.asyncDispose]();
   }
 
   /** The members are not asked: their revisions and times are those of another history. */
   async #inNamedHistory(): Promise<Past> {
-    const { to, origin } = this.#request;
+    const { to, origin, options } = this.#request;
+    if (options.snapshot !== undefined)
+      return (await this.#openScratch()).fromFile(options.snapshot, this.#cli.context);
     const backup = await this.#backup();
     if (backup === null)
       throw usageError(`only a backup has the past of ${origin}`, 'Give it with --backup-url.');
     if ('revision' in to) {
-      return this.#restore(backup, await backup.locate({ kind: 'revision', ...to }), {
+      return backup.restore(await backup.locate({ kind: 'revision', ...to }), {
         ...to,
         atMs: null,
         askedMs: null,
       });
     }
     const located = await backup.locate({ kind: 'time', wallMs: to.atMs });
-    const { revision, wallMs } = located.point;
-    return this.#restore(backup, located, { revision, atMs: wallMs, askedMs: to.atMs });
+    const { revision, wallMs } = located.moment.point;
+    return backup.restore(located, { revision, atMs: wallMs, askedMs: to.atMs });
   }
 
-  async #restore(backup: ClusterBackup, located: Moment, moment: PastMoment): Promise<Past> {
-    this.#restored = await backup.restore(located, moment, {
+  async #openScratch(): Promise<RestoredPast> {
+    const loaded = await import('./restored-past.ts');
+    const observer: RestoredPast['observer'] = {
       progress: (portion, step) => this.#line.update(portion, step),
       warn: (message) => this.#cli.context.stderr.write(`warning: ${message}\n`),
-    });
-    return this.#restored;
+    };
+    return (this.#scratch ??= new loaded.RestoredPast(this.#request, observer, this.#cluster.call.signal));
   }
 
   async #askMembers(askedMs: number): Promise<PastMoment | null> {
@@ -100,7 +104,7 @@ export class Pasts implements PastSource, AsyncDisposable {
       const backup = await this.#backup();
       if (backup === null) return null;
       const located = await backup.locate({ kind: 'time', wallMs: askedMs });
-      const { revision, wallMs } = located.point;
+      const { revision, wallMs } = located.moment.point;
       const isForeign = !backup.isCurrent(located);
       // A restored cluster does not know what its predecessor did after the restored state.
       if (isExact && !isForeign) return null;
@@ -119,11 +123,26 @@ export class Pasts implements PastSource, AsyncDisposable {
   async #backup(): Promise<ClusterBackup | null> {
     const { options } = this.#request;
     const { context } = this.#cli;
-    const url = options.backupUrl ?? context.environment['QUORATE_BACKUP_URL'] ?? '';
+    const url =
+      options.backupUrl ?? context.environment['QUORATE_BACKUP_URL'] ?? (await this.#configuredUrl());
     if (url === '') return null;
     const loaded = await import('./backup-past.ts');
-    this.#opened ??= await loaded.ClusterBackup.open(url, this.#cluster, this.#request, context);
+    this.#opened ??= await loaded.ClusterBackup.open(
+      url,
+      this.#cluster,
+      this.#request,
+      context,
+      await this.#openScratch(),
+    );
     return this.#opened;
+  }
+
+  async #configuredUrl(): Promise<string> {
+    const { context } = this.#cli;
+    const file = this.#request.options.configFile ?? context.environment['QUORATE_CONFIG_FILE'] ?? '';
+    if (file === '') return '';
+    const { readConfiguration } = await import('../serve/read-configuration.ts');
+    return readConfiguration([`--config-file=${file}`], context).configuration.continuousBackup?.url ?? '';
   }
 
   /** Null if the revision is compacted. */
@@ -150,6 +169,6 @@ function notKept(moment: PastMoment | null): CliError {
     });
   }
   return new CliError(`revision ${moment.revision} is compacted`, {
-    hint: 'Give the backup with --backup-url, or a later moment.',
+    hint: 'Give the backup with --backup-url or --snapshot, or a later moment.',
   });
 }

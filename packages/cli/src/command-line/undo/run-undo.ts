@@ -113,7 +113,7 @@ function stateText(undo: Undo, request: UndoCommand, isUncertain: boolean): stri
 
 /** The revision is this cluster's, also if the undo has read another one's past. */
 function backText(revision: number, { origin }: UndoCommand): string {
-  return `with --to ${revision}${origin === '' ? '' : ' and without --cluster and --chain'}`;
+  return `with --to ${revision}${origin === '' ? '' : ' and without --cluster, --chain or --snapshot'}`;
 }
 
 function undoRevisionOf({ isResumed, startRevision, writer: { revisions } }: Undo): number {

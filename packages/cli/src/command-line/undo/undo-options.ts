@@ -18,16 +18,23 @@ export type UndoOptions = RequestOptions &
     readonly ttl?: string;
     readonly skipChanged?: boolean;
     readonly includeJobs?: boolean;
+    readonly snapshot?: string;
     readonly stateDir?: string;
     readonly discard?: boolean;
   };
 
 export type UndoCommand = UndoRequest & { readonly clusterId: bigint; readonly options: UndoOptions };
 
-/** Empty unless the user has named a chain, or another cluster than this one. */
-export function originOf({ cluster, chain }: UndoOptions, clusterId: bigint): string {
-  if (chain !== undefined) return `chain ${chain}`;
-  const id = cluster?.toLowerCase().replace(/^0+/, '');
+/** As `formatId` writes it. */
+export function namedClusterOf({ cluster }: UndoOptions): string | undefined {
+  return cluster?.toLowerCase().replace(/^0+/, '');
+}
+
+/** Empty unless the user has named a snapshot, a chain, or another cluster than this one. */
+export function originOf(options: UndoOptions, clusterId: bigint): string {
+  if (options.snapshot !== undefined) return `snapshot ${options.snapshot}`;
+  if (options.chain !== undefined) return `chain ${options.chain}`;
+  const id = namedClusterOf(options);
   return id === undefined || id === formatId(clusterId) ? '' : `cluster ${id}`;
 }
 

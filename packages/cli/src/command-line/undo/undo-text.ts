@@ -24,7 +24,7 @@ export function previewText({ prefix, origin }: UndoRequest, undo: Undo): string
   const { past, presentRevision, difference } = undo.preview;
   const keys = prefix.length === 0 ? 'all keys' : `prefix "${keyText(prefix)}"`;
   const source =
-    past.source === 'history' ? "the cluster's history" : `the backup${origin === '' ? '' : ` of ${origin}`}`;
+    past.source === 'history' ? "the cluster's history" : `the backup${origin === '' ? '' : ` (${origin})`}`;
   const when = past.atMs === null ? '' : `, as of ${formatTime(past.atMs)}`;
   if (kept !== null) {
     const rest = `${changes.count} of ${counted(kept.header.count, 'key')} remain`;

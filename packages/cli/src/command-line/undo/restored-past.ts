@@ -1,0 +1,84 @@
+import { tmpdir } from 'node:os';
+import { resolve } from 'node:path';
+import { openDiskScratch } from '@quorate/backup/internal/node';
+import { type ReplayObserver, StoreAside } from '@quorate/backup/internal/reader';
+import { openSource, type Source } from '@quorate/backup/internal/source';
+import { type Past, type PastMoment, pastInStore } from '@quorate/client/internal/undo';
+import { EngineError, thisMember } from '@quorate/kv';
+import { NodeFileSystem } from '@quorate/storage/node';
+import { CliError, usageError } from '../cli-error.ts';
+import type { Context } from '../context.ts';
+import { formatId } from '../format/units.ts';
+import { namedClusterOf, type UndoCommand } from './undo-options.ts';
+
+/** Restores the state that an undo reads into a temporary store, which lasts until this is disposed of. */
+export class RestoredPast implements AsyncDisposable {
+  readonly observer: ReplayObserver;
+  readonly #request: UndoCommand;
+  readonly #signal: AbortSignal | undefined;
+  #aside: StoreAside | null = null;
+
+  constructor(request: UndoCommand, observer: ReplayObserver, signal: AbortSignal | undefined) {
+    this.#request = request;
+    this.observer = observer;
+    this.#signal = signal;
+  }
+
+  /** `--snapshot` */
+  async fromFile(name: string, { directory }: Context): Promise<Past> {
+    const { to, options, clusterId } = this.#request;
+    if ('atMs' in to)
+      throw usageError(
+        'with --snapshot, --to must be a revision',
+        '"quorate snapshot status" prints the last one.',
+      );
+    await using source = await openSource(
+      { fileSystem: new NodeFileSystem(), path: resolve(directory, name) },
+      this.observer,
+    );
+    const expected = namedClusterOf(options) ?? formatId(clusterId);
+    if (source.clusterId !== null && formatId(source.clusterId) !== expected) {
+      throw new CliError(`the snapshot is of cluster ${formatId(source.clusterId)}, not of ${expected}`, {
+        hint: 'If it is the right one, name its cluster with --cluster.',
+      });
+    }
+    return await this.from(source, { ...to, atMs: null, askedMs: null });
+  }
+
+  async from(source: Source, moment: PastMoment): Promise<Past> {
+    const aside = await this.#restore(source).catch(reworded);
+    const { store } = aside;
+    const revision = source.kind === 'moment' ? store.revision : moment.revision;
+    if (revision > store.revision || revision < store.compactedRevision) {
+      const has = `revisions ${Math.max(1, store.compactedRevision)} to ${store.revision}`;
+      throw new CliError(`${source.name} has ${has}, and not ${revision}`);
+    }
+    return pastInStore(this.#request.prefix, { ...moment, revision }, async (request) => {
+      // This lets Ctrl-C through, also if the cluster has no keys to read.
+      await aside.pause();
+      // Whoever can read a backup has all of its keys. The cluster decides which of them the user may write.
+      return store.range({ ...request, revision }, thisMember);
+    });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#aside?.close();
+  }
+
+  async #restore(source: Source): Promise<StoreAside> {
+    await this.#aside?.close();
+    // The content of a moment comes from such a store, so a second one would only take time and room.
+    if (source.kind === 'moment')
+      return (this.#aside = await source.reader.openStore(source.moment, this.observer));
+    this.#aside = await StoreAside.open({ openScratch: openDiskScratch, signal: this.#signal });
+    await this.#aside.install(source.content());
+    return this.#aside;
+  }
+}
+
+function reworded(cause: unknown): never {
+  if (!(cause instanceof EngineError)) throw cause;
+  const problem = cause.code === 'disk-full' ? 'no space is left' : cause.message;
+  const hint = 'Set TMPDIR to a directory with room for the whole store.';
+  throw new CliError(`cannot restore the backup in ${tmpdir()}: ${problem}`, { hint, cause });
+}
