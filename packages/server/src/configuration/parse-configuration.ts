@@ -209,7 +209,7 @@ function checkEmptyBackupOptions(
     if (found === null || !(found.written === null || isEmpty(found))) continue;
     const { isRefused, message } = emptyBackupOption(name, stated.backupUrl, isWriter);
     if (isRefused) findings.problems.push({ source: found.source, message });
-    else findings.warnings.push(`${found.source} ${message}`);
+    else findings.warnings.push(advice`${placeOf({ name }, found)} ${message}`);
   }
 }
 
