@@ -3,13 +3,38 @@ import type { Violation } from '../cluster/run-observer.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
 import type { BucketChange } from './simulated-bucket.ts';
 
-/** What can be restored from objects with these names. */
-export function spansIn(names: Iterable<string>): readonly Span[] {
-  return spansAmong([...names].flatMap((name) => parseObjectName(name) ?? []));
+/** The objects of a bucket at one instant. */
+export class Holdings {
+  readonly spans: readonly Span[];
+  /** The newest revision that can be restored. */
+  readonly newest: number;
+  /** Whether an object has later entries than any that can be restored. */
+  readonly isEndStranded: boolean;
+  readonly #objects: readonly BackupObject[];
+
+  constructor(names: Iterable<string>) {
+    this.#objects = objectsIn(names);
+    this.spans = spansAmong(this.#objects);
+    this.newest = Math.max(0, ...this.spans.map(({ end }) => end.revision));
+    this.isEndStranded = this.#objects.some(({ index }) => this.spans.every(({ end }) => index > end.index));
+  }
+
+  /** Whether one span has both revisions. */
+  has(first: number, last: number): boolean {
+    return this.spans.some(({ start, end }) => start.revision <= first && last <= end.revision);
+  }
+
+  stateOf(chain: string): 'whole' | 'no-snapshot' | 'gap' {
+    const span = this.spans.find(({ start }) => start.chain === chain);
+    if (span === undefined) return 'no-snapshot';
+    return this.#objects.some((object) => object.chain === chain && object.index > span.end.index)
+      ? 'gap'
+      : 'whole';
+  }
 }
 
-export function newestRevision(names: Iterable<string>): number {
-  return Math.max(0, ...spansIn(names).map(({ end }) => end.revision));
+function objectsIn(names: Iterable<string>): readonly BackupObject[] {
+  return [...names].flatMap((name) => parseObjectName(name) ?? []);
 }
 
 function spansAmong(objects: readonly BackupObject[]): readonly Span[] {

@@ -9,9 +9,13 @@ import type { BackupPlan, BucketFault } from '../plan/plan.ts';
 /** An object was created, or removed if it has no bytes. */
 export type BucketChange = {
   readonly atUs: number;
+  readonly life: Life;
   readonly name: string;
   readonly bytes: Uint8Array | null;
 };
+
+/** A host without a member, which only the faults of the whole bucket reach. */
+export const operatorHost = -1;
 
 type Caller = { readonly host: number; readonly life: Life; readonly signal: AbortSignal | undefined };
 
@@ -47,7 +51,7 @@ export class SimulatedBucket {
       url: content.url,
       create: async (name, pieces, signal) => this.#create({ host, life, signal }, name, pieces),
       remove: async (name, signal) =>
-        this.#request({ host, life, signal }, () => this.#change(host, name, null)),
+        this.#request({ host, life, signal }, () => this.#change({ host, life }, name, null)),
       async *read(name, signal) {
         await reach(signal);
         yield* content.read(name);
@@ -65,15 +69,15 @@ export class SimulatedBucket {
     if (this.#has('full', caller.host)) throw new BucketError('full', 'the bucket is full');
     return this.#request(caller, () => {
       if (this.content.objects.has(name)) return 'exists';
-      this.#change(caller.host, name, Buffer.concat(pieces));
+      this.#change(caller, name, Buffer.concat(pieces));
       return 'created';
     });
   }
 
-  #change(host: number, name: string, bytes: Uint8Array | null): void {
+  #change({ host, life }: Omit<Caller, 'signal'>, name: string, bytes: Uint8Array | null): void {
     if (bytes !== null) this.content.objects.set(name, bytes);
     else if (!this.content.objects.delete(name)) return;
-    this.changes.push({ atUs: this.#kernel.nowUs, name, bytes });
+    this.changes.push({ atUs: this.#kernel.nowUs, life, name, bytes });
     this.#trace.story(`n${host + 1}`, `${bytes === null ? 'removes' : 'creates'} ${name}`);
   }
 

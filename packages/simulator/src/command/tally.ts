@@ -36,6 +36,8 @@ export class Tally {
     backupRemovals: 0,
     backupChains: 0,
     backupRestores: 0,
+    backupDates: 0,
+    backupRefusals: 0,
     backupDeadlines: 0,
     mixedRuns: 0,
     upgrades: 0,
@@ -79,6 +81,8 @@ export class Tally {
     sum.backupRemovals += figures.backup?.removals ?? 0;
     sum.backupChains += figures.backup?.chains ?? 0;
     sum.backupRestores += figures.backup?.restores ?? 0;
+    sum.backupDates += figures.backup?.dates ?? 0;
+    sum.backupRefusals += figures.backup?.refusals ?? 0;
     sum.backupDeadlines += figures.backup?.deadlines ?? 0;
     sum.mixedRuns += plan.versions === undefined ? 0 : 1;
     sum.upgrades += figures.versions.upgrades;
@@ -119,7 +123,7 @@ export class Tally {
       `${sum.accessChanges} changes of permissions; ${sum.accessAllowed} requests and events allowed, ${sum.accessRefused} refused, ${sum.accessWatchersEnded} watchers ended`,
       `${sum.jobRuns} runs of scheduled jobs, ${sum.increments} increments answered`,
       `${sum.fastWrites} writes complete after one round trip`,
-      `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores and ${sum.backupDeadlines} deadlines checked`,
+      `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores, ${sum.backupDates} dates, ${sum.backupRefusals} refusals and ${sum.backupDeadlines} deadlines checked`,
       `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
       `slowest recovery ${(sum.slowestRecoveryMs / 1000).toFixed(1)} s`,
       `${sum.undecided} histories undecided${this.#seeds()}`,

@@ -1,4 +1,5 @@
 import type { RandomStream } from '@quorate/raft/testing';
+import type { Fault } from './fault.ts';
 import type { BackupPlan, BucketFault, RunPlan } from './plan.ts';
 
 /** Short periods and small limits, so that a run has many segments and snapshots, gives up chains, and removes old objects. */
@@ -37,4 +38,22 @@ export function drawBackup(
     latencyMeanUs: random.pick([500, 5000]),
     faults,
   };
+}
+
+/** A date that is wrong for a while, on one host or on all, and is then corrected. */
+export function drawWrongDates(
+  random: RandomStream,
+  { durationMs, members }: Pick<RunPlan, 'durationMs' | 'members'>,
+): Fault[] {
+  if (random.chance(0.7)) return [];
+  const hosts = random.chance(0.3)
+    ? Array.from({ length: members }, (_, host) => host)
+    : [random.integer(members)];
+  const byMs = random.pick([-86_400_000, -5000, 5000, 86_400_000]);
+  const atMs = random.integer(durationMs);
+  const untilMs = Math.min(durationMs - 1, atMs + random.pick([300, 3000]));
+  return hosts.flatMap((target) => [
+    { atMs, kind: 'wall-clock-jump', target, byMs },
+    { atMs: untilMs, kind: 'wall-clock-jump', target, byMs: -byMs },
+  ]);
 }

@@ -1,7 +1,7 @@
 import type { ReplicationPresetName } from '@quorate/raft';
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import type { NetworkProfile } from '../network/paths.ts';
-import { drawFaults } from './draw-faults.ts';
+import { drawFaults, type FaultSetting } from './draw-faults.ts';
 import { drawHealth, drawLastingFault } from './draw-health.ts';
 import { drawModeChanges } from './draw-modes.ts';
 import { drawUpgrades, drawVersions, type VersionChoice } from './draw-versions.ts';
@@ -29,6 +29,7 @@ import type {
   WatchPlan,
   WorkloadPlan,
 } from './plan.ts';
+import { drawWrongDates } from './draw-backup.ts';
 import { drawFeatures, type FeatureChoices, withFeatures } from './draw-features.ts';
 import { drawWorkload } from './workloads.ts';
 
@@ -148,14 +149,24 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
       .concat(
         versions === undefined ? [] : drawUpgrades(setting, spares, seededRandom(seed, 'plan.upgrades')),
       )
-      .concat(changesMode(shape, choices) ? drawModeChanges(setting, seededRandom(seed, 'plan.modes')) : [])
+      .concat(drawFeatureFaults(seed, shape, setting, choices))
       .sort((one, other) => one.atMs - other.atMs)
       .filter((_, position) => choices.drop?.includes(position) !== true),
   };
 }
 
-function changesMode({ mode }: Shape, { faults }: PlanChoices): boolean {
-  return mode === 'nilext' && faults === undefined;
+/** The faults that only a mode or a feature gives a meaning. */
+function drawFeatureFaults(
+  seed: number,
+  { mode }: Shape,
+  setting: FaultSetting,
+  choices: PlanChoices,
+): RunPlan['faults'] {
+  if (choices.faults !== undefined) return [];
+  return [
+    ...(mode === 'nilext' ? drawModeChanges(setting, seededRandom(seed, 'plan.modes')) : []),
+    ...(choices.backup === true ? drawWrongDates(seededRandom(seed, 'plan.dates'), setting) : []),
+  ];
 }
 
 function drawWatch(random: RandomStream, { watchersMax }: PlanChoices): WatchPlan {

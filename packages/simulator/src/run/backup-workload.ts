@@ -1,16 +1,18 @@
-import { type Span, toBackupEntry } from '@quorate/backup/internal';
-import { MemoryEngine, Store } from '@quorate/kv';
+import { parseObjectName } from '@quorate/backup/internal';
 import type { Entry } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import type { BackupOptions } from '@quorate/replica';
-import { MemoryBucket } from '@quorate/backup/testing/memory-bucket';
-import { plainSealer, restoreSpan } from '@quorate/replica/testing/plain-backup';
-import { checkRemovals, newestRevision, spansIn } from '../backup/bucket-history.ts';
+import { plainSealer } from '@quorate/replica/testing/plain-backup';
+import { checkRemovals, Holdings } from '../backup/bucket-history.ts';
+import { judgeDrills } from '../backup/drill-judge.ts';
+import { Drills } from '../backup/drills.ts';
 import { SimulatedBucket } from '../backup/simulated-bucket.ts';
+import { Timeline, unnoticedSkewMs } from '../backup/timeline.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Life } from '../host/life.ts';
 import type { BackupPlan, RunPlan } from '../plan/plan.ts';
 import type { RunParts } from '../workload/programs.ts';
+import type { LogReplay } from './log-replay.ts';
 import type { Workload } from './workload.ts';
 
 export type BackupFigures = {
@@ -19,6 +21,9 @@ export type BackupFigures = {
   readonly chains: number;
   /** How often a restored store was compared with the true history. */
   readonly restores: number;
+  /** How often the reader gave a state for a date, and how often it refused any task. */
+  readonly dates: number;
+  readonly refusals: number;
   /** How often the bound on the loss was demanded. */
   readonly deadlines: number;
 };
@@ -36,8 +41,6 @@ const sampleEveryMs = 250;
 const lossMaxMs = 2000;
 /** After the faults, an attempt that hangs may have up to 32 times `stallMs` left. */
 const settleMaxMs = 20_000;
-/** A leader takes its date for right within a second and half a round trip. */
-const unnoticedSkewMs = 1500;
 const slowingFaults: ReadonlySet<string> = new Set([
   'disk-stall',
   'slow-disk',
@@ -48,6 +51,8 @@ const slowingFaults: ReadonlySet<string> = new Set([
 
 /** The continuous backup of a run, and its judge. */
 export class BackupWorkload implements Workload {
+  readonly timeline: Timeline;
+  readonly #drills: Drills;
   readonly #run: RunPlan;
   readonly #plan: BackupPlan;
   readonly #parts: RunParts;
@@ -56,7 +61,6 @@ export class BackupWorkload implements Workload {
   #samples: Sample[] = [];
   #violation: Violation | null = null;
   #newest = { changes: 0, revision: 0 };
-  #restores = 0;
   #deadlines = 0;
 
   constructor(run: RunPlan, plan: BackupPlan, parts: RunParts) {
@@ -64,15 +68,21 @@ export class BackupWorkload implements Workload {
     this.#plan = plan;
     this.#parts = parts;
     this.#bucket = new SimulatedBucket(plan, parts.kernel, parts.trace, seededRandom(run.seed, 'bucket'));
+    this.timeline = new Timeline(run, parts);
+    this.#drills = new Drills(parts, this.#bucket, this.timeline);
   }
 
   get figures(): BackupFigures {
     const created = this.#bucket.changes.filter(({ bytes }) => bytes !== null);
+    const { done } = this.#drills;
+    const found = done.filter(({ outcome }) => outcome.kind === 'found').map(({ task }) => task);
     return {
       objects: created.length,
       removals: this.#bucket.changes.length - created.length,
       chains: new Set(created.map(({ name }) => name.split('/')[1])).size,
-      restores: this.#restores,
+      restores: found.filter(({ kind }) => kind === 'restore').length,
+      dates: found.filter((task) => task.kind !== 'verify' && task.target.kind === 'time').length,
+      refusals: done.filter(({ outcome }) => outcome.kind === 'refused').length,
       deadlines: this.#deadlines,
     };
   }
@@ -83,13 +93,17 @@ export class BackupWorkload implements Workload {
   }
 
   start(): void {
-    this.#parts.cluster.afterMs(sampleEveryMs, () => {
+    const sample = (): void => {
       this.#sample();
-      this.start();
-    });
+      this.timeline.noteClocks();
+      this.#parts.cluster.afterMs(sampleEveryMs, sample);
+    };
+    sample();
+    this.#drills.start();
   }
 
   stop(): void {
+    this.#drills.stop();
     this.#bucket.endFaults();
   }
 
@@ -115,54 +129,19 @@ export class BackupWorkload implements Workload {
     return jumps.reduce((sum, byMs) => sum + byMs, 0) - outvotedMs;
   }
 
-  /** Restores from every object that was ever created, and from what is left, and compares with the committed `entries`. */
-  async restore(entries: readonly Entry[]): Promise<Violation | null> {
-    const ever = new MemoryBucket();
-    for (const { name, bytes } of this.#bucket.changes) if (bytes !== null) ever.objects.set(name, bytes);
-    const restored = new Map<number, Set<string>>();
-    for (const bucket of [ever, this.#bucket.content]) {
-      for (const span of spansIn(bucket.objects.keys())) {
-        try {
-          await this.#restoreSpan(bucket, span, restored);
-        } catch (error) {
-          return { property: 'backup-restores', explanation: `chain ${span.start.chain}: ${String(error)}` };
-        }
-      }
-    }
-    const truth = Store.open(new MemoryEngine());
-    for (const entry of entries) {
-      truth.apply([toBackupEntry(entry)]);
-      const digests = restored.get(entry.index);
-      if (digests !== undefined && (digests.size > 1 || !digests.has(truth.digest()))) {
-        return {
-          property: 'backup-restores',
-          explanation: `the backup has another state after entry ${entry.index}`,
-        };
-      }
-      restored.delete(entry.index);
-    }
-    if (restored.size === 0) return null;
-    return { property: 'backup-restores', explanation: 'the backup has entries that were never committed' };
-  }
-
-  /** Every snapshot, and every segment from the first snapshot on. */
-  async #restoreSpan(bucket: MemoryBucket, span: Span, restored: Map<number, Set<string>>): Promise<void> {
-    for (const [at, snapshot] of span.snapshots.entries()) {
-      const last = at === 0 ? Infinity : (span.snapshots[at + 1]?.index ?? Infinity);
-      const part = { ...span, segments: span.segments.filter(({ firstIndex }) => firstIndex <= last) };
-      const store = await restoreSpan({ bucket, sealer: plainSealer() }, part, snapshot);
-      restored.set(
-        store.appliedIndex,
-        (restored.get(store.appliedIndex) ?? new Set<string>()).add(store.digest()),
-      );
-      this.#restores += 1;
-    }
+  /** Runs the last drills, and compares all of them with the committed `entries`. */
+  async restore(entries: readonly Entry[], { truth }: LogReplay): Promise<Violation | null> {
+    const { timeline } = this;
+    for (const { life, name } of this.#bucket.changes)
+      timeline.uploaded(life, parseObjectName(name)?.revision ?? 0);
+    await this.#drills.finish();
+    return judgeDrills(this.#drills.done, { entries, truth, timeline });
   }
 
   get #restorableRevision(): number {
     const { changes, content } = this.#bucket;
     if (this.#newest.changes !== changes.length) {
-      this.#newest = { changes: changes.length, revision: newestRevision(content.objects.keys()) };
+      this.#newest = { changes: changes.length, revision: new Holdings(content.objects.keys()).newest };
     }
     return this.#newest.revision;
   }

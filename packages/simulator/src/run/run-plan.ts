@@ -200,8 +200,10 @@ class Run {
     try {
       await this.#kernel.run(Number.MAX_SAFE_INTEGER, () => this.#isOver);
       if (this.#violation === null) {
-        this.#judgeEnd();
-        const wrong = await this.#backup?.restore(this.#checkers.stateMachineSafety.appliedEntries);
+        const { appliedEntries } = this.#checkers.stateMachineSafety;
+        const replay = LogReplay.run(appliedEntries);
+        this.#judgeEnd(replay);
+        const wrong = await this.#backup?.restore(appliedEntries, replay);
         if (wrong !== undefined && wrong !== null) this.#report(wrong);
       }
     } catch (error) {
@@ -250,6 +252,7 @@ class Run {
         this.#noteLeader(member, core);
         this.#snapshotCounts.observe(member.host, input);
         if (input.type === 'applied') {
+          this.#backup?.timeline.applied(member.host, core.term);
           this.#observeStore(member, false);
         } else if (input.type === 'snapshot-installed') {
           this.#observeStore(member, true);
@@ -302,12 +305,11 @@ class Run {
     });
   }
 
-  #judgeEnd(): void {
+  #judgeEnd(replay: LogReplay): void {
     for (const member of this.#cluster.usable) {
       this.#observeStore(member.identity, true);
       if (this.#recovery?.includes(member) === true) this.#judgeDurability(member);
     }
-    const replay = LogReplay.run(this.#checkers.stateMachineSafety.appliedEntries);
     this.#checkers.revisionOrder.finish((index) => replay.commandsUpTo(index));
     for (const request of replay.requests) {
       this.#checkers.atMostOnce.observe(request, request.index);

@@ -1,0 +1,122 @@
+import { type BackupError, toBackupEntry } from '@quorate/backup/internal';
+import type { Target } from '@quorate/backup/internal/reader';
+import { MemoryEngine, Store } from '@quorate/kv';
+import type { Entry } from '@quorate/raft';
+import type { WatchTruth } from '../checkers/watch-truth.ts';
+import type { Violation } from '../cluster/run-observer.ts';
+import type { Drill, RestoredState } from './drill.ts';
+import type { Timeline } from './timeline.ts';
+
+/** What really happened in a run. */
+export type TrueHistory = {
+  readonly entries: readonly Entry[];
+  readonly truth: WatchTruth;
+  readonly timeline: Timeline;
+};
+
+/** Each drill gave the right state, or a refusal that the bucket or the faults justify. */
+export function judgeDrills(drills: readonly Drill[], history: TrueHistory): Violation | null {
+  for (const drill of drills) {
+    const fault = faultOf(drill, history);
+    if (fault === null) continue;
+    return {
+      property: drill.outcome.kind === 'found' ? 'backup-restores' : 'backup-refusals',
+      explanation: `${JSON.stringify(drill.task)} at ${new Date(drill.dateMs).toISOString()} ${fault}`,
+    };
+  }
+  return judgeDigests(drills, history.entries);
+}
+
+/** The keys with a prefix at a revision, as `describeState` gives them. */
+export function trueKeys(truth: WatchTruth, prefix: string, revision: number): ReadonlyMap<string, string> {
+  const watched = { start: prefix, end: `${prefix}\uffff`, wantsPrevious: false, without: null };
+  return truth.statesAt({ name: 'backup', watched, listing: null, sessions: [] }, revision);
+}
+
+export function differenceOf(
+  found: ReadonlyMap<string, string>,
+  wanted: ReadonlyMap<string, string>,
+): string | null {
+  const key = [...found.keys(), ...wanted.keys()].find((one) => found.get(one) !== wanted.get(one));
+  return key === undefined ? null : `gave ${key} as (${found.get(key)}) instead of (${wanted.get(key)})`;
+}
+
+function faultOf(drill: Drill, { truth, timeline }: TrueHistory): string | null {
+  const { task, outcome } = drill;
+  const target = task.kind === 'verify' ? null : task.target;
+  switch (outcome.kind) {
+    case 'unreachable':
+      return null;
+    case 'verified':
+      return wrongVerdict(drill, outcome.chains);
+    case 'refused':
+      return isJustified(drill, target, outcome.error, timeline)
+        ? null
+        : `was refused: ${outcome.error.message}`;
+    case 'found': {
+      const { revision, state } = outcome;
+      const wrong = target === null ? null : wrongChoice(drill, target, revision, timeline);
+      return wrong ?? (state === null ? null : differenceOf(state.keys, trueKeys(truth, '', revision)));
+    }
+  }
+}
+
+function wrongChoice({ before }: Drill, target: Target, revision: number, timeline: Timeline): string | null {
+  if (target.kind === 'time') return timeline.wrongRevision(target.wallMs, revision, before.newest);
+  if (target.kind === 'newest') {
+    return revision >= before.newest ? null : `gave revision ${revision} of ${before.newest}`;
+  }
+  const wanted = target.kind === 'revision' ? target.revision : revision;
+  return revision === wanted ? null : `gave revision ${revision}`;
+}
+
+function wrongVerdict(
+  { before, after }: Drill,
+  chains: ReadonlyMap<string, readonly string[]>,
+): string | null {
+  for (const [chain, problems] of chains) {
+    const state = before.stateOf(chain);
+    if (state !== after.stateOf(chain)) continue;
+    if (problems.length > 0 && state === 'whole') return `found that ${problems.join('; ')}`;
+    if (problems.length === 0 && state === 'gap') return `missed a gap in ${chain}`;
+  }
+  return null;
+}
+
+/** All objects are sound and of one history. So a state may only be absent, at the start or the end, or its time unknown. */
+function isJustified(
+  drill: Drill,
+  target: Target | null,
+  { code }: BackupError,
+  timeline: Timeline,
+): boolean {
+  if (code !== 'missing' && code !== 'moment') return false;
+  return [drill.before, drill.after].some((held) => {
+    if (held.spans.length === 0) return true;
+    if (target === null || target.kind === 'index') return false;
+    if (target.kind === 'revision') return !held.has(target.revision, target.revision);
+    if (target.kind === 'newest') return held.isEndStranded;
+    const { first, last } = timeline.around(target.wallMs);
+    if (last > held.newest && held.isEndStranded) return true;
+    const isHeld = held.has(Math.min(first - 1, held.newest), Math.min(last, held.newest));
+    return !isHeld || !timeline.isWitnessed(target.wallMs);
+  });
+}
+
+/** The digest also covers the history of the keys, leases, users and client sessions. */
+function judgeDigests(drills: readonly Drill[], entries: readonly Entry[]): Violation | null {
+  const restored = drills.flatMap(({ outcome }): NonNullable<RestoredState['entry']> | [] =>
+    outcome.kind === 'found' ? (outcome.state?.entry ?? []) : [],
+  );
+  const store = Store.open(new MemoryEngine());
+  for (const { index, digest } of restored.toSorted((a, b) => a.index - b.index)) {
+    for (const entry of entries.slice(store.appliedIndex, index)) store.apply([toBackupEntry(entry)]);
+    if (store.appliedIndex !== index || store.digest() !== digest) {
+      return {
+        property: 'backup-restores',
+        explanation: `the backup has another state after entry ${index}`,
+      };
+    }
+  }
+  return null;
+}

@@ -1,0 +1,87 @@
+import type { Bucket } from '@quorate/backup/internal';
+import type { Target } from '@quorate/backup/internal/reader';
+import { MemoryBucket } from '@quorate/backup/testing/memory-bucket';
+import { type RandomStream, seededRandom } from '@quorate/raft/testing';
+import { openMemoryReader } from '@quorate/replica/testing/plain-backup';
+import { Life } from '../host/life.ts';
+import { wallOriginMs } from '../host/simulated-clock.ts';
+import type { RunParts } from '../workload/programs.ts';
+import { Holdings } from './bucket-history.ts';
+import { type Drill, perform, type Task } from './drill.ts';
+import { operatorHost, type SimulatedBucket } from './simulated-bucket.ts';
+import type { Timeline } from './timeline.ts';
+
+const drillMeanMs = 1500;
+/** After the run, so many dates are located, evenly spread over it. */
+const sweptDates = 30;
+
+/** An operator who restores and verifies the backup: while the members write to it and prune it, and after the run. */
+export class Drills {
+  readonly done: Drill[] = [];
+  readonly #parts: RunParts;
+  readonly #bucket: SimulatedBucket;
+  readonly #timeline: Timeline;
+  readonly #random: RandomStream;
+  readonly #life: Life;
+
+  constructor(parts: RunParts, bucket: SimulatedBucket, timeline: Timeline) {
+    this.#parts = parts;
+    this.#bucket = bucket;
+    this.#timeline = timeline;
+    this.#random = seededRandom(parts.cluster.plan.seed, 'drills');
+    this.#life = new Life(parts.kernel);
+  }
+
+  /** Drills overlap, because one may hang with the bucket. A rejection is left unhandled, which fails the run. */
+  start(): void {
+    this.#life.after(this.#random.exponential(drillMeanMs * 1000), () => {
+      const kind = this.#random.pick(['time', 'time', 'revision', 'newest', 'verify'] as const);
+      const task: Task = kind === 'verify' ? { kind } : { kind: 'restore', target: this.#drawTarget(kind) };
+      void this.#run(task, this.#bucket.content, this.#bucket.connect(operatorHost, this.#life));
+      this.start();
+    });
+  }
+
+  stop(): void {
+    this.#life.kill();
+  }
+
+  /** Drills on what is left in the bucket, and on every object that it ever had. */
+  async finish(): Promise<void> {
+    const { content, changes } = this.#bucket;
+    for (const kind of ['newest', 'revision', 'time'] as const) {
+      await this.#run({ kind: 'restore', target: this.#drawTarget(kind) }, content);
+    }
+    const ever = new MemoryBucket();
+    for (const { name, bytes } of changes) if (bytes !== null) ever.objects.set(name, bytes);
+    // `verify` compares the snapshots of a span with each other, so its end shows that all are true.
+    await this.#run({ kind: 'verify' }, ever);
+    const all = new Holdings(ever.objects.keys());
+    for (const { end } of all.spans) {
+      await this.#run({ kind: 'restore', target: { kind: 'index', index: end.index } }, ever);
+    }
+    const dateMs = this.#timeline.nowMs;
+    const reader = openMemoryReader(ever);
+    for (let step = 1; step <= sweptDates; step += 1) {
+      const wallMs = Math.floor(wallOriginMs + ((dateMs - wallOriginMs) * step) / sweptDates);
+      const task = { kind: 'locate', target: { kind: 'time', wallMs } } as const;
+      this.done.push({ task, outcome: await perform(task, reader), dateMs, before: all, after: all });
+    }
+  }
+
+  /** Mostly of the recent past, which a short retention still keeps. */
+  #drawTarget(kind: 'newest' | 'revision' | 'time'): Target {
+    const { nowMs, revision } = this.#timeline;
+    const portion = 1 - this.#random.fraction() ** 2;
+    if (kind === 'time') return { kind, wallMs: Math.floor(wallOriginMs + (nowMs - wallOriginMs) * portion) };
+    return kind === 'revision' ? { kind, revision: Math.ceil(revision * portion) } : { kind };
+  }
+
+  async #run(task: Task, content: MemoryBucket, bucket: Bucket = content): Promise<void> {
+    const dateMs = this.#timeline.nowMs;
+    const before = new Holdings(content.objects.keys());
+    const outcome = await perform(task, openMemoryReader(bucket));
+    this.done.push({ task, outcome, dateMs, before, after: new Holdings(content.objects.keys()) });
+    this.#parts.trace.story('operator', `${JSON.stringify(task)}: ${outcome.kind}`);
+  }
+}
