@@ -1,5 +1,10 @@
 import { BackupError, BucketError } from '@quorate/backup/internal';
-import { type BackupReader, type Target, verifyChain } from '@quorate/backup/internal/reader';
+import {
+  type BackupReader,
+  type ReplayObserver,
+  type Target,
+  verifyChain,
+} from '@quorate/backup/internal/reader';
 import { thisMember } from '@quorate/kv';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import { describeState } from '../workload/watch-record.ts';
@@ -41,7 +46,7 @@ export async function perform(task: Task, opening: Promise<BackupReader>): Promi
     if (task.kind === 'locate') {
       return { kind: 'found', revision: (moment.rest ?? moment.point).revision, state: null };
     }
-    await using aside = await reader.openStore(moment, { progress: () => undefined, warn: rejectWarning });
+    await using aside = await reader.openStore(moment, strictObserver);
     const { store } = aside;
     const { kvs } = store.range(rangeRequest({ key: toBytes('\0'), rangeEnd: toBytes('\0') }), thisMember);
     const keys = new Map(kvs.map((kv) => [toText(kv.key), describeState(kv)]));
@@ -63,6 +68,9 @@ async function verify(reader: BackupReader): Promise<Outcome> {
 }
 
 /** No simulated fault damages an object, but retention may remove one. */
-function rejectWarning(message: string): void {
-  if (!message.includes('was removed')) throw new BackupError('damaged', `a warning: ${message}`);
-}
+export const strictObserver: ReplayObserver = {
+  progress: () => undefined,
+  warn(message) {
+    if (!message.includes('was removed')) throw new BackupError('damaged', `a warning: ${message}`);
+  },
+};

@@ -39,6 +39,9 @@ export class Tally {
     backupDates: 0,
     backupRefusals: 0,
     backupDeadlines: 0,
+    undos: 0,
+    undosResumed: 0,
+    undosFromBackup: 0,
     mixedRuns: 0,
     upgrades: 0,
     rollbacks: 0,
@@ -84,6 +87,9 @@ export class Tally {
     sum.backupDates += figures.backup?.dates ?? 0;
     sum.backupRefusals += figures.backup?.refusals ?? 0;
     sum.backupDeadlines += figures.backup?.deadlines ?? 0;
+    sum.undos += figures.undo?.undos ?? 0;
+    sum.undosResumed += figures.undo?.resumed ?? 0;
+    sum.undosFromBackup += figures.undo?.fromBackup ?? 0;
     sum.mixedRuns += plan.versions === undefined ? 0 : 1;
     sum.upgrades += figures.versions.upgrades;
     sum.rollbacks += figures.versions.rollbacks;
@@ -124,6 +130,7 @@ export class Tally {
       `${sum.jobRuns} runs of scheduled jobs, ${sum.increments} increments answered`,
       `${sum.fastWrites} writes complete after one round trip`,
       `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores, ${sum.backupDates} dates, ${sum.backupRefusals} refusals and ${sum.backupDeadlines} deadlines checked`,
+      `${sum.undos} mistakes undone, ${sum.undosResumed} by a resumed run, ${sum.undosFromBackup} from the backup`,
       `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
       `slowest recovery ${(sum.slowestRecoveryMs / 1000).toFixed(1)} s`,
       `${sum.undecided} histories undecided${this.#seeds()}`,

@@ -38,6 +38,8 @@ export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: 
   if (chosen.counters === true) {
     plan = { ...plan, counters: 3, quotaBytes: plan.quotaBytes && plan.quotaBytes + 3000 };
   }
+  // The keys of the undos need room.
+  if (chosen.backup === true) plan = { ...plan, quotaBytes: plan.quotaBytes && plan.quotaBytes + 1500 };
   if (chosen.ballast === true && plan.progress === undefined) plan = withBallast(stream('ballast'), plan);
   return {
     ...plan,

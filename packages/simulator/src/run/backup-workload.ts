@@ -51,12 +51,12 @@ const slowingFaults: ReadonlySet<string> = new Set([
 
 /** The continuous backup of a run, and its judge. */
 export class BackupWorkload implements Workload {
+  readonly bucket: SimulatedBucket;
   readonly timeline: Timeline;
   readonly #drills: Drills;
   readonly #run: RunPlan;
   readonly #plan: BackupPlan;
   readonly #parts: RunParts;
-  readonly #bucket: SimulatedBucket;
   /** Since one process has been leading, and neither its disk nor the bucket has been slow. */
   #samples: Sample[] = [];
   #violation: Violation | null = null;
@@ -67,18 +67,18 @@ export class BackupWorkload implements Workload {
     this.#run = run;
     this.#plan = plan;
     this.#parts = parts;
-    this.#bucket = new SimulatedBucket(plan, parts.kernel, parts.trace, seededRandom(run.seed, 'bucket'));
+    this.bucket = new SimulatedBucket(plan, parts.kernel, parts.trace, seededRandom(run.seed, 'bucket'));
     this.timeline = new Timeline(run, parts);
-    this.#drills = new Drills(parts, this.#bucket, this.timeline);
+    this.#drills = new Drills(parts, this.bucket, this.timeline);
   }
 
   get figures(): BackupFigures {
-    const created = this.#bucket.changes.filter(({ bytes }) => bytes !== null);
+    const created = this.bucket.changes.filter(({ bytes }) => bytes !== null);
     const { done } = this.#drills;
     const found = done.filter(({ outcome }) => outcome.kind === 'found').map(({ task }) => task);
     return {
       objects: created.length,
-      removals: this.#bucket.changes.length - created.length,
+      removals: this.bucket.changes.length - created.length,
       chains: new Set(created.map(({ name }) => name.split('/')[1])).size,
       restores: found.filter(({ kind }) => kind === 'restore').length,
       dates: found.filter((task) => task.kind !== 'verify' && task.target.kind === 'time').length,
@@ -89,7 +89,7 @@ export class BackupWorkload implements Workload {
 
   optionsOf(host: number, life: Life): BackupOptions {
     const { retentionMs, limits } = this.#plan;
-    return { bucket: this.#bucket.connect(host, life), sealer: plainSealer(), retentionMs, limits };
+    return { bucket: this.bucket.connect(host, life), sealer: plainSealer(), retentionMs, limits };
   }
 
   start(): void {
@@ -104,7 +104,7 @@ export class BackupWorkload implements Workload {
 
   stop(): void {
     this.#drills.stop();
-    this.#bucket.endFaults();
+    this.bucket.endFaults();
   }
 
   /** In the end, the bucket must have every write that was made before the faults ended. */
@@ -116,7 +116,7 @@ export class BackupWorkload implements Workload {
 
   judge(): Violation | null {
     const keptMsAt = (atMs: number): number => this.#plan.retentionMs - this.#aheadMaxMs(atMs);
-    return this.#violation ?? checkRemovals(this.#bucket.changes, keptMsAt);
+    return this.#violation ?? checkRemovals(this.bucket.changes, keptMsAt);
   }
 
   /** How far the date on which the voters agree may be ahead. Among three or more, one clock alone hardly moves it. */
@@ -132,14 +132,14 @@ export class BackupWorkload implements Workload {
   /** Runs the last drills, and compares all of them with the committed `entries`. */
   async restore(entries: readonly Entry[], { truth }: LogReplay): Promise<Violation | null> {
     const { timeline } = this;
-    for (const { life, name } of this.#bucket.changes)
+    for (const { life, name } of this.bucket.changes)
       timeline.uploaded(life, parseObjectName(name)?.revision ?? 0);
     await this.#drills.finish();
     return judgeDrills(this.#drills.done, { entries, truth, timeline });
   }
 
   get #restorableRevision(): number {
-    const { changes, content } = this.#bucket;
+    const { changes, content } = this.bucket;
     if (this.#newest.changes !== changes.length) {
       this.#newest = { changes: changes.length, revision: new Holdings(content.objects.keys()).newest };
     }

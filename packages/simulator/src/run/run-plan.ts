@@ -37,6 +37,7 @@ import { OrderWorkload } from './order-workload.ts';
 import { ProgressWorkload } from './progress-workload.ts';
 import { Recovery } from './recovery.ts';
 import { SnapshotCounts, type SnapshotFigures } from './snapshot-counts.ts';
+import { type UndoFigures, UndoWorkload } from './undo-workload.ts';
 import { WatchWorkload } from './watch-workload.ts';
 import type { Workload } from './workload.ts';
 
@@ -75,6 +76,7 @@ export type RunFigures = {
   readonly progress: ProgressFigures | null;
   /** Null unless the plan has a continuous backup. */
   readonly backup: BackupFigures | null;
+  readonly undo: UndoFigures | null;
 };
 
 /** Runs a plan to its end or to the first violation. The result depends only on the plan. */
@@ -113,6 +115,7 @@ class Run {
   readonly #progress: ProgressWorkload | null;
   readonly #ballast: BallastWorkload | null;
   readonly #backup: BackupWorkload | null;
+  readonly #undo: UndoWorkload | null;
   #recovery: Recovery | null = null;
   #violation: Violation | null = null;
   readonly #snapshotCounts = new SnapshotCounts();
@@ -151,11 +154,8 @@ class Run {
           this.#cluster.isMember(id),
         ),
     });
-    const kernel = this.#kernel;
-    const trace = this.#trace;
-    const cluster = this.#cluster;
     const recorder = this.#recorder;
-    const parts = { kernel, trace, cluster };
+    const parts = { kernel: this.#kernel, trace: this.#trace, cluster: this.#cluster };
     const upgrades = new UpgradeDriver({
       ...parts,
       plan,
@@ -175,6 +175,7 @@ class Run {
     this.#progress = plan.progress === undefined ? null : new ProgressWorkload(plan.progress, parts, report);
     this.#ballast = plan.ballast === undefined ? null : new BallastWorkload(plan.ballast, parts, report);
     this.#backup = plan.backup === undefined ? null : new BackupWorkload(plan, plan.backup, parts);
+    this.#undo = this.#backup === null ? null : new UndoWorkload(this.#backup, parts);
     this.#workloads = [
       new OrderWorkload(plan, parts),
       new WatchWorkload(plan, parts),
@@ -184,7 +185,7 @@ class Run {
       this.#jobs,
       new ApplicationWorkload(plan, parts, this.#checkers.stateMachineSafety),
       this.#counters,
-      ...[this.#progress, this.#ballast, this.#backup].filter((workload) => workload !== null),
+      ...[this.#progress, this.#ballast, this.#backup, this.#undo].filter((workload) => workload !== null),
     ];
   }
 
@@ -237,6 +238,7 @@ class Run {
         fills: this.#ballast?.fills,
         versions: this.#upgrades.figures,
         progress: this.#progress?.figures ?? null,
+        undo: this.#undo?.figures ?? null,
         backup: this.#backup?.figures ?? null,
       },
     };
