@@ -1,7 +1,8 @@
 import { type Mutation, tests } from './mutation.ts';
 
 const backup = 'packages/backup/src';
-const detectors = [tests(`${backup}/reader/backup-reader.test.ts`)];
+const shipper = 'packages/replica/src/shipper';
+const detectors = [tests(`${shipper}/reading.test.ts`, `${shipper}/shipper.test.ts`)];
 
 /** Faults in the format of a continuous backup, and in its restoration. */
 export const restoreMutations: readonly Mutation[] = [

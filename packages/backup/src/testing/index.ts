@@ -1,4 +1,3 @@
-export * from './backup-writer.ts';
 export * from './bucket-contract.ts';
 export * from './etcd-files.ts';
 export * from './memory-bucket.ts';
