@@ -45,7 +45,8 @@ export class BackupReader {
 
   /** Finds the state of a target. For a time, see `point.revision`; a time whose state is not known is refused. */
   async locate(target: Target): Promise<Moment> {
-    const place = chooseSpan(followLine(this.catalog, this.chains(), this.#filter, target), target);
+    const chains = followLine(this.catalog, this.chains(), this.#filter, target, this.source.nowMs);
+    const place = chooseSpan(chains, target);
     if (target.kind !== 'time') return this.#locateIn(place, target);
     const { index, revision, wallMs } = await stateAtTime(this.source, place, target.wallMs).catch(
       (error: unknown) => {

@@ -132,10 +132,11 @@ export function followLine(
   chains: readonly Chain[],
   filter: ChainFilter,
   target: Target,
+  nowMs = Date.now(),
 ): readonly Chain[] {
   if (filter.clusterId !== undefined) return chains;
   const narrowed = filter.chain === undefined ? catalog : { ...catalog, chains, restores: [] };
-  return new Lineage(narrowed).choose(target, Date.now()).chains;
+  return new Lineage(narrowed).choose(target, nowMs).chains;
 }
 
 /** Such as `restored from revision 7 of cluster c1`. */
