@@ -24,11 +24,14 @@ export class Holdings {
     return this.spans.some(({ start, end }) => start.revision <= first && last <= end.revision);
   }
 
-  stateOf(chain: string): 'whole' | 'no-snapshot' | 'gap' {
+  /** `after-gap`: it is whole, but revisions are missing between an older chain and its start. */
+  stateOf(chain: string): 'whole' | 'after-gap' | 'no-snapshot' | 'gap' {
     const span = this.spans.find(({ start }) => start.chain === chain);
     if (span === undefined) return 'no-snapshot';
-    return this.#objects.some((object) => object.chain === chain && object.index > span.end.index)
-      ? 'gap'
+    if (this.#objects.some((object) => object.chain === chain && object.index > span.end.index)) return 'gap';
+    const previous = span.start.revision - 1;
+    return this.spans.some(({ start }) => start.chain < chain) && !this.has(previous, previous)
+      ? 'after-gap'
       : 'whole';
   }
 }

@@ -61,7 +61,7 @@ export class Drills {
       await this.#run({ kind: 'restore', target: { kind: 'index', index: end.index } }, ever);
     }
     const dateMs = this.#timeline.nowMs;
-    const reader = openMemoryReader(ever);
+    const reader = openMemoryReader(ever, { nowMs: dateMs });
     for (let step = 1; step <= sweptDates; step += 1) {
       const wallMs = Math.floor(wallOriginMs + ((dateMs - wallOriginMs) * step) / sweptDates);
       const task = { kind: 'locate', target: { kind: 'time', wallMs } } as const;
@@ -80,7 +80,7 @@ export class Drills {
   async #run(task: Task, content: MemoryBucket, bucket: Bucket = content): Promise<void> {
     const dateMs = this.#timeline.nowMs;
     const before = new Holdings(content.objects.keys());
-    const outcome = await perform(task, openMemoryReader(bucket));
+    const outcome = await perform(task, openMemoryReader(bucket, { nowMs: dateMs }));
     this.done.push({ task, outcome, dateMs, before, after: new Holdings(content.objects.keys()) });
     this.#parts.trace.story('operator', `${JSON.stringify(task)}: ${outcome.kind}`);
   }

@@ -166,7 +166,9 @@ export class Undoer {
     const moment = { revision: mistake.good, atMs: null, askedMs: null };
     const past = random.chance(0.3) ? null : await pastInHistory({ client, call: {} }, prefix, moment);
     if (past !== null) return past;
-    const reader = await openMemoryReader(this.#bucket.connect(operatorHost, process.life));
+    const reader = await openMemoryReader(this.#bucket.connect(operatorHost, process.life), {
+      nowMs: this.#timeline.nowMs,
+    });
     const located = await reader.locate({ kind: 'revision', revision: mistake.good });
     const { store } = await reader.openStore(located, strictObserver);
     return pastInStore(prefix, moment, async (request) => store.range(request, thisMember));
