@@ -1,4 +1,5 @@
 import { tmpdir } from 'node:os';
+import { BackupError, compareNames } from '@quorate/backup/internal';
 import {
   type BackupReader,
   describeOrigin,
@@ -22,7 +23,8 @@ type Chain = ReturnType<BackupReader['chains']>[number];
 /** `quorate backup list` */
 export async function listBackup(url: string, options: ReadOptions, cli: Invocation): Promise<void> {
   const reader = await openReader(url, options, cli.context, cli.context.signal);
-  const chains = reader.chains();
+  const chains = reader.chains().toSorted((a, b) => compareNames(a.chain, b.chain));
+  await warnOfChoice(reader, cli);
   const rows = chains.flatMap(({ clusterId, chain, spans }) =>
     spans.map(({ start, end, snapshots, segments }) => [
       formatId(clusterId),
@@ -83,6 +85,7 @@ export async function listBackup(url: string, options: ReadOptions, cli: Invocat
 export async function verifyBackup(url: string, options: ReadOptions, cli: Invocation): Promise<void> {
   const results = await transfer(tmpdir(), cli.context, async ({ line, signal }) => {
     const reader = await openReader(url, options, cli.context, signal);
+    await warnOfChoice(reader, cli);
     const verified: Verification[] = [];
     for (const chain of reader.chains()) {
       verified.push(await verifyChain(reader, chain, (portion, step) => line.update(portion, step)));
@@ -103,4 +106,14 @@ export async function verifyBackup(url: string, options: ReadOptions, cli: Invoc
   const ok = results.every(({ problems }) => problems.length === 0);
   await cli.print(options, { ok, chains }, `${text.join('\n')}\n`);
   if (!ok) throw new CliError('the backup has problems', { isReported: true });
+}
+
+/** Says now, and not in an emergency, that a restore would need a choice. Both commands report other faults themselves. */
+async function warnOfChoice(reader: BackupReader, { context }: Invocation): Promise<void> {
+  try {
+    await reader.locate({ kind: 'newest' });
+  } catch (error) {
+    if (!(error instanceof BackupError)) throw error;
+    if (error.code === 'ambiguous') context.stderr.write(`warning: for a restore, ${error.message}\n`);
+  }
 }
