@@ -1,6 +1,6 @@
 import { type Mutation, tests } from './mutation.ts';
 
-const bucket = 'packages/server/src/backup/bucket';
+const bucket = 'packages/backup/src/node';
 const s3Tests = tests(`${bucket}/s3-bucket.test.ts`);
 
 /** Faults in the places where backups are kept. */

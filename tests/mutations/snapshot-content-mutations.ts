@@ -8,7 +8,7 @@ const kvTests = [
 ];
 const streamTests = tests(`${kv}/snapshot/snapshot-stream.test.ts`);
 const storage = 'packages/storage/src';
-const etcd = 'packages/server/src/etcd-snapshot';
+const etcd = 'packages/backup/src/etcd';
 const storageTests = [`${storage}/snapshot-directory.test.ts`];
 
 /** Faults in what snapshots hold, how they are installed, and the files that they are kept in. */
