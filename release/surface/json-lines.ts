@@ -47,7 +47,7 @@ const writers: readonly Writer[] = [
   },
   { kind: 'http', files: /^server\/src\/fronts\/gateway\//, callee: /^streamFailureOf$/, argument: -1 },
   { kind: 'audit', files: /\/audit-/, callee: /^JSON\.stringify$/, argument: 0 },
-  { kind: 'log', files: /./, callee: /logger\??\.(info|warn|error|child)$/i, argument: 0 },
+  { kind: 'log', files: /./, callee: /logger\??\.(info|warn|error|child)$|^logged$/i, argument: 0 },
 ];
 
 /**

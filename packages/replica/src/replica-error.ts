@@ -65,6 +65,9 @@ export class ReplicaError extends Error {
   override readonly name = 'ReplicaError';
   readonly code: ReplicaErrorCode;
 
+  constructor(code: ReplicaErrorCode, message: string);
+  /** For Quorate's own packages: the message carries its advice. */
+  constructor(code: ReplicaErrorCode, message: Wording);
   constructor(code: ReplicaErrorCode, message: Wording) {
     super(String(message));
     carryAdvice(this, message);

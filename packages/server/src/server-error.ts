@@ -53,6 +53,9 @@ export class ServerError extends Error {
   override readonly name = 'ServerError';
   readonly code: ServerErrorCode;
 
+  constructor(code: ServerErrorCode, message: string, cause?: unknown);
+  /** For Quorate's own packages: the message carries its advice. */
+  constructor(code: ServerErrorCode, message: Wording, cause?: unknown);
   constructor(code: ServerErrorCode, message: Wording, cause?: unknown) {
     super(String(message), cause === undefined ? undefined : { cause });
     carryAdvice(this, message);

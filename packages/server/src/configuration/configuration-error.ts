@@ -25,6 +25,9 @@ export class ConfigurationError extends Error {
   override readonly name = 'ConfigurationError';
   readonly problems: readonly ConfigurationProblem[];
 
+  constructor(problems: readonly ConfigurationProblem[]);
+  /** For Quorate's own packages: the message carries its advice. */
+  constructor(problems: readonly Problem[]);
   constructor(problems: readonly Problem[]) {
     super(problems.map(formatProblem).join('\n'));
     this.problems = problems.map(({ source, message }) =>
