@@ -15,7 +15,7 @@ export const checkpointMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulate(40, '--scenario', 'tombstone-compaction'), checkpointTests],
+    detectors: [checkpointTests, simulate(40, '--scenario', 'tombstone-compaction')],
   },
   {
     name: 'incomplete-index-file',
@@ -39,7 +39,7 @@ export const checkpointMutations: readonly Mutation[] = [
         replace: 'getUint32(0, true);',
       },
     ],
-    detectors: [simulate(10, '--scenario', 'large-state'), checkpointTests],
+    detectors: [checkpointTests, simulate(10, '--scenario', 'large-state')],
   },
   {
     name: 'record-after-checkpoint-lost',

@@ -73,7 +73,7 @@ export const healthMutations: readonly Mutation[] = [
   {
     name: 'transfer-waits-for-disk',
     fault: "in `vanilla`, a transfer waits for the leader's hung disk",
-    edits: [{ file: 'packages/raft/src/replication.ts', find: ' && !isTransferring', replace: '' }],
+    edits: [{ file: 'packages/raft/src/replication.ts', find: ' && !isTransferring(step)', replace: '' }],
     detectors: [scenario('hung-disk')],
   },
   {

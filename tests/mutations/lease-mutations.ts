@@ -76,7 +76,7 @@ export const leaseMutations: readonly Mutation[] = [
         replace: 'return lessProposed >= lessUndone;',
       },
     ],
-    detectors: [simulateOnly('lessors', 400, '--operations', '60'), tests(leaseTests)],
+    detectors: [tests(leaseTests), simulateOnly('lessors', 400, '--operations', '60')],
   },
   {
     name: 'lease-ended-by-a-deposed-leader',

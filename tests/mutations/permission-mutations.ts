@@ -206,6 +206,6 @@ export const permissionMutations: readonly Mutation[] = [
         replace: '',
       },
     ],
-    detectors: [simulateOnly('users', 100, '--operations', '60', '--mode', 'nilext'), fastWriteTests],
+    detectors: [fastWriteTests, simulateOnly('users', 100, '--operations', '60', '--mode', 'nilext')],
   },
 ];

@@ -129,7 +129,7 @@ export const raftMutations: readonly Mutation[] = [
           'const commit = message.commit < state.log.lastIndex ? message.commit : state.log.lastIndex;',
       },
     ],
-    detectors: [simulateOnly('keys', 100, '--members', '3'), tests(`${raft}/append.test.ts`)],
+    detectors: [tests(`${raft}/append.test.ts`), simulateOnly('keys', 100, '--members', '3')],
   },
   {
     name: 'heartbeat-commit-unbounded',

@@ -15,9 +15,9 @@ export const retryMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${client}/calls/retries.ts`,
-        find: '    const pauseMs = policy.pauseAfter(route, failure);\n',
+        find: '    const pauseMs = policy.pauseAfter(route, loginRefusal ?? failure);\n',
         replace:
-          '    const pauseMs = policy.pauseAfter(route, failure);\n    call.writeId?.release();\n    call.writeId = call.writeId?.session.next(0.5) ?? null;\n',
+          '    const pauseMs = policy.pauseAfter(route, loginRefusal ?? failure);\n    call.writeId?.release();\n    call.writeId = call.writeId?.session.next(0.5) ?? null;\n',
       },
     ],
     detectors: [anyMode],
