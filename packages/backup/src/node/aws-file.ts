@@ -84,7 +84,8 @@ function parseSections(text: string, source: string): Sections {
     if (name === null && value === '') parent = { prefix: `${written}_`, indent };
     if (name === null) continue;
     const settings = sections.get(section) ?? new Map<string, string>();
-    if ((settings.get(name) ?? value) !== value) {
+    // Of other settings the last counts, as in a shell.
+    if (/ACCESS_KEY|SESSION_TOKEN|^AWS_ENDPOINT_URL/.test(name) && (settings.get(name) ?? value) !== value) {
       throw denied(`${source} has a second ${written} in line ${index + 1}; remove one of them`);
     }
     sections.set(section, settings.set(name, value));

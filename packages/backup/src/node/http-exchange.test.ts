@@ -23,7 +23,8 @@ test('the variables choose the proxy', () => {
     proxyFor(new URL(url), (name) => variables[name])?.host;
   assert.equal(chosen('https://s3.test', { HTTP_PROXY: 'a', HTTPS_PROXY: 'b', https_proxy: 'c:1' }), 'c:1');
   assert.equal(chosen('http://s3.test', { HTTPS_PROXY: 'b' }), undefined);
-  assert.throws(() => chosen('http://s3.test', { ALL_PROXY: 'socks5://a' }), /add s3.test to NO_PROXY/);
+  for (const host of ['localhost:9000', '127.0.0.2', '[::1]'])
+    assert.equal(chosen(`http://${host}`, { HTTP_PROXY: 'a' }), undefined);
   const cases: [string, string[], string[]][] = [
     ['b.s3.test', ['*', 'a, S3.test', '.s3.test', '*.test', 's3.test:443'], ['', '3.test', 's3.test:80']],
     ['127.0.0.1', ['127.0.0.1', '127.0.0.0/8'], ['0.1', '127.1.0.0/16', '127.0.0.0/99', '::/0']],
@@ -32,8 +33,8 @@ test('the variables choose the proxy', () => {
   for (const [host, direct, proxied] of cases) {
     for (const entry of [...direct, ...proxied]) {
       assert.equal(
-        chosen(`https://${host}`, { HTTPS_PROXY: 'p', NO_PROXY: entry }),
-        direct.includes(entry) ? undefined : 'p',
+        chosen(`https://${host}`, { HTTPS_PROXY: 'localhost', NO_PROXY: entry }),
+        direct.includes(entry) ? undefined : 'localhost',
         entry,
       );
     }

@@ -4,15 +4,18 @@ import { BlockList, isIP } from 'node:net';
 import { unescape } from 'node:querystring';
 import type { Duplex } from 'node:stream';
 import * as tls from 'node:tls';
-import { BucketError } from '../format/bucket.ts';
 
 const connectMaxMs = 15_000;
 
 /**
- * The proxy that the usual variables name for a URL, or null. Fails with `denied`. Node.js reads these variables only from 22.21
- * on.
+ * The proxy that the usual variables name for a URL, or null. One that cannot be used gives only a warning, because it may be
+ * set for another program. Node.js reads these variables only from 22.21 on.
  */
-export function proxyFor(url: URL, variable: (name: string) => string | undefined): URL | null {
+export function proxyFor(
+  url: URL,
+  variable: (name: string) => string | undefined,
+  warnings: string[] = [],
+): URL | null {
   const name = [`${url.protocol.slice(0, -1)}_proxy`, 'all_proxy']
     .flatMap((lower) => [lower, lower.toUpperCase()])
     .find((each) => variable(each) !== undefined);
@@ -20,11 +23,18 @@ export function proxyFor(url: URL, variable: (name: string) => string | undefine
   if (name === undefined || exceptions.some((entry) => covers(entry, url))) return null;
   const text = variable(name) ?? '';
   const proxy = URL.parse(text.includes('://') ? text : `http://${text}`);
-  if (proxy?.protocol === 'http:' || proxy?.protocol === 'https:') return proxy;
-  throw new BucketError(
-    'denied',
-    `${name} is not the URL of an HTTP proxy; write it like http://proxy.example.com:3128, or add ${url.hostname} to NO_PROXY`,
+  if (proxy?.protocol === 'http:' || proxy?.protocol === 'https:') {
+    // A proxy on another host would reach its own loopback.
+    return isLoopback(url) && !isLoopback(proxy) ? null : proxy;
+  }
+  warnings.push(
+    `${name} is not the URL of an HTTP proxy, so requests go directly; write it like http://proxy.example.com:3128, or add ${url.hostname} to NO_PROXY`,
   );
+  return null;
+}
+
+function isLoopback(url: URL): boolean {
+  return ['localhost', '127.0.0.0/8', '::1'].some((entry) => covers(entry, url));
 }
 
 /** An entry of `NO_PROXY` is `*`, a CIDR range, or an address or a domain with an optional port. */

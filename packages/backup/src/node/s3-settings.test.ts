@@ -99,7 +99,13 @@ test('no setting of a credentials file is dropped silently', async (context) => 
       assert.deepEqual([endpoint?.origin, region, warnings], [own, 'here', []], lines);
     }
   }
-  for (const lines of ['endpoint_url =', 'services = absent', `MINIO_ENDPOINT=${own}`]) {
+  assert.match((await read('endpoint_url =')).warnings.join(), /AWS_ENDPOINT_URL .* is empty/);
+  const shared = await read(
+    `endpoint_url=${own}\nregion=a\nregion=b\naddressing_style=virtual\nALL_PROXY=socks5://me:hunter2@127.0.0.1:2`,
+  );
+  assert.deepEqual([shared.region, shared.addressing, shared.proxyFor(new URL(own))], ['b', 'path', null]);
+  assert.match(shared.warnings.join(), /^ALL_PROXY is not the URL of an HTTP proxy(?!.*hunter2)/);
+  for (const lines of ['services = absent', `MINIO_ENDPOINT=${own}`]) {
     await assert.rejects(read(lines), /would go to Amazon/, lines);
   }
   const { warnings, keySource } = await read('endpoint_url = 127.0.0.1:2\nrole_arn = r', {

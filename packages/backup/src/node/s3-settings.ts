@@ -67,7 +67,7 @@ export async function readS3Settings(
     );
   }
   const settings = { url, bucket, prefix, endpoint, region, addressing, ...route, keySource, warnings };
-  const proxy = route.proxyFor(requestUrl(settings, region, ''));
+  const proxy = proxyFor(requestUrl(settings, region, ''), variables.get, warnings);
   if (options.caFile !== undefined && endpoint?.protocol === 'http:' && proxy?.protocol !== 'https:') {
     warnings.push(`the CA file changes nothing: ${endpoint.origin} has no TLS`);
   }
@@ -119,8 +119,12 @@ function unusedSettings(
   const warnings = unused.map(({ warning }) => warning);
   if (endpoint !== null) return warnings;
   const consequence = "so requests would go to Amazon's default endpoint";
-  const lost = unused.find(({ name }) =>
-    /^(?:AWS_(?:ENDPOINT_URL(?:_S3)?|SERVICES|S3_(?:URL|HOST)|(?:MINIO|R2|B2)_ENDPOINT\w*)|URL)$/.test(name),
+  const lost = unused.find(
+    ({ name, isEmpty }) =>
+      !isEmpty &&
+      /^(?:AWS_(?:ENDPOINT_URL(?:_S3)?|SERVICES|S3_(?:URL|HOST)|(?:MINIO|R2|B2)_ENDPOINT\w*)|URL)$/.test(
+        name,
+      ),
   );
   if (lost !== undefined) {
     throw new BucketError(
@@ -158,6 +162,8 @@ function addressingOf(
     endpoint !== null &&
     (isIP(endpoint.hostname) !== 0 || endpoint.hostname.startsWith('['))
   ) {
+    // AWS's tools do the same with their setting.
+    if (options.addressing === undefined) return 'path';
     throw new BucketError(
       'denied',
       advice`${flag('backup-s3-addressing')} host needs a server with a name, not an IP address; use path`,

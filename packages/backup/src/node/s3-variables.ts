@@ -42,13 +42,14 @@ export class S3Variables {
   }
 
   /** The settings of the files that no lookup has returned, without keys and proxies that were not needed. */
-  unused(): { readonly name: string; readonly warning: string }[] {
+  unused(): { readonly name: string; readonly isEmpty: boolean; readonly warning: string }[] {
     return this.#files.flatMap(({ source, profile }) =>
       [...profile].flatMap(([name, value]) => {
         if (/ACCESS_KEY|SESSION_TOKEN|_PROXY$/.test(name)) return [];
         if (value === (this.#used.get(name) ?? this.#environment(name))) return [];
         const reason = this.#used.has(name) ? 'is overridden by another setting' : 'is not supported there';
-        return { name, warning: `${name} in ${source} ${value === '' ? 'is empty' : reason}` };
+        const isEmpty = value === '';
+        return { name, isEmpty, warning: `${name} in ${source} ${isEmpty ? 'is empty' : reason}` };
       }),
     );
   }

@@ -65,7 +65,6 @@ test('options of one kind of backup are not taken for those of the other', () =>
 });
 
 test('no empty option passes silently, wherever it is given', () => {
-  const refused = ['backup-key-file', 'backup-retention', 'backup-s3-endpoint'];
   for (const { name } of [...Object.values(continuousBackupOptions), { name: 'backup-dir' }]) {
     const places = [
       { flags: [`--${name}=`] },
@@ -75,13 +74,12 @@ test('no empty option passes silently, wherever it is given', () => {
     for (const { flags, environment, line } of places) {
       const readFile = (): Buffer => Buffer.from(`backup-url: s3://bucket\n${line}`);
       const read = () => parseConfiguration({ flags: ['--config-file=f', ...flags], environment, readFile });
-      if (refused.includes(name)) assert.throws(read, /is empty, so/, name);
-      else assert.match(read().warnings.join(), /is empty, so/, name);
+      assert.match(read().warnings.join(), /is empty, so/, name);
     }
   }
 });
 
-test('a backup can be read with an empty key file option', () => {
-  const sources = { flags: [url, '--backup-key-file='], environment: {}, readFile: () => assert.fail() };
-  assert.match(parseConfiguration({ ...sources, writesBackup: false }).warnings.join(), /is empty/);
+test('an empty option whose default may do harm names the harm', () => {
+  const { warnings } = parse(url, '--backup-key-file=', '--backup-retention=', '--backup-s3-endpoint=');
+  assert.match(warnings.join(), /not encrypted.*older than 7 days.*go to Amazon/);
 });

@@ -93,26 +93,21 @@ export function continuousBackupOf(stated: StatedBackup): { readonly continuousB
   };
 }
 
-/** An option without a value is refused where its default does harm that cannot be undone. */
-export function emptyBackupOption(
-  name: string,
-  url: string | undefined,
-  isWriter: boolean,
-): { readonly isRefused: boolean; readonly message: string } {
+/** The warning about an option without a value. It is no error, because templates also write that to mean the default. */
+export function emptyBackupOption(name: string, url: string | undefined): string {
   const kind = url === undefined ? null : parseBucketUrl(url).kind;
-  const harms: Readonly<Record<string, string>> = {
-    ...(isWriter && {
-      'backup-key-file': 'the backup would not be encrypted',
-      'backup-retention': 'backups older than 7 days would be removed',
+  const effects: Readonly<Record<string, string>> = {
+    'backup-url': 'this backup is off',
+    'backup-dir': 'this backup is off',
+    ...(kind !== null && {
+      'backup-key-file': 'new backups are not encrypted',
+      'backup-retention': 'members remove backups older than 7 days',
     }),
-    ...(kind === 's3' && { 'backup-s3-endpoint': 'requests could go to Amazon' }),
+    ...(kind === 's3' && {
+      'backup-s3-endpoint': "requests go to Amazon unless AWS's settings name a server",
+    }),
   };
-  const harm = kind === null ? undefined : harms[name];
-  const effect = ['backup-url', 'backup-dir'].includes(name) ? 'this backup is off' : 'its default applies';
-  return {
-    isRefused: harm !== undefined,
-    message: `is empty, so ${harm ?? effect}; give a value, or leave it out`,
-  };
+  return `is empty, so ${effects[name] ?? 'its default applies'}; give a value, or leave it out`;
 }
 
 /** Warnings about options that protect less than they seem to. */

@@ -40,8 +40,6 @@ export type ConfigurationSources = {
   readonly readFile: (path: string) => Buffer;
   /** Whether a member has run in this data directory. `initial-cluster` need not fit such a member. Default: no. */
   readonly hasData?: (dataDir: string) => boolean;
-  /** False for a command that only reads a backup, to which an empty key file or retention does no harm. Default: true. */
-  readonly writesBackup?: boolean;
 };
 
 export type ParsedConfiguration = {
@@ -72,6 +70,8 @@ export function parseConfiguration(sources: ConfigurationSources): ParsedConfigu
 export function readConfiguration(sources: ConfigurationSources): {
   readonly configuration: ServerConfiguration;
   readonly warnings: readonly Wording[];
+  /** The name of the option for each of the warnings that says that a value overrides the file. */
+  readonly overrides: ReadonlyMap<Wording, string>;
 } {
   const { environment } = sources;
   const commandLine = readCommandLine(sources.flags, [...optionNames, configFileOption.name], switches);
@@ -91,6 +91,7 @@ export function readConfiguration(sources: ConfigurationSources): {
   const given = { flags, environment, file };
   const stated: Partial<Record<OptionKey, unknown>> = {};
   const origins: Record<string, Origins[string]> = {};
+  const overrides = new Map<Wording, string>();
   for (const [key, option] of Object.entries(options) as [OptionKey, AnyOption][]) {
     const found = findValue(option.name, given);
     if (found === null) continue;
@@ -99,10 +100,13 @@ export function readConfiguration(sources: ConfigurationSources): {
     const isPath = typeof value === 'string' && ['FILE', 'DIR'].includes(option.type.placeholder);
     if (found.kind !== 'flag')
       origins[option.name] = { source: found.source, ...(isPath && { path: value }) };
-    if (hasFile) findings.warnings.push(...besideFile(option, found, value, file));
+    for (const warning of hasFile ? besideFile(option, found, value, file) : []) {
+      findings.warnings.push(warning);
+      overrides.set(warning, option.name);
+    }
   }
   checkEtcdFlags(given, findings);
-  checkEmptyBackupOptions(given, stated as StatedOptions, findings, sources.writesBackup);
+  checkEmptyBackupOptions(given, stated as StatedOptions, findings);
   if (findings.problems.length > 0) throw new ConfigurationError(findings.problems);
   const notes: Wording[] = [];
   let used = withoutStaleCluster(stated as StatedOptions, sources, notes);
@@ -110,7 +114,7 @@ export function readConfiguration(sources: ConfigurationSources): {
   if (findValue(options.listenClientUrls.name, given)?.kind === 'file') used = withClientUrls(used, notes);
   const configuration = complete(used, origins);
   const risks = [...notes, ...riskyValues(configuration, used)].map((risk) => withOrigins(risk, origins));
-  return { configuration, warnings: [...findings.warnings, ...risks] };
+  return { configuration, warnings: [...findings.warnings, ...risks], overrides };
 }
 
 /** Like in etcd, a member with data starts although `initial-cluster` does not fit it. Its log has the members. */
@@ -198,18 +202,11 @@ function complete(stated: StatedOptions, origins: Origins): ServerConfiguration 
 }
 
 /** An empty value usually comes from a template whose variable was not set. */
-function checkEmptyBackupOptions(
-  given: GivenValues,
-  stated: StatedOptions,
-  findings: Findings,
-  isWriter = true,
-): void {
+function checkEmptyBackupOptions(given: GivenValues, stated: StatedOptions, findings: Findings): void {
   for (const name of optionNames.filter((each) => each.startsWith('backup-'))) {
     const found = findValue(name, given);
     if (found === null || !(found.written === null || isEmpty(found))) continue;
-    const { isRefused, message } = emptyBackupOption(name, stated.backupUrl, isWriter);
-    if (isRefused) findings.problems.push({ source: found.source, message });
-    else findings.warnings.push(advice`${placeOf({ name }, found)} ${message}`);
+    findings.warnings.push(advice`${placeOf({ name }, found)} ${emptyBackupOption(name, stated.backupUrl)}`);
   }
 }
 

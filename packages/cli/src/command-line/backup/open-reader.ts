@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { openBackupReader } from '@quorate/backup/internal/node';
 import type { BackupReader } from '@quorate/backup/internal/reader';
-import type { ServerConfiguration } from '@quorate/server/configuration';
+import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
 import { bucketOptions } from '@quorate/server/internal/bucket-options';
 import { usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
@@ -21,9 +21,17 @@ function configure(url: string, options: BackupOptions, context: Context): Serve
     ([name]) => hasFile || name.startsWith('QUORATE_BACKUP_'),
   );
   const own = { ...context, environment: Object.fromEntries(variables) };
-  const { configuration, warnings } = readConfiguration(backupFlags(url, options), own, false);
-  for (const warning of warnings) context.stderr.write(`quorate: warning: ${warning}\n`);
-  return configuration;
+  try {
+    const { configuration, warnings } = readConfiguration(backupFlags(url, options), own);
+    for (const warning of warnings) context.stderr.write(`quorate: warning: ${warning}\n`);
+    return configuration;
+  } catch (error) {
+    if (!(error instanceof ConfigurationError) || !hasFile || options.configFile !== undefined) throw error;
+    // The file may be complete only with the member's flags, or readable only by its user.
+    const configuration = configure(url, { ...options, configFile: '' }, context);
+    context.stderr.write(`quorate: warning: QUORATE_CONFIG_FILE is not used: ${error.message}\n`);
+    return configuration;
+  }
 }
 
 /** Opens and lists a backup, with the key and the bucket options that a member would have. */

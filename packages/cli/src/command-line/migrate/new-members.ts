@@ -4,9 +4,9 @@ import type { ClusterMember } from '@quorate/client';
 import {
   ConfigurationError,
   options as memberOptions,
-  parseConfiguration,
   type ServerConfiguration,
 } from '@quorate/server/configuration';
+import { readConfiguration } from '@quorate/server/internal/read-configuration';
 import { usageError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { Check, type Finding } from '../doctor/examination.ts';
@@ -44,8 +44,8 @@ export function planMembers(
   );
   const check = new Check('flags');
   const notes = new Map<string, Finding>();
-  const parse = (flags: readonly string[]): ReturnType<typeof parseConfiguration> =>
-    parseConfiguration({
+  const parse = (flags: readonly string[]): ReturnType<typeof readConfiguration> =>
+    readConfiguration({
       flags,
       environment: {},
       readFile: (path) => readFileSync(resolve(directory, path)),
@@ -62,11 +62,14 @@ export function planMembers(
       ...shared,
     ];
     try {
-      const { configuration: stated, warnings } = parse(flags);
-      for (const text of warnings.filter((each) => !ownFlag.test(each))) {
+      const { configuration: stated, warnings, overrides } = parse(flags);
+      for (const warning of warnings) {
+        if (ownFlag.test(`--${overrides.get(warning) ?? ''}`)) continue;
+        const text = String(warning);
         notes.set(text, check.found('warning', text, 'docs/reference/etcd-flags.md has the differences.'));
       }
-      if ([...given, ...warnings].some((text) => /^--?listen-client-urls/.test(text))) {
+      const replaced = [...given.map((word) => ownFlag.exec(word)?.[1]), ...overrides.values()];
+      if (replaced.includes('listen-client-urls')) {
         const text = 'listen-client-urls is replaced: each member listens at its advertised URLs';
         notes.set(text, check.found('warning', text, 'Add other URLs, such as 127.0.0.1, to the commands.'));
       }

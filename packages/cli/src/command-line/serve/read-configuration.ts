@@ -5,13 +5,8 @@ import { clientVariables } from '../connection/client-variables.ts';
 import type { Context } from '../context.ts';
 
 /** The configuration of a member, from flags, variables and its file. Throws a ConfigurationError. */
-export function readConfiguration(
-  flags: readonly string[],
-  context: Context,
-  writesBackup = true,
-): ParsedConfiguration {
+export function readConfiguration(flags: readonly string[], context: Context): ParsedConfiguration {
   return parseConfiguration({
-    writesBackup,
     flags,
     environment: memberEnvironment(context),
     readFile: (path) => readFileSync(resolve(context.directory, path)),
