@@ -42,7 +42,7 @@ export function parseTime(
     .replaceAll('\u2212', '-');
   const refuse = (problem: string, hint = examples): CliError =>
     usageError(`${what} ${JSON.stringify(typed)} ${problem}`, hint);
-  if (/\d ?M\b/.test(text)) throw refuse('could mean minutes or months');
+  if (/(?<![Hh] ?\d*)\d ?M\b/.test(text)) throw refuse('could mean minutes or months');
   const ms =
     parseEpoch(text) ??
     parseRelative(text.toLowerCase(), nowMs) ??

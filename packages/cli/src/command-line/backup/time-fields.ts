@@ -39,6 +39,8 @@ const clock = String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::${seconds})?(?: ?(?<h
 const zone = '(?: ?(?<zone>[a-z+-].*))?';
 /** Where a number after a sign could be a time of day, only a zone that begins with a letter may follow. */
 const namedZone = '(?: ?(?<zone>[a-z].*))?';
+/** After a date alone, a hyphen begins an offset only if a space precedes it. */
+const zoneOfDate = '(?: ?(?<zone>(?:[a-z+]|(?<= )-).*))?';
 
 const isoDate = String.raw`${year}[-/.](?<month>\d\d?)[-/.]${day}`;
 const compactDate = String.raw`${year}(?<month>\d\d)(?<day>\d\d)`;
@@ -66,13 +68,20 @@ const forms: readonly RegExp[] = [
   String.raw`${isoDate}[T _-](?<hour>\d\d)[.-](?<minute>\d\d)[.-]${seconds}${zone}`,
   `${compactDate}[T _-]?${compactClock}${seconds}${zone}`,
   `${compactDate}[T _-]?${compactClock}${namedZone}`,
-  ...dates.map((date) => `${weekday}${date}${namedZone}`),
-  // 09:00-10:00 is a period.
-  `(?:(?<word>today|yesterday)(?:[T-]|,? (?:at )?))?${clock}(?!-)${zone}`,
-  `(?<word>today|yesterday)${namedZone}`,
+  ...dates.map((date) => `${weekday}${date}${zoneOfDate}`),
+  `(?:(?<word>today|yesterday)(?:[T-]|,? (?:at )?)|T)?${clock}${zone}`,
+  `(?<word>today|yesterday)${zoneOfDate}`,
 ].map((form) => new RegExp(`^${form}$`, 'i'));
 
 /** Null if the text, which has single spaces, is in no known form. */
 export function timeFields(text: string): TimeFields | null {
+  if (isPeriod(text)) return null;
   return forms.find((form) => form.test(text))?.exec(text)?.groups ?? null;
+}
+
+/** `09:00-10:00` and `23:00-01:00` are periods, while `14:05-05:00` has an offset. */
+function isPeriod(text: string): boolean {
+  const [, from, to] = /^\D*(\d\d?):\d\d-(\d\d?)(?::\d\d)?$/.exec(text) ?? [];
+  const hours = Number(to) - Number(from);
+  return hours >= 0 || hours + 24 <= 4;
 }
