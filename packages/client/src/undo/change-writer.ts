@@ -93,6 +93,18 @@ export class ChangeWriter {
     if (this.#refused !== null) throw this.#refused;
   }
 
+  /** Whether the first change is made and the last is not, as when another run of the same undo is halfway. */
+  async isHalfMade(): Promise<boolean> {
+    const { client, call } = this.#cluster;
+    const isMade = async (change: Change) => isResultOf(change, await client.get(change.key, call));
+    let last: Change | null = null;
+    for await (const change of this.#changes) {
+      if (last === null && !(await isMade(change))) return false;
+      last = change;
+    }
+    return last !== null && !(await isMade(last));
+  }
+
   async #writeBatch(batch: readonly Change[], skipsConflicts: boolean): Promise<boolean> {
     // A key may be created and deleted again between the transaction and the search for the conflict.
     for (let rest = batch, attempts = batch.length + 3; rest.length > 0; attempts -= 1) {
@@ -166,16 +178,29 @@ export class ChangeWriter {
       await this.#count(batch, revision);
       return true;
     }
-    await this.#transaction()
-      .if(compare(key, 'modRevision', '=', revision))
-      .then(
-        previous === null
-          ? operation.delete(key)
-          : operation.put(key, previous.value, { lease: previous.lease }),
-      )
-      .commit();
+    await this.#putBack(key, previous, revision);
     this.#note(key, 'changed');
     return false;
+  }
+
+  /** Takes back the write at `revision`, unless the key has changed again. */
+  async #putBack(key: Uint8Array, previous: Entry | null, revision: number): Promise<void> {
+    const { client } = this.#cluster;
+    const ifUnchanged = () => this.#transaction().if(compare(key, 'modRevision', '=', revision));
+    if (previous === null) {
+      await ifUnchanged().then(operation.delete(key)).commit();
+      return;
+    }
+    const { value, lease } = previous;
+    try {
+      await ifUnchanged()
+        .then(operation.put(key, value, { lease }))
+        .commit();
+    } catch (error) {
+      // The other value may leave no room for a condition either.
+      if (!hasCode(error, 'request-too-large')) throw error;
+      if ((await ifUnchanged().commit()).succeeded) await client.put(key, value, { lease });
+    }
   }
 
   async #count(batch: readonly Change[], revision: number): Promise<void> {

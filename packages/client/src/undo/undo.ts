@@ -100,6 +100,8 @@ export class Undo implements AsyncDisposable {
       return true;
     }
     if (writer.written > 0) return false;
+    // Another run of this undo needs the same file.
+    if (this.kept !== null && (await writer.isHalfMade())) return false;
     // Nothing has begun, so the next run should make a new preview, if it still can.
     const { past } = preview;
     const isLost = past.source === 'history' && (await pastInHistory(cluster, request.prefix, past)) === null;

@@ -197,12 +197,35 @@ describe('undo', () => {
     });
   }
 
+  test('a user without a home directory undoes what takes several transactions', async () => {
+    const to = await fill('homeless/', 'abcdef');
+    await client.deleteRange({ prefix: 'homeless/' });
+    const line = `undo --prefix homeless/ --to ${to} --yes --timeout 2m -e ${member.clientUrls.join()}`;
+    const environment = { HOME: import.meta.filename, TMPDIR: directory };
+    const { stdout, stderr } = await runCommand(line.split(' '), { environment });
+    assert.match(stdout, /6 keys put back in 2 transactions/);
+    assert.match(stderr, /which a reboot may empty/);
+  });
+
   test('a value comes back that leaves no room for a condition', async () => {
     const prefix = 'g'.repeat(500);
     const to = await fill(prefix, 'a', 'v'.repeat(599_400));
     await client.deleteRange({ prefix });
     assert.equal((await undo(prefix, to, '--yes')).stderr, '');
     assert.equal((await client.get(`${prefix}a`))?.value.length, 599_400);
+  });
+
+  test('a write between the check and the put of such a value is kept', async (context) => {
+    const key = 'h'.repeat(501);
+    const put = client.put.bind(client);
+    for (const theirs of ['small', 't'.repeat(599_400)]) {
+      const { revision } = await put(key, 'v'.repeat(599_400));
+      await client.delete(key);
+      const racing = async (...call: Parameters<typeof put>) => put(key, theirs).then(() => put(...call));
+      context.mock.method(QuorateClient.prototype, 'put', racing, { times: 1 });
+      assert.equal((await undo(key, revision, '--yes')).code, 1);
+      assert((await client.get(key))?.text() === theirs);
+    }
   });
 
   test('what exceeds a transaction is written in parts, also if it is compacted after the preview', async () => {

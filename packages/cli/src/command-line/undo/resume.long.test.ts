@@ -111,3 +111,13 @@ test('nothing is written if the disk has no room for the plan', async () => {
   await assert.rejects(scene.run(), { problem: { code: 'journal', path: '/state/undo' } });
   assert.deepEqual([await scene.client.count({ prefix }), [...scene.disk.files()]], [0, []]);
 });
+
+test('of two runs at once, the one that loses leaves the plan to the other', async () => {
+  await using scene = await afterMistake();
+  await using late = await scene.prepare();
+  await scene.interrupt();
+  assert.equal(await late.write(false), false);
+  await scene.client.compact(scene.revision + 1);
+  assert(await scene.run());
+  assert.deepEqual([await scene.client.count({ prefix }), [...scene.disk.files()]], [300, []]);
+});

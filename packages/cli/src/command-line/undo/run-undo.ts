@@ -52,6 +52,11 @@ async function confirmAndApply(undo: Undo, request: UndoCommand, cli: Invocation
   if (options.json !== true || asks) {
     await write(options.json === true ? context.stderr : context.stdout, previewText(request, undo));
   }
+  if (undo.kept !== null && undo.kept.progress.position > 0) {
+    context.stderr.write(
+      `warning: the keys that the earlier run wrote are not compared again. Afterwards, --to ${preview.past.revision} --dry-run shows what still differs\n`,
+    );
+  }
   const finish = (status: Status, text: string): Promise<void> =>
     cli.print(options, { status, ...previewToJson(preview), ...resultToJson(undo) }, text);
   if (changes.count === 0) {

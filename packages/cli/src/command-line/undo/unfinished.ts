@@ -1,25 +1,17 @@
 import { randomUUID } from 'node:crypto';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { UndoJournal } from '@quorate/client/internal/undo';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { CliError, usageError } from '../cli-error.ts';
 import { confirm } from '../confirm.ts';
 import type { Context } from '../context.ts';
+import { defaultStateDirectory } from './state-directory.ts';
 import type { UndoCommand } from './undo-options.ts';
 
-/** The journal is not in the temporary directory, which a reboot may empty. */
-export function journalOf(
-  { options, clusterId }: UndoCommand,
-  { environment, directory }: Context,
-): UndoJournal {
+export function journalOf({ options, clusterId }: UndoCommand, context: Context): UndoJournal {
   if (options.stateDir === '') throw usageError('--state-dir is empty');
-  const variable = (name: string) => (environment[name] === '' ? undefined : environment[name]);
-  const state = (): string =>
-    variable('XDG_STATE_HOME') ??
-    variable('LOCALAPPDATA') ??
-    join(variable('HOME') ?? homedir(), '.local', 'state');
-  const path = resolve(directory, options.stateDir ?? join(state(), 'quorate-undo'));
+  const path = resolve(context.directory, options.stateDir ?? defaultStateDirectory(context));
   return new UndoJournal(
     new NodeFileSystem(),
     path,
