@@ -2,6 +2,7 @@ import { encodeCommand, thisMember } from '@quorate/kv';
 import { marksMax, Timeline, versionOfKind } from '@quorate/kv/internal';
 import type { RevisionSpan, TimeMark } from '@quorate/protocol';
 import type { Input, MonotonicMs } from '@quorate/raft';
+import { ApplyStall } from '../apply-stall.ts';
 import { askClockSkew } from '../clock-skew.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
@@ -18,6 +19,7 @@ const collectMs = 1_000;
  */
 export class RevisionTimes implements Feature {
   readonly #driver: Driver;
+  readonly #stall: ApplyStall;
   readonly #notes = new Timeline();
   /** The newest revision that this member has seen to be the latest. It is not among the notes yet. */
   readonly #latest = { revision: 0, fromMs: 0, untilMs: 0 };
@@ -36,6 +38,7 @@ export class RevisionTimes implements Feature {
 
   constructor(driver: Driver) {
     this.#driver = driver;
+    this.#stall = new ApplyStall(driver);
   }
 
   /** The oldest first, and at most 2,048. The older they are, the more revisions between them are left out. */
@@ -63,7 +66,9 @@ export class RevisionTimes implements Feature {
 
   ticked(): void {
     this.#notes.forgetBefore(this.#loggedRevision);
-    this.#look(this.#driver.clock.monotonicMs());
+    const nowMs = this.#driver.clock.monotonicMs();
+    this.#stall.ticked(nowMs);
+    this.#look(nowMs);
   }
 
   turn(): void {
@@ -102,7 +107,11 @@ export class RevisionTimes implements Feature {
     const { core, store } = this.#driver;
     const wasCurrent = this.#isCurrent;
     // A busy member always has more to apply, but its clients cannot have seen that for long.
-    const hasAll = core.role === 'leader' || store.appliedIndex >= Math.max(this.#leaderCommit, core.commit);
+    const dueIndex =
+      core.role === 'leader'
+        ? Math.min(core.commit, this.#stall.lateThrough(nowMs))
+        : Math.max(this.#leaderCommit, core.commit);
+    const hasAll = store.appliedIndex >= dueIndex;
     this.#isCurrent = hasAll && core.leader !== null && store.appliedTerm === core.term;
     if (!this.#isCurrent) return;
     this.#note(store.revision, nowMs, wasCurrent);

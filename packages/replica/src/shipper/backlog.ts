@@ -1,6 +1,7 @@
 import type { Mark } from '@quorate/backup/internal';
 import { decodeCommand } from '@quorate/kv';
 import { toLogIndex } from '@quorate/raft';
+import { ApplyStall } from '../apply-stall.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { AppliedBatch } from '../driver/feature.ts';
 import type { AppliedLog } from './applied-log.ts';
@@ -9,6 +10,7 @@ import { isWriteWithoutRevision, type WriteTimes } from './write-times.ts';
 
 /** Notes in `WriteTimes` the writes that the bucket may lack: those that this process applies, and those of an earlier one. */
 export class Backlog {
+  readonly stall: ApplyStall;
   readonly #driver: Driver;
   readonly #log: AppliedLog;
   readonly #times: WriteTimes;
@@ -19,6 +21,7 @@ export class Backlog {
   constructor(driver: Driver, log: AppliedLog, times: WriteTimes) {
     const { store } = driver;
     this.#driver = driver;
+    this.stall = new ApplyStall(driver);
     this.#log = log;
     this.#times = times;
     this.#unseenThrough = store.appliedIndex;
@@ -29,12 +32,15 @@ export class Backlog {
     for (const { index, command, outcome } of results) {
       if (isWriteWithoutRevision(command) && outcome.ok) this.#otherWriteIndex = index;
     }
-    const { store, core } = this.#driver;
+    const { store, core, clock } = this.#driver;
     // Within an entry, the store's revision may be past that of `last`.
     if (store.isWithinEntry) return;
     // Only the leader that has proposed an entry knows that it did not take effect long ago.
     const firstIndex = toLogIndex(this.#times.lastIndex + 1);
-    const isWitnessed = core.role === 'leader' && core.termAt(firstIndex) === core.term;
+    const isWitnessed =
+      core.role === 'leader' &&
+      core.termAt(firstIndex) === core.term &&
+      firstIndex > this.stall.lateThrough(clock.monotonicMs());
     this.#times.add(last.index, store.revision, this.#otherWriteIndex, isWitnessed);
   }
 

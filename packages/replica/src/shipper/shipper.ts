@@ -120,6 +120,7 @@ export class Shipper implements Feature {
 
   ticked(nowMs: MonotonicMs): void {
     this.turn();
+    this.#backlog.stall.ticked(nowMs);
     this.#noteCutPoint(nowMs);
     const { segments, snapshot, retention } = this.#jobs;
     const [maySend, maySnapshot, mayTidy] = [segments, snapshot, retention].map((job) => job.poll(nowMs));
