@@ -13,6 +13,8 @@ export class LoggedTimes {
   readonly #from: Mark;
   readonly #wallMs: number;
   #before: TimeMark;
+  /** Only a logged mark shows that its revision was still the latest at its date. An uploader may have applied it late. */
+  #isBeforeLogged = false;
   #after: TimeMark | null = null;
   #last: TimeMark;
   /** Changes of users make no revision, and so have no date. Each is between two marked revisions, of which this has the first. */
@@ -47,7 +49,7 @@ export class LoggedTimes {
     const { dateMs } = this.#before;
     const revision = Math.min(this.#before.revision, limit);
     const highest = Math.min(this.#after?.revision ?? limit, limit);
-    const isNear = this.#after !== null && this.#wallMs - dateMs <= precisionMs;
+    const isNear = this.#isBeforeLogged && this.#after !== null && this.#wallMs - dateMs <= precisionMs;
     const hasUserChange = [...this.#userChanges].some(([from, to]) => from <= revision && revision <= to);
     return { revision, wallMs: dateMs, highest, isKnown: (revision === highest || isNear) && !hasUserChange };
   }
@@ -60,5 +62,6 @@ export class LoggedTimes {
     this.#last = mark;
     if (this.#after === null && mark.dateMs <= this.#wallMs) this.#before = mark;
     else this.#after ??= mark;
+    this.#isBeforeLogged ||= this.#before === mark;
   }
 }

@@ -42,7 +42,9 @@ class TimeSearch {
 
   async run(): Promise<TimedState> {
     const before = await this.#lastMarkBefore();
-    if (await this.#seemsTooEarly(before)) throw this.#clocksDisagree(before, await this.#firstCandidate());
+    if (await this.#seemsTooEarly(before)) {
+      throw this.#clocksDisagree(await this.#lastUndatedAfter(before), await this.#firstCandidate());
+    }
     for await (const step of this.#stepsAfter(before)) {
       if (step.earliestMs > this.#wallMs - precisionMs) {
         if (this.#seemsTooLate(step)) throw this.#clocksDisagree(before, step);
@@ -79,6 +81,16 @@ class TimeSearch {
     const object = this.#objects[at] ?? this.#place.span.start;
     const marks = object.kind === 'segment' ? (await this.#fetch(object)).marks : [];
     return marks.findLast(({ wallMs }) => wallMs <= this.#wallMs) ?? this.#objects[at - 1] ?? object;
+  }
+
+  /** The entries that an uploader has only found may all be from before the time. */
+  async #lastUndatedAfter(before: Mark): Promise<Mark> {
+    let last = before;
+    for await (const step of this.#stepsAfter(before)) {
+      if (step.earliestMs > 0) break;
+      last = step;
+    }
+    return last;
   }
 
   /** Whether an earlier entry is known to have a later date. */
