@@ -50,9 +50,10 @@ function faultOf(drill: Drill, { truth, timeline }: TrueHistory): string | null 
     case 'verified':
       return wrongVerdict(drill, outcome.chains);
     case 'refused':
-      return isJustified(drill, target, outcome.error, timeline)
+      return isJustified(drill, target, outcome.error, timeline) &&
+        offersBothSides(drill, outcome.error, timeline)
         ? null
-        : `was refused: ${outcome.error.message}`;
+        : `was refused${target?.kind === 'time' ? ` (${timeline.describe(target.wallMs)})` : ''}: ${outcome.error.message}`;
     case 'found': {
       const { revision, state } = outcome;
       const wrong = target === null ? null : wrongChoice(drill, target, revision, timeline);
@@ -101,6 +102,15 @@ function isJustified(
     const isHeld = held.has(Math.min(first - 1, held.newest), Math.min(last, held.newest));
     return !isHeld || !timeline.isWitnessed(target.wallMs);
   });
+}
+
+/** The revisions that a refusal offers for an unknown moment must enclose it. */
+function offersBothSides({ task, before }: Drill, { message }: BackupError, timeline: Timeline): boolean {
+  if (task.kind === 'verify' || task.target.kind !== 'time') return true;
+  if (!timeline.areClocksRight || !message.includes('is not known')) return true;
+  const offered = Array.from(message.matchAll(/revision (\d+)/g), ([, revision]) => Number(revision));
+  const { first, last } = timeline.around(task.target.wallMs);
+  return Math.min(...offered) < last && Math.max(...offered) >= Math.min(first, before.newest);
 }
 
 /** The digest also covers the history of the keys, leases, users and client sessions. */

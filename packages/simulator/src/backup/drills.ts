@@ -1,6 +1,6 @@
 import type { Bucket } from '@quorate/backup/internal';
 import type { Target } from '@quorate/backup/internal/reader';
-import { MemoryBucket } from '@quorate/backup/testing/memory-bucket';
+import type { MemoryBucket } from '@quorate/backup/testing/memory-bucket';
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import { openMemoryReader } from '@quorate/replica/testing/plain-backup';
 import { Life } from '../host/life.ts';
@@ -48,12 +48,10 @@ export class Drills {
 
   /** Drills on what is left in the bucket, and on every object that it ever had. */
   async finish(): Promise<void> {
-    const { content, changes } = this.#bucket;
+    const { content, ever } = this.#bucket;
     for (const kind of ['newest', 'revision', 'time'] as const) {
       await this.#run({ kind: 'restore', target: this.#drawTarget(kind) }, content);
     }
-    const ever = new MemoryBucket();
-    for (const { name, bytes } of changes) if (bytes !== null) ever.objects.set(name, bytes);
     // `verify` compares the snapshots of a span with each other, so its end shows that all are true.
     await this.#run({ kind: 'verify' }, ever);
     const all = new Holdings(ever.objects.keys());
@@ -82,6 +80,7 @@ export class Drills {
     const before = new Holdings(content.objects.keys());
     const outcome = await perform(task, openMemoryReader(bucket, { nowMs: dateMs }));
     this.done.push({ task, outcome, dateMs, before, after: new Holdings(content.objects.keys()) });
-    this.#parts.trace.story('operator', `${JSON.stringify(task)}: ${outcome.kind}`);
+    const text = outcome.kind === 'refused' ? outcome.error.message : outcome.kind;
+    this.#parts.trace.story('operator', `${JSON.stringify(task)}: ${text}`);
   }
 }

@@ -24,6 +24,8 @@ export class SimulatedBucket {
   readonly changes: BucketChange[] = [];
   /** The content, without delays and faults. */
   readonly content = new MemoryBucket();
+  /** Every object that was ever created. */
+  readonly ever = new MemoryBucket();
   readonly #plan: BackupPlan;
   readonly #kernel: Kernel;
   readonly #trace: Trace;
@@ -75,7 +77,7 @@ export class SimulatedBucket {
   }
 
   #change({ host, life }: Omit<Caller, 'signal'>, name: string, bytes: Uint8Array | null): void {
-    if (bytes !== null) this.content.objects.set(name, bytes);
+    if (bytes !== null) for (const { objects } of [this.content, this.ever]) objects.set(name, bytes);
     else if (!this.content.objects.delete(name)) return;
     this.changes.push({ atUs: this.#kernel.nowUs, life, name, bytes });
     this.#trace.story(`n${host + 1}`, `${bytes === null ? 'removes' : 'creates'} ${name}`);

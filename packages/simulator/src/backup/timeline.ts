@@ -1,3 +1,4 @@
+import type { Segment } from '@quorate/backup/internal';
 import type { Life } from '../host/life.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
 import type { RunPlan } from '../plan/plan.ts';
@@ -5,25 +6,50 @@ import type { RunParts } from '../workload/programs.ts';
 
 /** A leader takes its date for right within a second and half a round trip. */
 export const unnoticedSkewMs = 1500;
+export const slowingFaults: ReadonlySet<string> = new Set([
+  'disk-stall',
+  'slow-disk',
+  'disk-full',
+  'stutter',
+  'pause',
+]);
 /** A restore by time gives a state that was the latest at most this long before. */
 const precisionMs = 200;
 
-/** When a revision first showed on any member, by the true date, and which process uploaded it first. */
-type Birth = { readonly dateMs: number; readonly life: Life | null; readonly term: number; uploader?: Life };
+/** When a revision first showed on any member, by the true date, and in which process. */
+type Birth = {
+  readonly dateMs: number;
+  readonly life: Life | null;
+  readonly term: number;
+  readonly uploaders: Set<Life>;
+  /** Whether another process uploaded it in the format that cannot tell so (FORMAT.md of the backup, "Limits"). */
+  mayBeDatedLate?: true;
+};
 
 /** The true dates of the revisions, and how well the members could know them. */
 export class Timeline {
+  readonly areClocksRight: boolean;
   readonly #parts: RunParts;
-  readonly #areClocksRight: boolean;
   /** By revision. */
-  readonly #births: Birth[] = [0, 1].map(() => ({ dateMs: -Infinity, life: null, term: 0 }));
+  readonly #births: Birth[] = [0, 1].map(() => ({
+    dateMs: -Infinity,
+    life: null,
+    term: 0,
+    uploaders: new Set(),
+  }));
   /** The errors of the date that no majority of right clocks contradicted. */
   readonly #believedOffsetsMs = new Set([0]);
-  #uploaded = 0;
+  /** The true dates between which a member may have stood still. */
+  readonly #stalls: readonly (readonly [number, number])[];
 
   constructor({ clockRates, faults }: RunPlan, parts: RunParts) {
-    this.#areClocksRight = clockRates.every((rate) => rate === 1) && !faults.some((fault) => 'byMs' in fault);
+    this.areClocksRight = clockRates.every((rate) => rate === 1) && !faults.some((fault) => 'byMs' in fault);
     this.#parts = parts;
+    this.#stalls = faults.flatMap((fault) =>
+      'forMs' in fault && slowingFaults.has(fault.kind)
+        ? [[wallOriginMs + fault.atMs, wallOriginMs + fault.atMs + 2 * fault.forMs]]
+        : [],
+    );
   }
 
   get nowMs(): number {
@@ -34,16 +60,25 @@ export class Timeline {
     return this.#births.length - 1;
   }
 
-  applied(host: number, term: number): void {
-    const { life = null, store = null } = this.#parts.cluster.at(host) ?? {};
-    if (store === null || store.isInstalling) return;
-    while (this.revision < store.revision) this.#births.push({ dateMs: this.nowMs, life, term });
-    this.noteClocks();
+  /** Call it after every event. */
+  observe(): void {
+    for (const { life, store } of this.#parts.cluster.members) {
+      if (store === null || store.isInstalling) continue;
+      while (this.revision < store.revision) {
+        this.#births.push({ dateMs: this.nowMs, life, term: store.appliedTerm, uploaders: new Set() });
+        this.noteClocks();
+      }
+    }
   }
 
-  uploaded(life: Life, revision: number): void {
-    for (const birth of this.#births.slice(this.#uploaded + 1, revision + 1)) birth.uploader = life;
-    this.#uploaded = Math.max(this.#uploaded, revision);
+  /** `previous` is the revision before the segment. */
+  uploaded(life: Life, { entries, marks }: Segment, previous: number): void {
+    const { revision = 0, earliestMs } = marks.at(-1) ?? {};
+    for (const birth of this.#births.slice(previous + 1, revision + 1)) {
+      birth.uploaders.add(life);
+      const seemsWitnessed = earliestMs === undefined && birth.term === entries.at(-1)?.term;
+      if (seemsWitnessed && life !== birth.life) birth.mayBeDatedLate = true;
+    }
   }
 
   noteClocks(): void {
@@ -56,7 +91,7 @@ export class Timeline {
   /** The oldest revision that may stand for a date, and the first that is too late for it. */
   around(dateMs: number): { readonly first: number; readonly last: number } {
     const { tickMs, electionTimeoutTicks } = this.#parts.cluster.plan;
-    const errorMs = this.#areClocksRight ? 2 : unnoticedSkewMs;
+    const errorMs = this.areClocksRight ? 2 : unnoticedSkewMs;
     const handoverMs = this.isWitnessed(dateMs) ? 0 : tickMs * electionTimeoutTicks;
     return {
       first: this.#revisionAt(dateMs - precisionMs - handoverMs - errorMs),
@@ -68,12 +103,16 @@ export class Timeline {
   wrongRevision(dateMs: number, revision: number, newest: number): string | null {
     for (const offsetMs of this.#believedOffsetsMs) {
       const { first, last } = this.around(dateMs - offsetMs);
-      if (revision >= Math.min(first, newest) && revision < last) return null;
+      const isRecent =
+        revision >= Math.min(first, newest) || this.#births[revision + 1]?.mayBeDatedLate === true;
+      if (isRecent && revision < last) return null;
     }
-    const [fromMs, toMs] = [revision, revision + 1].map((one) =>
-      Math.round((this.#births[one]?.dateMs ?? Infinity) - wallOriginMs),
-    );
-    return `gave revision ${revision}, the latest from ${fromMs} to ${toMs} ms, but ${dateMs - wallOriginMs} ms had revision ${this.#revisionAt(dateMs)}`;
+    return `gave ${this.#describeRevision(revision)}, but ${this.describe(dateMs)}`;
+  }
+
+  describe(dateMs: number): string {
+    const witness = this.isWitnessed(dateMs) ? 'with' : 'without';
+    return `${dateMs - wallOriginMs} ms had ${this.#describeRevision(this.#revisionAt(dateMs))}, ${witness} a witness`;
   }
 
   /** Whether one leader with a right clock made and uploaded the revisions on both sides of a date. */
@@ -84,11 +123,25 @@ export class Timeline {
     );
     const [first] = births;
     return (
-      this.#areClocksRight &&
+      this.areClocksRight &&
+      !this.#stalls.some(([fromMs, toMs]) =>
+        births.some((birth) => fromMs <= birth.dateMs && birth.dateMs <= toMs + precisionMs),
+      ) &&
       births.every(
-        ({ life, term, uploader }) => life === first?.life && term === first.term && uploader === life,
+        ({ life, term, uploaders }) =>
+          life === first?.life &&
+          term === first.term &&
+          life !== null &&
+          uploaders.size === 1 &&
+          uploaders.has(life),
       )
     );
+  }
+
+  #describeRevision(revision: number): string {
+    const bornMs = (one: number): number =>
+      Math.round((this.#births[one]?.dateMs ?? Infinity) - wallOriginMs);
+    return `revision ${revision}, the latest from ${bornMs(revision)} to ${bornMs(revision + 1)} ms`;
   }
 
   #revisionAt(dateMs: number): number {

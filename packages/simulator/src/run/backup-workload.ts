@@ -1,4 +1,4 @@
-import { parseObjectName } from '@quorate/backup/internal';
+import { parseObjectName, readSegment } from '@quorate/backup/internal';
 import type { Entry } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
 import type { BackupOptions } from '@quorate/replica';
@@ -7,7 +7,7 @@ import { checkRemovals, Holdings } from '../backup/bucket-history.ts';
 import { judgeDrills } from '../backup/drill-judge.ts';
 import { Drills } from '../backup/drills.ts';
 import { SimulatedBucket } from '../backup/simulated-bucket.ts';
-import { Timeline, unnoticedSkewMs } from '../backup/timeline.ts';
+import { slowingFaults, Timeline, unnoticedSkewMs } from '../backup/timeline.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { Life } from '../host/life.ts';
 import type { BackupPlan, RunPlan } from '../plan/plan.ts';
@@ -41,13 +41,6 @@ const sampleEveryMs = 250;
 const lossMaxMs = 2000;
 /** After the faults, an attempt that hangs may have up to 32 times `stallMs` left. */
 const settleMaxMs = 20_000;
-const slowingFaults: ReadonlySet<string> = new Set([
-  'disk-stall',
-  'slow-disk',
-  'disk-full',
-  'stutter',
-  'pause',
-]);
 
 /** The continuous backup of a run, and its judge. */
 export class BackupWorkload implements Workload {
@@ -130,10 +123,14 @@ export class BackupWorkload implements Workload {
   }
 
   /** Runs the last drills, and compares all of them with the committed `entries`. */
-  async restore(entries: readonly Entry[], { truth }: LogReplay): Promise<Violation | null> {
+  async restore(entries: readonly Entry[], { truth, revisions }: LogReplay): Promise<Violation | null> {
     const { timeline } = this;
-    for (const { life, name } of this.bucket.changes)
-      timeline.uploaded(life, parseObjectName(name)?.revision ?? 0);
+    const source = { bucket: this.bucket.ever, sealer: plainSealer() };
+    for (const { life, name, bytes } of this.bucket.changes) {
+      const object = parseObjectName(name);
+      if (bytes === null || object?.kind !== 'segment') continue;
+      timeline.uploaded(life, await readSegment(source, object), revisions[object.firstIndex - 2] ?? 1);
+    }
     await this.#drills.finish();
     return judgeDrills(this.#drills.done, { entries, truth, timeline });
   }

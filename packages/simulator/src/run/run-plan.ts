@@ -199,7 +199,10 @@ class Run {
     for (const workload of this.#workloads) workload.start();
     this.#kernel.schedule(this.#plan.durationMs * 1000, () => this.#recover());
     try {
-      await this.#kernel.run(Number.MAX_SAFE_INTEGER, () => this.#isOver);
+      await this.#kernel.run(Number.MAX_SAFE_INTEGER, () => {
+        this.#backup?.timeline.observe();
+        return this.#isOver;
+      });
       if (this.#violation === null) {
         const { appliedEntries } = this.#checkers.stateMachineSafety;
         const replay = LogReplay.run(appliedEntries);
@@ -254,7 +257,6 @@ class Run {
         this.#noteLeader(member, core);
         this.#snapshotCounts.observe(member.host, input);
         if (input.type === 'applied') {
-          this.#backup?.timeline.applied(member.host, core.term);
           this.#observeStore(member, false);
         } else if (input.type === 'snapshot-installed') {
           this.#observeStore(member, true);
