@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { catalogOf } from '../format/catalog.ts';
-import { type BackupObject, newChainName, objectName } from '../format/object-name.ts';
+import { type BackupObject, clusterPrefix, newChainName, objectName } from '../format/object-name.ts';
 import { endOf, recordName } from '../format/restore-record.ts';
 import type { Target } from './choose-span.ts';
 import { Lineage } from './lineage.ts';
@@ -9,7 +9,7 @@ import { planRestore } from './plan-restore.ts';
 
 /** The names in a bucket. Cluster 1 has the revisions 1 to 20, at the times 1 to 20. */
 class Names {
-  readonly #names: string[] = [];
+  #names: string[] = [];
   readonly #last = new Map<bigint, BackupObject>();
 
   constructor() {
@@ -24,6 +24,10 @@ class Names {
     const object = { kind, clusterId, chain: newChainName(0, 0), revision, wallMs, ...links } as const;
     this.#last.set(clusterId, object);
     this.#names.push(objectName(object));
+  }
+
+  deleteFolder(clusterId: bigint): void {
+    this.#names = this.#names.filter((name) => !name.startsWith(clusterPrefix(clusterId)));
   }
 
   catalog() {
@@ -134,4 +138,15 @@ test('a cluster without a snapshot stands for its source only if that has the sa
   await assert.rejects(names.choose(), /up to revision 123 cannot be restored.* --cluster 1 --revision 20$/);
   names.announce(await names.plan(1n, 15, 100), 200);
   await assert.rejects(names.choose(), /--cluster 1 --revision 15$/);
+});
+
+test('the times of a cluster whose folder was deleted are refused, and the line goes on', async () => {
+  const names = new Names();
+  const second = names.run(await names.plan(1n, 20, 100), 100);
+  const third = names.run(await names.plan(second, 130, 100), 200);
+  names.deleteFolder(second);
+  await assert.rejects(names.choose(at(150)), { code: 'missing' });
+  assert.deepEqual([await names.choose(at(50)), await names.choose()], [1n, third]);
+  names.deleteFolder(1n);
+  assert.equal(await names.choose(), third);
 });

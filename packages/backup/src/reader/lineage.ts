@@ -111,6 +111,15 @@ export class Lineage {
   #restorable(cluster: ClusterLife): ClusterLife {
     const { id, chains, origin, revision } = cluster;
     if (origin === null || chains.some(({ spans }) => spans.length > 0)) return cluster;
+    const hadObjects = this.#records.some(
+      (one) => one.replacedId === id && one.replacedEnd !== endOf(undefined),
+    );
+    if (hadObjects && chains.length === 0) {
+      throw new BackupError(
+        'missing',
+        `cluster ${id.toString(16)} had this moment, but its backup was deleted`,
+      );
+    }
     const source = this.clusters.find((one) => one.id === origin.sourceId);
     const hasWrites = revision > origin.startRevision;
     if (!hasWrites && source?.revision === origin.sourceRevision && source.chains.length > 0) return source;

@@ -38,6 +38,8 @@ export class Retention {
     const nowMs = this.#driver.clock.monotonicMs();
     this.#creditMs = Math.min(this.#creditMs + speedMax * (nowMs - this.#creditedAtMs), speedMax * everyMs);
     this.#creditedAtMs = nowMs;
+    // First, because a bucket may refuse every removal.
+    await new Succession(this.#driver, this.#options).disputeClaims(attempt);
     const chains = await this.#ownChains(current, own, attempt);
     const cutoffMs = (await this.#agreedWallMs()) - this.#options.retentionMs;
     let kept: readonly Stored[] = [];
@@ -49,19 +51,7 @@ export class Retention {
       if (bases.length > 0 && kept.length <= 1)
         await this.#removeRest({ ...chain, snapshots: kept }, bases, attempt);
     }
-    await new Succession(this.#driver, this.#options).maintain(
-      cutoffMs,
-      async (id) => this.#removeReplaced(id, cutoffMs, attempt),
-      attempt,
-    );
     return kept;
-  }
-
-  /** Removes a chain of a cluster that a restore has replaced. Resolves with whether it is gone. */
-  async #removeReplaced(id: ChainId, cutoffMs: number, attempt: Attempt): Promise<boolean> {
-    const snapshots = await allOf(listObjects(this.#options.bucket, id, { kind: 'snapshot' }, attempt));
-    const kept = await this.#trim({ id, snapshots }, cutoffMs, attempt);
-    return kept.length <= 1 && this.#removeRest({ id, snapshots: kept }, [{ index: Infinity }], attempt);
   }
 
   /** The oldest first, and `current` last. */
@@ -107,11 +97,7 @@ export class Retention {
   }
 
   /** Removes the rest of a given-up chain, if a later chain has a snapshot from after its end and before the cutoff. */
-  async #removeRest(
-    { id, snapshots }: Listed,
-    bases: readonly Pick<Stored, 'index'>[],
-    attempt: Attempt,
-  ): Promise<boolean> {
+  async #removeRest({ id, snapshots }: Listed, bases: readonly Stored[], attempt: Attempt): Promise<void> {
     const [snapshot] = snapshots;
     let end = snapshot;
     const fromIndex = snapshot?.index ?? 0;
@@ -122,12 +108,10 @@ export class Retention {
       attempt,
     ))
       end = segment;
-    if (end === undefined) return true;
-    if (!bases.some(({ index }) => index >= end.index)) return false;
-    if (!this.#spend(end.wallMs - (snapshot ?? end).wallMs)) return false;
+    if (end === undefined || !bases.some(({ index }) => index >= end.index)) return;
+    if (!this.#spend(end.wallMs - (snapshot ?? end).wallMs)) return;
     if (snapshot !== undefined) await this.#remove(snapshot, attempt);
     await this.#removeSegmentsBefore(id, end.index + 1, attempt);
-    return true;
   }
 
   #spend(historyMs: number): boolean {

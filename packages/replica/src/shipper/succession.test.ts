@@ -14,17 +14,24 @@ async function newest(cluster: BackedUpCluster): Promise<bigint> {
   return (await (await cluster.reader()).locate({ kind: 'newest' })).chain.clusterId;
 }
 
-test('restored clusters record their line, warn of revisions in use, and remove their expired ancestors', async () => {
+test('restored clusters record their line, and warn of revisions in use', async () => {
   const warnings: string[] = [];
   const logger = { ...silentLogger, warn: (_: object, message: string) => void warnings.push(message) };
   await using first = await BackedUpCluster.begin({ members: 1 });
   await using second = await restored(first, 8n, { differs: () => ({ logger }) });
   assert.match(warnings.join(), /goes on from revision 1, .* has reached 2, .* fencing tokens/);
-  await using third = await restored(second, 9n, { retentionMs: 500 });
-  await third.clock.advance(200);
+  await using third = await restored(second, 9n);
   assert.deepEqual([await newest(third), (await third.chains()).length], [9n, 3]);
-  await third.clock.until(() => [...third.bucket.objects.keys()].every((name) => /^0+9\//.test(name)));
-  assert.deepEqual(await third.restored(), [2]);
+});
+
+test('a test restore with a short retention leaves the backup of a stopped cluster whole', async () => {
+  await using stopped = await BackedUpCluster.begin({ members: 1 });
+  await stopped.put(3);
+  await stopped.shipped();
+  await stopped.close();
+  await using drill = await restored(stopped, 8n, { retentionMs: 300, seed: 200 });
+  await drill.clock.advance(1000);
+  assert.deepEqual(new Set(await drill.restored()), new Set([5, 2]));
 });
 
 for (const isIdle of [true, false]) {

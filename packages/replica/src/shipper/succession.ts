@@ -1,5 +1,4 @@
 import {
-  type ChainId,
   endOf,
   parseRecordName,
   reachable,
@@ -55,62 +54,13 @@ export class Succession {
     this.#warnOfReuse(lasts, startRevision === 0 ? store.revision : startRevision);
   }
 
-  /**
-   * Disputes records by which this cluster was replaced, and removes the clusters that it has replaced before the cutoff, the
-   * oldest first. `removeChain` resolves with whether the chain is gone.
-   */
-  async maintain(
-    cutoffMs: number,
-    removeChain: (id: ChainId) => Promise<boolean>,
-    attempt: Attempt,
-  ): Promise<void> {
-    const { clusterId } = this.#driver.options;
-    const { bucket } = this.#options;
-    const records = await this.#list(attempt);
-    const claims = undisputed(records);
-    for (const claim of claims) if (claim.replacedId === clusterId) await this.#dispute(claim, attempt);
-    const earlier = reachable(claims, [clusterId], 'earlier');
-    let line = claims.filter((one) => earlier.has(one.clusterId) && one.replacedId !== clusterId);
-    for (const id of [...earlier].toReversed()) {
-      if (!(await this.#hasExpired(id, line, cutoffMs, attempt))) continue;
-      for (const chain of await listChains(bucket, id, attempt)) {
-        if (!(await removeChain({ clusterId: id, chain }))) return;
-      }
-      for (const record of records.filter((one) => one.replacedId === id || one.clusterId === id)) {
-        attempt.progressed();
-        await bucket.remove(recordName(record), attempt.signal);
-      }
-      line = line.filter(({ replacedId }) => replacedId !== id);
+  /** Disputes the records by which this cluster was replaced. An idle cluster uploads nothing else that would show that it runs. */
+  async disputeClaims(attempt: Attempt): Promise<void> {
+    for (const claim of undisputed(await this.#list(attempt))) {
+      if (claim.replacedId === this.#driver.options.clusterId) await this.#dispute(claim, attempt);
     }
   }
 
-  /** Whether a cluster is the oldest of the line, has stayed silent, and a later one has a snapshot from before the cutoff. */
-  async #hasExpired(
-    id: bigint,
-    line: readonly RestoreRecord[],
-    cutoffMs: number,
-    attempt: Attempt,
-  ): Promise<boolean> {
-    if (line.some(({ clusterId }) => clusterId === id)) return false;
-    const old = line.filter(({ wallMs }) => wallMs <= cutoffMs);
-    const claims = old.filter(({ replacedId }) => replacedId === id);
-    if (claims.length === 0) return false;
-    const last = await this.#lastObject(id, attempt);
-    if ((last?.wallMs ?? 0) > cutoffMs) return false;
-    const successors = claims.flatMap((one) => (endOf(last) <= one.replacedEnd ? one.clusterId : []));
-    const { bucket } = this.#options;
-    for (const clusterId of reachable(old, successors, 'later')) {
-      for (const chain of await listChains(bucket, clusterId, attempt)) {
-        const snapshots = await allOf(
-          listObjects(bucket, { clusterId, chain }, { kind: 'snapshot' }, attempt),
-        );
-        if (snapshots.some(({ wallMs }) => wallMs <= cutoffMs)) return true;
-      }
-    }
-    return false;
-  }
-
-  /** An idle cluster uploads nothing else that would show that it runs. */
   async #dispute(claim: RestoreRecord, attempt: Attempt): Promise<void> {
     await this.#create({ ...claim, isDisputed: true }, attempt);
     const { logger = this.#driver.logger, bucket } = this.#options;
