@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { readCatalog } from '@quorate/backup/internal';
 import { MemoryBucket } from '@quorate/backup/testing';
 import { PutRequest } from '@quorate/protocol';
+import { BackedUpCluster } from '../testing/backed-up-cluster.ts';
 import { plainSealer } from '../testing/plain-backup.ts';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
 import { Schedule } from './schedule.ts';
@@ -74,4 +75,13 @@ test('the schedule makes seven full copies a week at two writes of 200 bytes a s
       [chain, copies] = [after(nowMs), copies + 1];
   }
   assert.equal(copies, 7);
+});
+
+test('a write that waits for a long interval has an age, but none that raises an alert', async () => {
+  await using cluster = await BackedUpCluster.begin({ members: 1, limits: { segmentEveryMs: 20_000 } });
+  await cluster.put();
+  await cluster.shipped();
+  await cluster.put();
+  await cluster.clock.advance(10_000);
+  assert.equal(cluster.member(1).backupStatus()?.ageMs, 7_000);
 });

@@ -85,10 +85,11 @@ export class Shipper implements Feature {
     const isRestorable = chain !== null && chain.snapshot !== null;
     const working = isRestorable && this.#isShipping ? 'shipping' : 'starting';
     const nowMs = this.#driver.clock.monotonicMs();
-    // A longer interval was asked for, and must not raise alerts.
-    const grantedMs = Math.max(0, this.#limits.segmentEveryMs - defaultBackupLimits.segmentEveryMs);
-    const dueSinceMs = (this.#pendingSinceMs ?? nowMs) + grantedMs;
-    const ageMs = Math.round(nowMs - Math.min(this.#state.unrestorableSinceMs ?? nowMs, dueSinceMs, nowMs));
+    // A longer interval was asked for, and must not raise alerts. But 0 would say that the backup lacks nothing.
+    const waitedMs = nowMs - (this.#pendingSinceMs ?? nowMs);
+    const overdueMs = Math.max(0, waitedMs - this.#limits.segmentEveryMs);
+    const countedMs = Math.min(waitedMs, defaultBackupLimits.segmentEveryMs + overdueMs);
+    const ageMs = Math.round(Math.max(countedMs, nowMs - (this.#state.unrestorableSinceMs ?? nowMs)));
     return {
       url: this.#options.bucket.url,
       state: isLeader ? (failure === null ? working : 'failing') : 'standby',
