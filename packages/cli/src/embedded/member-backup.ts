@@ -50,7 +50,12 @@ export async function restoreDirectory(member: OpenMemberOptions, backup: Restor
     const { file: path, bumpRevision = 0 } = backup;
     await using source = await openSource({ fileSystem: new NodeFileSystem(), path }, observerFor(options));
     const warn = warnerFor(options);
-    const { etcd } = await restore(source, configuration, { bumpRevision, warn });
+    const { etcd, revision } = await restore(source, configuration, { bumpRevision, warn });
+    if (etcd === undefined) {
+      warn(
+        `if the old cluster or an earlier restore went beyond revision ${revision}, restore with a larger bumpRevision, or fencing tokens are given out again`,
+      );
+    }
     for (const warning of etcd === undefined ? [] : [...fileWarnings(etcd), ...limitWarnings(etcd)])
       warn(advice`${path}: ${warning}`);
   } catch (error) {

@@ -186,6 +186,9 @@ test('restores only a backup, and only into an empty directory', async (context)
   const options = { dataDir: join(directory, 'new') };
   await assert.rejects(restoreMember(options, { file, bumpRevision: -1 }), { name: 'ConfigurationError' });
   await assert.rejects(restoreMember(options, { file: `${file}.missing` }), /there is no backup/);
+  const warned = context.mock.method(process, 'emitWarning', () => undefined);
+  await restoreMember({ dataDir: join(directory, 'bumped') }, { file, bumpRevision: 100 });
+  assert.match(String(warned.mock.calls.at(-1)?.arguments[0]), /beyond revision 101, .* fencing tokens/);
   await writeFile(file, 'no backup');
   await assert.rejects(restoreMember(options, { file }), { name: 'ServerError', code: 'damaged' });
 });

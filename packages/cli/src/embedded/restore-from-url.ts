@@ -43,6 +43,11 @@ export async function restoreFromUrl(
     assert(source.kind === 'moment');
     const { moment } = source;
     const { revision } = await restore(source, configuration, { bumpRevision, warn: warnerFor(options) });
+    if (bumpRevision === 0 && moment.point.index === moment.chain.spans.at(-1)?.end.index) {
+      warnerFor(options)(
+        `the backup ends at revision ${revision}. If the cluster took writes later, restore with a bumpRevision, or their fencing tokens are given out again`,
+      );
+    }
     const place = moment.rest === null ? { index: moment.point.index } : { revision: moment.rest.revision };
     const sameMoment = { url, chain: moment.chain.chain, ...place, bumpRevision };
     return { revision, time: new Date(moment.point.wallMs), sameMoment };
