@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readSegment } from '@quorate/backup/internal';
 import { BackupReader, gapsOf } from '@quorate/backup/internal/reader';
+import { PutRequest } from '@quorate/protocol';
 import { BackedUpCluster, type BackedUpOptions } from '../testing/backed-up-cluster.ts';
 import { plainSealer } from '../testing/plain-backup.ts';
 
@@ -68,6 +69,23 @@ test('a time that no member has logged is refused', async () => {
   await cluster.put();
   await restart(cluster, () => (cluster.bucket.isDown = false));
   assert.deepEqual(await restoreAt(cluster, [wallMs]), ['3 or 5']);
+});
+
+test('a leader whose disk stalls does not date a write after a follower has answered it', async () => {
+  await using cluster = await begin();
+  await write(cluster);
+  const stall = Promise.withResolvers<void>();
+  cluster.disks[0].latency = () => stall.promise;
+  const put = PutRequest.create({ key: Buffer.from('key') });
+  await cluster.clock.finish(cluster.member(2).propose({ $case: 'put', put }, { deadlineMs: Infinity }));
+  await cluster.clock.advance(400);
+  const wallMs = cluster.clock.wallMs();
+  await cluster.clock.advance(50);
+  assert.deepEqual([cluster.member(1).status().role, cluster.member(1).store.revision], ['leader', 3]);
+  stall.resolve();
+  await cluster.clock.advance(1200);
+  await write(cluster);
+  assert.deepEqual(await restoreAt(cluster, [wallMs]), ['3 or 4']);
 });
 
 for (const [members, byMs, isRestarted, expected] of [
