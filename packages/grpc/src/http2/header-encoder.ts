@@ -4,7 +4,7 @@ import { fieldBytes, staticTable, tableMaxBytes } from './hpack-tables.ts';
 export type FieldList = readonly string[];
 
 /** Names whose values seldom come again. They would drive the others out of the table. */
-const changingNames: ReadonlySet<string> = new Set(['grpc-timeout']);
+const changingNames: ReadonlySet<string> = new Set(['grpc-timeout', 'content-length', 'etag']);
 
 /** The fields of one name that are in a table. */
 type Named = {

@@ -33,7 +33,7 @@ const frontUrlOptions = {
     name: 'listen-client-urls',
     type: listenUrls,
     default: ['http://127.0.0.1:2379'],
-    summary: 'The member listens here for clients, with gRPC and HTTP/1.1 on the same port.',
+    summary: 'The member listens here for clients, with gRPC and HTTP on the same port.',
     reason:
       'By default only this machine can connect. Other addresses need `https://` URLs, and a certificate in cert-file.',
   }),
@@ -42,7 +42,7 @@ const frontUrlOptions = {
     type: listenUrls,
     derivedDefault: 'none',
     summary: 'The member listens here for clients as well, but does not advertise these addresses.',
-    reason: 'They serve gRPC and HTTP/1.1, as listen-client-urls does.',
+    reason: 'They serve gRPC and HTTP, as listen-client-urls does.',
   }),
   listenMetricsUrls: derivedOption({
     name: 'listen-metrics-urls',
@@ -109,7 +109,7 @@ export const options = {
     name: 'host-whitelist',
     type: hostNameList,
     default: ['*'],
-    summary: 'Clients may call this member over HTTP/1.1 without TLS by these host names only.',
+    summary: 'Clients may call this member over HTTP without TLS by these host names only. gRPC takes any.',
     reason:
       'This stops a web page from reading metrics and health through a DNS name of its own that points here. Such a page cannot read data in any case.',
   }),

@@ -18,7 +18,7 @@ const bodyTimeoutMs = 10_000;
 const keepaliveIntervalMs = 2 * 60 * 60 * 1000;
 const silenceMaxMs = 10_000;
 
-/** Opens what etcd's clients expect on one port: gRPC, and HTTP/1.1 with the JSON gateway. */
+/** Opens what etcd's clients expect on one port: gRPC, and both versions of HTTP with the JSON gateway. */
 export function openClientPort(context: FrontContext): Front {
   const { api, clock, connections } = context;
   const { messageMaxBytes, memory } = api;
@@ -26,8 +26,9 @@ export function openClientPort(context: FrontContext): Front {
   const limits = { clock, memory, messageMaxBytes, connectionCallsMax, keepaliveIntervalMs };
   const bodyMaxBytes = jsonExpansion * messageMaxBytes;
   const gateway = new Gateway(methods, methodDescriptions, { clock, memory, bodyMaxBytes, bodyTimeoutMs });
-  const http2 = new HandshakeGate(api.gate, new GrpcServer(methods, limits));
-  return new ClientPort({ clock, connections, http1: openHttp(context, gateway), http2, silenceMaxMs });
+  const http = openHttp(context, gateway);
+  const http2 = new HandshakeGate(api.gate, new GrpcServer(methods, { ...limits, http }));
+  return new ClientPort({ clock, connections, http1: http, http2, silenceMaxMs });
 }
 
 export type ClientPortOptions = {

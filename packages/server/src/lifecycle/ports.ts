@@ -27,12 +27,14 @@ export async function takePorts(
   const urls = { ...configuration, listenClientHttpUrls: otherUrls };
   const ports: Partial<Record<keyof Ports, Listener>> = {};
   for (const key of [...frontOptions, 'listenPeerUrls'] as const) {
+    // The port for metrics has no HTTP/2.
+    const protocols = key === 'listenMetricsUrls' ? ['http/1.1'] : undefined;
     const listener = await Listener.open({
       urls: urls[key] ?? [],
       option: options[key].name,
       siblings: Object.values(ports),
       connectionsMax: connectionMaxima[key] ?? budget.counts.connections,
-      tls: key === 'listenPeerUrls' ? security.acceptPeers() : security.acceptClients(),
+      tls: key === 'listenPeerUrls' ? security.acceptPeers() : security.acceptClients(protocols),
       clock,
     });
     ports[key] = parts.adopt(listener, async () => listener.close(clock, closeGraceMs));

@@ -56,16 +56,17 @@ async function tellNames(context: TestContext, ...flags: readonly string[]): Pro
     memory: new FairPool({ size: 1_000_000, connectionParts: 2 }),
     connectionCallsMax: 10,
   };
+  const http = new HttpServer(
+    async ({ socket }, response) => {
+      response.writeHead(200, {});
+      response.end(String(certifiedNameOf(socket)));
+    },
+    { clock, logger },
+  );
   const connections = new ClientPort({
     clock,
-    http1: new HttpServer(
-      async ({ socket }, response) => void response.end(String(certifiedNameOf(socket))),
-      {
-        clock,
-        logger,
-      },
-    ),
-    http2: new GrpcServer([name], { clock, ...limits, keepaliveIntervalMs: 60_000 }),
+    http1: http,
+    http2: new GrpcServer([name], { clock, http, ...limits, keepaliveIntervalMs: 60_000 }),
     silenceMaxMs: 600_000,
     connections: new FairPool({ size: 10, connectionParts: 1 }),
   });
@@ -100,6 +101,19 @@ test('the name in a certificate is that of the user, for gRPC and with client-ce
   assert.equal(await nameByGrpc(url), 'alice');
   assert.equal(await nameByHttp(url), 'null');
   assert.equal(await nameByGrpc(await tellNames(context)), 'null');
+});
+
+test('a proxy that offers both protocols gets HTTP/2, where its certificate is no login for HTTP', async (context) => {
+  const url = await tellNames(context, '--client-cert-auth');
+  const socket = connectSecurely(Number(new URL(url).port), '127.0.0.1', {
+    ...client,
+    ALPNProtocols: ['http/1.1', 'h2'],
+  });
+  await once(socket, 'secureConnect');
+  assert.equal(socket.alpnProtocol, 'h2');
+  const session = connect(url, { createConnection: () => socket });
+  assert.equal(await text(session.request({ ':path': '/' })), 'null');
+  session.destroy();
 });
 
 test('only clients with an allowed common name are served', async (context) => {

@@ -17,11 +17,8 @@ export type MemberSecurityHost = {
   readonly logger: Logger;
 };
 
-/**
- * Both protocols of clients. Only gRPC is served over HTTP/2. Its libraries offer nothing else, but browsers and curl
- * offer both, and need HTTP/1.1.
- */
-const clientProtocols = ['http/1.1', 'h2'];
+/** HTTP/2 is preferred, because a proxy that offers both passes gRPC on in whichever is chosen. */
+const clientProtocols = ['h2', 'http/1.1'];
 
 /** The certificates of a member, for its clients and for the other members, and what is made of them. */
 export class MemberSecurity {
@@ -78,9 +75,9 @@ export class MemberSecurity {
   }
 
   /** Accepts the connections of clients to one listener. Null if this member has no certificate for clients. */
-  acceptClients(): TlsAcceptor | null {
+  acceptClients(protocols: readonly string[] = clientProtocols): TlsAcceptor | null {
     const { clientSecurity, clientCertAuth } = this.#configuration;
-    return this.#acceptor(clientSecurity, this.#clients, clientProtocols, clientCertAuth);
+    return this.#acceptor(clientSecurity, this.#clients, protocols, clientCertAuth);
   }
 
   /** Accepts the connections of other members. Null if this member has no certificate for them. */

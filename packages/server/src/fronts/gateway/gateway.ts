@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
   ApiError,
   type ApiMethod,
@@ -15,6 +14,7 @@ import { type Clock, ReadTurns } from '@quorate/replica';
 import { HttpCall } from './http-call.ts';
 import { failureOf, streamFailureOf } from './http-failure.ts';
 import { readBody, readObjects } from './request-body.ts';
+import type { HttpRequest, HttpResponse } from '../http/http-messages.ts';
 
 export type GatewayOptions = {
   readonly clock: Clock;
@@ -43,7 +43,7 @@ const unreadMaxMs = 60_000;
 export const prefixes = /^\/v3(beta)?\//;
 
 /**
- * Serves the API as JSON over HTTP/1.1, like etcd's gateway. A request is a POST, the response is one object, and a
+ * Serves the API as JSON over HTTP, like etcd's gateway. A request is a POST, the response is one object, and a
  * stream has one object a line. The methods and guards are the same as for gRPC.
  */
 export class Gateway {
@@ -71,7 +71,7 @@ export class Gateway {
     return prefixes.test(path);
   }
 
-  async handle(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
+  async handle(request: HttpRequest, response: HttpResponse, path: string): Promise<void> {
     const route = gatewayRoutes.get(path.replace(prefixes, '/v3/'));
     if (route === undefined) {
       answerPlainly(response, 404, { error: 'Not Found', message: `nothing is served at ${path}`, code: 5 });
@@ -93,7 +93,7 @@ export class Gateway {
     }
   }
 
-  async #call(route: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #call(route: string, request: HttpRequest, response: HttpResponse): Promise<void> {
     const found = this.#methods.get(route);
     assert(found !== undefined, `the gateway has the method ${route}`);
     const { method, encodeRequest, decodeResponse } = found;
@@ -114,9 +114,11 @@ export class Gateway {
       const bytes = answers.reduce((sum, { length }) => sum + length, 0);
       const isLarge = bytes > smallAnswerBytes;
       if (isLarge && !unread.tryResize(2 * bytes)) throw noRoomForAnswer();
+      response.isReserved = isLarge;
       const turn = { deadlineMs: Infinity, signal, caller };
       send(await Promise.all(answers.map(async (each) => this.#turns.run(decodeResponse(each), turn))));
       if (response.writableNeedDrain || (isLarge && response.writableEnded)) await drained(response, isLarge);
+      response.isReserved = false;
       unread.resize(0);
     };
     try {
@@ -175,31 +177,32 @@ async function* encodeAll(
 }
 
 /** Sends responses of a stream. */
-function answerPart(response: ServerResponse, texts: readonly string[]): void {
+function answerPart(response: HttpResponse, texts: readonly string[]): void {
   if (response.destroyed) return;
   if (!response.headersSent) response.writeHead(200, headers);
   if (texts.length > 0) response.write(texts.map((text) => `{"result":${text}}\n`).join(''));
 }
 
 /** Resolves when the connection has room again, the response has left, or the connection is closed. */
-async function drained(response: ServerResponse, hasTimeLimit: boolean): Promise<void> {
-  // A response that waits behind another on its connection does not hear that the connection has closed.
-  const { socket } = response.req;
-  if (response.destroyed || socket.destroyed) return;
+async function drained(response: HttpResponse, hasTimeLimit: boolean): Promise<void> {
+  // In HTTP/1.1, a response that waits behind another does not hear that the connection has closed. In HTTP/2 it does,
+  // and its stream has a time limit of its own.
+  const socket = response.req.httpVersionMajor === 1 ? response.req.socket : null;
+  if (response.destroyed || socket?.destroyed === true) return;
   const { promise, resolve } = Promise.withResolvers<void>();
   response.once('drain', resolve).once('close', resolve);
   // The HTTP server closes a connection at its timeout.
-  if (hasTimeLimit) socket.setTimeout(unreadMaxMs);
-  socket.once('close', resolve);
+  if (hasTimeLimit) socket?.setTimeout(unreadMaxMs);
+  socket?.once('close', resolve);
   await promise;
   response.off('drain', resolve).off('close', resolve);
-  if (hasTimeLimit) socket.setTimeout(0);
-  socket.off('close', resolve);
+  if (hasTimeLimit) socket?.setTimeout(0);
+  socket?.off('close', resolve);
 }
 
 const headers = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' };
 
-function fail(response: ServerResponse, error: ApiError): void {
+function fail(response: HttpResponse, error: ApiError): void {
   if (response.destroyed) return;
   if (response.headersSent) {
     response.end(`${JSON.stringify(streamFailureOf(error))}\n`);
@@ -207,16 +210,16 @@ function fail(response: ServerResponse, error: ApiError): void {
   }
   const { httpStatus, body } = failureOf(error);
   response.setHeader('quorate-outcome', error.outcome);
-  // Do not read the rest of the request.
-  if (!response.req.complete) response.setHeader('connection', 'close');
+  // Do not read the rest of the request. HTTP/2 resets the stream instead.
+  if (response.req.complete === false) response.setHeader('connection', 'close');
   answerPlainly(response, httpStatus, body);
 }
 
-function answerPlainly(response: ServerResponse, status: number, body: object): void {
+function answerPlainly(response: HttpResponse, status: number, body: object): void {
   answer(response, status, JSON.stringify(body));
 }
 
-function answer(response: ServerResponse, status: number, text: string): void {
+function answer(response: HttpResponse, status: number, text: string): void {
   if (response.destroyed) return;
   const body = Buffer.from(text);
   response.writeHead(status, { ...headers, 'content-length': body.length });

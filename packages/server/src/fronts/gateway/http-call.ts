@@ -1,18 +1,18 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Connection, IncomingCall } from '@quorate/api/internal';
 import { parseGrpcTimeout } from '@quorate/grpc/server';
+import type { HttpRequest, HttpResponse } from '../http/http-messages.ts';
 
 /**
- * A call over HTTP/1.1. Its metadata are the headers that etcd's gateway passes on: `Authorization`, and those with the
+ * A call over HTTP. Its metadata are the headers that etcd's gateway passes on: `Authorization`, and those with the
  * prefix `Grpc-Metadata-`.
  */
 export class HttpCall implements IncomingCall {
   readonly timeoutMs: number | null;
   readonly signal: AbortSignal;
   readonly connection: Connection;
-  readonly #request: IncomingMessage;
+  readonly #request: HttpRequest;
 
-  constructor(request: IncomingMessage, response: ServerResponse) {
+  constructor(request: HttpRequest, response: HttpResponse) {
     const controller = new AbortController();
     this.#request = request;
     this.connection = request.socket;

@@ -1,8 +1,8 @@
-import type { IncomingMessage } from 'node:http';
 import { ApiError, type Reservation } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
 import { ByteQueue } from './byte-queue.ts';
 import { JsonSplitter } from './json-splitter.ts';
+import type { HttpRequest } from '../http/http-messages.ts';
 
 export type BodyLimits = {
   /** The largest body in bytes. In a stream, the largest object. */
@@ -13,7 +13,7 @@ export type BodyLimits = {
 
 /** Reads a whole body. Rejects with an ApiError if it is too large, too late or incomplete. */
 export async function readBody(
-  request: IncomingMessage,
+  request: HttpRequest,
   {
     maxBytes,
     reservation,
@@ -53,7 +53,7 @@ export async function readBody(
 
 /** Yields the JSON objects of a body as they arrive. Throws an ApiError. Ends when the client disconnects. */
 export async function* readObjects(
-  request: IncomingMessage,
+  request: HttpRequest,
   { maxBytes, reservation }: BodyLimits,
 ): AsyncGenerator<string> {
   const splitter = new JsonSplitter(maxBytes);
@@ -71,7 +71,7 @@ export async function* readObjects(
 }
 
 /** Yields the chunks of a body. An aborted body ends without an error, because the call's signal reports it. */
-async function* chunksOf(request: IncomingMessage): AsyncGenerator<Buffer> {
+async function* chunksOf(request: HttpRequest): AsyncGenerator<Buffer> {
   try {
     yield* request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
   } catch (error) {

@@ -12,6 +12,7 @@ import type { JoinedMessages } from '@quorate/protocol';
 import type { Clock, Timer } from '@quorate/replica';
 import { carryCertifiedName } from '../../network/tls/certified-name.ts';
 import type { Front } from '../front.ts';
+import type { HttpServer } from '../http/http-server.ts';
 import { errorStatus } from './grpc-status.ts';
 import { RequestStream } from './request-stream.ts';
 
@@ -25,6 +26,8 @@ export type GrpcServerOptions = {
   readonly connectionCallsMax: number;
   /** A client that is silent for so long is asked for a sign of life. */
   readonly keepaliveIntervalMs: number;
+  /** Answers the requests that are not for gRPC. Default: they are refused. */
+  readonly http?: HttpServer;
 };
 
 /** How often connections are swept for what takes too long. */
@@ -48,13 +51,14 @@ export class GrpcServer implements Front, CallHandler {
 
   /** Takes a connection that speaks HTTP/2. What was read from it must have been put back (`unshift`). */
   accept(socket: Socket): void {
-    const { messageMaxBytes, memory, connectionCallsMax, keepaliveIntervalMs } = this.#options;
+    const { messageMaxBytes, memory, connectionCallsMax, keepaliveIntervalMs, http } = this.#options;
     const connection = new ServerConnection(socket, {
       handler: this,
       messageMaxBytes,
       callsMax: connectionCallsMax,
       memory,
       silentSweepsMax: Math.ceil(keepaliveIntervalMs / sweepIntervalMs),
+      serveHttp: http && ((exchange) => http.serve(exchange, socket)),
     });
     carryCertifiedName(socket, connection);
     this.#connections.add(connection);

@@ -1,8 +1,8 @@
-import type { IncomingMessage } from 'node:http';
 import type { ConsoleFile } from '@quorate/console';
 import type { FrontContext } from '../front.ts';
 import { type Answer, json } from './answer.ts';
 import { memberOrigins } from './member-origins.ts';
+import type { HttpRequest } from './http-messages.ts';
 
 /**
  * What the pages may do: load what this member serves, and call the members. A fault in a page can then neither run
@@ -36,7 +36,7 @@ export class ConsolePages {
   }
 
   /** Answers a request for the console, or returns null if it is for something else. */
-  async answer(request: IncomingMessage, path: string): Promise<Answer | null> {
+  async answer(request: HttpRequest, path: string): Promise<Answer | null> {
     // Relative to the path, because a proxy may serve the member under another one.
     if (path === '/console' || (path === '/' && isFromBrowser(request))) return redirect('console/');
     if (!path.startsWith(consolePath)) return null;
@@ -81,7 +81,7 @@ async function loadFiles(): Promise<ReadonlyMap<string, ConsoleFile> | null> {
   }
 }
 
-function answerFile({ headers: asked }: IncomingMessage, file: ConsoleFile, policy: string): Answer {
+function answerFile({ headers: asked }: HttpRequest, file: ConsoleFile, policy: string): Answer {
   const { contentType, etag } = file;
   const headers = {
     // Browsers ask each time whether the file has changed. So they never mix the files of two releases.
@@ -104,7 +104,7 @@ function answerFile({ headers: asked }: IncomingMessage, file: ConsoleFile, poli
   return { status: 200, contentType, body: file.bytes, headers };
 }
 
-function isFromBrowser({ method, headers }: IncomingMessage): boolean {
+function isFromBrowser({ method, headers }: HttpRequest): boolean {
   return method === 'GET' && headers.accept?.includes('text/html') === true;
 }
 

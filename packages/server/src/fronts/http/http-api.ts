@@ -1,4 +1,3 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import { etcdVersion } from '@quorate/api/internal';
 import type { Gateway } from '../gateway/gateway.ts';
 import type { Front, FrontContext } from '../front.ts';
@@ -8,12 +7,19 @@ import { HttpServer } from './http-server.ts';
 import { memberOrigins } from './member-origins.ts';
 import { WebAccess } from './web-access.ts';
 import { answerHealth, answerProbe, isProbe } from './health.ts';
+import type { HttpRequest, HttpResponse } from './http-messages.ts';
 
 /** The paths that are neither the gateway's, the console's nor probes. */
 export const plainPaths: readonly string[] = ['/version', '/health', '/metrics'];
 
-/** Serves HTTP/1.1 like etcd: the JSON gateway, and all that `openProbes` serves. Browsers also get the console. */
-export function openHttp(context: FrontContext, gateway: Gateway): Front {
+const notGrpc = json(415, {
+  error: 'unsupported media type',
+  message: 'this is a gRPC method: it needs HTTP/2, POST and the content type application/grpc',
+  code: 12,
+});
+
+/** Serves HTTP like etcd: the JSON gateway, and all that `openProbes` serves. Browsers also get the console. */
+export function openHttp(context: FrontContext, gateway: Gateway): HttpServer {
   const { cors, hostWhitelist, console: hasConsole } = context.configuration;
   const webAccess = new WebAccess({ allowedOrigins: cors, allowedHosts: hostWhitelist }, () =>
     hasConsole ? memberOrigins(context.member).map(({ origin }) => origin) : [],
@@ -21,7 +27,8 @@ export function openHttp(context: FrontContext, gateway: Gateway): Front {
   const pages = hasConsole ? new ConsolePages(context.member) : null;
   return new HttpServer(async (request, response) => {
     const [path] = targetOf(request);
-    const instead = webAccess.check(request, response);
+    // No preflight allows a page to make a gRPC call, for which the browser's certificate would be a login.
+    const instead = context.api.methods.has(path) ? notGrpc : webAccess.check(request, response);
     if (instead !== null) send(response, instead);
     else if (gateway.serves(path)) await gateway.handle(request, response, path);
     else send(response, (await pages?.answer(request, path)) ?? (await answer(request, context)));
@@ -34,12 +41,12 @@ export function openProbes(context: FrontContext): Front {
 }
 
 /** The target is only compared, never resolved. One that is not a plain path is not found. */
-function targetOf({ url = '/' }: IncomingMessage): readonly [path: string, query: string] {
+function targetOf({ url = '/' }: HttpRequest): readonly [path: string, query: string] {
   const [path = '/', query = ''] = url.split('?', 2);
   return [path, query];
 }
 
-function send(response: ServerResponse, { status, contentType, headers, body: content }: Answer): void {
+function send(response: HttpResponse, { status, contentType, headers, body: content }: Answer): void {
   const body = typeof content === 'string' ? Buffer.from(content) : content;
   response.writeHead(status, {
     'content-type': contentType,
@@ -51,7 +58,7 @@ function send(response: ServerResponse, { status, contentType, headers, body: co
   response.end(response.req.method === 'HEAD' ? undefined : body);
 }
 
-async function answer(request: IncomingMessage, context: FrontContext): Promise<Answer> {
+async function answer(request: HttpRequest, context: FrontContext): Promise<Answer> {
   const [path, query] = targetOf(request);
   const isServed = plainPaths.includes(path) || isProbe(path);
   if (!isServed) {

@@ -1,6 +1,7 @@
-import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
 import { type Answer, json } from './answer.ts';
+import type { HttpRequest, HttpResponse } from './http-messages.ts';
 
 export type WebAccessOptions = {
   /** Origins whose pages may send requests, such as `https://ui.example`. `*` allows all. */
@@ -37,7 +38,7 @@ export class WebAccess {
    * Returns the response to a refused or preflight request, or null if the request may be handled. Adds the headers
    * that let a page of an allowed origin read the response.
    */
-  check(request: IncomingMessage, response: ServerResponse): Answer | null {
+  check(request: HttpRequest, response: HttpResponse): Answer | null {
     const host = hostName(request.headers.host ?? '');
     // With TLS, a browser has checked the name against the certificate.
     if (!('encrypted' in request.socket) && !isAllowed(this.#options.allowedHosts, host)) {
@@ -49,7 +50,7 @@ export class WebAccess {
       if (request.method !== 'POST') return null;
       return refusal(403, `pages of the origin ${origin} may not call this member; allow them with --cors`);
     }
-    response.setHeaders(new Map(Object.entries(corsHeaders)));
+    for (const [name, value] of Object.entries(corsHeaders)) response.setHeader(name, value);
     response.setHeader('access-control-allow-origin', origin);
     response.setHeader('vary', 'origin');
     return request.method === 'OPTIONS' ? { status: 200, contentType: 'text/plain', body: '' } : null;
@@ -61,7 +62,7 @@ export class WebAccess {
    * It is not enough that page and member have the same host name. A foreign page can have a name of its own that first
    * leads to the foreign server and then to this member, and the browser takes both for the same origin.
    */
-  #isOwnPage({ headers }: IncomingMessage, host: string): boolean {
+  #isOwnPage({ headers }: HttpRequest, host: string): boolean {
     // Browsers send this header only to `https://` and to this machine. There, no foreign name leads to this member: it
     // would need a certificate for that name. So this holds behind a proxy, too, whatever host name it passes on.
     if (headers['sec-fetch-site'] === 'same-origin') return true;
@@ -71,7 +72,7 @@ export class WebAccess {
   }
 
   /** Whether the page is the console of a member of this cluster, which goes on here when that member fails. */
-  #isPageOfMember({ socket }: IncomingMessage, origin: string, host: string): boolean {
+  #isPageOfMember({ socket }: HttpRequest, origin: string, host: string): boolean {
     if (!this.#memberOrigins().includes(origin)) return false;
     const { protocol, hostname } = new URL(origin);
     // Anybody on the network can change a page without TLS, and would then use the browser's certificate.
@@ -83,7 +84,7 @@ export class WebAccess {
 }
 
 /** The origin of the page that sent a request. Null if it does not come from a page. */
-function originOf({ headers }: IncomingMessage): string | null {
+function originOf({ headers }: HttpRequest): string | null {
   if (headers.origin !== undefined) return headers.origin;
   // Reports that a browser sends on its own may have no origin.
   const site = headers['sec-fetch-site'];

@@ -88,7 +88,7 @@ async function ended(socket: Socket): Promise<void> {
   await new Promise((resolve) => socket.once('close', resolve));
 }
 
-test('gRPC clients get HTTP/2, and all others HTTP/1.1', async (context) => {
+test('a client gets the first protocol of the port that it offers', async (context) => {
   const port = await SecurePort.open(context);
   assert.equal((await port.shakeHands(alice, { ALPNProtocols: ['h2'] })).alpnProtocol, 'h2');
   assert.equal(

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 
 /**
- * The names of clients that have shown a certificate, by the sockets of their connections. A request over HTTP/1.1 comes
+ * The names of clients that have shown a certificate, by the sockets of their connections. A JSON call comes
  * with its socket, and must not get this name. So the names for gRPC are apart.
  */
 const namesBySocket = new WeakMap<Socket, string>();
@@ -9,7 +9,7 @@ const namesByConnection = new WeakMap<object, string>();
 
 /**
  * The common name in the client's certificate, if `client-cert-auth` is on and a CA in `trusted-ca-file` has
- * signed the certificate. Null for any other connection, and for HTTP/1.1: a proxy may have opened such a connection for
+ * signed the certificate. Null for any other connection, and for JSON calls: a proxy may have opened such a connection for
  * somebody else.
  */
 export function certifiedNameOf(connection: object): string | null {
