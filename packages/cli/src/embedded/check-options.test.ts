@@ -99,9 +99,12 @@ test('an address on another host without TLS gives a warning, unless that is all
   assert.deepEqual(more, []);
 });
 
-test('what is null or undefined is not given, and numbers may be text', () => {
+test('what is null or undefined is not given, and numbers may be text', async () => {
   const settings = { 'peer-cert-file': undefined, 'backup-dir': null };
   const options = { dataDir, name: 'a', members, logger: null, electionTimeoutMs: '2000', settings };
+  assert.deepEqual(await warningsOf(() => configured(options)), [
+    "openMember: settings['backup-dir'] has no value, so its default applies",
+  ]);
   const { listenPeerUrls, backupDir, electionTimeout } = configured(options);
   assert.deepEqual([listenPeerUrls, backupDir, electionTimeout], [['http://127.0.0.1:7001'], null, 2_000]);
 });

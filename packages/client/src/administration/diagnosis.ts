@@ -36,7 +36,7 @@ export type MemberDiagnosis = {
   };
 };
 
-/** The continuous backup, as one member sees it. The writer knows best: the others look every ten seconds. */
+/** The continuous backup, as one member sees it. The writer knows best: the others look every minute. */
 export type BackupDiagnosis = {
   readonly url: string;
   /** Tells keys apart, and does not reveal them. Null if the backup is not encrypted. */

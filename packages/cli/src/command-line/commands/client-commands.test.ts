@@ -275,7 +275,10 @@ test('each kind of failure has its exit code and prints one line', async (contex
     (await failing('get', 'a', '--rev', '99')).join(),
     /^1,quorate: revision 99 does not exist yet/,
   );
-  assert.match((await failing('put', 'a', 'x'.repeat(3_000_000))).join(), /^1,.*too|^1,.*at most/);
+  // The size limit is the cluster's.
+  assert.equal((await quorate(['put', 'a', 'x'.repeat(3_000_000)])).code, 0);
+  member.always = { kind: 'status', code: 3, details: 'etcdserver: request is too large', outcome: 'none' };
+  assert.match((await failing('put', 'a', 'x'.repeat(3_000_000))).join(), /^1,.*too large/);
   member.always = { kind: 'status', code: 14, details: 'etcdserver: no leader', outcome: 'none' };
   assert.match((await failing('put', 'a', 'b')).join(), /^4,quorate: no leader\. A majority/);
   member.always = { kind: 'hang' };

@@ -463,7 +463,7 @@ export const MemberState: MessageCodec<MemberState> = {
   fromPartial: (base) => MemberState.create(base),
 };
 
-/** The continuous backup, as one member sees it. The writer knows best: the others look every ten seconds. */
+/** The continuous backup, as one member sees it. The writer knows best: the others look every minute. */
 export type BackupState = {
   /** Where the backup is kept. It holds no secret. */
   url: string;
