@@ -227,6 +227,19 @@ test('a watch logs in, and comes back after its token has ended', async (context
   await watch.close();
 });
 
+test('a watch leaves a member that refuses each new token, and fails if all do', async (context) => {
+  const { client, cluster } = await start(context);
+  const first = client.watch('a')[Symbol.asyncIterator]().next();
+  const failed = assert.rejects(first, { code: 'unauthenticated' });
+  let stream: FakeWatch | undefined;
+  for (let number = 1; number <= (loginsMax + 1) * cluster.members.length; number += 1) {
+    stream = await watchNumber(number, cluster, stream);
+    stream.fail(16, 'etcdserver: invalid auth token');
+  }
+  await failed;
+  assert(cluster.members.every(({ watches }) => watches.length > 0));
+});
+
 test('a watch waits until the program has the password', async (context) => {
   let asked = 0;
   const password = (): string => {

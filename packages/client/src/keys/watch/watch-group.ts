@@ -128,8 +128,10 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
         tried.clear();
       }
       if (advice === 'log-in') logins += 1;
-      if (advice === 'give-up' || logins > loginsMax) throw error;
-      again = advice === 'log-in' && logins > 1 ? route : null;
+      // With a wrong date, members refuse each other's tokens, and other calls replace ours. So every member gets a round.
+      const rounds = logins / (loginsMax + 1);
+      if (advice === 'give-up' || rounds >= this.#caller.sender.endpoints.routes.length) throw error;
+      again = advice === 'log-in' && logins > 1 && !Number.isInteger(rounds) ? route : null;
       if (again !== null) this.#caller.sender.loginRoute = again;
       const nowMs = this.#caller.settings.clock.nowMs();
       for (const watcher of this.#watchers) {
