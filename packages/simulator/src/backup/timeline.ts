@@ -16,7 +16,7 @@ export const slowingFaults: ReadonlySet<string> = new Set([
 /** A restore by time gives a state that was the latest at most this long before. */
 const precisionMs = 200;
 
-/** When a revision first showed on any member, by the true date, and in which process. */
+/** When a revision first showed on any member, by the true date, and in which process if that led the entry's term. */
 type Birth = {
   readonly dateMs: number;
   readonly life: Life | null;
@@ -62,10 +62,17 @@ export class Timeline {
 
   /** Call it after every event. */
   observe(): void {
-    for (const { life, store } of this.#parts.cluster.members) {
+    for (const { life, store, replica } of this.#parts.cluster.members) {
       if (store === null || store.isInstalling) continue;
       while (this.revision < store.revision) {
-        this.#births.push({ dateMs: this.nowMs, life, term: store.appliedTerm, uploaders: new Set() });
+        const status = replica?.status();
+        const isProposer = status?.role === 'leader' && status.term === store.appliedTerm;
+        this.#births.push({
+          dateMs: this.nowMs,
+          life: isProposer ? life : null,
+          term: store.appliedTerm,
+          uploaders: new Set(),
+        });
         this.noteClocks();
       }
     }
