@@ -17,7 +17,7 @@ test('the server says how a call went, in percent-encoded words', () => {
 });
 
 test('an answer without a status of gRPC is read as one of HTTP', () => {
-  assert.equal(told({ ':status': '200' }), '13 the server ended the call without a status');
+  assert.equal(told({ ':status': '200' }), '14 the server ended the call without a status');
   assert.equal(told({ ':status': '404' }), '12 HTTP status 404');
   assert.equal(told({ ':status': '503' }), '14 HTTP status 503');
   assert.equal(told({ ':status': '418' }), '2 HTTP status 418');

@@ -49,8 +49,9 @@ export function statusOf(fields: Fields | null): CallStatus {
     };
   }
   const httpStatus = Number(fields?.get(':status') ?? 200);
+  // HAProxy ends a stream like this when it loses the server, and at its idle timeout.
   if (httpStatus === 200)
-    return localStatus(grpcStatus.internal, 'the server ended the call without a status');
+    return localStatus(grpcStatus.unavailable, 'the server ended the call without a status');
   return localStatus(codeOfHttpStatus.get(httpStatus) ?? grpcStatus.unknown, `HTTP status ${httpStatus}`);
 }
 

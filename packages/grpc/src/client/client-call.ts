@@ -184,6 +184,8 @@ export class ClientCall implements StreamUser {
   /** The server has sent what is no answer, whatever it says about the call afterwards. */
   #refuse(error: unknown): CallStatus {
     if (!(error instanceof MessageError)) throw error;
+    // A call that was broken off may end amid a message.
+    if (error.kind !== 'too-large' && this.#status?.trailers === null) return this.#status;
     const code = error.kind === 'too-large' ? grpcStatus.resourceExhausted : grpcStatus.internal;
     const status = localStatus(code, error.message);
     this.cancel(status);

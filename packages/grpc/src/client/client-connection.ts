@@ -59,6 +59,11 @@ export class ClientConnection implements ConnectionUser {
     return this.#isGreeted && !this.#isLeaving && !this.isLost;
   }
 
+  /** Whether the server has said that it answers all calls itself, so that no HTTP/2 proxy is in between. */
+  get isDirect(): boolean {
+    return this.#http2.isPeerOrigin;
+  }
+
   /** Calls that had no answer by now will have none. */
   get isLost(): boolean {
     return this.#http2.isLost;

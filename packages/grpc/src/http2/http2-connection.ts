@@ -100,6 +100,8 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
   #error: Error | null = null;
   /** How many streams the peer takes at a time. */
   streamsMax = Number.POSITIVE_INFINITY;
+  /** See `settingId.isOrigin`. */
+  isPeerOrigin = false;
 
   /** Greets the peer, with `settings` of its own. `requests` is who takes them; null on the client's side. */
   constructor(
@@ -470,6 +472,9 @@ export class Http2Connection implements FrameHandler, SendingOwner<Http2Stream> 
         return;
       case settingId.maxConcurrentStreams:
         this.streamsMax = value;
+        return;
+      case settingId.isOrigin:
+        this.isPeerOrigin = value === 1;
         return;
       case settingId.initialWindowSize:
         if (value > uint31Max)

@@ -26,6 +26,8 @@ export const settingId = {
   initialWindowSize: 4,
   maxFrameSize: 5,
   maxHeaderListSize: 6,
+  /** Our own: the sender answers all streams itself. Other peers ignore it, and proxies pass no settings on. */
+  isOrigin: 0xf051,
 } as const;
 
 /** Before each payload: its length (3 bytes), type, flags and stream (4 bytes). */

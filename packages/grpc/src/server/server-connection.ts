@@ -54,6 +54,7 @@ export class ServerConnection implements ConnectionUser, RequestTaker, CallConne
     this.memory = new MemoryShare(options.memory, this);
     this.#http2 = new Http2Connection(duplex, this, this, [
       [settingId.maxConcurrentStreams, options.callsMax],
+      [settingId.isOrigin, 1],
     ]);
   }
 
