@@ -117,9 +117,8 @@ export class QuorateClient implements AsyncDisposable {
 
   /** The endpoints, each as `host:port`, or as `https://host:port` if the client uses TLS there. */
   get endpoints(): readonly string[] {
-    return this.#caller.sender.endpoints.routes.map(({ endpoint: { address, isSecure } }) =>
-      isSecure ? `https://${address}` : address,
-    );
+    const all = this.#caller.sender.endpoints.routes.map(({ endpoint }) => endpoint);
+    return [...new Set(all.map(({ address, isSecure }) => (isSecure ? `https://${address}` : address)))];
   }
 
   /** Reads an entry. Resolves to null if the key does not exist. */

@@ -37,6 +37,7 @@ export async function* readSnapshot(
   const messages = stream.messages();
   let isComplete = false;
   let hasBegun = false;
+  opened.route.use();
   try {
     for (let next = await messages.next(); ; next = await messages.next()) {
       if (next.done === true) {
@@ -58,6 +59,7 @@ export async function* readSnapshot(
   } finally {
     signal.removeEventListener('abort', cancel);
     stream.cancel();
+    opened.route.release();
   }
 }
 

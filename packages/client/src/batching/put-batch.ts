@@ -77,6 +77,7 @@ export class PutBatch implements Sendable {
   readonly path = operationsService.methods.execute.path;
   readonly kind = 'session-write';
   readonly to = 'leader';
+  readonly isOperation = true;
   readonly signal = undefined;
   readonly puts: BatchedPut[] = [];
   /** The earliest of all puts. */

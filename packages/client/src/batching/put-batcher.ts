@@ -158,6 +158,7 @@ export class PutBatcher implements HeldWrites {
     }
     const response = decodeResponse(result.body);
     endpoints.succeeded(route);
+    if (response.failures.length < puts.length) route.served += 1;
     leader.observe(route, response);
     const failures = new Map(response.failures.map(({ place: index, failure }) => [index, failure]));
     puts.forEach((put, index) => {

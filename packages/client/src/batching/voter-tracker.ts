@@ -1,11 +1,10 @@
 import { fastWritesService } from '@quorate/protocol/internal';
 import type { Caller } from '../calls/caller.ts';
 import type { Settings } from '../calls/client-options.ts';
-import type { EndpointSet } from '../calls/endpoint-set.ts';
+import type { EndpointSet, Route } from '../calls/endpoint-set.ts';
 import { askOnce } from '../calls/prepared-call.ts';
 import type { Connection } from '../transport/connection.ts';
 import { parseEndpoint } from '../transport/endpoint.ts';
-import { NetworkConnection } from '../transport/network-connection.ts';
 import { Patience } from './patience.ts';
 import { RecordStream } from './record-stream.ts';
 
@@ -34,6 +33,8 @@ export class VoterTracker {
   readonly #endpoints: EndpointSet;
   /** Connections to voters that are not among the client's endpoints, by address. */
   readonly #connections = new Map<string, Connection>();
+  /** The routes from which the voters have their other connections. */
+  #routes: readonly Route[] = [];
   #voters: Voters | null = null;
   #describing: Promise<void> | null = null;
   #nextDescriptionMs = Number.NEGATIVE_INFINITY;
@@ -52,6 +53,7 @@ export class VoterTracker {
   /** The voters, if enough of them can be asked at once. */
   ready(): Voters | null {
     if (this.#voters !== null && this.#voters.token !== this.#settings.login.token) this.#forgetVoters();
+    if (this.#routes.some(({ isRetired }) => isRetired)) this.#forgetVoters();
     const voters = this.#voters;
     if (voters !== null && voters.streams.filter(({ isReady }) => isReady).length >= voters.needed)
       return voters;
@@ -100,6 +102,7 @@ export class VoterTracker {
     const connections = isOffered ? addresses.map((address) => this.#connectionTo(address)) : [];
     this.#closeConnectionsExcept(connections);
     if (!isOffered) return;
+    this.#routes = this.#endpoints.routes.filter((route) => connections.includes(route.connection));
     const ids = voters.map(({ id }) => id);
     const streams = connections.map((each) => new RecordStream(each, this.#settings.clock));
     this.#voters = { description, ids, streams, needed, token };
@@ -110,6 +113,7 @@ export class VoterTracker {
   #forgetVoters(): void {
     for (const stream of this.#voters?.streams ?? []) stream.close();
     this.#voters = null;
+    this.#routes = [];
   }
 
   #closeConnectionsExcept(used: readonly Connection[]): void {
@@ -125,10 +129,7 @@ export class VoterTracker {
     const { address } = endpoint;
     const route = this.#endpoints.routes.find((each) => each.endpoint.address === address);
     if (route !== undefined) return route.connection;
-    const known =
-      this.#connections.get(address) ??
-      this.#settings.connect?.(endpoint, this.#settings.login) ??
-      new NetworkConnection(endpoint, this.#settings);
+    const known = this.#connections.get(address) ?? this.#endpoints.newRoute(endpoint).connection;
     this.#connections.set(address, known);
     return known;
   }

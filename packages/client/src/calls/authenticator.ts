@@ -45,7 +45,7 @@ async function authenticate(sender: Sender, name: string, password: string): Pro
   const method = authService.methods.authenticate;
   const unary = { method, request: { name, password }, kind: 'read', to: 'leader' } as const;
   const call = new PreparedCall(unary, timeLimitOf({}, settings), undefined, settings.requestMaxBytes);
-  const policy = new RetryPolicy(call, { ...settings, retriesMax: 0 });
+  const policy = new RetryPolicy(call, { ...settings, retriesMax: 0 }, sender.endpoints);
   const first = sender.loginRoute ?? sender.pick(call.to);
   sender.loginRoute = null;
   try {

@@ -227,6 +227,8 @@ function codeOf(failure: TransportFailure, text: string, responseMaxBytes: numbe
       return 'request-too-large';
     if (/^(grpc: )?trying to send message larger than max/.test(text)) return 'answer-too-large';
   }
+  // Proxies also answer with 500 when they lose their member, and with 408 at an idle timeout.
+  if (!failure.isStated && /^HTTP status (408|500)$/.test(text)) return 'unavailable';
   if (text.startsWith(versionTooLow)) return 'cluster-version-too-low';
   return codeOfMessage.get(text) ?? codeOfStatus.get(failure.grpcCode) ?? 'server-error';
 }

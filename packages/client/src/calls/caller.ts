@@ -1,8 +1,10 @@
+import { clusterService, type Member } from '@quorate/protocol/internal';
 import { cancelled, QuorateError, rejected } from '../quorate-error.ts';
 import { CallLimiter } from './call-limiter.ts';
 import type { CallOptions } from './call-options.ts';
 import type { Settings } from './client-options.ts';
 import { ClientSessions } from './client-sessions.ts';
+import type { MemberLister } from './discovery.ts';
 import { FullDatabase } from './full-database.ts';
 import { PreparedCall, timeLimitOf, type UnaryCall, type UnaryMethod } from './prepared-call.ts';
 import { attemptWithLogin, tryUntilDone } from './retries.ts';
@@ -14,7 +16,7 @@ import { writtenKeysOf } from './written-keys.ts';
 export type HeldWrites = { sendIndividually(): void };
 
 /** Takes a call from its beginning to its end: a slot, for a write an id in the client session, and the attempts. */
-export class Caller {
+export class Caller implements MemberLister {
   readonly settings: Settings;
   readonly sender: Sender;
   readonly limiter: CallLimiter;
@@ -25,7 +27,7 @@ export class Caller {
 
   constructor(settings: Settings) {
     this.settings = settings;
-    this.sender = new Sender(settings);
+    this.sender = new Sender(settings, this);
     this.limiter = new CallLimiter(settings.callsMax, settings.queuedCallsMax, settings.clock);
     this.sessions = new ClientSessions(this.sender);
     this.#full = new FullDatabase(this.sender);
@@ -42,6 +44,11 @@ export class Caller {
     options: CallOptions,
   ): Promise<Response> {
     return this.call({ method, request, kind: 'read', to: 'leader' }, options);
+  }
+
+  /** The read is linearizable, because a member that is cut off or removed has an old list. */
+  async listMembers(): Promise<readonly Member[]> {
+    return (await this.read(clusterService.methods.memberList, { linearizable: true }, {})).members;
   }
 
   /** Makes a write in the client session. */
@@ -177,10 +184,12 @@ export class Caller {
 
   /** Closes all connections. Calls in flight and later calls reject with `client-closed`. */
   async close(): Promise<void> {
-    const { endpoints, hedger, leader, order, pauses } = this.sender;
+    const { discovery, endpoints, hedger, leader, order, pauses, repair } = this.sender;
     this.heldWrites?.sendIndividually();
     pauses.isClosed = true;
     hedger?.close();
+    repair.close();
+    discovery.close();
     order.close();
     const settled = this.limiter.close();
     await this.sessions.close();

@@ -12,9 +12,15 @@ import { TlsConnector, type TlsOptions } from '../transport/tls-connector.ts';
 export type QuorateClientOptions = {
   /**
    * The addresses of the members as `host:port`, `http://host:port` or `https://host:port`: a list, or one string with
-   * commas. One member is enough, but with all of them the client can reach the cluster when members are down.
+   * commas. One member is enough, but with all of them the client can reach the cluster when members are down. So it
+   * can with the address of a balancer, or a name that has the addresses of all members.
    */
   readonly endpoints: string | readonly string[];
+  /**
+   * Also use the client URLs that the voters advertise, so that hosts can be replaced while the program runs. The list is read
+   * at the first call, every 30 seconds, and after failures. The client must be able to reach those URLs. Default false.
+   */
+  readonly followMembers?: boolean;
   /** For connections by TLS: to endpoints with `https`, and to those without a scheme if this option is given. */
   readonly tls?: TlsOptions;
   /**
@@ -81,6 +87,7 @@ const tlsOptions = new OptionNames<TlsOptions>(
 export const clientOptions = new OptionNames<QuorateClientOptions>(
   {
     endpoints: true,
+    followMembers: true,
     // `tls: true` works like `tls: {}`.
     tls: {
       findNestedProblem: (where, path, value) =>
@@ -130,6 +137,7 @@ export const clientOptions = new OptionNames<QuorateClientOptions>(
         'servers',
         'members',
       ],
+      followMembers: ['autoSync', 'autoSyncInterval'],
       tls: ['credentials', 'ssl', 'tsl', 'secure', 'ca', 'caCert', 'cert'],
       timeoutMs: ['defaultCallOptions'],
       connectTimeoutMs: ['dialTimeout', 'connectionTimeout'],
@@ -151,6 +159,7 @@ export const clientOptions = new OptionNames<QuorateClientOptions>(
 /** The options with every default filled in. */
 export type Settings = NetworkSettings & {
   readonly endpoints: readonly Endpoint[];
+  readonly followMembers: boolean;
   readonly login: Login;
   readonly timeoutMs: number;
   readonly connectTimeoutMs: number;
@@ -174,6 +183,7 @@ export function toSettings(options: QuorateClientOptions): Settings {
   const timeoutMs = integer('timeoutMs', options.timeoutMs ?? 5_000, 1);
   return {
     endpoints: parseEndpoints(options.endpoints ?? [], tls !== undefined),
+    followMembers: options.followMembers ?? false,
     tls: new TlsConnector(tls),
     login: new Login(options.user ?? null, clock, timeoutMs),
     timeoutMs,

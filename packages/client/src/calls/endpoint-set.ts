@@ -5,20 +5,9 @@ import type { Connection } from '../transport/connection.ts';
 import { type Endpoint, parseEndpoint } from '../transport/endpoint.ts';
 import { NetworkConnection } from '../transport/network-connection.ts';
 import { QuorateError } from '../quorate-error.ts';
-import { Silence } from './silence.ts';
+import { Route } from './route.ts';
 
-/** An endpoint with its connection and its state. */
-export type Route = {
-  readonly endpoint: Endpoint;
-  readonly connection: Connection;
-  /** The id of the member that answers there. 0n before its first answer. */
-  memberId: bigint;
-  /** The number of failures since the last success. */
-  failures: number;
-  /** Other endpoints are preferred until this time. */
-  avoidUntilMs: number;
-  readonly silence: Silence;
-};
+export type { Route };
 
 /** What a call has tried before its first attempt. */
 export const noRoutes: ReadonlySet<Route> = new Set();
@@ -26,30 +15,67 @@ export const noRoutes: ReadonlySet<Route> = new Set();
 /** How long other endpoints are preferred after a failure. */
 const avoidance: BackoffPolicy = { baseMs: 200, maxMs: 5_000 };
 
+/** So many retired routes may wait for their calls. Beyond that, the calls of the oldest fail. */
+const retiredMax = 8;
+
 /**
  * Chooses the endpoint for each attempt. A client starts with a random endpoint, so that clients spread over the
  * members. It keeps that endpoint while it works, so that each client has few connections.
  */
 export class EndpointSet {
-  readonly routes: readonly Route[];
+  /** Those to the given endpoints, and then those to discovered ones. */
+  routes: readonly Route[];
   /** The cluster and its revision in the last response. Both are 0 before the first one. */
   lastSeen: Pick<ResponseHeader, 'clusterId' | 'revision'> = { clusterId: 0n, revision: 0 };
   readonly #settings: Settings;
+  #retired: Route[] = [];
   #current: number;
   #turn: number;
 
   constructor(settings: Settings) {
     this.#settings = settings;
-    this.routes = settings.endpoints.map((endpoint) => ({
-      endpoint,
-      connection: settings.connect?.(endpoint, settings.login) ?? new NetworkConnection(endpoint, settings),
-      memberId: 0n,
-      failures: 0,
-      avoidUntilMs: 0,
-      silence: new Silence(),
-    }));
+    this.routes = settings.endpoints.map((endpoint) => this.newRoute(endpoint));
     this.#current = Math.floor(settings.random() * this.routes.length);
     this.#turn = this.#current;
+  }
+
+  /** A route that is not in the set, and not connected yet. */
+  newRoute(endpoint: Endpoint): Route {
+    const settings = this.#settings;
+    return new Route(
+      endpoint,
+      settings.connect?.(endpoint, settings.login) ?? new NetworkConnection(endpoint, settings),
+    );
+  }
+
+  /** New calls and all watches take `successor` from now on. */
+  replace(route: Route, successor: Route): void {
+    this.#current = this.routes.indexOf(route);
+    this.routes = this.routes.with(this.#current, successor);
+    this.#retire(route, successor);
+  }
+
+  /** Sets the endpoints that the client has besides the given ones. Those that stay keep their connections. */
+  setDiscovered(endpoints: readonly Endpoint[]): void {
+    const before = this.routes;
+    const routes = before.slice(0, this.#settings.endpoints.length);
+    for (const endpoint of endpoints) {
+      const isSame = ({ endpoint: { address, ip } }: Route): boolean =>
+        address === endpoint.address && ip === endpoint.ip;
+      if (routes.some(isSame)) continue;
+      const known = before.find(isSame);
+      routes.push(known?.endpoint.isSecure === endpoint.isSecure ? known : this.newRoute(endpoint));
+    }
+    this.routes = routes;
+    this.#current = Math.max(0, routes.indexOf(before[this.#current] as Route));
+    for (const route of before) if (!routes.includes(route)) this.#retire(route, null);
+  }
+
+  #retire(route: Route, successor: Route | null): void {
+    this.leave(route);
+    route.retire(successor);
+    this.#retired = [...this.#retired, route].filter(({ isUsed }) => isUsed);
+    if (this.#retired.length > retiredMax) this.#retired.shift()?.connection.close();
   }
 
   /**
@@ -112,7 +138,7 @@ export class EndpointSet {
   }
 
   close(): void {
-    for (const route of this.routes) route.connection.close();
+    for (const route of [...this.routes, ...this.#retired]) route.connection.close();
   }
 }
 

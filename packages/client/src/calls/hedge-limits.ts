@@ -40,6 +40,10 @@ export class HedgeLimits {
     this.#slowestTicks = -1;
   }
 
+  refund(): void {
+    this.#budget += 1;
+  }
+
   /** Takes one copy from the budget. Returns false if it has none. */
   spend(nowMs: number): boolean {
     const gained = (nowMs - (this.#budgetAtMs ?? nowMs)) * budgetPerMs;

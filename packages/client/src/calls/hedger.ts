@@ -20,7 +20,12 @@ export interface LegSender {
   transmit(request: Sendable, route: Route, race: Race): Promise<UnaryResult>;
   explain(route: Route, failure: TransportFailure, kind: CallKind): CallFailure;
   noteFailure(route: Route, failure: TransportFailure): void;
+  suspect(route: Route): void;
 }
+
+/** A proxy may give a copy on the same connection to another member. It may also be the same, so such copies are rare. */
+const sameRouteTicks = 1_000 / tickMs;
+const sameRouteLegsMax = 3;
 
 /**
  * Sends a copy of an overdue request to another member, which is called hedging.
@@ -60,6 +65,7 @@ export class Hedger {
     const leg = new Leg(race, route, this.#sender.settings.login.token, this.#tick);
     race.legs = race.legs.length === 0 ? [leg] : [...race.legs, leg];
     this.#legs.add(leg);
+    route.use();
     if (this.#cancelTimer === null) this.#setTimer();
     this.#sender.transmit(race.request, route, race).then(
       (result) => this.#ended(leg, result),
@@ -74,6 +80,7 @@ export class Hedger {
   #remove(leg: Leg): void {
     const { race, route } = leg;
     this.#legs.remove(leg);
+    route.release();
     if (leg.overdueTick !== null) route.silence.overdue -= 1;
     race.legs = race.legs.length === 1 ? noLegs : race.legs.filter((other) => other !== leg);
   }
@@ -85,7 +92,7 @@ export class Hedger {
       this.#limits.answered(this.#tick - leg.sentTick);
       route.silence.answeredTick = this.#tick;
       route.silence.isProven = false;
-      if (race.isOver) void discardSpare(race.request, result.body, route.connection);
+      if (race.isOver) void discardSpare(race.request, result.body, route.latest.connection);
       else this.#finish(leg, result, true);
     } else if (race.isOver) {
       this.#sender.noteFailure(route, result.failure);
@@ -104,11 +111,14 @@ export class Hedger {
     }
   }
 
-  #finish({ race, route, token }: Leg, result: UnaryResult, isAnswer: boolean): void {
+  #finish({ race, route, token, sentTick }: Leg, result: UnaryResult, isAnswer: boolean): void {
     race.isOver = true;
     const hasOpenCopy = (race.hasUnknownOutcome || race.legs.length > 0) && race.request.kind !== 'read';
     race.resolve(new Delivery(route, token, result, hasOpenCopy));
     if (!isAnswer) return;
+    // A proxy without health checks gives every third call to a hung member, so copies that help there are free.
+    for (const other of race.legs)
+      if (other.route === route && other.sentTick < sentTick) this.#limits.refund();
     for (const { overdueTick, route: beaten } of race.legs) {
       if (overdueTick !== null && beaten.silence.answeredTick < overdueTick) beaten.silence.isProven = true;
     }
@@ -134,6 +144,8 @@ export class Hedger {
     for (const route of this.#sender.endpoints.routes) {
       if (route.silence.isProven && route.silence.overdue > 0) this.#sender.endpoints.leave(route);
     }
+    const suspects = new Set(overdue.filter(({ race }) => !race.isOver).map(({ route }) => route));
+    for (const route of suspects) this.#sender.suspect(route);
     for (const leg of overdue) if (leg.race.copiedTick <= latestTick && this.#mayCopy(leg)) this.#copy(leg);
   }
 
@@ -148,12 +160,26 @@ export class Hedger {
     const { race, route, token } = leg;
     const { login } = this.#sender.settings;
     if (race.isOver || race.copiesLeft === 0 || race.legs.at(-1) !== leg) return false;
-    if (!route.silence.isProven && route.silence.trial?.isOver === false) return false;
+    const { isProven, trial } = route.silence;
+    if (!isProven && trial?.isOver === false && (trial !== race || !this.#mayShareRoute(leg))) return false;
     // Without the token, a member could take the copy for the request of another user.
     if (!login.isReady && token !== login.token) return false;
     // A password is costly to check, and clients that start together know nothing yet about the load that they cause.
     const isLogin = race.request.path === authService.methods.authenticate.path;
-    return !isLogin || this.#limits.hasAnswers || !route.connection.isReady;
+    return (
+      !isLogin ||
+      this.#limits.hasAnswers ||
+      !route.connection.isReady ||
+      route.isRetired ||
+      this.#mayShareRoute(leg)
+    );
+  }
+
+  #mayShareRoute({ race, route, sentTick }: Leg): boolean {
+    if (route.connection.spreadsCalls !== true || this.#tick - sentTick < sameRouteTicks) return false;
+    // The stream of operations stays at its member. etcd has none, but only reads are copied there.
+    const isPinned = race.request.isOperation && race.request.kind !== 'read';
+    return !isPinned && race.legs.length < sameRouteLegsMax;
   }
 
   #copy(leg: Leg): void {
@@ -162,10 +188,14 @@ export class Hedger {
     const nowMs = this.#sender.settings.clock.nowMs();
     if (signal?.aborted === true || nowMs >= deadlineMs - retryMinMs) return;
     const excluded = new Set(race.legs.map((each) => each.route));
-    if (race.failedRoute !== null && excluded.size + 1 < this.#sender.endpoints.routes.length)
+    if (
+      race.failedRoute !== null &&
+      this.#sender.endpoints.routes.filter((each) => !excluded.has(each)).length > 1
+    )
       excluded.add(race.failedRoute);
     const target = this.#sender.pick('leader', excluded);
-    if (excluded.has(target) || target.avoidUntilMs > nowMs) return;
+    const isShared = target === route && this.#mayShareRoute(leg);
+    if (!isShared && (excluded.has(target) || target.avoidUntilMs > nowMs)) return;
     if (!race.request.maySend(this.#sender.order, target)) return;
     if (!route.silence.isProven) {
       if (!this.#limits.spend(nowMs)) return;

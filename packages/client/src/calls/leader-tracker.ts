@@ -29,6 +29,7 @@ export class LeaderTracker {
 
   /** The leader's endpoint, or null if it is not known yet. May start a search. */
   route(): Route | null {
+    if (this.#leader?.isRetired === true) this.#leader = null;
     if (this.#leader === null && this.#mayMatter()) this.#beginSearch();
     return this.#leader;
   }

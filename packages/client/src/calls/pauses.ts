@@ -7,15 +7,28 @@ export class Pauses {
   /** Set when the client begins to close. No call is retried afterwards. */
   isClosed = false;
   readonly #settings: Settings;
-  /** A function for each current pause, which ends it. */
-  readonly #ends = new Set<() => void>();
+  /** A function for each current pause, which ends it, and whether that is a pause before a retry. */
+  readonly #ends = new Map<() => void, boolean>();
 
   constructor(settings: Settings) {
     this.#settings = settings;
   }
 
   /** Resolves after `delayMs`, or earlier if a signal is aborted or `endAll` is called. */
-  async wait(delayMs: number, ...signals: readonly (AbortSignal | undefined)[]): Promise<void> {
+  wait(delayMs: number, ...signals: readonly (AbortSignal | undefined)[]): Promise<void> {
+    return this.#wait(delayMs, signals, false);
+  }
+
+  /** Like `wait`, and `endBackoffs` ends it, too. */
+  backOff(delayMs: number, signal: AbortSignal | undefined): Promise<void> {
+    return this.#wait(delayMs, [signal], true);
+  }
+
+  async #wait(
+    delayMs: number,
+    signals: readonly (AbortSignal | undefined)[],
+    isBackoff: boolean,
+  ): Promise<void> {
     if (signals.some((signal) => signal?.aborted)) return;
     await new Promise<void>((resolve) => {
       const end = (): void => {
@@ -26,13 +39,13 @@ export class Pauses {
       };
       const cancelTimer = this.#settings.clock.setTimer(delayMs, end);
       for (const signal of signals) signal?.addEventListener('abort', end);
-      this.#ends.add(end);
+      this.#ends.set(end, isBackoff);
     });
   }
 
   /** Pauses before retry number `retry`, from 1 on. */
   before(retry: number, signal: AbortSignal): Promise<void> {
-    return this.wait(backoffDelayMs(retry, this.#settings.backoff, this.#settings.random), signal);
+    return this.backOff(backoffDelayMs(retry, this.#settings.backoff, this.#settings.random), signal);
   }
 
   /**
@@ -58,7 +71,12 @@ export class Pauses {
       throw new QuorateError('client-closed', 'the client was closed during the call', { outcome });
   }
 
+  /** Lets all retries begin now, because there is a connection that works. */
+  endBackoffs(): void {
+    for (const [end, isBackoff] of this.#ends) if (isBackoff) end();
+  }
+
   endAll(): void {
-    for (const end of this.#ends) end();
+    for (const end of this.#ends.keys()) end();
   }
 }

@@ -43,6 +43,8 @@ export interface Sendable {
   /** No further attempt begins if less time than this is left. */
   readonly retryMinMs: number;
   readonly signal: AbortSignal | undefined;
+  /** Whether it travels on the stream of operations, if the server has one. */
+  readonly isOperation: boolean;
   /** The next attempt, if there are so many endpoints. */
   attempt(nowMs: number, endpoints: number): UnaryAttempt;
   /** Whether it would overtake no earlier write if it were sent there now. */
@@ -122,6 +124,10 @@ export class PreparedCall<Response extends object = object, Request extends obje
     return this.#method.path;
   }
 
+  get isOperation(): boolean {
+    return this.#operation !== null;
+  }
+
   get wantsSession(): boolean {
     return this.#kind === 'session-write';
   }
@@ -140,8 +146,12 @@ export class PreparedCall<Response extends object = object, Request extends obje
     return this.ticket === null || order.maySend(this.ticket, route);
   }
 
-  /** Nothing may follow a write without a session: it is a gRPC call of its own, and etcd runs those concurrently. */
+  /**
+   * Nothing may follow a write without a session: it is a gRPC call of its own, and etcd runs those concurrently. A proxy
+   * keeps no order among any such calls.
+   */
   noteSent(order: WriteOrder, route: Route): void {
+    if (!this.isOperation && route.connection.spreadsCalls === true) return;
     if (this.ticket !== null && this.writeId !== null) order.sent(this.ticket, route);
   }
 

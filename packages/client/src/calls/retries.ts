@@ -40,7 +40,7 @@ export async function tryUntilDone<Response extends object>(
   sessions: SessionRenewer | null = null,
 ): Promise<Response> {
   const { pauses, settings } = sender;
-  const policy = new RetryPolicy(call, settings);
+  const policy = new RetryPolicy(call, settings, sender.endpoints);
   let logins = 0;
   let again: Route | null = null;
   for (let made = first; ; made = null) {
@@ -71,7 +71,7 @@ export async function tryUntilDone<Response extends object>(
     if (error.code === 'session-expired') await sessions?.renew(call);
     const pauseMs = policy.pauseAfter(route, loginRefusal ?? failure);
     if (pauseMs === null) continue;
-    await pauses.wait(pauseMs, call.signal);
+    await pauses.backOff(pauseMs, call.signal);
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);
   }
 }

@@ -3,7 +3,7 @@ import { backoffDelayMs } from '../backoff.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { type CallFailure, refusesAllAttempts } from './call-failure.ts';
 import type { Settings } from './client-options.ts';
-import { noRoutes, type Route } from './endpoint-set.ts';
+import { type EndpointSet, noRoutes, type Route } from './endpoint-set.ts';
 import type { PreparedCall } from './prepared-call.ts';
 
 /**
@@ -19,15 +19,17 @@ export class RetryPolicy {
   #mostUseful: QuorateError | null = null;
   readonly #call: PreparedCall;
   readonly #settings: Settings;
+  readonly #endpoints: EndpointSet;
 
-  constructor(call: PreparedCall, settings: Settings) {
+  constructor(call: PreparedCall, settings: Settings, endpoints: EndpointSet) {
+    this.#endpoints = endpoints;
     this.#call = call;
     this.#settings = settings;
   }
 
   /** Returns the pause before the next attempt, or null for none. Throws the call's error if there is no next attempt. */
   pauseAfter(route: Route, { error, advice }: CallFailure): number | null {
-    const { backoff, clock, endpoints, random, retriesMax } = this.#settings;
+    const { backoff, clock, random, retriesMax } = this.#settings;
     const { deadlineMs, differsByRelease, retryMinMs, to, uncertain } = this.#call;
     if (error.code === 'unimplemented' && differsByRelease) advice = 'next-endpoint';
     // A call to one given endpoint is not retried.
@@ -39,7 +41,8 @@ export class RetryPolicy {
     this.#mostUseful = mostUseful;
     const spareMs = deadlineMs - retryMinMs - clock.nowMs();
     if (spareMs <= 0) throw mostUseful;
-    if (advice === 'next-endpoint' && this.tried.size < endpoints.length) return null;
+    if (advice === 'next-endpoint' && this.#endpoints.routes.some((each) => !this.tried.has(each)))
+      return null;
     // Every endpoint lacks the method or is down.
     if (advice === 'next-endpoint' && mostUseful.code === 'unimplemented') throw mostUseful;
     this.#pauses += 1;

@@ -3,6 +3,7 @@ import { QuorateError, rejected } from '../quorate-error.ts';
 import type { UnaryAnswer, UnaryResult } from '../transport/connection.ts';
 import { type CallFailure, type CallKind, judgeFailure } from './call-failure.ts';
 import type { Settings } from './client-options.ts';
+import { Discovery, type MemberLister } from './discovery.ts';
 import { EndpointSet, noRoutes, type Route } from './endpoint-set.ts';
 import { promptMethods } from './hedged-methods.ts';
 import { Hedger, type LegSender } from './hedger.ts';
@@ -10,6 +11,7 @@ import { LeaderTracker } from './leader-tracker.ts';
 import { Pauses } from './pauses.ts';
 import type { PreparedCall, Sendable } from './prepared-call.ts';
 import { Delivery, type Race } from './race.ts';
+import { RouteRepair } from './route-repair.ts';
 import { type TransportFailure, unsent } from '../transport/transport-failure.ts';
 import { WriteOrder } from './write-order.ts';
 import type { WriteTicket } from './write-ticket.ts';
@@ -32,7 +34,9 @@ export class Sender implements LegSender {
   readonly leader: LeaderTracker;
   readonly pauses: Pauses;
   readonly order: WriteOrder;
-  /** Null if hedging is off, or there is no other endpoint. */
+  readonly repair: RouteRepair;
+  readonly discovery: Discovery;
+  /** Null if hedging is off, or there can be no other connection. */
   readonly hedger: Hedger | null;
   /**
    * A member that has refused a new token, and gets the next login. If its clock differs much from the others', it accepts
@@ -42,24 +46,30 @@ export class Sender implements LegSender {
   /** The members that passed their latest login on to others, as learners do, and why. */
   readonly loginRefusals = new WeakMap<Route, CallFailure>();
 
-  constructor(settings: Settings) {
+  constructor(settings: Settings, members: MemberLister) {
     this.settings = settings;
     this.endpoints = new EndpointSet(settings);
     this.leader = new LeaderTracker(this.endpoints, settings);
     this.pauses = new Pauses(settings);
     this.order = new WriteOrder(settings, this.endpoints);
-    this.hedger = settings.hedging && settings.endpoints.length > 1 ? new Hedger(this) : null;
+    this.repair = new RouteRepair(settings, this.endpoints, this.pauses);
+    this.discovery = new Discovery(settings, this.endpoints, members);
+    const { routes } = this.endpoints;
+    const hasChoice =
+      routes.length > 1 || settings.followMembers || routes[0]?.connection.isReplaceable === true;
+    this.hedger = settings.hedging && hasChoice ? new Hedger(this) : null;
   }
 
   /** The endpoint for the next attempt, preferably a healthy one that is not in `tried`. */
   pick(to: PreparedCall['to'], tried = noRoutes): Route {
-    if (typeof to !== 'string') return to;
+    if (typeof to !== 'string') return to.latest;
     return this.endpoints.pick(to === 'any' ? this.endpoints.next() : this.leader.route(), tried);
   }
 
   /** Makes an attempt. If necessary it first waits for the earlier writes to its keys, and connects. */
   async attempt(call: PreparedCall, route: Route, tried = noRoutes): Promise<EndedAttempt> {
     const { order } = this;
+    if (route.isRetired) route = this.pick(call.to, tried);
     while (call.ticket !== null && !call.maySend(order, route)) {
       const { ticket } = call;
       const followed = order.before(ticket)?.route ?? route;
@@ -103,7 +113,11 @@ export class Sender implements LegSender {
     if (this.hedger !== null && typeof request.to === 'string' && promptMethods.has(request.path))
       return this.hedger.send(request, route);
     const { token } = this.settings.login;
-    return this.transmit(request, route, null).then((result) => new Delivery(route, token, result, false));
+    route.use();
+    return this.transmit(request, route, null).then((result) => {
+      route.release();
+      return new Delivery(route, token, result, false);
+    });
   }
 
   /** Sends a request to one endpoint, and connects first if necessary. Never throws. */
@@ -117,11 +131,14 @@ export class Sender implements LegSender {
 
   #ask(request: Sendable, route: Route): Promise<UnaryResult> {
     if (route.connection.isReady) request.noteSent(this.order, route);
-    return route.connection.unary(request.attempt(this.settings.clock.nowMs(), this.endpoints.routes.length));
+    const nowMs = this.settings.clock.nowMs();
+    this.discovery.refreshIfDue(nowMs);
+    return route.connection.unary(request.attempt(nowMs, this.endpoints.routes.length));
   }
 
   async #connectAndAsk(request: Sendable, route: Route, race: Race | null): Promise<UnaryResult> {
     const { clock, connectTimeoutMs } = this.settings;
+    this.discovery.refreshIfDue(clock.nowMs());
     const waitMs = Math.max(1, Math.min(connectTimeoutMs, request.deadlineMs - clock.nowMs()));
     const isLate = (await route.connection.connect(waitMs, request.signal)) === 'gave-up';
     return isLate || race?.isOver === true ? notConnected : this.#ask(request, route);
@@ -131,6 +148,7 @@ export class Sender implements LegSender {
   judge(call: PreparedCall, { route, token, result, hasOpenCopy }: Delivery): EndedAttempt {
     if (result.ok) {
       this.endpoints.succeeded(route);
+      if (call.isOperation && call.to === 'leader') route.served += 1;
       return { route, token, answer: result, failure: null };
     }
     if (call.ticket !== null) call.ticket.sentTurn = -1;
@@ -140,6 +158,8 @@ export class Sender implements LegSender {
       call.uncertain ??= new QuorateError('unknown-outcome', message);
     }
     const failure = this.explain(route, result.failure, call.kind, call.decodeRequest());
+    // Also a learner or a corrupt member makes a connection useless.
+    if (failure.advice === 'next-endpoint') this.suspect(route);
     return { route, token, answer: null, failure };
   }
 
@@ -151,12 +171,15 @@ export class Sender implements LegSender {
 
   /** Translates a failure, with what the connection knows of its member. See `judgeFailure`. */
   explain(
-    { connection, endpoint }: Route,
+    { connection, endpoint, memberId, served }: Route,
     failure: TransportFailure,
     kind: CallKind,
     request = {},
   ): CallFailure {
     const known = { condition: connection.condition?.(), ...failure };
+    // The settings have worked, so this is a balancer without a member.
+    if (known.connectionCode === 'tls-mismatch' && (served > 0 || memberId !== 0n))
+      known.connectionCode = 'unavailable';
     return judgeFailure(known, kind, endpoint.address, this.settings.responseMaxBytes, request);
   }
 
@@ -170,5 +193,12 @@ export class Sender implements LegSender {
   noteUnavailable(route: Route): void {
     this.endpoints.failed(route);
     this.leader.lost(route);
+    this.suspect(route);
+  }
+
+  /** Looks for a better connection than this one, and for new endpoints. */
+  suspect(route: Route): void {
+    this.repair.suspect(route);
+    this.discovery.refreshEarly();
   }
 }

@@ -25,6 +25,8 @@ export async function openStream(
 ): Promise<OpenedStream> {
   const { clock, connectTimeoutMs, login, timeoutMs } = sender.settings;
   let failure = login.isReady ? null : await logIn(sender, clock.nowMs() + timeoutMs, signal);
+  sender.discovery.refreshIfDue(clock.nowMs());
+  route = route.latest;
   if (!route.connection.isReady) failure ??= await sender.connect(route, connectTimeoutMs, signal);
   const { token } = login;
   if (failure !== null) return { route, token, stream: null, failure };
@@ -38,5 +40,6 @@ export function streamFailed(sender: Sender, opened: OpenedStream, failure: Tran
   if (mayLogInAgain(sender, judged, token)) return { ...judged, advice: 'log-in' };
   if (judged.advice === 'log-in') return { ...judged, advice: 'give-up' };
   if (failure.grpcCode === grpcStatus.unavailable) sender.noteUnavailable(route);
+  else if (judged.error.code === 'learner' || judged.error.code === 'corrupt') sender.suspect(route);
   return judged;
 }

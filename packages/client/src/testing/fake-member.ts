@@ -28,6 +28,7 @@ import {
   sessionsService,
   watchService,
 } from '@quorate/protocol';
+import { probeRequest } from '../calls/probe.ts';
 import { FakeWatch } from './fake-watch.ts';
 import { incomingCall, SharedApi } from './shared-api.ts';
 
@@ -195,8 +196,11 @@ export class FakeMember {
 
   async #answer(method: Method, body: Buffer, metadata: Metadata, done: Done): Promise<void> {
     const name = method.path.slice(method.path.lastIndexOf('/') + 1);
-    this.calls.push(name);
-    const fault = this.faultyMethods.has(name) ? (this.faults.shift() ?? this.always) : null;
+    // Probes come at any time, so they are not recorded, and only a lasting fault meets them.
+    const isProbe = body.equals(probeRequest());
+    if (!isProbe) this.calls.push(name);
+    const faults = isProbe ? [] : this.faults;
+    const fault = this.faultyMethods.has(name) ? (faults.shift() ?? this.always) : null;
     if (fault?.kind === 'hang') return;
     if (fault?.kind === 'disconnect' && fault.when === 'before') {
       this.disconnect();

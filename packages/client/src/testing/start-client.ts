@@ -1,5 +1,6 @@
 import type { TestContext } from 'node:test';
 import type { QuorateClientOptions } from '../calls/client-options.ts';
+import { networkConnector } from '../calls/network-connector.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { SharedApi } from './shared-api.ts';
@@ -16,7 +17,7 @@ export async function startClient(
 ): Promise<{ client: QuorateClient; cluster: FakeCluster; clock: InstantClock }> {
   const cluster = await FakeCluster.start(3, api);
   const clock = new InstantClock();
-  const client = new QuorateClient({
+  const all = {
     endpoints: cluster.endpoints,
     preferLeader: false,
     // On this clock every attempt would be overdue at once.
@@ -24,6 +25,12 @@ export async function startClient(
     clock,
     random: () => 0,
     ...options,
+  };
+  const overNetwork = networkConnector(all);
+  const client = new QuorateClient({
+    // The timers of probes would move this clock, and count as pauses.
+    connect: (...to) => Object.assign(overNetwork(...to), { isReplaceable: false, reachesAllMembers: true }),
+    ...all,
   });
   context.after(async () => {
     await client.close();

@@ -89,6 +89,10 @@ export interface Connection {
   readonly isReady: boolean;
   /** Whether `unary` can send a PUT_MANY now, which is an operation and no call. Default false. */
   readonly takesPutMany?: boolean;
+  /** Whether the client may open further connections to the endpoint, and close this one if it is useless. Default false. */
+  readonly isReplaceable?: boolean;
+  /** Whether each call and stream may reach another member, as behind an HTTP/2 proxy. Default false. */
+  readonly spreadsCalls?: boolean;
   /** What is known of the member without asking it. Only a connection within the process knows anything. */
   condition?(): MemberCondition;
   /** Connects if necessary, and waits for that for at most `timeoutMs`. */

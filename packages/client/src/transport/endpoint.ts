@@ -1,11 +1,13 @@
 import { QuorateError } from '../quorate-error.ts';
 
-/** The address of one member's client port. */
+/** The address of a member's client port, or of a balancer in front of members. */
 export type Endpoint = {
   /** `host:port`, as in messages and results. An IPv6 address is in brackets. */
   readonly address: string;
   /** The host name or IP address, without brackets. */
   readonly host: string;
+  /** The IP address to connect to, if `host` has several. Certificates are still checked against `host`. */
+  readonly ip?: string;
   readonly port: number;
   /** Whether to connect by TLS. */
   readonly isSecure: boolean;

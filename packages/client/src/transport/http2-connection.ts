@@ -59,7 +59,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     this.#stage = endpoint.isSecure ? 'handshake' : 'plain';
     this.#socket = endpoint.isSecure
       ? settings.tls.connect(endpoint)
-      : connect({ host: endpoint.host, port: endpoint.port });
+      : connect({ host: endpoint.ip ?? endpoint.host, port: endpoint.port });
     this.#socket.setNoDelay(true);
     this.#socket.once('secureConnect', () => (this.#stage = 'secured'));
     this.#grpc = new ClientConnection(this.#socket, this, {
@@ -77,6 +77,10 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
   get state(): Http2State {
     if (this.#grpc.takesCalls) return 'ready';
     return this.#isSettled || this.#grpc.isLost ? 'ended' : 'connecting';
+  }
+
+  get isDirect(): boolean {
+    return this.#grpc.isDirect;
   }
 
   /** Why there is no connection. */

@@ -26,6 +26,7 @@ const watchResponseMaxBytes = 64 * 1024 * 1024;
  */
 export class NetworkConnection implements Connection {
   readonly takesPutMany = true;
+  readonly isReplaceable = true;
   readonly #settings: NetworkSettings;
   readonly #endpoint: Endpoint;
   /**
@@ -47,6 +48,10 @@ export class NetworkConnection implements Connection {
 
   get isReady(): boolean {
     return this.#newest?.state === 'ready';
+  }
+
+  get spreadsCalls(): boolean {
+    return this.isReady && this.#newest?.isDirect === false;
   }
 
   async connect(timeoutMs: number, signal: AbortSignal | undefined): Promise<ConnectResult> {

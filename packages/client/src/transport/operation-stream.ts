@@ -103,6 +103,10 @@ export class OperationStream {
       this.#giveUp(id, grpcStatus.deadlineExceeded, `no answer within ${timeoutMs} ms`);
     }
     this.#setTimer(this.#waiting.nextEndMs);
+    if (this.#waiting.size > 0) return;
+    // A proxy keeps a stream at its member even if that hangs. The next stream may reach another one.
+    this.#stream?.cancel();
+    this.#stream = null;
   }
 
   #enqueue(id: number, method: OperationMethod): void {
@@ -179,6 +183,7 @@ export class OperationStream {
       stream.cancel();
       failure = toFailure(localStatus(grpcStatus.internal, String(error)));
     }
+    if (this.#stream !== stream) return;
     this.#stream = null;
     this.#fail(failure ?? toFailure(localStatus(grpcStatus.unavailable, 'the connection was lost')));
   }

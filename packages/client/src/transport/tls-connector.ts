@@ -52,11 +52,11 @@ export class TlsConnector {
     return this.#options.cert !== undefined;
   }
 
-  connect({ host, port }: Endpoint): Socket {
+  connect({ host, ip = host, port }: Endpoint): Socket {
     const { serverName = host, skipVerification = false } = this.#options;
     const { connect, checkServerIdentity } = tls();
     return connect({
-      host,
+      host: ip,
       port,
       secureContext: this.#newestContext(),
       ALPNProtocols: ['h2'],

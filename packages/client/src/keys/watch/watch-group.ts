@@ -7,6 +7,7 @@ import { loginsMax } from '../../calls/login.ts';
 import { type OpenedStream, openStream, streamFailed } from '../../calls/streams.ts';
 import { QuorateError, type QuorateErrorCode } from '../../quorate-error.ts';
 import type { TransportFailure } from '../../transport/transport-failure.ts';
+import { StreamMonitor } from './stream-monitor.ts';
 import { WatchStream, type WatchStreamOwner } from './watch-stream.ts';
 import type { Watcher, WatcherGroup, WatcherOwner } from './watcher.ts';
 
@@ -32,11 +33,13 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   readonly #owner: WatcherOwner;
   readonly #watchers = new Set<Watcher>();
   readonly #ended = new AbortController();
+  readonly #monitor: StreamMonitor;
   #stream: WatchStream | null = null;
 
   private constructor(caller: Caller, owner: WatcherOwner) {
     this.#caller = caller;
     this.#owner = owner;
+    this.#monitor = new StreamMonitor(caller.settings.clock);
   }
 
   static start(caller: Caller, owner: WatcherOwner, first: Watcher): WatchGroup {
@@ -162,11 +165,21 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     const { listeners } = opened.route.silence;
     const leave = (): void => this.reopen();
     listeners.add(leave);
+    const { spreadsCalls = false, isReplaceable = false } = opened.route.connection;
+    const mayBeBalanced = spreadsCalls || (isReplaceable && sender.settings.endpoints.length === 1);
+    if (sender.settings.hedging && mayBeBalanced) {
+      this.#monitor.start(stream, () => {
+        sender.suspect(opened.route);
+        // Otherwise only a new connection can reach another member.
+        if (spreadsCalls || sender.endpoints.routes.length > 1) leave();
+      });
+    }
     try {
       for (const watcher of this.#watchers) stream.add(watcher);
       const failure = signal.aborted ? null : await stream.run();
       return { ...this.#judge(opened, failure, stream), wasServed: stream.wasServed };
     } finally {
+      this.#monitor.stop();
       listeners.delete(leave);
       this.reopen();
     }

@@ -44,6 +44,8 @@ export class WatchStream {
   readonly opened: OpenedStream;
   /** Whether the member has accepted a watcher. */
   wasServed = false;
+  /** The number of messages so far. */
+  received = 0;
   readonly #caller: Caller;
   readonly #stream: MessageStream;
   readonly #owner: WatchStreamOwner;
@@ -130,6 +132,21 @@ export class WatchStream {
     if (this.#cancelProgressTimer === null) this.#sendProgressRequest(progressRetriesMax);
   }
 
+  /**
+   * Makes the member send something. It may ignore a request for progress, but it answers each request for a watcher. Nobody
+   * wants this one, so it is cancelled when the answer arrives.
+   */
+  ping(): void {
+    const [model] = this.#byWatcher.values();
+    if (model === undefined || this.#unanswered.length > 0) return;
+    const id = (this.#lastId += 1n);
+    this.#unanswered.push({ ...model, id, requestBytes: 0 });
+    this.#send({
+      $case: 'createRequest',
+      createRequest: { ...model.watcher.request, watchId: id, startRevision: 0 },
+    });
+  }
+
   /** The watcher with the largest request that has no answer yet. */
   largestUnanswered(): Watcher | null {
     return this.#unanswered.toSorted((a, b) => b.requestBytes - a.requestBytes)[0]?.watcher ?? null;
@@ -178,6 +195,7 @@ export class WatchStream {
   }
 
   #receive(message: Uint8Array): void {
+    this.received += 1;
     const response = this.#decode(message);
     const revision = response.header?.revision ?? 0;
     this.#revision = Math.max(this.#revision, revision);

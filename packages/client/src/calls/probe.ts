@@ -1,0 +1,34 @@
+import { health, healthService, kvService, OperationMethod } from '@quorate/protocol/internal';
+import type { Connection } from '../transport/connection.ts';
+import { isForUser, wantsLogin } from '../transport/transport-failure.ts';
+import { askOnce } from './prepared-call.ts';
+
+const probeTimeoutMs = 1_000;
+const { path, request } = kvService.methods.range;
+
+export function probeRequest(): Uint8Array {
+  return request
+    .encode(request.create({ key: new TextEncoder().encode('health'), countOnly: true }))
+    .finish();
+}
+
+/**
+ * Whether a connection leads to a member that has a leader. The probe is a linearizable read, like that of `etcdctl endpoint
+ * health`. It travels on the stream of operations, which a proxy keeps at one member.
+ */
+export async function probe(connection: Connection): Promise<boolean> {
+  if (!connection.isReady) return false;
+  const result = await connection.unary({
+    path,
+    body: probeRequest(),
+    timeoutMs: probeTimeoutMs,
+    signal: undefined,
+    session: null,
+    operation: OperationMethod.RANGE,
+  });
+  if (result.ok) return true;
+  // A member checks the token before it asks the leader, and permissions afterwards.
+  if (!wantsLogin(result.failure.details)) return isForUser(result.failure.details);
+  const answer = await askOnce(connection, healthService.methods.check, { service: '' }, probeTimeoutMs);
+  return answer?.status === health.HealthCheckResponse_ServingStatus.SERVING;
+}

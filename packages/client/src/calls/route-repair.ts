@@ -1,0 +1,85 @@
+import { backoffDelayMs, type BackoffPolicy } from '../backoff.ts';
+import type { Settings } from './client-options.ts';
+import type { EndpointSet, Route } from './endpoint-set.ts';
+import type { Pauses } from './pauses.ts';
+import { probe } from './probe.ts';
+
+/** How long the old connection may take for its probe before a new one is opened. */
+const headStartMs = 100;
+/** The intervals between the beginnings of checks. They start again after `calmMs` without a check. */
+const intervals: BackoffPolicy = { baseMs: 250, maxMs: 1_000 };
+const calmMs = 5_000;
+
+/**
+ * Replaces a silent or useless connection by a new one to the same endpoint, which a balancer may lead to another member.
+ *
+ * A check probes the old connection, and then a new one. The new one wins only if it is served while the old one is not, so
+ * neither a slow request nor a busy cluster replaces anything. A client makes one check at a time.
+ */
+export class RouteRepair {
+  readonly #settings: Settings;
+  readonly #endpoints: EndpointSet;
+  readonly #pauses: Pauses;
+  /** The routes that wait for a check or are in one, and what each had served when it fell under suspicion. */
+  readonly #suspects = new Map<Route, number>();
+  #candidate: Route | null = null;
+  #checks = 0;
+  #nextCheckMs = Number.NEGATIVE_INFINITY;
+
+  constructor(settings: Settings, endpoints: EndpointSet, pauses: Pauses) {
+    this.#settings = settings;
+    this.#endpoints = endpoints;
+    this.#pauses = pauses;
+  }
+
+  /** Has a route checked in the background, unless calls have a good one to go to. */
+  suspect(route: Route): void {
+    if (route.connection.isReplaceable !== true || this.#suspects.has(route)) return;
+    // After the loss of a connection, the retry opens a new one anyway.
+    if (!route.connection.isReady && route.failures < 2 && route.silence.overdue === 0) return;
+    this.#suspects.set(route, route.served);
+    if (this.#suspects.size === 1) void this.#checkAll();
+  }
+
+  close(): void {
+    this.#candidate?.connection.close();
+  }
+
+  #needsRepair(route: Route): boolean {
+    if (this.#pauses.isClosed || route.isRetired || route.served !== this.#suspects.get(route)) return false;
+    return this.#endpoints.routes.every((other) => other === route || other.isTroubled);
+  }
+
+  async #checkAll(): Promise<void> {
+    const { clock, random } = this.#settings;
+    for (const route of this.#suspects.keys()) {
+      const waitMs = this.#nextCheckMs - clock.nowMs();
+      if (waitMs > 0 && this.#needsRepair(route)) await this.#pauses.wait(waitMs);
+      if (this.#needsRepair(route)) {
+        this.#checks = waitMs < -calmMs ? 1 : this.#checks + 1;
+        this.#nextCheckMs = clock.nowMs() + backoffDelayMs(this.#checks, intervals, random);
+        await this.#check(route);
+      }
+      this.#suspects.delete(route);
+    }
+  }
+
+  async #check(route: Route): Promise<void> {
+    const probed = new AbortController();
+    void probe(route.connection).then((isServed) => {
+      if (isServed) route.served += 1;
+      probed.abort();
+    });
+    await this.#pauses.wait(headStartMs, probed.signal);
+    if (!this.#needsRepair(route)) return;
+    const candidate = (this.#candidate = this.#endpoints.newRoute(route.endpoint));
+    await candidate.connection.connect(this.#settings.connectTimeoutMs, undefined);
+    const isBetter = (await probe(candidate.connection)) && this.#needsRepair(route);
+    this.#candidate = null;
+    if (!isBetter) return candidate.connection.close();
+    candidate.served = 1;
+    route.silence.isProven = true;
+    this.#endpoints.replace(route, candidate);
+    this.#pauses.endBackoffs();
+  }
+}
