@@ -343,3 +343,9 @@ test('no option is ignored silently', async () => {
     'startProcess ignores the option endpoints. The test cluster simulates the network, the time and chance.',
   ]);
 });
+
+test('a test cluster takes a value as large as a real one does', async () => {
+  await using cluster = await openTestCluster({ seed: 1 });
+  await cluster.client.put('large', 'x'.repeat(1_500_000));
+  assert.equal((await cluster.client.get('large'))?.value.length, 1_500_000);
+});

@@ -352,7 +352,7 @@ export class SimulatedMember {
       limits: {
         requestMaxBytes: own?.requestMaxBytes ?? 1_572_864,
         pendingProposalsMax: plan.limits.pendingProposalsMax,
-        pendingProposalsMaxBytes: 1_048_576,
+        pendingProposalsMaxBytes: Math.max(1_048_576, plan.limits.uncommittedMaxBytes),
         pendingReadsMax: plan.limits.pendingReadsMax,
         inputQueueMax: inputQueueMax,
         applyLagMaxEntries: 5000,
