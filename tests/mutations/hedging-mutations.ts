@@ -3,12 +3,19 @@ import { type Mutation, simulate, tests } from './mutation.ts';
 const client = 'packages/client/src';
 const hedger = `${client}/calls/hedger.ts`;
 
-function mutation(name: string, fault: string, file: string, find: string, replace: string): Mutation {
+function mutation(
+  name: string,
+  fault: string,
+  file: string,
+  find: string,
+  replace: string,
+  test = 'hedger',
+): Mutation {
   return {
     name,
     fault,
     edits: [{ file, find, replace }],
-    detectors: [tests(`${client}/calls/hedger.test.ts`)],
+    detectors: [tests(`${client}/calls/${test}.test.ts`)],
   };
 }
 
@@ -105,5 +112,69 @@ export const hedgingMutations: readonly Mutation[] = [
     `${client}/calls/hedged-methods.ts`,
     " && kind === 'read'",
     '',
+  ),
+  mutation(
+    'useless-connection-kept',
+    'the client stays with a member that is cut off behind a balancer',
+    `${client}/calls/sender.ts`,
+    'this.repair.suspect(route);',
+    '',
+    'route-repair',
+  ),
+  mutation(
+    'connection-storm',
+    'the client connects after every failure during an outage',
+    `${client}/calls/route-repair.ts`,
+    'await this.#pauses.wait(waitMs);',
+    ';',
+    'route-repair',
+  ),
+  mutation(
+    'serving-connection-replaced',
+    'a slow request makes the client replace a good connection',
+    `${client}/calls/route-repair.ts`,
+    'if (isServed) route.served += 1;',
+    '',
+    'route-repair',
+  ),
+  mutation(
+    'replaced-connection-closed-early',
+    'the calls on a replaced connection are broken off',
+    `${client}/calls/route.ts`,
+    'if (this.#users === 0) this',
+    'this',
+    'route-repair',
+  ),
+  mutation(
+    'replaced-connection-leaks',
+    'a replaced connection stays open',
+    `${client}/calls/hedger.ts`,
+    'route.release();',
+    '',
+    'route-repair',
+  ),
+  mutation(
+    'order-trusted-to-proxy',
+    'expiring puts to one key pass a proxy together, and reach different members',
+    `${client}/calls/prepared-call.ts`,
+    '!this.isOperation && route.connection.spreadsCalls === true',
+    'false',
+    'route-repair',
+  ),
+  mutation(
+    'silent-watch-kept',
+    'a watch stays with a hung member behind a proxy',
+    `${client}/keys/watch/stream-monitor.ts`,
+    'if (ticks >= silentTicks) onSilence();',
+    '',
+    'route-repair',
+  ),
+  mutation(
+    'followed-without-tls',
+    'a client with TLS follows a member without it',
+    `${client}/calls/discovery.ts`,
+    '(isSecure || !needsTls)',
+    'true',
+    'discovery',
   ),
 ];
