@@ -63,3 +63,17 @@ test('an unread response is dropped: at once without memory, and otherwise after
     assert.deepEqual([sweeps, client.memoryBytes, client.isClosed], [expected, memoryBytes, false]);
   }
 });
+
+test('an early response waits for the end of an upload, or for the next sweep', async () => {
+  for (const isFinished of [true, false]) {
+    const { client, exchange } = await begin('0f0d0139');
+    exchange.respond([':status', '404']);
+    const sent = exchange.send(Buffer.alloc(0), { isLast: true, isReserved: false });
+    if (isFinished) client.send(frameType.data, frameFlag.endStream, 1, Buffer.alloc(9));
+    else client.server.sweep();
+    await sent;
+    await client.read();
+    assert.equal(await exchange.whenClosed, true);
+    assert.equal(client.received(frameType.resetStream).length, isFinished ? 0 : 1);
+  }
+});

@@ -18,7 +18,7 @@ export interface HttpExchange {
   readonly whenClosed: Promise<boolean>;
   /** What waits until the client has room for it. */
   readonly unsentBytes: number;
-  /** Sends the headers of the response: names and values in turn, `:status` first. */
+  /** Sets the headers of the response, which leave with its first part: names and values in turn, `:status` first. */
   respond(fields: readonly string[]): void;
   /**
    * Sends a part of the body, and resolves when it has left or the exchange is closed. Until then it counts as memory of
@@ -49,6 +49,9 @@ export class StreamExchange implements HttpExchange, StreamUser {
   #pieces: Buffer[] = [];
   #isReading = false;
   #receivedBytes = 0;
+  #unsentHeaders: FieldList | null = null;
+  /** Ends the wait of `#skipBody`. */
+  #stopSkipping: (() => void) | null = null;
   #hasResponded = false;
   #hasTimeLimit = false;
   #idleSweeps = 0;
@@ -83,11 +86,15 @@ export class StreamExchange implements HttpExchange, StreamUser {
 
   respond(fields: FieldList): void {
     this.#hasResponded = true;
-    if (!this.isClosed) this.#http2.respond(this.stream, fields, false);
+    this.#unsentHeaders = fields;
   }
 
   async send(data: Uint8Array, { isLast, isReserved }: Parameters<HttpExchange['send']>[1]): Promise<void> {
+    const headers = this.#unsentHeaders;
+    this.#unsentHeaders = null;
+    if (headers !== null && isLast && this.#isUploading) await this.#skipBody(data.length);
     if (this.isClosed) return;
+    if (headers !== null) this.#http2.respond(this.stream, headers, false);
     this.#hasTimeLimit = isLast || isReserved;
     this.#idleSweeps = 0;
     if (data.length === 0) {
@@ -107,6 +114,7 @@ export class StreamExchange implements HttpExchange, StreamUser {
 
   /** Ends an exchange whose response is not read. */
   sweep(): void {
+    this.#stopSkipping?.();
     const isUnread = this.#hasTimeLimit && this.unsentBytes > 0 && this.unsentBytes === this.#sweptBytes;
     this.#sweptBytes = this.unsentBytes;
     this.#idleSweeps = isUnread ? this.#idleSweeps + 1 : 0;
@@ -123,6 +131,11 @@ export class StreamExchange implements HttpExchange, StreamUser {
   takeData(data: Buffer, isLast: boolean): void {
     this.#receivedBytes += data.length;
     if (isLast) this.#checkLength();
+    if (this.#stopSkipping !== null) {
+      this.#http2.use(this.stream, data.length);
+      if (isLast) this.#stopSkipping();
+      return;
+    }
     if (data.length > 0) {
       if (!this.#hold('pieces', data.length + pieceBytes)) return;
       // A copy does not keep the whole packet in memory.
@@ -138,10 +151,30 @@ export class StreamExchange implements HttpExchange, StreamUser {
   /** Nothing is left of the stream. */
   close(): void {
     this.isClosed = true;
+    this.#stopSkipping?.();
     this.#pieces = [];
     for (const part of ['headers', 'pieces', 'passed', 'response'] as const) this.#release(part);
     this.body.destroy();
     this.#closed.resolve(this.stream.isSent && this.#hasResponded);
+  }
+
+  get #isUploading(): boolean {
+    return !this.isClosed && !this.stream.isReceived && this.fields.get('content-length') !== undefined;
+  }
+
+  /**
+   * Drops the rest of the request, until the next sweep at most. An early response would end with a reset of the stream,
+   * and curl 7 reports that instead of the response.
+   */
+  async #skipBody(responseBytes: number): Promise<void> {
+    this.body.destroy();
+    for (const { length } of this.#pieces.splice(0)) this.#http2.use(this.stream, length);
+    this.#release('pieces');
+    if (!this.#hold('response', responseBytes)) return;
+    await new Promise<void>((resolve) => {
+      this.#stopSkipping = resolve;
+    });
+    this.#release('response');
   }
 
   #checkLength(): void {
