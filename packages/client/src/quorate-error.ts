@@ -204,7 +204,7 @@ export const errorCodes = {
   'not-leader': { meaning: 'Only the leader serves this request, and this member does not lead.' },
   unimplemented: {
     meaning: 'The server does not support this request.',
-    hint: 'It may be etcd, or an earlier release of Quorate: "quorate status" shows which.',
+    hint: 'It may be etcd, its gRPC proxy, or an earlier release of Quorate: "quorate status" shows the release.',
   },
   'cluster-version-too-low': {
     meaning: 'The request needs a higher cluster version, as users and roles do during an upgrade.',

@@ -1,6 +1,7 @@
 import { type OperationBatch, operationsService, type ResultBatch } from '@quorate/protocol';
 import { Reservation } from '../calls/reservation.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
+import { txn } from '../kv/kv-methods.ts';
 import { bidiStream, type Method } from '../method.ts';
 import { readsData, user } from '../rules.ts';
 import { type BatchParts, checkCount } from './batch-parts.ts';
@@ -25,6 +26,7 @@ export const operationMethods: readonly Method<BatchParts>[] = [
     routes: [],
     handle: executeAll,
   }),
+  { ...txn, rpc: methods.txn, routes: [] },
 ];
 
 async function* executeAll(

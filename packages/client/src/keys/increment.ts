@@ -4,6 +4,7 @@ import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { type IncrementOptions, toIncrementRequest } from './operation.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { lacksOwnOperations } from '../transport/own-operations.ts';
 
 /** Sends an increment as a transaction of one operation. A member puts those of one message into one entry of the log. */
 export function increment(
@@ -23,12 +24,12 @@ export function increment(
 }
 
 /**
- * To etcd and to earlier releases an increment or a put with a TTL is an empty operation, for which they answer "key not
+ * To earlier releases an increment or a put with a TTL is an empty operation, for which they answer "key not
  * found". Throws that as `unimplemented`, and any other error as it is.
  */
 export function rejectAsUnsupported(error: unknown): never {
   if (!(error instanceof QuorateError) || error.code !== 'key-not-found') throw error;
-  const message = `${error.endpoint ?? 'the server'} has no increments, and no ttlSeconds in transactions`;
+  const message = `${error.endpoint ?? 'the server'} ${lacksOwnOperations}`;
   throw new QuorateError('unimplemented', message, { outcome: error.outcome, cause: error });
 }
 

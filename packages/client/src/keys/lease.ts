@@ -168,7 +168,9 @@ export async function renewLease(
   options: CallOptions,
 ): Promise<LeaseKeepAliveResponse> {
   // The method takes a stream of requests, and one request with one answer is a valid stream.
-  return caller.read(leaseService.methods.leaseKeepAlive, { ID: id }, options);
+  const response = await caller.read(leaseService.methods.leaseKeepAlive, { ID: id }, options);
+  // etcd's gRPC proxy answers -1 for a lease that has ended.
+  return response.TTL < 0 ? { ...response, TTL: 0 } : response;
 }
 
 /** Makes the request for a new lease. Throws `invalid-argument`. */

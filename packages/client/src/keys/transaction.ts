@@ -1,10 +1,11 @@
-import { kvService, type RequestOp, type TxnRequest } from '@quorate/protocol/internal';
+import { kvService, type RequestOp } from '@quorate/protocol/internal';
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from './compare.ts';
 import { rejectAsUnsupported } from './increment.ts';
 import { type Operation, type OperationResult, toOperationResult, toTxnRequest } from './operation.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { has, isOwn } from '../transport/own-operations.ts';
 
 export type TransactionResult = {
   /** True if all conditions were true and the operations of `then` ran. False if those of `else` ran. */
@@ -83,16 +84,6 @@ export class Transaction {
       results: response.responses.map(toOperationResult),
     };
   }
-}
-
-function has({ success, failure }: TxnRequest, matches: (operation: RequestOp) => boolean): boolean {
-  const test = (each: RequestOp): boolean =>
-    each.request?.$case === 'requestTxn' ? has(each.request.requestTxn, matches) : matches(each);
-  return success.some(test) || failure.some(test);
-}
-
-function isOwn({ request }: RequestOp): boolean {
-  return request?.$case === 'requestIncrement' || request?.$case === 'requestPutWithTtl';
 }
 
 function keepsLease({ request }: RequestOp): boolean {

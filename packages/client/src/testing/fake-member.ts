@@ -24,6 +24,7 @@ import {
   leaseService,
   maintenanceService,
   Member,
+  operationsService,
   type ResponseHeader,
   sessionsService,
   watchService,
@@ -55,6 +56,7 @@ const services = [
   fastWritesService,
   healthService,
   leaseService,
+  operationsService,
 ];
 
 type Method = { readonly path: string; readonly request: Codec<unknown>; readonly response: Codec<unknown> };

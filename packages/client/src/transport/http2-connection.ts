@@ -12,6 +12,7 @@ import {
   type UnaryResult,
 } from './connection.ts';
 import type { Endpoint } from './endpoint.ts';
+import { firstAnswer, renewalPath } from './first-answer.ts';
 import { NetworkStream } from './network-stream.ts';
 import type { NetworkSettings } from './network-settings.ts';
 import type { OperationConnection } from './operation-stream.ts';
@@ -105,7 +106,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     }, timeoutMs);
     const onAbort = (): void => call.cancel();
     signal?.addEventListener('abort', onAbort);
-    const answer = await call.ask(body);
+    const answer = await (path === renewalPath ? firstAnswer(call, body) : call.ask(body));
     clearTimeout(timer);
     signal?.removeEventListener('abort', onAbort);
     return answer.ok ? answer : { ok: false, failure: toFailure(answer.status) };

@@ -3,6 +3,7 @@ import { kvService, OperationMethod, type OperationResult, ResultBatch } from '@
 import { type Clock, defer, systemClock } from '../clock.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { OperationMessage, operationsMax } from './operation-message.ts';
+import { askInOwnCall } from './own-operations.ts';
 import { isForUser, refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
 import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 
@@ -209,7 +210,7 @@ export class OperationStream {
     this.#setTimer(Infinity);
     for (const { attempt, resolve } of this.#waiting.takeAll()) {
       const goesAlone = isUnknownService && attempt.operation !== OperationMethod.PUT_MANY;
-      resolve(goesAlone ? this.#connection.askAlone(attempt, this.token) : { ok: false, failure });
+      resolve(goesAlone ? askInOwnCall(this.#connection, attempt, this.token) : { ok: false, failure });
     }
   }
 

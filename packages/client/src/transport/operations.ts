@@ -2,6 +2,7 @@ import { OperationMethod, recognizeAcrossCopies } from '@quorate/protocol/intern
 import type { OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { requestsMaxBytes } from './operation-message.ts';
 import { type OperationConnection, OperationStream } from './operation-stream.ts';
+import { askInOwnCall } from './own-operations.ts';
 import { noOptions } from '../options/option-names.ts';
 
 /**
@@ -24,7 +25,8 @@ export class Operations {
 
   /** Sends a request with others if it can travel with them and the server takes that, and alone otherwise. */
   ask(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
-    if (!isOperation(attempt) || !this.#mayTravel(attempt)) return this.#connection.askAlone(attempt, token);
+    if (!isOperation(attempt) || !this.#mayTravel(attempt))
+      return askInOwnCall(this.#connection, attempt, token);
     if (this.#stream.token !== token) {
       this.#stream.finish();
       this.#stream = new OperationStream(this.#connection, token);

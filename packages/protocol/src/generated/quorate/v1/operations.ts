@@ -3,6 +3,7 @@ import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent, noBytes } from '../../../wire/message-codec.ts';
 import { ResponseHeader } from '../../etcdserverpb/header.ts';
+import { TxnRequest, TxnResponse } from '../../etcdserverpb/kv.ts';
 
 /** The methods of etcd's KV service that can be batched, and one of our own. */
 export const OperationMethod = {
@@ -473,6 +474,14 @@ export const operationsService = {
       responseStream: true as const,
       request: OperationBatch,
       response: ResultBatch,
+    },
+    /** The same as `KV/Txn`, for transactions with operations that etcd and its gRPC proxy do not know. */
+    txn: {
+      path: '/quorate.v1.Operations/Txn',
+      requestStream: false as const,
+      responseStream: false as const,
+      request: TxnRequest,
+      response: TxnResponse,
     },
   },
 };

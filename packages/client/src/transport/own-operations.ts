@@ -1,0 +1,53 @@
+import { grpcStatus } from '@quorate/grpc/client';
+import {
+  kvService,
+  operationsService,
+  type RequestOp,
+  type TxnRequest,
+  WireError,
+} from '@quorate/protocol/internal';
+import type { UnaryAttempt, UnaryResult } from './connection.ts';
+
+const { txn } = kvService.methods;
+
+/**
+ * Sends a request outside the stream of operations. A transaction with operations that etcd lacks takes `Operations/Txn`,
+ * because etcd's gRPC proxy crashes on them in `KV/Txn`.
+ */
+export function askInOwnCall(
+  connection: { askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> },
+  attempt: UnaryAttempt,
+  token: string | null,
+): Promise<UnaryResult> {
+  if (attempt.path !== txn.path || isForEtcd(attempt.body)) return connection.askAlone(attempt, token);
+  const own = { ...attempt, path: operationsService.methods.txn.path };
+  return connection.askAlone(own, token).then((result) => {
+    if (result.ok || result.failure.grpcCode !== grpcStatus.unimplemented) return result;
+    // Only Quorate states an outcome. Its earlier releases have these operations in `KV/Txn` alone.
+    if (result.failure.statedOutcome === 'none') return connection.askAlone(attempt, token);
+    return { ok: false, failure: { ...result.failure, details: `the server ${lacksOwnOperations}` } };
+  });
+}
+
+export const lacksOwnOperations = 'has no increments, and no ttlSeconds in transactions';
+
+/** Whether an operation of a transaction matches, at any depth. */
+export function has({ success, failure }: TxnRequest, matches: (operation: RequestOp) => boolean): boolean {
+  const test = (each: RequestOp): boolean =>
+    each.request?.$case === 'requestTxn' ? has(each.request.requestTxn, matches) : matches(each);
+  return success.some(test) || failure.some(test);
+}
+
+export function isOwn({ request }: RequestOp): boolean {
+  return request?.$case === 'requestIncrement' || request?.$case === 'requestPutWithTtl';
+}
+
+function isForEtcd(body: Uint8Array): boolean {
+  try {
+    return !has(txn.request.decode(body), isOwn);
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    // It is beyond the limits of the decoder, and the member says so.
+    return false;
+  }
+}
