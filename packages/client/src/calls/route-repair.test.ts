@@ -111,7 +111,7 @@ async function start(context: TestContext, options: Partial<QuorateClientOptions
     let state = 'waits';
     call?.then(
       () => (state = 'served'),
-      ({ code }) => (state = code),
+      (error: unknown) => (state = String(error)),
     );
     for (let passedMs = 0; passedMs < ms; passedMs += tickMs) {
       clock.advance(tickMs);

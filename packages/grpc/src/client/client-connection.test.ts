@@ -233,6 +233,16 @@ test('who does not receive slows the server down', async () => {
   assert.equal(call.status?.message, 'the server ended the call without a status');
 });
 
+test('a stream that a proxy ends amid a message is unavailable', async () => {
+  const server = await RawServer.greeting();
+  const call = server.client.call(method, [], 100);
+  server.sendHeaders(1, ok);
+  server.send(frameType.data, frameFlag.endStream, 1, Buffer.of(0, 0, 0, 0, 9, 1));
+  assert.equal(await call.receive(), null);
+  assert.equal(call.status?.code, 14);
+  assert.equal(server.client.isDirect, false);
+});
+
 test('a server that does not read gets a bounded number of messages', async () => {
   const server = await RawServer.greeting(settingId.initialWindowSize, 0);
   const call = server.client.call(method, [], 1_000);
