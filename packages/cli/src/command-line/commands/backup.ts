@@ -42,7 +42,7 @@ export function addBackup(program: Command, cli: Invocation): void {
     .option('--json', 'print JSON')
     .action(async (url: string, options: ReadOptions) => (await load()).listBackup(url, options, cli));
   declareRestore(declare('restore', 'create a new cluster from one moment', restoreDescription), cli);
-  withBackupOptions(declare('verify', 'restore aside, and compare hashes', verifyDescription))
+  withBackupOptions(declare('verify', 'test a restore and compare hashes', verifyDescription))
     .option('--json', 'print JSON')
     .action(async (url: string, options: ReadOptions) => (await load()).verifyBackup(url, options, cli));
 }
