@@ -45,6 +45,7 @@ const sections: readonly Section[] = [
       'docs/operating/sizing.md',
       'docs/operating/containers.md',
       'deploy/kubernetes/README.md',
+      'docs/operating/load-balancer.md',
       'docs/operating/two-sites.md',
       'docs/operating/security.md',
       'docs/operating/certificates.md',

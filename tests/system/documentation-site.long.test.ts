@@ -52,6 +52,7 @@ test('the documentation is a site whose links lead somewhere, and which needs no
       TTL: '/below/getting-started/concepts.html#ttl-and-leases',
       'point-in-time': '/below/operating/restore.html#point-in-time-restore',
       'disaster recovery': '/below/operating/restore.html#restore-and-disaster-recovery',
+      'load balancer': '/below/operating/load-balancer.html#behind-a-load-balancer',
       metrics: '/below/reference/metrics.html#metrics',
     };
     assert.deepEqual(await firstResults(directory.path, Object.keys(expected)), expected);
