@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Cluster, describeMachine, type System } from '@quorate/bench';
 import { type FaultKind, Probe } from '@quorate/bench/internal';
 import { buildGoProgram } from './go-program.ts';
+import { behindHaproxy, hasHaproxy } from './ill-leader/behind-haproxy.ts';
 import { GoProbe } from './ill-leader/go-probe.ts';
 import { type Illness, measureIllness, type StartProbe } from './ill-leader/measure-illness.ts';
 import { choice, integer, readFlags, UsageError } from './options.ts';
@@ -15,6 +16,7 @@ import { table } from './table.ts';
 /** Compares what one client sees while the leader is ill, through Quorate's client and through etcd's for Go. */
 
 const allFaults = ['pause', 'hung-disk', 'slow-disk', 'stutter'] as const;
+const allRoutes = ['direct', 'haproxy'] as const;
 
 const usage = `Usage: npm run bench:ill-leader -- [options]
 
@@ -24,6 +26,8 @@ Measures Quorate, and etcd if it is on the PATH. Faults of etcd's disk need stra
 Options:
   --rounds <n>    how often each fault happens (default: 3)
   --fault <list>  some of ${allFaults.join(', ')} (default: all)
+  --route <list>  direct: the client knows all members; haproxy: only the address of HAProxy
+                  (default: both if haproxy is on the PATH)
   --no-etcd       measure only Quorate
   --help`;
 
@@ -31,6 +35,7 @@ async function main(): Promise<void> {
   const flags = readFlags(process.argv.slice(2), {
     rounds: { type: 'string', default: '3' },
     fault: { type: 'string', default: allFaults.join(',') },
+    route: { type: 'string', default: hasHaproxy() ? allRoutes.join(',') : 'direct' },
     etcd: { type: 'boolean', default: true },
     help: { type: 'boolean', default: false },
   });
@@ -40,6 +45,8 @@ async function main(): Promise<void> {
   }
   const rounds = integer('rounds', flags.rounds, 1, 100);
   const faults = flags.fault.split(',').map((fault) => choice('fault', fault, allFaults));
+  const routes = flags.route.split(',').map((route) => choice('route', route, allRoutes));
+  if (routes.includes('haproxy') && !hasHaproxy()) throw new UsageError('haproxy is not on the PATH');
   const program = await buildGoProgram('probe', './probe', join(import.meta.dirname, '../go'));
   const own = { client: 'own client', start: (endpoints) => Probe.start(endpoints) } satisfies Client;
   const go = {
@@ -50,7 +57,12 @@ async function main(): Promise<void> {
   console.log(`${cpu}, Node.js ${node}; three members, ${rounds} rounds; times in ms\n`);
   const rows: string[][] = [];
   for (const system of chooseSystems({ etcd: flags.etcd, engine: 'sqlite' })) {
-    rows.push(...(await measureSystem(system, system.sendsHello ? [own, go] : [go], faults, rounds)));
+    // etcd 3.4 as Debian has it knows no /readyz.
+    const byRoute = system.sendsHello
+      ? { direct: [own, go], haproxy: [proxied(own, '/readyz')] }
+      : { direct: [go], haproxy: [proxied(go, '/health')] };
+    const clients = routes.flatMap((route): Client[] => byRoute[route]);
+    rows.push(...(await measureSystem(system, clients, faults, rounds)));
   }
   const header = [
     'fault',
@@ -72,6 +84,10 @@ async function main(): Promise<void> {
 }
 
 type Client = { readonly client: string; readonly start: StartProbe };
+
+function proxied({ client, start }: Client, healthPath: string): Client {
+  return { client: `${client}, behind HAProxy`, start: behindHaproxy(start, healthPath) };
+}
 
 async function measureSystem(
   system: System,
