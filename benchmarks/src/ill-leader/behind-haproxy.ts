@@ -24,19 +24,22 @@ export function onLoopback(configuration: string, port: number, members: readonl
 
 /** Gives a probe one address: that of an HAProxy with the documented configuration, which checks `healthPath`. */
 export function behindHaproxy(start: StartProbe, healthPath: string): StartProbe {
-  return async (endpoints) => {
+  return async (endpoints, leader) => {
     const [documented] = /^listen quorate$[^`]+/m.exec(await readFile(page, 'utf8')) ?? [];
     assert(documented !== undefined, `${page} has no configuration for HAProxy`);
     await using stack = new AsyncDisposableStack();
     const directory = stack.use(await mkdtempDisposable(join(tmpdir(), 'quorate-bench-')));
     const file = join(directory.path, 'haproxy.cfg');
     const [port = 0] = await freePorts(1);
-    const members = endpoints.map((url) => new URL(url).host);
+    // The first connection goes to the first server. At a follower, the client would not meet the ill member.
+    const members = [...endpoints.slice(leader), ...endpoints.slice(0, leader)].map(
+      (url) => new URL(url).host,
+    );
     await writeFile(file, onLoopback(documented, port, members).replace('/readyz', healthPath));
     execFileSync('haproxy', ['-c', '-f', file]); // With -q, it would not say why it cannot start.
     stack.use(spawn('haproxy', ['-q', '-db', '-f', file], { stdio: ['ignore', 'ignore', 'inherit'] }));
     // The probe retries its first call until HAProxy listens.
-    const probe = stack.use(await start([`127.0.0.1:${port}`]));
+    const probe = stack.use(await start([`127.0.0.1:${port}`], 0));
     const running = stack.move();
     return { stop: () => probe.stop(), [Symbol.asyncDispose]: () => running.disposeAsync() };
   };

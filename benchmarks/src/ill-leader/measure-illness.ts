@@ -12,8 +12,11 @@ import {
   Timeline,
 } from '@quorate/bench/internal';
 
-/** A client that puts every 20 ms and keeps a lease alive. */
-export type StartProbe = (endpoints: readonly string[]) => Promise<Pick<Probe, 'stop'> & AsyncDisposable>;
+/** A client that puts every 20 ms and keeps a lease alive. `leader` is an index of `endpoints`. */
+export type StartProbe = (
+  endpoints: readonly string[],
+  leader: number,
+) => Promise<Pick<Probe, 'stop'> & AsyncDisposable>;
 
 export type Illness = Recovery & {
   /** The longest time without an answer. */
@@ -33,8 +36,7 @@ export async function measureIllness(
   start: StartProbe,
 ): Promise<Illness> {
   const never = new AbortController().signal;
-  await awaitLeader(cluster, never);
-  await using probe = await start(cluster.endpoints);
+  await using probe = await start(cluster.endpoints, (await awaitLeader(cluster, never)).leader);
   await sleep(quietMs);
   const { leader } = await awaitLeader(cluster, never);
   const witness = cluster.endpoints.at(leader - 1) ?? '';
