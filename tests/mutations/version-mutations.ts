@@ -56,7 +56,7 @@ export const versionMutations: readonly Mutation[] = [
         replace: '=> [...configuration.voters, ...configuration.outgoingVoters]',
       },
     ],
-    detectors: [mixed, versionTests],
+    detectors: [versionTests, mixed],
   },
   {
     name: 'silent-member-counts-as-new',
@@ -68,7 +68,7 @@ export const versionMutations: readonly Mutation[] = [
         replace: 'asked.filter(({ announced }) => announced !== null)',
       },
     ],
-    detectors: [mixed, versionTests],
+    detectors: [versionTests, mixed],
   },
   {
     name: 'hold-ignored',
