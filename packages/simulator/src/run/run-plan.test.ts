@@ -21,19 +21,25 @@ describe('simulated clusters', () => {
   });
 
   test('answer every call when there are no faults', async () => {
-    for (const mode of ['vanilla', 'pipelined'] as const) {
-      const { violation, figures } = await runPlan(
-        drawPlan(firstSeed, {
-          ...keysOnly,
-          mode,
-          members: 3,
-          faults: [],
-          usersMax: 0,
-          versions: 'current',
-          durationMs,
-        }),
-        'off',
-      );
+    const calm = {
+      ...keysOnly,
+      members: 3,
+      faults: [],
+      usersMax: 0,
+      versions: 'current',
+      durationMs,
+    } as const;
+    const vanilla = drawPlan(firstSeed, { ...calm, mode: 'vanilla' });
+    const pipelined = drawPlan(firstSeed, { ...calm, mode: 'pipelined' });
+    // With a drawn tail of a few entries even a healthy follower gets snapshots. Only a client session can tell whether
+    // one of them holds a write.
+    const compaction = { ...vanilla.compaction, tailEntries: 100, tailBytes: 1_000_000 };
+    for (const plan of [
+      { ...vanilla, compaction },
+      { ...pipelined, compaction },
+      { ...vanilla, workload: { ...vanilla.workload, sessionChance: 1 } },
+    ]) {
+      const { violation, figures } = await runPlan(plan, 'off');
       assert.equal(violation, null);
       assert.equal(figures.operations.unknown, 0);
       assert(figures.operations.answered > 100);
