@@ -14,7 +14,7 @@ import { type Clock, ReadTurns } from '@quorate/replica';
 import { HttpCall } from './http-call.ts';
 import { failureOf, streamFailureOf } from './http-failure.ts';
 import { readBody, readObjects } from './request-body.ts';
-import type { HttpRequest, HttpResponse } from '../http/http-messages.ts';
+import type { HttpRequest, HttpResponse } from '../http-messages.ts';
 
 export type GatewayOptions = {
   readonly clock: Clock;

@@ -1,6 +1,6 @@
 import type { Connection, IncomingCall } from '@quorate/api/internal';
 import { parseGrpcTimeout } from '@quorate/grpc/server';
-import type { HttpRequest, HttpResponse } from '../http/http-messages.ts';
+import type { HttpRequest, HttpResponse } from '../http-messages.ts';
 
 /**
  * A call over HTTP. Its metadata are the headers that etcd's gateway passes on: `Authorization`, and those with the

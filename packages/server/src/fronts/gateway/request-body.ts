@@ -2,7 +2,7 @@ import { ApiError, type Reservation } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
 import { ByteQueue } from './byte-queue.ts';
 import { JsonSplitter } from './json-splitter.ts';
-import type { HttpRequest } from '../http/http-messages.ts';
+import type { HttpRequest } from '../http-messages.ts';
 
 export type BodyLimits = {
   /** The largest body in bytes. In a stream, the largest object. */

@@ -2,7 +2,7 @@ import type { ConsoleFile } from '@quorate/console';
 import type { FrontContext } from '../front.ts';
 import { type Answer, json } from './answer.ts';
 import { memberOrigins } from './member-origins.ts';
-import type { HttpRequest } from './http-messages.ts';
+import type { HttpRequest } from '../http-messages.ts';
 
 /**
  * What the pages may do: load what this member serves, and call the members. A fault in a page can then neither run

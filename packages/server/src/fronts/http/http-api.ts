@@ -7,7 +7,7 @@ import { HttpServer } from './http-server.ts';
 import { memberOrigins } from './member-origins.ts';
 import { WebAccess } from './web-access.ts';
 import { answerHealth, answerProbe, isProbe } from './health.ts';
-import type { HttpRequest, HttpResponse } from './http-messages.ts';
+import type { HttpRequest, HttpResponse } from '../http-messages.ts';
 
 /** The paths that are neither the gateway's, the console's nor probes. */
 export const plainPaths: readonly string[] = ['/version', '/health', '/metrics'];

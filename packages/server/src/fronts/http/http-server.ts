@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { HttpExchange } from '@quorate/grpc/server';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import type { Front } from '../front.ts';
-import { Http2Response, type HttpRequest, type HttpResponse } from './http-messages.ts';
+import { Http2Response, type HttpRequest, type HttpResponse } from '../http-messages.ts';
 
 // An import would load all that the module loads on demand, such as its WebSocket client, at each start of a member.
 const { createServer } = process.getBuiltinModule('node:http');

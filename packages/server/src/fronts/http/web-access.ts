@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
 import { type Answer, json } from './answer.ts';
-import type { HttpRequest, HttpResponse } from './http-messages.ts';
+import type { HttpRequest, HttpResponse } from '../http-messages.ts';
 
 export type WebAccessOptions = {
   /** Origins whose pages may send requests, such as `https://ui.example`. `*` allows all. */
