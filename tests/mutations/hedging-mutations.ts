@@ -165,7 +165,7 @@ export const hedgingMutations: readonly Mutation[] = [
     'silent-watch-kept',
     'a watch stays with a hung member behind a proxy',
     `${client}/keys/watch/stream-monitor.ts`,
-    'if (ticks >= silentTicks) onSilence();',
+    'if (ticks >= silentTicks || isOutdated) onSilence();',
     '',
     'route-repair',
   ),

@@ -1,3 +1,4 @@
+import type { EndpointSet } from '../../calls/endpoint-set.ts';
 import type { Clock } from '../../clock.ts';
 import type { WatchStream } from './watch-stream.ts';
 
@@ -5,6 +6,8 @@ import type { WatchStream } from './watch-stream.ts';
 const tickMs = 250;
 const quietTicks = 4;
 const answerTicks = 3;
+/** A member that is cut off answers pings. Its answer lacks the revision that calls saw so long before the ping. */
+const lagTicks = 2;
 /** After so many silent streams in a row, the time for an answer doubles with each: the network or the cluster may be slow. */
 const quickStreams = 8;
 const doublingsMax = 6;
@@ -12,20 +15,24 @@ const doublingsMax = 6;
 /** Notices a silent watch stream. The pings of the connection are rare, and a proxy answers them even if the member hangs. */
 export class StreamMonitor {
   readonly #clock: Clock;
+  readonly #endpoints: Pick<EndpointSet, 'lastSeen'>;
   #cancelTimer: (() => void) | null = null;
   #silentStreams = 0;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, endpoints: Pick<EndpointSet, 'lastSeen'>) {
+    this.#endpoints = endpoints;
     this.#clock = clock;
   }
 
-  /** `stop` must follow. `onSilence` is called at each tick while the stream is silent. */
-  start(stream: WatchStream, onSilence: () => void): void {
+  /** `stop` must follow. `onSilence` is called at each tick while the stream is silent, and for each outdated answer to a ping. */
+  start(stream: Pick<WatchStream, 'received' | 'ping' | 'isBehind'>, onSilence: () => void): void {
     let silentTicks = this.#silentTicks;
     let received = 0;
+    let dueRevision = 0;
     // A new stream owes the answer to its first request.
     let ticks = quietTicks;
     const onTick = (): void => {
+      const isOutdated = ticks >= quietTicks && stream.isBehind(dueRevision);
       if (stream.received > received) {
         if (received > 0 && ticks < quietTicks + answerTicks) this.#silentStreams = 0;
         received = stream.received;
@@ -33,10 +40,11 @@ export class StreamMonitor {
         ticks = 0;
       }
       ticks += 1;
+      if (ticks === quietTicks - lagTicks) dueRevision = this.#endpoints.lastSeen.revision;
       if (ticks === quietTicks) stream.ping();
       this.#cancelTimer = this.#clock.setTimer(tickMs, onTick);
       if (ticks === silentTicks) this.#silentStreams += 1;
-      if (ticks >= silentTicks) onSilence();
+      if (ticks >= silentTicks || isOutdated) onSilence();
     };
     this.#cancelTimer = this.#clock.setTimer(tickMs, onTick);
   }

@@ -39,7 +39,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   private constructor(caller: Caller, owner: WatcherOwner) {
     this.#caller = caller;
     this.#owner = owner;
-    this.#monitor = new StreamMonitor(caller.settings.clock);
+    this.#monitor = new StreamMonitor(caller.settings.clock, caller.sender.endpoints);
   }
 
   static start(caller: Caller, owner: WatcherOwner, first: Watcher): WatchGroup {

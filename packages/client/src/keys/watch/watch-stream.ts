@@ -147,6 +147,11 @@ export class WatchStream {
     });
   }
 
+  /** Whether the member's answers show that it lacks a revision. Those of etcd's gRPC proxy may have old revisions. */
+  isBehind(revision: number): boolean {
+    return this.#takesIds && this.#unanswered.length === 0 && this.#revision < revision;
+  }
+
   /** The watcher with the largest request that has no answer yet. */
   largestUnanswered(): Watcher | null {
     return this.#unanswered.toSorted((a, b) => b.requestBytes - a.requestBytes)[0]?.watcher ?? null;
