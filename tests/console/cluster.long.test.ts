@@ -36,7 +36,7 @@ describe('the page Cluster', { skip: noBrowser }, () => {
     await page.getByText(/: m\d leads in term \d+\./).waitFor();
     await browser.capture(page, 'cluster-degraded');
     await last.kill();
-    await health(page).getByText('The cluster cannot write.').waitFor();
+    await health(page).getByText(`The cluster cannot write, or ${follower.name} is cut off`).waitFor();
     await browser.capture(page, 'cluster-lost');
     await rowOf(page, last.name).getByRole('button', { name: 'Remove' }).click();
     await page.getByRole('dialog', { name: `${last.name} cannot be removed now` }).waitFor();
@@ -46,7 +46,7 @@ describe('the page Cluster', { skip: noBrowser }, () => {
     await health(page).getByText(`${follower.name}, which serves this page, does not answer.`).waitFor();
     await browser.capture(page, 'cluster-silent');
     follower.resume();
-    await health(page).getByText('The cluster cannot write.').waitFor();
+    await health(page).getByText(`The cluster cannot write, or ${follower.name} is cut off`).waitFor();
   });
 
   test('removes a member, and adds another one with the command that it shows', async () => {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { type Browser, chromium, type Page } from 'playwright-core';
+import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
 
 /** Playwright wants a path, not the name of a command. */
 const executablePath = (process.env['PATH'] ?? '')
@@ -27,6 +27,15 @@ const timeoutMs = 300_000;
 export async function launchChromium(): Promise<Browser> {
   if (executablePath === undefined) throw new Error('there is no chromium on PATH');
   return chromium.launch({ executablePath, args: flags, timeout: timeoutMs });
+}
+
+/** A browser with the certificates of the home directory `home`, and the settings in its folder `profile`. */
+export async function launchChromiumAt(home: string): Promise<BrowserContext> {
+  if (executablePath === undefined) throw new Error('there is no chromium on PATH');
+  const options = { executablePath, args: flags, timeout: timeoutMs, env: { ...process.env, HOME: home } };
+  const context = await chromium.launchPersistentContext(join(home, 'profile'), options);
+  context.setDefaultTimeout(timeoutMs);
+  return context;
 }
 
 /**

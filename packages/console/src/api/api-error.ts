@@ -20,6 +20,11 @@ export class ApiError extends Error {
   }
 }
 
+/** A stream behind a balancer was given up after its `quietMaxMs`. Nothing need be wrong. */
+export class QuietStreamError extends Error {
+  override readonly name = 'QuietStreamError';
+}
+
 /** The status if the user has no role that permits the call. */
 export const permissionDenied = 7;
 /** The status of a member that cannot be reached, or has no leader. */

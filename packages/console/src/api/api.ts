@@ -1,4 +1,4 @@
-import { ApiError, unavailable } from './api-error.ts';
+import { ApiError, QuietStreamError, unavailable } from './api-error.ts';
 import type { Connection, Target } from './connection.ts';
 import { linesOf } from './lines.ts';
 import { type Method, onlyReads } from './method.ts';
@@ -7,8 +7,13 @@ import type { Session } from './session.ts';
 type ErrorBody = { readonly message?: string; readonly code?: number };
 type StreamLine<Response> = { readonly result?: Response; readonly error?: ErrorBody };
 
+const attemptsMax = 3;
+/** How long an answer through a balancer may take to begin: if the call can be sent again, and if not. */
+const repeatAfterMs = 3_000;
+const balancedMaxMs = 60_000;
+
 /**
- * Calls a member by its JSON gateway. If that fails, a read is sent once more, to another member. A change never is.
+ * Calls a member by its JSON gateway. If that fails, a read is sent again, to another member or the same balancer. A change never is.
  *
  * If the member demands a login, the login form appears, and the call goes on after it. All other failures are an
  * `ApiError`, or the reason of the signal.
@@ -25,6 +30,11 @@ export class Api {
   /** The name of the user who has logged in, or null. */
   get user(): string | null {
     return this.#session.user;
+  }
+
+  /** Whether each call may reach another member. */
+  get isBalanced(): boolean {
+    return this.#connection.isBalanced;
   }
 
   /** Calls a method that answers once. */
@@ -49,14 +59,17 @@ export class Api {
     request: Request,
     signal?: AbortSignal,
   ): AsyncGenerator<Response> {
-    const { body } = await this.#send(method, request, signal);
+    const quiet = new AbortController();
+    const ended = AbortSignal.any([quiet.signal, ...(signal === undefined ? [] : [signal])]);
+    const { body } = await this.#send(method, request, ended);
     if (body === null) return;
     const { target } = this.#connection;
     const lines = linesOf(body);
     try {
       for (;;) {
-        const { done, value: line } = await lines.next().catch(() => {
-          throw unreachable(target, method, signal);
+        const next = this.#within(lines.next(), method.quietMaxMs, () => quiet.abort(new QuietStreamError()));
+        const { done, value: line } = await next.catch(() => {
+          throw unreachable(target, method, ended);
         });
         if (done === true) return;
         const { result, error } = JSON.parse(line) as StreamLine<Response>;
@@ -74,7 +87,9 @@ export class Api {
       const { token } = this.#session;
       const response = await this.#post(method, request, token, signal);
       if (response.ok) return response;
-      const error = errorOf(await response.json().catch(() => ({ message: response.statusText })));
+      const error = errorOf(
+        await response.json().catch(() => ({ message: `HTTP status ${response.status}` })),
+      );
       if (!error.isLoginNeeded) throw error;
       await this.#session.renewed(token, signal);
     }
@@ -85,28 +100,60 @@ export class Api {
     request: unknown,
     token: string | null,
     signal: AbortSignal | undefined,
-    mayRepeat = onlyReads(method),
+    attempt = 1,
   ): Promise<Response> {
     if (this.#connection.isForeign)
       throw new ApiError('another cluster answers at this address; reload the page to use it', unavailable);
-    const { path, timeoutMs } = method;
-    const { target } = this.#connection;
+    const { path, timeoutMs, quietMaxMs } = method;
+    const { target, isBalanced } = this.#connection;
+    const mayRepeat = onlyReads(method) && attempt < attemptsMax;
     const timeout = timeoutMs === undefined ? [] : [AbortSignal.timeout(timeoutMs)];
-    try {
-      return await fetch(`${target.root}v3/${path}`, {
-        method: 'POST',
-        headers: { 'content-type': 'application/json', ...(token !== null && { authorization: token }) },
-        body: JSON.stringify(request),
-        signal: AbortSignal.any([target.left, ...(signal === undefined ? [] : [signal]), ...timeout]),
-      });
-    } catch {
-      // Browsers do not say why.
-      const error = unreachable(target, method, signal);
-      await this.#connection.check();
-      if (!mayRepeat || !target.left.aborted) throw error;
-      return this.#post(method, request, token, signal, false);
-    }
+    const dropped = new AbortController();
+    const sent = fetch(`${target.root}v3/${path}`, {
+      method: 'POST',
+      headers: {
+        'content-type': 'application/json',
+        ...(token !== null && { authorization: token }),
+        // With bookmarks, a watch that is reopened needs no history that may be compacted.
+        ...(isBalanced && quietMaxMs !== undefined && { 'grpc-metadata-quorate-bookmarks': 'true' }),
+      },
+      body: JSON.stringify(request),
+      signal: AbortSignal.any([
+        target.left,
+        dropped.signal,
+        ...(signal === undefined ? [] : [signal]),
+        ...timeout,
+      ]),
+    });
+    const limitMs = mayRepeat ? repeatAfterMs : balancedMaxMs;
+    // Browsers do not say why a request has failed.
+    const response = await this.#within(sent, limitMs, () => dropped.abort()).catch(() => null);
+    if (response !== null && !isUnserved(response, isBalanced && mayRepeat)) return response;
+    dropped.abort();
+    const error = unreachable(target, method, signal);
+    await this.#connection.check();
+    const mayReachOther = target.left.aborted || (this.isBalanced && this.#connection.silentSinceMs === null);
+    if (!mayRepeat || !mayReachOther) throw error;
+    return this.#post(method, request, token, signal, attempt + 1);
   }
+
+  /** Limits a wait behind a balancer. Elsewhere the connection notices a member that hangs. */
+  async #within<Result>(
+    work: Promise<Result>,
+    limitMs: number | undefined,
+    abort: () => void,
+  ): Promise<Result> {
+    if (limitMs === undefined) return work;
+    // The first calls of a page begin before it knows where it is.
+    const timer = setInterval(() => this.isBalanced && abort(), limitMs);
+    return work.finally(() => clearInterval(timer));
+  }
+}
+
+/** Whether a proxy has answered for a member that it lost. A member's own refusal counts only if another may do better. */
+function isUnserved({ status, headers }: Response, mayAskOther: boolean): boolean {
+  const isFromMember = headers.get('content-type')?.startsWith('application/json') === true;
+  return [502, 503, 504].includes(status) && (mayAskOther || !isFromMember);
 }
 
 /** The error for a connection that has failed. Throws the reason of the signal if that has closed it. */

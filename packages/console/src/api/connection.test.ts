@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { QuietStreamError } from './api-error.ts';
 import { Api } from './api.ts';
 import { Connection } from './connection.ts';
 import { method } from './method.ts';
@@ -68,4 +69,43 @@ test('another cluster at the address of the page gets neither a write nor the to
   await connection.check();
   await api.call(method('kv/txn'), {});
   assert.deepEqual(calls, ['forward/v3/kv/txn']);
+});
+
+/** A page behind a balancer, which answers the next calls with `answers`, and then passes them on. */
+async function openBalanced(context: TestContext, advertised: string[], ...answers: Response[]) {
+  let turn = 0;
+  context.mock.method(globalThis, 'fetch', async (url: string) => {
+    if (!url.endsWith('member.json')) return answers.shift() ?? Response.json({ isServed: true });
+    turn += 1;
+    if (turn % 3 === 0) return badGateway();
+    return Response.json({ clusterId: 'ours', name: `m${turn % 3}`, origins: advertised });
+  });
+  const connection = new Connection(new URL('http://balancer/'));
+  for (let count = 0; count < 3; count += 1) await connection.check();
+  const session = new Session({ getItem: () => null, setItem: () => {}, removeItem: () => {} });
+  return { connection, api: new Api(connection, session) };
+}
+
+const badGateway = () => new Response('<html>', { status: 502 });
+
+test('behind a balancer, a read goes on after members that are lost or have no leader', async (context) => {
+  const noLeader = Response.json({ code: 14, message: 'etcdserver: no leader' }, { status: 503 });
+  const { api, connection } = await openBalanced(context, origins, badGateway(), noLeader);
+  assert.equal(connection.silentSinceMs, null);
+  assert.deepEqual(await api.call(method('kv/range'), {}), { isServed: true });
+});
+
+test('a write that a balancer fails blames no member, even if all advertise the balancer', async (context) => {
+  const { api } = await openBalanced(context, ['http://balancer'], badGateway());
+  await assert.rejects(api.call(method('kv/txn'), {}), /balancer does not answer; a change may or may not/);
+});
+
+test('behind a balancer, a quiet watch ends so that it can be opened anew', async (context) => {
+  const { api } = await openBalanced(context, origins);
+  context.mock.method(globalThis, 'fetch', async (_url: string, { signal }: RequestInit) => {
+    const start = (body: ReadableStreamDefaultController) =>
+      signal?.addEventListener('abort', () => body.error(signal.reason));
+    return new Response(new ReadableStream({ start }));
+  });
+  await assert.rejects(api.stream(method('watch', { quietMaxMs: 1 }), {}).next(), QuietStreamError);
 });

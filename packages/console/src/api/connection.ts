@@ -5,7 +5,7 @@ type Identity = { readonly clusterId: string; readonly name: string; readonly or
 
 /** A member that gets the calls of the page. */
 export type Target = {
-  /** Null before its first answer. */
+  /** Null before its first answer. Behind a balancer, the address. */
   readonly name: string | null;
   /** The URL above `/v3/` and `/console/`. */
   readonly root: string;
@@ -14,6 +14,8 @@ export type Target = {
 };
 
 const answerMaxMs = 5_000;
+/** After this time a balancer is asked again, because it may have chosen a member that hangs. */
+const askAgainMs = 1_000;
 
 /**
  * Chooses the member that the page calls: the one that has served it, and another one of the same cluster when that
@@ -28,6 +30,7 @@ export class Connection {
   #first: Identity | null = null;
   #answeredMs = Date.now();
   #isHomeTaken = false;
+  #isHomeShared = false;
   #checking: Promise<void> | null = null;
 
   /** `home` is the root of the member that has served the page. */
@@ -42,7 +45,7 @@ export class Connection {
 
   /** The name of the member that has served the page, if the page now calls another one. Otherwise null. */
   get replaced(): string | null {
-    return this.target.root === this.#home ? null : (this.#first?.name ?? null);
+    return this.target.root === this.#home ? null : this.#homeName;
   }
 
   /** When a member last answered, if none does now. Otherwise null. */
@@ -53,6 +56,11 @@ export class Connection {
   /** Whether the target has last answered as a member of another cluster. It then must get no call. */
   get isForeign(): boolean {
     return this.#isHomeTaken && this.target.root === this.#home;
+  }
+
+  /** Whether each call may reach another member. A proxy or a port forward looks the same. */
+  get isBalanced(): boolean {
+    return this.#isHomeShared && this.target.root === this.#home;
   }
 
   /** Looks whether the target answers, and turns to another member if not. Callers at the same time share one check. */
@@ -66,13 +74,18 @@ export class Connection {
   async #choose(): Promise<void> {
     const { root } = this.target;
     const others = this.#roots().filter((each) => each !== root);
-    const found = await this.#identify(root)
+    if (this.isBalanced) others.push(root, root);
+    const found = await this.#identify(root, this.isBalanced ? askAgainMs : answerMaxMs)
       .catch(async () => Promise.any(others.map(async (each) => this.#identify(each))))
       .catch(() => null);
     if (found !== null) this.#answeredMs = Date.now();
     this.#silentSinceMs.value = found === null ? this.#answeredMs : null;
     // Another program may take the port of a member that is gone.
-    this.#turnTo(found ?? { name: this.#first?.name ?? null, root: this.#home });
+    this.#turnTo(found ?? { name: this.#homeName, root: this.#home });
+  }
+
+  get #homeName(): string | null {
+    return this.#isHomeShared ? new URL(this.#home).host : (this.#first?.name ?? null);
   }
 
   #roots(): readonly string[] {
@@ -82,15 +95,22 @@ export class Connection {
   }
 
   /** Rejects unless a member of the page's cluster answers there. */
-  async #identify(root: string): Promise<Omit<Target, 'left'>> {
-    const response = await fetch(`${root}console/member.json`, { signal: AbortSignal.timeout(answerMaxMs) });
+  async #identify(root: string, timeoutMs = answerMaxMs): Promise<Omit<Target, 'left'>> {
+    const response = await fetch(`${root}console/member.json`, {
+      // Otherwise the browser lets requests for one URL wait for each other.
+      cache: 'no-store',
+      signal: AbortSignal.timeout(timeoutMs),
+    });
     if (!response.ok) throw new Error(`${root} answers with the status ${response.status}`);
     const identity = (await response.json()) as Identity;
     this.#first ??= identity;
     const isForeign = identity.clusterId !== this.#first.clusterId;
     if (root === this.#home) this.#isHomeTaken = isForeign;
     if (isForeign) throw new Error(`${root} belongs to another cluster`);
-    return { name: identity.name, root };
+    if (root !== this.#home) return { name: identity.name, root };
+    const { name, origins } = this.#first;
+    this.#isHomeShared ||= identity.name !== name || !origins.includes(root.slice(0, -1));
+    return { name: this.#homeName, root };
   }
 
   #turnTo({ name, root }: Omit<Target, 'left'>): void {

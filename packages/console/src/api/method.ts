@@ -1,8 +1,10 @@
 /** A method of the API by its path below `/v3/`. The types are those of its JSON; nobody sets the two properties. */
 export type Method<Request, Response> = {
   readonly path: string;
-  /** After this time without an answer, the call fails. Default: never. */
+  /** After this time without an answer, the call fails. Default: never, or a minute behind a balancer. */
   readonly timeoutMs?: number;
+  /** For a watch behind a balancer, where nothing else shows that its member hangs: it ends after so long without a message. */
+  readonly quietMaxMs?: number;
   /** For a path that may also write, such as that of transactions: these requests never do. Default: by the path. */
   readonly onlyReads?: true;
   readonly request?: Request;
@@ -11,7 +13,7 @@ export type Method<Request, Response> = {
 
 export function method<Request, Response>(
   path: string,
-  options: Pick<Method<Request, Response>, 'timeoutMs' | 'onlyReads'> = {},
+  options: Pick<Method<Request, Response>, 'timeoutMs' | 'quietMaxMs' | 'onlyReads'> = {},
 ): Method<Request, Response> {
   return { path, ...options };
 }

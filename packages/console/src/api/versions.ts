@@ -32,7 +32,7 @@ type JsonVersions = {
   }[];
 };
 
-const getVersions = method<object, JsonVersions>('quorate/versions/get');
+const getVersions = method<object, JsonVersions>('quorate/versions/get', { timeoutMs: 10_000 });
 
 export async function readVersions(api: Api, signal: AbortSignal): Promise<Versions> {
   const json = await api.call(getVersions, {}, signal);

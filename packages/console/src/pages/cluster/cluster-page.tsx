@@ -27,7 +27,7 @@ export function ClusterPage({ api }: PageProps) {
   ];
   return (
     <>
-      <HealthBanner view={view} error={error} />
+      <HealthBanner view={view} error={error} isBalanced={api.isBalanced} />
       <FailoverSteps failover={view.failover} nowMs={view.receivedMs} />
       <Alarms api={api} report={report} />
       <div class="heading">

@@ -34,3 +34,9 @@ test('neither a handover nor a late report is a failover', () => {
 test('a leader that does not answer is not said to lead', () => {
   assert.match(healthOf(reportOf(...withoutFirst(before))).explanation, /still follow m1\. If it is down/);
 });
+
+test('a member that may be cut off declares neither the leader nor the cluster dead', () => {
+  const alone = [memberOf(2), silentMember(1), silentMember(3)];
+  assert.equal(failoverIn(before, alone), null);
+  assert.equal(healthOf(reportOf(...alone)).sentence, 'The cluster cannot write, or m2 is cut off from it.');
+});

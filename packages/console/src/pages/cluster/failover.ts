@@ -1,5 +1,5 @@
 import type { ClusterReport } from '../../api/cluster-report.ts';
-import { isAnswering, latestTermOf, leaderOf, nameOf } from './quorum.ts';
+import { isAnswering, latestTermOf, leaderOf, lonelyReporterOf, nameOf } from './quorum.ts';
 
 /** A leader, and when the page saw it lead. */
 type Sighting = {
@@ -25,6 +25,7 @@ export const unknownLeadership: Leadership = { last: null, failover: null };
 
 /** Adds what a report shows. A leader that hands over and goes on answering is no failover. */
 export function leadershipAfter(before: Leadership, report: ClusterReport, timeMs: number): Leadership {
+  if (lonelyReporterOf(report) !== null) return before;
   const leader = leaderOf(report);
   const seen =
     leader !== null && isAnswering(leader)

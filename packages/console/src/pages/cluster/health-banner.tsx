@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import type { Level } from '../../advice/index.ts';
 import { ApiError } from '../../api/api-error.ts';
-import type { ClusterReport } from '../../api/cluster-report.ts';
+import type { MemberReport } from '../../api/cluster-report.ts';
 import { formatSpan, formatTime } from '../../components/units.ts';
 import { useNow } from '../../components/use-now.ts';
 import { type Health, healthOf, linesOnBackup, remarksOn, remarksOnVersion } from './health.ts';
@@ -12,19 +12,26 @@ type HealthBannerProps = {
   readonly view: ClusterView;
   /** Why there is no later report, or null. */
   readonly error: Error | null;
+  /** Whether the last reporter may be another member than the one that is silent now. */
+  readonly isBalanced: boolean;
 };
 
 /** A report comes each second, and takes two more if a member does not answer. */
 const freshMs = 8_000;
 
 /** Says how the cluster is, or since when that is not known. */
-export function HealthBanner({ view: { report, versions, receivedMs }, error }: HealthBannerProps) {
+export function HealthBanner({
+  view: { report, versions, receivedMs },
+  error,
+  isBalanced,
+}: HealthBannerProps) {
   const nowMs = useNow();
   const isFresh = error === null && nowMs - receivedMs < freshMs;
   if (!isFresh) {
+    const own = isBalanced ? undefined : report.members.find(({ id }) => id === report.reporter);
     return (
-      <Banner isStale {...silenceOf(report, receivedMs, nowMs, error)}>
-        <OtherConsoles report={report} />
+      <Banner isStale {...silenceOf(own, receivedMs, nowMs, error)}>
+        <OtherConsoles members={report.members.filter((member) => member !== own)} />
       </Banner>
     );
   }
@@ -43,24 +50,26 @@ export function HealthBanner({ view: { report, versions, receivedMs }, error }: 
 }
 
 function silenceOf(
-  { members, reporter }: ClusterReport,
+  own: MemberReport | undefined,
   receivedMs: number,
   nowMs: number,
   error: Error | null,
 ): Health {
-  const own = members.find(({ id }) => id === reporter);
   const hint = error instanceof ApiError && error.hint !== null ? ` ${error.hint}` : '';
   const reason = error === null ? '' : ` The last attempt failed: ${error.message}.${hint}`;
   return {
     level: 'failure',
-    sentence: `${own === undefined ? 'The member' : nameOf(own)}, which serves this page, does not answer.`,
+    sentence:
+      own === undefined
+        ? 'No report arrives through the address of this page.'
+        : `${nameOf(own)}, which serves this page, does not answer.`,
     explanation: `Everything below is from ${formatTime(receivedMs)}, ${formatSpan(nowMs - receivedMs)} ago.${reason}`,
   };
 }
 
 /** The other members may still answer. */
-function OtherConsoles({ report: { members, reporter } }: { readonly report: ClusterReport }) {
-  const others = members.filter(({ id, clientUrls }) => id !== reporter && clientUrls.length > 0);
+function OtherConsoles({ members }: { readonly members: readonly MemberReport[] }) {
+  const others = members.filter(({ clientUrls }) => clientUrls.length > 0);
   if (others.length === 0) return null;
   return (
     <p>

@@ -9,6 +9,7 @@ import {
   hasStarted,
   isAnswering,
   leaderOf,
+  lonelyReporterOf,
   nameOf,
   type Quorum,
   quorumOf,
@@ -34,7 +35,7 @@ export function healthOf(report: ClusterReport): Health {
   const quorum = quorumOf(members);
   const leader = leaderOf(report);
   const isLost = spareOf(quorum) < 0;
-  if (leader === null || isLost) return failureOf(quorum, isLost);
+  if (leader === null || isLost) return failureOf(quorum, isLost, lonelyReporterOf(report));
   const alarms = members.flatMap((member) => member.alarms);
   if (alarms.includes('CORRUPT')) {
     const explanation =
@@ -48,7 +49,7 @@ export function healthOf(report: ClusterReport): Health {
   return workingOf(quorum, leader, members);
 }
 
-function failureOf(quorum: Quorum, isLost: boolean): Health {
+function failureOf(quorum: Quorum, isLost: boolean, lonely: string | null): Health {
   const { voters, answering, needed } = quorum;
   if (!isLost) {
     const explanation = 'The members are electing one. That takes seconds, and writes wait until then.';
@@ -57,8 +58,8 @@ function failureOf(quorum: Quorum, isLost: boolean): Health {
   const answers = answering === 1 ? 'answers' : 'answer';
   return {
     level: 'failure',
-    sentence: 'The cluster cannot write.',
-    explanation: `Only ${answering} of ${counted(voters, 'voter')} ${answers}, and writes need ${needed}. Start members until enough run. If too many are lost for good, see "quorate help recover".`,
+    sentence: `The cluster cannot write${lonely === null ? '' : `, or ${lonely} is cut off from it`}.`,
+    explanation: `Only ${answering} of ${counted(voters, 'voter')} ${answers}, and writes need ${needed}. Check the network between the members, and start them until enough run. If too many are lost for good, see "quorate help recover".`,
   };
 }
 
@@ -97,7 +98,11 @@ function workingOf(quorum: Quorum, leader: MemberReport, members: readonly Membe
 /** What deserves attention beside the alarms, the most urgent first. */
 export function remarksOn(report: ClusterReport, nowMs: number): readonly Remark[] {
   const { members } = report;
-  const remarks = [...members.flatMap((member) => remarksOnMember(member, nowMs)), ...remarksOnAll(members)];
+  const lonely = lonelyReporterOf(report);
+  const remarks = [
+    ...members.flatMap((member) => remarksOnMember(member, nowMs, lonely)),
+    ...remarksOnAll(members),
+  ];
   return remarks.toSorted(
     (one, other) => Number(other.level === 'failure') - Number(one.level === 'failure'),
   );
@@ -123,7 +128,7 @@ export function remarksOnVersion({ clusterVersion, members, delayMs }: Versions)
   return advice === null ? [] : [{ level: 'warning', text: `The cluster version is ${text}.`, advice }];
 }
 
-function remarksOnMember(member: MemberReport, nowMs: number): readonly Remark[] {
+function remarksOnMember(member: MemberReport, nowMs: number, lonely: string | null): readonly Remark[] {
   const { state, problem, isOlderRelease, peerUrls } = member;
   const name = nameOf(member);
   const remarks: Remark[] = [];
@@ -138,6 +143,12 @@ function remarksOnMember(member: MemberReport, nowMs: number): readonly Remark[]
     );
   } else if (isOlderRelease) {
     add('warning', `${name} runs a release without reports.`, 'Complete the upgrade to see its state here.');
+  } else if (state === null && lonely !== null) {
+    add(
+      'failure',
+      `${lonely} does not reach ${name}: ${problem}.`,
+      'Look whether it runs, and read its log.',
+    );
   } else if (state === null) {
     add(
       'failure',

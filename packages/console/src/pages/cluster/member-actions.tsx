@@ -68,7 +68,7 @@ function PromoteQuestion({ api, member, report, onClose }: QuestionProps) {
 
 function RemoveQuestion({ api, member, report, onClose }: QuestionProps) {
   const name = nameOf(member);
-  const { isHarmful, consequences } = removalOf(member, report);
+  const { isHarmful, consequences } = removalOf(member, report, api.isBalanced);
   const list = consequences.map((text) => <p key={text}>{text}</p>);
   if (isHarmful) {
     return (

@@ -17,6 +17,13 @@ export function spareOf({ answering, needed }: Quorum): number {
   return answering - needed;
 }
 
+/** The name of the reporter, if the voters that it does not reach are a majority, which may work without it. Otherwise null. */
+export function lonelyReporterOf({ members, reporter }: ClusterReport): string | null {
+  const silent = members.filter((member) => !member.isLearner && !isAnswering(member));
+  if (silent.length < quorumOf(members).needed) return null;
+  return nameOf(members.find(({ id }) => id === reporter) ?? { name: '', id: reporter });
+}
+
 /** Members of an earlier release make no reports, but they answered. */
 export function isAnswering({ state, isOlderRelease }: MemberReport): boolean {
   return state !== null || isOlderRelease;

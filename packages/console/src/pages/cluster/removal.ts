@@ -9,7 +9,7 @@ export type Removal = {
   readonly consequences: readonly string[];
 };
 
-export function removalOf(member: MemberReport, report: ClusterReport): Removal {
+export function removalOf(member: MemberReport, report: ClusterReport, isBalanced = false): Removal {
   const { members, reporter } = report;
   const name = nameOf(member);
   const after = quorumOf(members.filter(({ id }) => id !== member.id));
@@ -35,7 +35,7 @@ export function removalOf(member: MemberReport, report: ClusterReport): Removal 
   if (member.isLearner)
     consequences.push('It has no vote, so the others can lose as many members as before.');
   else consequences.push(survival(voters, spareOf(after)));
-  if (reporter === member.id) {
+  if (reporter === member.id && !isBalanced) {
     const other = members.find((each) => each.id !== member.id && each.state !== null)?.clientUrls[0];
     const where = other === undefined ? 'another member' : `${other}/console/`;
     consequences.push(`It serves this page, which then ends: go on at ${where}.`);

@@ -5,6 +5,7 @@ import { type Polled, usePolled } from '../../api/use-polled.ts';
 import { readVersions, type Versions } from '../../api/versions.ts';
 import { type Failover, leadershipAfter, unknownLeadership } from './failover.ts';
 import { MetricsHistory } from './metrics-history.ts';
+import { lonelyReporterOf } from './quorum.ts';
 
 /** The latest report, and the metrics of the last ten minutes. */
 export type ClusterView = {
@@ -33,7 +34,7 @@ export function useCluster(api: Api): Polled<ClusterView> {
   return usePolled(async (signal) => {
     const asked = latest.current.samplesWanted(Date.now());
     const [report, versions] = await Promise.all([
-      readClusterReport(api, asked, signal),
+      readBestReport(api, asked, signal),
       readVersions(api, signal),
     ]);
     const receivedMs = Date.now();
@@ -42,4 +43,13 @@ export function useCluster(api: Api): Polled<ClusterView> {
     leadership.current = leadershipAfter(leadership.current, report, receivedMs);
     return { report, versions, metrics, failover: leadership.current.failover, receivedMs };
   }, pauseMs);
+}
+
+/** A balancer may have chosen a member that is cut off, to which all others look dead. */
+async function readBestReport(api: Api, samples: number, signal: AbortSignal): Promise<ClusterReport> {
+  const read = async (): Promise<ClusterReport> => readClusterReport(api, samples, signal);
+  const first = await read();
+  if (!api.isBalanced || lonelyReporterOf(first) === null) return first;
+  const others = await Promise.all([read().catch(() => first), read().catch(() => first)]);
+  return others.find((report) => lonelyReporterOf(report) === null) ?? first;
 }

@@ -1,6 +1,6 @@
 import { signal as state } from '@preact/signals';
 import type { Api } from '../../../api/api.ts';
-import { ApiError } from '../../../api/api-error.ts';
+import { ApiError, QuietStreamError } from '../../../api/api-error.ts';
 import { numberOf } from '../../../api/json-values.ts';
 import { passed } from '../../../api/use-polled.ts';
 import { prefixRange, wireRange } from '../../data/store/key-range.ts';
@@ -127,6 +127,10 @@ export class ChangeFeed {
         }
       } catch (failure) {
         if (signal.aborted) return;
+        if (failure instanceof QuietStreamError) {
+          wasLost = false;
+          continue;
+        }
         error = failure as Error;
         if (!(error instanceof ApiError) || finalCodes.has(error.code)) {
           this.#end({ kind: 'failed', error });
@@ -180,8 +184,9 @@ export class ChangeFeed {
       events.map((event) => changeOf(event, numberOf(event.kv.mod_revision) < liveFrom ? null : nowMs)),
     );
     const last = events.at(-1);
-    // A response can be about changes that are older than its header.
-    this.#next = (last === undefined ? revision : numberOf(last.kv.mod_revision)) + 1;
+    // A response can be about changes that are older than its header, and a bookmark older than the start of the watch.
+    const reached = last === undefined ? revision : numberOf(last.kv.mod_revision);
+    this.#next = Math.max(this.#next ?? 0, reached + 1);
     this.draw();
     return false;
   }

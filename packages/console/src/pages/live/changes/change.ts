@@ -48,7 +48,7 @@ type WatchRequest = {
   };
 };
 
-export const watch = method<WatchRequest, WatchResponse>('watch');
+export const watch = method<WatchRequest, WatchResponse>('watch', { quietMaxMs: 10_000 });
 
 /** How much of a value a list shows. Its whole size does not matter then. */
 const previewBytes = 150;
