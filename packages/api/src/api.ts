@@ -2,6 +2,7 @@ import type { Clock } from '@quorate/replica';
 import type { BatchParts } from './batch/batch-parts.ts';
 import { AnswerTurns } from './calls/answer-turns.ts';
 import { FairPool } from './calls/fair-pool.ts';
+import { shareWarning } from './calls/share-warning.ts';
 import type { ClusterParts } from './cluster/cluster-methods.ts';
 import { WaitingCalls } from './concurrency/waiting-call.ts';
 import { declarations } from './declarations.ts';
@@ -53,7 +54,11 @@ export class Api {
     this.#pipeline = pipeline;
     this.gate = pipeline.gate;
     this.messageMaxBytes = options.requestMaxBytes + messageOverheadBytes;
-    this.memory = new FairPool({ size: options.memoryMaxBytes ?? Infinity, connectionParts: 2 });
+    this.memory = new FairPool({
+      size: options.memoryMaxBytes ?? Infinity,
+      connectionParts: 2,
+      onShareUsed: shareWarning(options, 'bytes for clients'),
+    });
     const parts = {
       ...options,
       pipeline,

@@ -11,6 +11,7 @@ export { SimpleTokens, type TokenKeys } from './auth/simple-tokens.ts';
 export { knownTokensMax, type TokenClaims, tokenMaxLength, type Tokens } from './auth/token-issuer.ts';
 export { callTimes, type IncomingCall } from './calls/call-context.ts';
 export { type Connection, FairPool } from './calls/fair-pool.ts';
+export { shareWarning } from './calls/share-warning.ts';
 export { Reservation } from './calls/reservation.ts';
 export { StreamContext } from './calls/stream-context.ts';
 export { Publication } from './cluster/publication.ts';

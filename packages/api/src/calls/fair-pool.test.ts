@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { type Connection, FairPool } from './fair-pool.ts';
+import { shareWarning } from './share-warning.ts';
 
 function client(remoteAddress: string): Connection {
   return { remoteAddress };
@@ -59,4 +60,19 @@ test('the pool never gives out more than its size, and what is given back can be
     assert.ok(pool.take(client('a'), 100));
   });
   fc.assert(property);
+});
+
+test('a proxy that is refused at half of a pool is named in the log, once a minute', () => {
+  let nowMs = 0;
+  const lines: string[] = [];
+  const logger = { warn: (_fields: object, text: string) => void lines.push(text) };
+  const onShareUsed = shareWarning({ clock: { monotonicMs: () => nowMs }, logger }, 'connections');
+  const pool = new FairPool({ size: 100, connectionParts: 1, onShareUsed });
+  assert(!pool.take(client('other'), 101));
+  for (let count = 0; count < 80; count += 1) pool.take(client('proxy'));
+  assert.equal(lines.length, 1);
+  assert.match(lines.join(), /^proxy has reached its share, with 50 of this member's 100 connections/);
+  nowMs = 60_000;
+  pool.take(client('proxy'));
+  assert.equal(lines.length, 2);
 });

@@ -8,6 +8,8 @@ export type FairPoolOptions = {
   readonly size: number;
   /** A connection may hold 1/`connectionParts` of what is left for its address. */
   readonly connectionParts: number;
+  /** Called when a client is refused although the pool has room, with what its address holds. */
+  readonly onShareUsed?: (address: string, held: number, size: number) => void;
 };
 
 /** What one connection holds. */
@@ -21,15 +23,17 @@ type Share = { readonly address: string; amount: number };
 export class FairPool {
   readonly size: number;
   readonly #connectionParts: number;
+  readonly #onShareUsed: FairPoolOptions['onShareUsed'];
   #taken = 0;
   /** A connection keeps its share when it holds nothing: it will soon hold something again. */
   readonly #byConnection = new WeakMap<Connection, Share>();
   /** What the connections of an address hold together. */
   readonly #byAddress = new Map<string, { amount: number }>();
 
-  constructor({ size, connectionParts }: FairPoolOptions) {
+  constructor({ size, connectionParts, onShareUsed }: FairPoolOptions) {
     this.size = size;
     this.#connectionParts = connectionParts;
+    this.#onShareUsed = onShareUsed;
   }
 
   /** The amount that all clients hold together. */
@@ -46,7 +50,10 @@ export class FairPool {
     const share = this.#byConnection.get(connection) ?? this.#addShare(connection);
     const ofAddress = this.#byAddress.get(share.address) ?? { amount: 0 };
     const leftForAddress = this.size - this.#taken - ofAddress.amount;
-    if (share.amount * this.#connectionParts + amount > leftForAddress) return false;
+    if (share.amount * this.#connectionParts + amount > leftForAddress) {
+      if (this.#taken + amount <= this.size) this.#onShareUsed?.(share.address, ofAddress.amount, this.size);
+      return false;
+    }
     if (ofAddress.amount === 0) this.#byAddress.set(share.address, ofAddress);
     share.amount += amount;
     ofAddress.amount += amount;

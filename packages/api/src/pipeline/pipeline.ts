@@ -54,7 +54,7 @@ export class Pipeline {
     const { member, clock, authentication, certifiedNameOf = () => null } = options;
     this.#options = options;
     this.gate = new ReadyGate({ member, clock, waitingMax: earlyCallsMax });
-    this.pools = new Pools(options.poolSizes);
+    this.pools = new Pools(options, options.poolSizes);
     this.access = new AccessControl({ member, tokens: authentication.tokens, clock, certifiedNameOf });
     this.#leaderless = new LeaderlessStreams(options);
   }

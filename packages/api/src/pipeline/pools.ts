@@ -1,5 +1,6 @@
 import type { Clock } from '@quorate/replica';
 import { type Connection, FairPool } from '../calls/fair-pool.ts';
+import { shareWarning, type ShareWarningParts } from '../calls/share-warning.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { replicaFailure, streamFailure } from '../errors/error-table.ts';
 import type { Rules } from '../rules.ts';
@@ -30,10 +31,15 @@ export class Pools {
   #takesStreams = true;
   #idle: (() => void) | null = null;
 
-  constructor(sizes: Partial<PoolSizes> = {}) {
+  constructor(parts: ShareWarningParts, sizes: Partial<PoolSizes> = {}) {
     const { calls, waiting, streams, connectionStreams } = { ...defaultSizes, ...sizes };
-    const pool = (size: number): FairPool => new FairPool({ size, connectionParts: 16 });
-    this.#pools = { calls: pool(calls), waiting: pool(waiting), streams: pool(streams) };
+    const pool = (size: number, what: string): FairPool =>
+      new FairPool({ size, connectionParts: 16, onShareUsed: shareWarning(parts, what) });
+    this.#pools = {
+      calls: pool(calls, 'calls'),
+      waiting: pool(waiting, 'waiting calls'),
+      streams: pool(streams, 'streams'),
+    };
     this.#connectionStreamsMax = connectionStreams;
   }
 

@@ -1,4 +1,4 @@
-import { Api, FairPool } from '@quorate/api/internal';
+import { Api, FairPool, shareWarning } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
 import { normalizedUrl } from '../configuration/network-address.ts';
 import type { FrontOption } from '../configuration/options.ts';
@@ -33,7 +33,11 @@ export class Fronts {
       memoryMaxBytes: bytes.clients,
       poolSizes: { calls: counts.calls, streams: counts.streams },
     });
-    const connections = new FairPool({ size: counts.connections, connectionParts: 1 });
+    const onShareUsed = shareWarning(
+      { clock: options.clock, logger },
+      'connections (one with TLS counts as four)',
+    );
+    const connections = new FairPool({ size: counts.connections, connectionParts: 1, onShareUsed });
     this.api = api;
     this.#context = { ...options, logger, api, connections };
   }

@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { FairPool } from '@quorate/api/internal';
+import { FairPool, shareWarning } from '@quorate/api/internal';
 import type { Clock, Logger } from '@quorate/replica';
 import type { TlsParameters, TransportSecurity } from '../../configuration/transport-security.ts';
 import { commonNameOf, describeCertificate } from '../tls/certificate-names.ts';
@@ -52,7 +52,8 @@ export class TlsAcceptor {
     const { security, protocols, limits = defaultLimits } = options;
     this.#options = options;
     this.#refusals = new RefusalLog(options.clock, options.logger);
-    this.#shares = new FairPool({ size: limits.underWayMax, connectionParts: 1 });
+    const onShareUsed = shareWarning(options, 'TLS handshakes');
+    this.#shares = new FairPool({ size: limits.underWayMax, connectionParts: 1, onShareUsed });
     this.#server = createServer({
       requestCert: security.authorities !== null,
       // `#refusalOf` says why, which Node.js does not.
