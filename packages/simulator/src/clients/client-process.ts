@@ -1,5 +1,7 @@
 import {
+  type Clock,
   type Connection,
+  type ConnectResult,
   type Credentials,
   type MessageStream,
   type OperationConnection,
@@ -11,6 +13,7 @@ import {
 } from '@quorate/client';
 import { operationsService } from '@quorate/protocol/internal';
 import type { RandomStream } from '@quorate/raft/testing';
+import { type Balancer, balancerAddress } from '../cluster/balancer.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { rootLogin } from '../cluster/logins.ts';
 import { addressOf, hostOf } from '../cluster/member-api.ts';
@@ -18,6 +21,7 @@ import { Life } from '../host/life.ts';
 import { type ClockSkew, SimulatedClock } from '../host/simulated-clock.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { ClientClock } from './client-clock.ts';
+import { ProxiedConnection } from './proxied-connection.ts';
 import { SimulatedConnection } from './simulated-connection.ts';
 import type { ClientSite } from './simulated-socket.ts';
 
@@ -40,7 +44,7 @@ export type ClientProcessParts = {
 export type ClientProcessOptions = {
   /** If the plan has users, the default of `user` is root. */
   readonly client?: Omit<QuorateClientOptions, 'endpoints' | 'connect' | 'clock' | 'random'>;
-  /** The hosts of the client's endpoints. Default: all that have a member now. */
+  /** The hosts of the client's endpoints. Default: all that have a member now. The plan's balancer replaces them, unless just one is given. */
   readonly hosts?: readonly number[];
   /** A member pauses a stream while so many of its bytes are unread. Default 64 KiB. */
   readonly windowBytes?: number;
@@ -70,6 +74,7 @@ export class ClientProcess {
   readonly clock: ClientClock;
   readonly skew: ClockSkew;
   readonly #site: ClientSite;
+  readonly #balancer: Balancer | undefined;
   readonly #random: RandomStream;
   readonly #connections: SimulatedConnection[] = [];
   #credentials: Credentials = { token: null };
@@ -80,6 +85,7 @@ export class ClientProcess {
     const life = new Life(kernel);
     this.life = life;
     this.#random = random;
+    this.#balancer = options.hosts?.length === 1 ? undefined : cluster.balancer;
     this.skew = { rate: clockRate, leapMs: 0, wallOffsetMs: 0 };
     this.clock = new ClientClock(new SimulatedClock(kernel, life, this.skew));
     this.#site = {
@@ -97,15 +103,14 @@ export class ClientProcess {
     };
     this.client = new QuorateClient({
       ...((cluster.plan.access?.users ?? 0) > 0 ? { user: rootLogin } : {}),
+      followMembers: this.#balancer?.plan.followsMembers ?? false,
       ...options.client,
-      endpoints: hosts.map(addressOf),
+      endpoints: this.#balancer === undefined ? hosts.map(addressOf) : [balancerAddress],
       clock: this.clock,
       random: () => random.fraction(),
       connect: ({ address }, credentials) => {
         this.#credentials = credentials;
-        return this.#add(
-          new BatchingConnection(this.#site, this.clock, hostOf(address), credentials, intercept),
-        );
+        return new BatchingConnection(this.connect(address, credentials), kernel, credentials, intercept);
       },
     });
   }
@@ -116,8 +121,10 @@ export class ClientProcess {
   }
 
   /** A connection without a client, and so without retries, sessions and logins. */
-  connect(host: number, credentials: Credentials = { token: null }): Connection {
-    return this.#add(new SimulatedConnection(this.#site, this.clock, host, credentials));
+  connect(address: string, credentials: Credentials = { token: null }): SimulatedConnection {
+    const connection = this.#connectionTo(address, credentials);
+    this.#connections.push(connection);
+    return connection;
   }
 
   /** Asks any member once, with the client's token, for a method that the client does not offer. Null if that fails. */
@@ -126,7 +133,10 @@ export class ClientProcess {
     request: Request,
   ): Promise<Response | null> {
     const { host } = this.#random.pick(this.#site.cluster.members).identity;
-    const connection = this.connect(host, this.#credentials);
+    const connection = this.connect(
+      this.#balancer === undefined ? addressOf(host) : balancerAddress,
+      this.#credentials,
+    );
     await connection.connect(askTimeoutMs, undefined);
     const body = method.request.encode(request).finish();
     const attempt = { path: method.path, body, signal: undefined, session: null, operation: null };
@@ -158,38 +168,72 @@ export class ClientProcess {
     for (const connection of this.#connections) connection.break();
   }
 
-  #add(connection: SimulatedConnection): Connection {
-    this.#connections.push(connection);
-    return connection;
+  #connectionTo(address: string, credentials: Credentials): SimulatedConnection {
+    const balancer = this.#balancer;
+    if (balancer === undefined || address !== balancerAddress) {
+      const host = balancer?.plan.hidesMembers === true ? null : hostOf(address);
+      return new SimulatedConnection(this.#site, this.clock, host, credentials);
+    }
+    return balancer.plan.by === 'request'
+      ? new ProxiedConnection(this.#site, this.clock, balancer, credentials)
+      : new SimulatedConnection(this.#site, this.clock, balancer, credentials);
   }
 }
 
 /** Does what the client's connection over the network does: requests travel together on the stream of operations. */
-class BatchingConnection extends SimulatedConnection implements OperationConnection {
+class BatchingConnection implements Connection, OperationConnection {
   readonly takesPutMany = true;
+  readonly isReplaceable = true;
   /** Lets the client send one-round-trip writes to all voters. */
   readonly reachesAllMembers = true;
   readonly responseMaxBytes = 0;
-  readonly #operations = new Operations(this);
+  readonly clock: Clock;
+  readonly #plain: SimulatedConnection;
+  readonly #operations: Operations;
   readonly #credentials: Credentials;
   readonly #kernel: Kernel;
   readonly #interceptor: Interceptor | undefined;
 
   constructor(
-    site: ClientSite,
-    clock: ClientClock,
-    host: number,
+    plain: SimulatedConnection,
+    kernel: Kernel,
     credentials: Credentials,
     interceptor: Interceptor | undefined,
   ) {
-    super(site, clock, host, credentials);
+    this.clock = plain.clock;
+    this.#plain = plain;
+    this.#operations = new Operations(this);
     this.#credentials = credentials;
-    this.#kernel = site.kernel;
+    this.#kernel = kernel;
     this.#interceptor = interceptor;
   }
 
-  override async unary(attempt: UnaryAttempt): Promise<UnaryResult> {
-    if (!this.isReady) return super.unary(attempt);
+  get spreadsCalls(): boolean {
+    return this.#plain instanceof ProxiedConnection;
+  }
+
+  get isReady(): boolean {
+    return this.#plain.isReady;
+  }
+
+  connect(timeoutMs: number, signal: AbortSignal | undefined): Promise<ConnectResult> {
+    return this.#plain.connect(timeoutMs, signal);
+  }
+
+  forgetFailure(): void {
+    this.#plain.forgetFailure();
+  }
+
+  close(): void {
+    this.#plain.close();
+  }
+
+  askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
+    return this.#plain.askAlone(attempt, token);
+  }
+
+  async unary(attempt: UnaryAttempt): Promise<UnaryResult> {
+    if (!this.isReady) return this.#plain.unary(attempt);
     const sentUs = this.#kernel.nowUs;
     const result =
       this.#interceptor?.unary?.(attempt) ?? (await this.#operations.ask(attempt, this.#credentials.token));
@@ -197,17 +241,17 @@ class BatchingConnection extends SimulatedConnection implements OperationConnect
     return result;
   }
 
-  override openStream(path: string, requireLeader: boolean): MessageStream {
-    const stream = super.openStream(path, requireLeader);
+  openStream(path: string, requireLeader: boolean): MessageStream {
+    const stream = this.#plain.openStream(path, requireLeader);
     const send = stream.send.bind(stream);
     stream.send = (body) => {
       this.#interceptor?.streamed?.(path, body);
       send(body);
     };
-    return this.#interceptor?.opened?.(stream, path, this.host) ?? stream;
+    return this.#interceptor?.opened?.(stream, path, this.#plain.host) ?? stream;
   }
 
   openOperations(token: string | null): MessageStream {
-    return super.openStream(operationsService.methods.execute.path, false, token);
+    return this.#plain.openStream(operationsService.methods.execute.path, false, token);
   }
 }

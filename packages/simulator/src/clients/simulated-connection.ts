@@ -12,10 +12,11 @@ import {
   type UnaryAttempt,
   type UnaryResult,
 } from '@quorate/client';
+import type { Balancer } from '../cluster/balancer.ts';
 import { cancelled, localFailure, SimulatedCall } from './simulated-call.ts';
 import { type ClientSite, SimulatedSocket } from './simulated-socket.ts';
 
-const notConnected: TransportFailure = {
+export const notConnected: TransportFailure = {
   ...localFailure('unavailable', 'nobody listens there'),
   neverSent: true,
   connectionCode: 'unavailable',
@@ -24,10 +25,15 @@ const notConnected: TransportFailure = {
 /** By this a member that is not ready knows that the client retries, and does not let it wait. */
 const userAgent = { 'user-agent': 'quorate-client' };
 
-/** The connection of a client to the member on one host. It stands for HTTP/2, and sends each request as a call. */
+/** Where an address leads: to the member on a host, to a balancer, or nowhere. */
+type Destination = number | Balancer | null;
+
+/** The connection of a client to one address. It stands for HTTP/2, and sends each request as a call. */
 export class SimulatedConnection implements Connection {
   readonly clock: Clock;
-  readonly host: number;
+  /** The host of the latest socket. */
+  host = 0;
+  readonly #destination: Destination;
   readonly #site: ClientSite;
   readonly #credentials: Credentials;
   #socket: SimulatedSocket | null = null;
@@ -35,10 +41,10 @@ export class SimulatedConnection implements Connection {
   readonly #connecting = new Set<(result: ConnectResult) => void>();
   #isClosed = false;
 
-  constructor(site: ClientSite, clock: Clock, host: number, credentials: Credentials) {
+  constructor(site: ClientSite, clock: Clock, destination: Destination, credentials: Credentials) {
     this.#site = site;
     this.clock = clock;
-    this.host = host;
+    this.#destination = destination;
     this.#credentials = credentials;
   }
 
@@ -67,8 +73,8 @@ export class SimulatedConnection implements Connection {
 
   async askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
     const { path, body, timeoutMs, signal, session } = attempt;
-    const socket = this.#socket;
-    if (socket?.state !== 'ready') return { ok: false, failure: notConnected };
+    const socket = this.socketForCall();
+    if (!(socket instanceof SimulatedSocket)) return { ok: false, failure: socket };
     const metadata = { ...userAgent, [tokenKey]: token, [sessionKey]: session && toSessionMetadata(session) };
     // As over the network, the member gives up a little earlier, so that its reason arrives in time.
     const memberTimeoutMs = Math.max(1, Math.floor(timeoutMs - Math.min(timeoutMs / 10, 500)));
@@ -87,8 +93,8 @@ export class SimulatedConnection implements Connection {
   }
 
   openStream(path: string, requireLeader: boolean, token = this.#credentials.token): MessageStream {
-    const socket = this.#socket;
-    if (socket?.state !== 'ready') return failedStream(notConnected);
+    const socket = this.socketForCall();
+    if (!(socket instanceof SimulatedSocket)) return failedStream(socket);
     const metadata = {
       ...userAgent,
       [tokenKey]: token,
@@ -108,11 +114,29 @@ export class SimulatedConnection implements Connection {
     this.#socket?.close();
   }
 
+  protected socketForCall(): SimulatedSocket | TransportFailure {
+    return this.#socket?.state === 'ready' ? this.#socket : notConnected;
+  }
+
+  /** A new socket to the member to which the address leads now. Null if none listens. */
+  protected dial(): SimulatedSocket | null {
+    const to = this.#destination;
+    if (to === null || typeof to === 'number') return this.#socketTo(to);
+    const connection = to.plan.by === 'request' ? to.connection : { ...to.connection };
+    return this.#socketTo(to.choose(this.#site.name), connection);
+  }
+
+  #socketTo(host: number | null, connection?: SimulatedSocket['connection']): SimulatedSocket | null {
+    if (host === null) return null;
+    this.host = host;
+    const api = this.#site.cluster.at(host)?.api ?? null;
+    return api && new SimulatedSocket(this.#site, host, api, connection);
+  }
+
   /** Begins the handshake. Returns false if no member listens. */
   #open(): boolean {
-    const api = this.#site.cluster.at(this.host)?.api ?? null;
-    if (api === null) return false;
-    const socket = new SimulatedSocket(this.#site, this.host, api);
+    const socket = this.dial();
+    if (socket === null) return false;
     this.#socket = socket;
     const settle = (result: ConnectResult): void => {
       socket.users.delete(handshake);

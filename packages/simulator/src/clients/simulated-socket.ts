@@ -55,14 +55,17 @@ export class SimulatedSocket {
   readonly users = new Set<SocketUser>();
   /** The state as the client knows it. */
   state: 'connecting' | 'ready' | 'lost' = 'connecting';
+  /** When either side last sent something. */
+  usedUs: number;
   readonly #out: Direction;
   readonly #back: Direction;
   #isBroken = false;
 
-  constructor(site: ClientSite, host: number, api: MemberApi) {
+  constructor(site: ClientSite, host: number, api: MemberApi, connection = { remoteAddress: site.name }) {
     this.site = site;
     this.api = api;
-    this.connection = { remoteAddress: site.name };
+    this.connection = connection;
+    this.usedUs = site.kernel.nowUs;
     // The path from a host to itself has the usual delay, and no fault blocks it.
     const here = site.host ?? host;
     this.#out = { from: here, to: host, sender: site.life, receiver: api.life, packets: [] };
@@ -102,6 +105,7 @@ export class SimulatedSocket {
   #send(direction: Direction, deliver: () => void): void {
     if (this.#isBroken || !direction.sender.alive) return;
     const { nowUs } = this.site.kernel;
+    this.usedUs = nowUs;
     const { packets } = direction;
     const last = packets.at(-1);
     if (last?.sentUs === nowUs) {

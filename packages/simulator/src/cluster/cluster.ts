@@ -14,6 +14,7 @@ import { urlOfHost } from '../network/host-url.ts';
 import { Network } from '../network/network.ts';
 import type { Release } from '../plan/fault.ts';
 import type { ClusterPlan } from '../plan/plan.ts';
+import { Balancer } from './balancer.ts';
 import type { EngineHost } from './engine-host.ts';
 import type { Audience, MemberIdentity } from './run-observer.ts';
 import { type MemberParts, type Origin, type ProcessEnd, SimulatedMember } from './simulated-member.ts';
@@ -42,6 +43,7 @@ export class Cluster {
   readonly network: Network;
   /** All current and former members. */
   readonly members: SimulatedMember[];
+  readonly balancer: Balancer | undefined;
   readonly #parts: ClusterParts;
   /** By the number of a host, how many faults keep it from starting its process. */
   readonly #holds = new Map<number, number>();
@@ -66,6 +68,9 @@ export class Cluster {
     this.members = identities.map((identity) =>
       this.#createMember(identity, { founding, joinedAt: null, joinedPeers: [] }),
     );
+    const random = seededRandom(plan.seed, 'balancer');
+    this.balancer =
+      plan.balancer && new Balancer(plan.balancer, { kernel, trace, random, members: this.members });
   }
 
   get plan(): ClusterPlan {

@@ -8,6 +8,7 @@ export const features = [
   { name: 'counters', flag: 'counters', help: 'increment counters, also in large transactions' },
   { name: 'ballast', flag: 'ballast', help: 'fill the quota with live data, and delete it again' },
   { name: 'memberLimits', flag: 'member-limits', help: 'give the members different limits' },
+  { name: 'balancer', flag: 'balancer', help: 'give clients one address, that of a load balancer' },
 ] as const;
 
 /** Undefined leaves a feature to the seed. */

@@ -18,16 +18,20 @@ test('if clocks drift, the clocks of added members drift, too', () => {
 
 test('the fixed seeds draw everything between them', () => {
   const drawn = fixedSeeds.map((seed) => traitsOf(drawPlan(seed, {})));
-  const names = features.map(({ name }) => name);
+  const names = features.map(({ name }) => name).filter((name) => name !== 'balancer');
   const alone = [
     ['vanilla', 'pipelined', 'nilext', 'read-index', 'lease', 'memory', 'durable-memory', 'sqlite', 'lmdb'],
     ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 2', 'version 3'],
     [...scheduledFaultKinds, ...illnessKinds, 'mode', 'raise'],
+    ['hidden members', 'followed members'],
   ].flat();
   const together = [
     [...names, 'sqlite', 'release', 'membership'],
     ['progress', 'release', 'membership', 'slow flushes'],
     ['progress', 'backup'],
+    ['progress', 'pause', 'balanced by connection'],
+    ['progress', 'pause', 'balanced by request'],
+    ['balanced by request', 'watchers', 'locks'],
   ];
   const missing = [...alone.map((trait) => [trait]), ...together].filter(
     (wanted) => !drawn.some((traits) => wanted.every((trait) => traits.has(trait))),
@@ -50,6 +54,8 @@ function traitsOf(plan: RunPlan): ReadonlySet<string> {
     ...Object.fromEntries(features.map(({ name }) => [name, plan[name]])),
     progress: plan.progress,
     retention: plan.retention,
+    'hidden members': plan.balancer?.hidesMembers,
+    'followed members': plan.balancer?.followsMembers,
     watchers: watch.clients,
     leases: leases.clients,
     locks: locks.clients,
@@ -64,6 +70,7 @@ function traitsOf(plan: RunPlan): ReadonlySet<string> {
     reads,
     engine,
     `version ${versions?.old}`,
+    `balanced by ${plan.balancer?.by}`,
     ...kinds,
     ...present.map(([name]) => name),
   ]);

@@ -30,6 +30,7 @@ import type {
   WorkloadPlan,
 } from './plan.ts';
 import { drawWrongDates } from './draw-backup.ts';
+import { drawBalancer } from './balancer-plan.ts';
 import { drawFeatures, type FeatureChoices, withFeatures } from './draw-features.ts';
 import { drawWorkload } from './workloads.ts';
 
@@ -81,7 +82,13 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
   const plan = drawSwarmPlan(seed, chosen);
   const areFaultsFree = [faults, allFaults, drop, durationMs].every((choice) => choice === undefined);
   const drawn = areFaultsFree ? drawLastingFault(seededRandom(seed, 'plan.lasting'), plan) : plan;
-  return withFeatures(drawn, chosen, faults?.length !== 0);
+  const isBalanced = choices.balancer ?? (faults === undefined ? undefined : false);
+  const balancer = drawBalancer(
+    seededRandom(seed, 'plan.balancer'),
+    drawn.progress !== undefined,
+    isBalanced,
+  );
+  return withFeatures({ ...drawn, balancer }, chosen, faults?.length !== 0);
 }
 
 function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {

@@ -3,6 +3,7 @@ import type { DiskSpeed } from '../disk/simulated-disk.ts';
 import type { NetworkProfile } from '../network/paths.ts';
 import type { BackupLimits, CompactionPolicy, TransferLimits } from '@quorate/replica';
 import type { RetentionPolicy } from '@quorate/replica/internal';
+import type { BalancerPlan } from './balancer-plan.ts';
 import type { Fault, Release } from './fault.ts';
 
 /**
@@ -211,6 +212,8 @@ export type ClusterPlan = {
   readonly quotaBytes?: number | undefined;
   /** By host. Default: all have the same limits. */
   readonly memberLimits?: readonly MemberLimits[] | undefined;
+  /** Default: clients have the addresses of the members. */
+  readonly balancer?: BalancerPlan | undefined;
   /** How much history leaders keep. Default: all. */
   readonly retention?: RetentionPolicy | undefined;
   readonly tickMs: number;

@@ -1,3 +1,4 @@
+import { balancerScenarios } from './behind-balancer.ts';
 import { crashDuringApply } from './crash-during-apply.ts';
 import { damagedSnapshot } from './damaged-snapshot.ts';
 import { damagedState } from './damaged-state.ts';
@@ -49,6 +50,7 @@ export const scenarios: readonly Scenario[] = [
   ...steadyLeaderScenarios,
   leaderPriority,
   illFavourite,
+  ...balancerScenarios,
 ];
 
 /** Throws a RangeError for an unknown name. */
