@@ -22,6 +22,9 @@ export type Counts = { readonly calls: CountCall[]; highest: number };
 export const briefPrefix = 'counters/brief/';
 const sharedKey = 'counters/shared';
 const firstMax = 2 ** 40;
+/** A transaction of this size does not fit into the stream of operations, and takes `Operations/Txn`. */
+const ownCallBytes = 500_000;
+
 /** The most increments of a run, so that its history can be checked quickly. */
 const callsMax = 300;
 
@@ -63,7 +66,9 @@ export async function count(program: Program, counts: Counts): Promise<void> {
 function drawPadding({ cluster, random }: Program): readonly string[] {
   const { memberLimits, quotaBytes } = cluster.plan;
   if (memberLimits === undefined || random.chance(0.2)) return [];
-  if (quotaBytes === undefined && random.chance(0.1)) return ['p'.repeat(lowLimits.requestMaxBytes)];
+  if (quotaBytes === undefined && random.chance(0.1)) {
+    return ['p'.repeat(random.pick([lowLimits.requestMaxBytes, ownCallBytes]))];
+  }
   return Array.from({ length: lowLimits.transactionMaxOperations }, () => 'p');
 }
 
