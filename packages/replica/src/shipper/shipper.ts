@@ -279,9 +279,13 @@ export class Shipper implements Feature {
   async #lead(attempt: Attempt): Promise<void> {
     const { clock } = this.#driver;
     if (!this.#isShipping || this.#isRefreshDue(clock.monotonicMs())) await this.#refreshChain(attempt);
-    if (this.#chain === null) await this.#begin(attempt);
-    else if (this.#isSegmentDue(this.#chain, clock.monotonicMs()))
-      await this.#sendSegment(this.#chain, attempt);
+    if (this.#chain === null) return this.#begin(attempt);
+    // One segment a tick may be less than is written.
+    const { appliedIndex } = this.#driver.store;
+    while (this.#chain !== null && this.#isSegmentDue(this.#chain, clock.monotonicMs())) {
+      const chain = this.#chain;
+      if (!(await this.#sendSegment(chain, attempt)) || chain.end.index >= appliedIndex) return;
+    }
   }
 
   async #refreshChain(attempt: Attempt): Promise<void> {
