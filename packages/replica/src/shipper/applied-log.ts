@@ -1,12 +1,14 @@
 import { type BackupObject, linkAfter, toBackupEntry } from '@quorate/backup/internal';
 import type { StoreEntry } from '@quorate/kv';
-import { toLogIndex } from '@quorate/raft';
+import { type Entry, type LogIndex, toLogIndex } from '@quorate/raft';
 import { StorageError } from '@quorate/storage';
 import type { Driver } from '../driver/driver.ts';
 import { type Attempt, waitAtMost } from './job.ts';
 
 const pieceBytes = 256 * 1024;
 const diskPollMs = 5;
+/** Damage that so many reads in a row find is on the disk, and not a fault of one read. */
+const readsMax = 3;
 /** How far before a chain's first snapshot a command is looked for. */
 export const witnessMaxEntries = 64;
 
@@ -16,9 +18,15 @@ export type Verdict = 'own' | 'foreign' | 'unknown';
 /** The entries that this member has applied, and which are therefore committed, as a backup has them. */
 export class AppliedLog {
   readonly #driver: Pick<Driver, 'log' | 'core' | 'clock'>;
+  #damagedThrough = 0;
 
   constructor(driver: Pick<Driver, 'log' | 'core' | 'clock'>) {
     this.#driver = driver;
+  }
+
+  /** The first entry that can be read. Damaged entries count as dropped, so that the backup goes on with a new chain. */
+  get firstIndex(): number {
+    return Math.max(this.#driver.log.firstIndex, this.#damagedThrough + 1);
   }
 
   /** Reads applied entries in pieces, between which other work runs. Fails with a StorageError, such as `compacted`. */
@@ -26,10 +34,10 @@ export class AppliedLog {
     const { log, core, clock } = this.#driver;
     for (let next = first; next <= last; ) {
       attempt.signal.throwIfAborted();
-      if (next < log.firstIndex) throw new StorageError('compacted', `entry ${next} has left the log`);
+      if (next < this.firstIndex) throw new StorageError('compacted', `entry ${next} has left the log`);
       // A member may apply an entry before its own disk has it. Until then the disk may have another at that index.
       const through = toLogIndex(Math.min(last, log.lastIndex));
-      const entries = next > through ? [] : await log.read(toLogIndex(next), through, pieceBytes);
+      const entries = next > through ? [] : await this.#readPiece(toLogIndex(next), through);
       const end = entries.at(-1);
       if (end === undefined || end.term !== core.termAt(end.index)) {
         await waitAtMost(clock, diskPollMs);
@@ -38,6 +46,19 @@ export class AppliedLog {
       attempt.progressed();
       next = end.index + 1;
       yield entries.map(toBackupEntry);
+    }
+  }
+
+  async #readPiece(first: LogIndex, last: LogIndex): Promise<readonly Entry[]> {
+    for (let reads = 1; ; reads += 1) {
+      try {
+        return await this.#driver.log.read(first, last, pieceBytes);
+      } catch (error) {
+        if (!(error instanceof StorageError) || error.code !== 'damaged') throw error;
+        if (reads < readsMax) continue;
+        this.#damagedThrough = Math.max(this.#damagedThrough, last);
+        throw error;
+      }
     }
   }
 
@@ -59,7 +80,7 @@ export class AppliedLog {
   /** The link for a chain that begins after `index`: that of the entries from the last command on. Null if there is none. */
   async firstLink(index: number, attempt: Attempt): Promise<number | null> {
     const entries: StoreEntry[] = [];
-    for (let at = index; at >= this.#driver.log.firstIndex && at > index - witnessMaxEntries; at -= 1) {
+    for (let at = index; at >= this.firstIndex && at > index - witnessMaxEntries; at -= 1) {
       for await (const piece of this.read(at, at, attempt)) entries.unshift(...piece);
       if (entries[0]?.data !== null) return linkAfter(0, entries);
     }

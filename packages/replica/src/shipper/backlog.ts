@@ -54,7 +54,8 @@ export class Backlog {
   /** Looks once for writes without a revision that an earlier process has applied after `end`. */
   async noteUnseenWrites(end: Mark, attempt: Attempt): Promise<void> {
     if (end.revision === this.#driver.store.revision) {
-      for await (const entries of this.#log.read(end.index + 1, this.#unseenThrough, attempt)) {
+      const first = Math.max(end.index + 1, this.#log.firstIndex);
+      for await (const entries of this.#log.read(first, this.#unseenThrough, attempt)) {
         const write = entries.findLast(
           ({ data }) => data !== null && isWriteWithoutRevision(decodeCommand(data)),
         );

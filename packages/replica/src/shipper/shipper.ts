@@ -132,9 +132,11 @@ export class Shipper implements Feature {
       return;
     }
     if (store.appliedTerm !== this.#role.term) return;
-    if (this.#isShipping && this.#chain !== null && this.#chain.end.index + 1 < log.firstIndex) {
+    if (this.#isShipping && this.#chain !== null && this.#chain.end.index + 1 < this.#log.firstIndex) {
       this.#giveUp(
-        `the bucket lacks more than the ${this.#limits.backlogMaxBytes} bytes of log that are kept for it`,
+        this.#log.firstIndex > log.firstIndex
+          ? 'the log of this member is damaged'
+          : `the bucket lacks more than the ${this.#limits.backlogMaxBytes} bytes of log that are kept for it`,
       );
     }
     const chain = this.#isShipping ? this.#chain : null;
