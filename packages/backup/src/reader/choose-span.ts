@@ -82,6 +82,13 @@ function gapBefore({ clusterId, chain, spans }: Chain, all: readonly Chain[]): r
   const start = spans[0]?.start;
   const end = older.flatMap((other) => other.spans).at(-1)?.end;
   if (start === undefined || end === undefined || start.revision <= end.revision + 1) return [];
+  const previous = start.revision - 1;
+  if (
+    older.some((other) =>
+      other.spans.some((span) => span.start.revision <= previous && previous <= span.end.revision),
+    )
+  )
+    return [];
   // What retention has removed from the front of a chain is no gap. It removes a replaced chain first.
   const isWhole =
     older.some((other) => replaces(chain, other.chain)) || start.wallMs - chainStartMs(chain) < clockSkewMs;
@@ -134,10 +141,14 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
     return compareMark(end, target) >= 0 || (isJoined && target.kind === 'time');
   });
   const found = having.at(-1);
-  if (found !== undefined) return unrivalled(found, having);
-  const newest = spans.at(-1);
-  if (newest === undefined)
+  if (found !== undefined) return unrivalled(found, having, chains, target);
+  const last = spans.at(-1);
+  if (last === undefined)
     throw new BackupError('missing', 'the backup has no snapshot, so nothing can be restored');
+  // A new leader may have continued the chain that the old one had just replaced.
+  const newest = spans
+    .filter(({ chain }) => isSameHistory(chain, last.chain, chains))
+    .reduce((a, b) => (b.span.end.index > a.span.end.index ? b : a), last);
   const isAfter = spans.every(({ span }) => compareMark(span.end, target) < 0);
   if (isAfter) expectNothingLater(chains, newest);
   if (isAfter && (target.kind === 'newest' || target.kind === 'time')) {
@@ -147,7 +158,7 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
     const rivals = spans.filter(
       ({ span: { end } }) => end.revision > start.revision || end.wallMs > start.wallMs + skewMs,
     );
-    return unrivalled(newest, rivals);
+    return unrivalled(newest, rivals, chains, target);
   }
   const isBefore = spans.every(({ span }) => compareMark(span.start, target) > 0);
   const place = isBefore
@@ -158,9 +169,39 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
   throw new BackupError('moment', `${describeTarget(target)} is ${place}. ${restorable(chains)}`);
 }
 
-function unrivalled(found: ChainSpan, others: readonly ChainSpan[]): ChainSpan {
+/** Whether two chains descend from one, and were not both written for longer than a change of the leader explains. */
+function isSameHistory(one: Chain, other: Chain, all: readonly Chain[]): boolean {
+  if (one === other) return true;
+  const rootOf = ({ chain }: Chain): string =>
+    all.reduceRight((later, older) => (replaces(later, older.chain) ? older.chain : later), chain);
+  if (rootOf(one) !== rootOf(other)) return false;
+  const sharedMs =
+    Math.min(...[one, other].map(({ spans }) => spans.at(-1)?.end.wallMs ?? 0)) -
+    Math.max(chainStartMs(one.chain), chainStartMs(other.chain));
+  return sharedMs <= clockSkewMs || !shareEntries(one, other);
+}
+
+function shareEntries(one: Chain, other: Chain): boolean {
+  return one.spans.some((a) =>
+    other.spans.some((b) => a.start.index < b.end.index && b.start.index < a.end.index),
+  );
+}
+
+function unrivalled(
+  found: ChainSpan,
+  others: readonly ChainSpan[],
+  all: readonly Chain[],
+  target: Target,
+): ChainSpan {
   const chains = [...new Set([...others, found].map(({ chain }) => chain))];
-  if (chains.length === 1) return found;
+  const rivals = chains.filter((chain) => chain !== found.chain);
+  if (rivals.every((chain) => isSameHistory(chain, found.chain, all))) {
+    if (target.kind !== 'time' || rivals.every((chain) => shareEntries(chain, found.chain))) return found;
+    throw new BackupError(
+      'moment',
+      `the state at ${describeTarget(target)} is not known: the clocks that dated the chains disagree. ${restorable(chains)}`,
+    );
+  }
   throw new BackupError(
     'ambiguous',
     advice`the backup has several histories of this cluster, as after it was founded again or copied: choose one with ${flag('chain')}. ${restorable(chains)}`,

@@ -139,6 +139,25 @@ test('a new key leaves a gap only if writes are missing', async () => {
   );
 });
 
+test('a wrong date in a chain that was given up does not hide the newest state', async () => {
+  let aheadMs = yearMs;
+  await using cluster = await begin({
+    members: 1,
+    dateAheadMs: () => aheadMs,
+    limits: { backlogMaxBytes: 40_000 },
+  });
+  await write(cluster);
+  await restart(cluster, () => (aheadMs = 0));
+  cluster.bucket.isDown = true;
+  await cluster.put(100);
+  await cluster.clock.advance(100);
+  cluster.bucket.isDown = false;
+  await cluster.shipped();
+  const [old, current] = (await cluster.chains()).map(({ spans }) => spans[0].end);
+  assert(old.wallMs > current.wallMs + yearMs / 2);
+  assert.equal((await (await cluster.reader()).locate({ kind: 'newest' })).point.revision, 103);
+});
+
 test('a restarted member divides its backlog into segments', async () => {
   await using cluster = await begin({ members: 1, limits: { segmentMaxBytes: 2000 } });
   cluster.bucket.isDown = true;
