@@ -1,4 +1,4 @@
-import { type BackupObject, parseObjectName, type Span, spansOf } from '@quorate/backup/internal';
+import { type BackupObject, parseObjectName, replaces, type Span, spansOf } from '@quorate/backup/internal';
 import type { Violation } from '../cluster/run-observer.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
 import type { BucketChange } from './simulated-bucket.ts';
@@ -22,6 +22,18 @@ export class Holdings {
   /** Whether one span has both revisions. */
   has(first: number, last: number): boolean {
     return this.spans.some(({ start, end }) => start.revision <= first && last <= end.revision);
+  }
+
+  /** Whether a chain that began by this date overlaps in time with an older one, which its leader could not prove to be its own. */
+  hasRivalsAt(dateMs: number): boolean {
+    return this.spans.some(({ start }) =>
+      this.spans.some(
+        ({ end }) =>
+          end.chain < start.chain &&
+          start.wallMs <= Math.min(dateMs, end.wallMs) &&
+          !replaces(start.chain, end.chain),
+      ),
+    );
   }
 
   /** `after-gap`: it is whole, but revisions are missing between an older chain and its start. */

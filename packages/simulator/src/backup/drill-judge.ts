@@ -91,6 +91,9 @@ function isJustified(
   { code }: BackupError,
   timeline: Timeline,
 ): boolean {
+  if (code === 'ambiguous' && target?.kind === 'time') {
+    return [drill.before, drill.after].some((held) => held.hasRivalsAt(target.wallMs));
+  }
   if (code !== 'missing' && code !== 'moment') return false;
   return [drill.before, drill.after].some((held) => {
     if (held.spans.length === 0) return true;

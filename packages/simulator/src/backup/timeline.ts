@@ -21,7 +21,8 @@ type Birth = {
   readonly dateMs: number;
   readonly life: Life | null;
   readonly term: number;
-  readonly uploaders: Set<Life>;
+  /** Null for an upload in the older format after a change of the term, whose times do not count. */
+  readonly uploaders: Set<Life | null>;
   /** Whether another process uploaded it in the format that cannot tell so (FORMAT.md of the backup, "Limits"). */
   mayBeDatedLate?: true;
 };
@@ -82,8 +83,8 @@ export class Timeline {
   uploaded(life: Life, { entries, marks }: Segment, previous: number): void {
     const { revision = 0, earliestMs } = marks.at(-1) ?? {};
     for (const birth of this.#births.slice(previous + 1, revision + 1)) {
-      birth.uploaders.add(life);
       const seemsWitnessed = earliestMs === undefined && birth.term === entries.at(-1)?.term;
+      birth.uploaders.add(earliestMs !== undefined || seemsWitnessed ? life : null);
       if (seemsWitnessed && life !== birth.life) birth.mayBeDatedLate = true;
     }
   }
