@@ -3,13 +3,12 @@ import type { Fields } from '../http2/header-decoder.ts';
 import { type ConnectionUser, Http2Connection, type RequestTaker } from '../http2/http2-connection.ts';
 import type { Http2Stream } from '../http2/http2-stream.ts';
 import { errorCode, Http2Error, settingId } from '../http2/protocol.ts';
-import { type HttpExchange, StreamExchange } from './http-exchange.ts';
+import { httpHandlers, StreamExchange } from './http-exchange.ts';
 import { type MemoryPool, MemoryShare } from './memory-share.ts';
 import { type CallConnection, type CallHandler, noRoom, ServerCall } from './server-call.ts';
 
 export { MessageError } from '../message-reader.ts';
 export { parseGrpcTimeout } from './grpc-timeout.ts';
-export type { HttpExchange } from './http-exchange.ts';
 export type { MemoryPool } from './memory-share.ts';
 export { type CallHandler, okStatus, RequestError, ServerCall, type ServerStatus } from './server-call.ts';
 
@@ -22,8 +21,6 @@ export type ServerConnectionOptions = {
   readonly memory: MemoryPool;
   /** A client that is silent for so many sweeps is asked for a sign of life. */
   readonly silentSweepsMax: number;
-  /** Takes the requests that are not for gRPC. They count as calls. Default: they get the status 415. */
-  readonly serveHttp?: ((exchange: HttpExchange) => void) | undefined;
 };
 
 /** So many sweeps later a connection ends whose client has not greeted, or has given no sign of life. */
@@ -98,10 +95,11 @@ export class ServerConnection implements ConnectionUser, RequestTaker, CallConne
       return;
     }
     const call = new ServerCall(this, this.#http2, fields);
-    if (!call.isGrpc && this.#options.serveHttp !== undefined) {
+    const serveHttp = call.isGrpc ? undefined : httpHandlers.get(this);
+    if (serveHttp !== undefined) {
       const exchange = new StreamExchange(this.#http2, this.memory, fields);
       this.#http2.accept(exchange.stream, streamId, isLast);
-      if (exchange.admit()) this.#options.serveHttp(exchange);
+      if (exchange.admit()) serveHttp(exchange);
       return;
     }
     this.#http2.accept(call.stream, streamId, isLast);

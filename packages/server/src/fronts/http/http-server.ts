@@ -1,6 +1,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import type { HttpExchange } from '@quorate/grpc/server';
+import type { HttpExchange } from '@quorate/grpc/internal';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import type { Front } from '../front.ts';
 import { Http2Response, type HttpRequest, type HttpResponse } from '../http-messages.ts';

@@ -1,0 +1,1 @@
+export { type HttpExchange, httpHandlers } from './server/http-exchange.ts';
