@@ -106,7 +106,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     }, timeoutMs);
     const onAbort = (): void => call.cancel();
     signal?.addEventListener('abort', onAbort);
-    const answer = await (path === renewalPath ? firstAnswer(call, body) : call.ask(body));
+    const answer = await (path === renewalPath && !this.isDirect ? firstAnswer(call, body) : call.ask(body));
     clearTimeout(timer);
     signal?.removeEventListener('abort', onAbort);
     return answer.ok ? answer : { ok: false, failure: toFailure(answer.status) };

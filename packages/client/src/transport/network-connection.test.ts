@@ -12,6 +12,7 @@ import test, { type TestContext } from 'node:test';
 import { OperationMethod } from '@quorate/protocol';
 import { type Settings, toSettings } from '../calls/client-options.ts';
 import type { UnaryResult } from './connection.ts';
+import { renewalPath } from './first-answer.ts';
 import { NetworkConnection } from './network-connection.ts';
 
 const minutes = 600_000;
@@ -268,4 +269,18 @@ test('a ping detects a host that stops answering during a call', async (context)
   const connection = await connectToServer(context, vanished(context), keepalive);
   assert.equal(await failureOf(ask(connection)), '14 the connection was lost, no outcome, sent');
   assert.equal(connection.isReady, false);
+});
+
+test('a renewal at a member ends its request without waiting for the answer', async (context) => {
+  const isOrigin = 0xf051;
+  const settings = { enablePush: false, customSettings: { [isOrigin]: 1 } };
+  const server = createHttp2Server({ settings }, (request, response) => {
+    request.resume().once('end', () => {
+      response.writeHead(200, { 'content-type': 'application/grpc' }).addTrailers({ 'grpc-status': '0' });
+      response.end(frameMessage(Buffer.from('renewed')));
+    });
+  });
+  const connection = await connectToServer(context, server);
+  const attempt = { path: renewalPath, body: Buffer.from('id'), timeoutMs: 10_000 };
+  assert.ok((await connection.unary({ ...attempt, signal: undefined, session: null, operation: null })).ok);
 });
