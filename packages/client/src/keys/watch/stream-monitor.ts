@@ -5,6 +5,8 @@ import type { WatchStream } from './watch-stream.ts';
 /** Silence is counted in ticks, so that a pause of this process blames no member. */
 const tickMs = 250;
 const quietTicks = 4;
+/** Thousands of idle clients would keep a member busy with a ping each second. */
+const idleQuietTicks = 20;
 const answerTicks = 3;
 /** A member that is cut off answers pings. Its answer lacks the revision that calls saw so long before the ping. */
 const lagTicks = 2;
@@ -25,7 +27,7 @@ export class StreamMonitor {
   }
 
   /** `stop` must follow. `onSilence` is called at each tick while the stream is silent, and for each outdated answer to a ping. */
-  start(stream: Pick<WatchStream, 'received' | 'ping' | 'isBehind'>, onSilence: () => void): void {
+  start(stream: Pick<WatchStream, 'received' | 'ping' | 'isBehind' | 'isIdle'>, onSilence: () => void): void {
     let silentTicks = this.#silentTicks;
     let received = 0;
     let dueRevision = 0;
@@ -37,7 +39,7 @@ export class StreamMonitor {
         if (received > 0 && ticks < quietTicks + answerTicks) this.#silentStreams = 0;
         received = stream.received;
         silentTicks = this.#silentTicks;
-        ticks = 0;
+        ticks = stream.isIdle ? quietTicks - idleQuietTicks : 0;
       }
       ticks += 1;
       if (ticks === quietTicks - lagTicks) dueRevision = this.#endpoints.lastSeen.revision;

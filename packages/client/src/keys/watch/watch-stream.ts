@@ -16,6 +16,8 @@ const unansweredMaxBytes = 64 * 1024;
 /** A member ignores a request for progress while another watcher of the stream catches up. So it is retried. */
 const progressRetryMs = 250;
 const progressRetriesMax = 20;
+/** After so many pings without an event, a stream is idle. */
+const idlePings = 60;
 /** The id in responses about the whole stream. */
 const noWatcher = -1n;
 /** The id in bookmarks. Unlike etcd's reports about a whole stream, they never overtake another response. */
@@ -70,6 +72,7 @@ export class WatchStream {
   #revision = 0;
   #startRevisionMax = 0;
   #hasBookmarks = false;
+  #pingsSinceEvent = 0;
   /** Compacted watchers read their keys one at a time, which leaves room for the program's calls. */
   #keyReads: Promise<void> = Promise.resolve();
 
@@ -133,18 +136,25 @@ export class WatchStream {
   }
 
   /**
-   * Makes the member send something. It may ignore a request for progress, but it answers each request for a watcher. Nobody
-   * wants this one, so it is cancelled when the answer arrives.
+   * Makes the member send something. It may ignore a request for progress, but it answers each request for a watcher. Quorate
+   * gets an id that is in use, which it refuses at little cost. Other servers get a new id, so that no refusal can affect a
+   * real watcher. A watcher that is created is cancelled when the answer arrives.
    */
   ping(): void {
     const [model] = this.#byWatcher.values();
     if (model === undefined || this.#unanswered.length > 0) return;
-    const id = (this.#lastId += 1n);
+    this.#pingsSinceEvent += 1;
+    const id = this.#hasBookmarks && this.#byId.has(model.id) ? model.id : (this.#lastId += 1n);
     this.#unanswered.push({ ...model, id, requestBytes: 0 });
     this.#send({
       $case: 'createRequest',
       createRequest: { ...model.watcher.request, watchId: id, startRevision: 0 },
     });
+  }
+
+  /** Whether rare pings are enough. Behind an HTTP/2 proxy they never are: calls tell nothing about this stream's member. */
+  get isIdle(): boolean {
+    return this.#pingsSinceEvent >= idlePings && this.opened.route.connection.spreadsCalls !== true;
   }
 
   /** Whether the member's answers show that it lacks a revision. Those of etcd's gRPC proxy may have old revisions. */
@@ -204,6 +214,7 @@ export class WatchStream {
     const response = this.#decode(message);
     const revision = response.header?.revision ?? 0;
     this.#revision = Math.max(this.#revision, revision);
+    if (response.events.length > 0) this.#pingsSinceEvent = 0;
     if (response.created) {
       this.#answered(response);
       this.#sendCreations();
