@@ -47,7 +47,8 @@ class TimeSearch {
     }
     for await (const step of this.#stepsAfter(before)) {
       if (step.earliestMs > this.#wallMs - precisionMs) {
-        if (this.#seemsTooLate(step)) throw this.#clocksDisagree(before, step);
+        const doubted = this.#lastDoubtedFrom(step);
+        if (doubted !== undefined) throw this.#clocksDisagree(before, doubted);
         break;
       }
       const hasChange =
@@ -109,14 +110,14 @@ class TimeSearch {
     return lacksEarliest(await this.#fetch(own));
   }
 
-  /** Whether the reader's clock, or a later entry, has an earlier date. */
-  #seemsTooLate(step: Step): boolean {
-    if (step.earliestMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs) return true;
-    return this.#segments.some(
-      (later) =>
-        later.index > step.segment.object.index &&
-        (later.wallMs + clockToleranceMs < step.earliestMs ||
-          (lacksEarliest(step.segment) && isHeldAt(step, later))),
+  /** If the reader's clock or a later entry contradicts the date of `step`: how far the state at the time may reach. */
+  #lastDoubtedFrom(step: Step): Mark | undefined {
+    const later = this.#segments.filter(({ index }) => index > step.segment.object.index);
+    const isFuture = step.earliestMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs;
+    return (
+      later.find(({ wallMs }) => wallMs + clockToleranceMs < step.earliestMs) ??
+      later.findLast((one) => lacksEarliest(step.segment) && isHeldAt(step, one)) ??
+      (isFuture ? this.#place.span.end : undefined)
     );
   }
 

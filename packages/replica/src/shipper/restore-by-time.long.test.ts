@@ -96,7 +96,7 @@ for (const [members, byMs, isRestarted, expected] of [
   [2, yearMs, false, [3, '3 or 4', '3 or 5', 6, 7]],
   [1, -yearMs, false, ['3 or 5', '4 or 5', 5, 6, 7]],
   [1, -yearMs, true, ['3 or 5', '3 or 5', '3 or 5', 6, 7]],
-  [1, yearMs, true, ['3 or 4', '3 or 4', '3 or 4', '3 or 6', '3 or 7']],
+  [1, yearMs, true, ['3 or 6', '3 or 6', '3 or 6', '3 or 6', '3 or 7']],
 ] as const) {
   test(`no wrong state comes of one clock of ${members} that ${isRestarted ? 'starts off' : 'jumps'} by ${byMs} ms`, async () => {
     let aheadMs = 0;
