@@ -5,7 +5,7 @@ import { thisMember } from '@quorate/kv';
 import { kvService } from '@quorate/protocol/internal';
 import { openMemoryReader } from '@quorate/replica/testing/plain-backup';
 import { type MemoryDisk, MemoryFileSystem } from '@quorate/storage/testing';
-import type { Interceptor } from '../clients/client-process.ts';
+import { ClientProcess, type Interceptor } from '../clients/client-process.ts';
 import { localFailure } from '../clients/simulated-call.ts';
 import { outcomeOf, type Program } from '../workload/programs.ts';
 import { toBytes } from '../workload/requests.ts';
@@ -119,22 +119,27 @@ export class Undoer {
   }
 
   /** Resolves to the revision. The condition keeps an attempt that has failed from taking effect later. */
-  async #writeOnce(
-    { client, process }: Program,
-    writes: readonly ReturnType<typeof operation.put>[],
-  ): Promise<number> {
+  async #writeOnce(program: Program, writes: readonly ReturnType<typeof operation.put>[]): Promise<number> {
+    const { name, client, process, trace, cluster } = program;
     const isNext = compare(stepKey, 'version', '=', this.#steps++);
     for (;;) {
-      const transaction = client
+      // All members that this process knows may have been replaced.
+      const isStale = cluster.usable.every(({ identity }) => identity.host >= client.endpoints.length);
+      const fresh = isStale
+        ? new ClientProcess(program, { hasOwnHost: true, client: { timeoutMs: 1500 } })
+        : null;
+      const transaction = (fresh?.client ?? client)
         .transaction()
         .if(isNext)
         .then(operation.put(stepKey, ''), ...writes)
         .else(operation.range({ key: stepKey }));
       const answer = await outcomeOf(transaction.commit());
+      fresh?.kill();
       if (!(answer instanceof QuorateError)) {
         const [read] = answer.results;
         return read?.kind === 'range' ? (read.items[0]?.modRevision ?? 0) : answer.revision;
       }
+      trace.story(name, `cannot write: ${answer.message}`);
       await process.sleep(retryMs);
     }
   }
