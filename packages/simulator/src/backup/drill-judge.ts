@@ -91,8 +91,9 @@ function isJustified(
   { code }: BackupError,
   timeline: Timeline,
 ): boolean {
-  if (code === 'ambiguous' && target?.kind === 'time') {
-    return [drill.before, drill.after].some((held) => held.hasRivalsAt(target.wallMs));
+  if (code === 'ambiguous') {
+    const dateMs = target?.kind === 'time' ? target.wallMs : Infinity;
+    return [drill.before, drill.after].some((held) => held.hasRivalsAt(dateMs));
   }
   if (code !== 'missing' && code !== 'moment') return false;
   return [drill.before, drill.after].some((held) => {
