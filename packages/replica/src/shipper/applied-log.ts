@@ -55,6 +55,11 @@ export class AppliedLog {
         return await this.#driver.log.read(first, last, pieceBytes);
       } catch (error) {
         if (!(error instanceof StorageError) || error.code !== 'damaged') throw error;
+        // Damage also hides the entries that are appended soon after it, which the core still has.
+        const cached = this.#driver.core.state.log.cache.filter(
+          ({ index }) => first <= index && index <= last,
+        );
+        if (cached[0]?.index === first) return cached;
         if (reads < readsMax) continue;
         this.#damagedThrough = Math.max(this.#damagedThrough, last);
         throw error;

@@ -3,16 +3,21 @@ import { test } from 'node:test';
 import { MemoryBucket } from '@quorate/backup/testing/memory-bucket';
 import { BackedUpCluster } from '../testing/backed-up-cluster.ts';
 
-test('a leader whose log is damaged goes on with a new chain', async () => {
-  await using cluster = await BackedUpCluster.begin({ members: 1 });
-  await cluster.put(2);
-  const [disk] = cluster.disks;
-  const [{ path }] = [...disk.files()].filter((file) => file.path.endsWith('1.wal'));
-  const lastValue = Buffer.from(disk.peek(path)).lastIndexOf('key') + 100;
-  disk.poke(path, lastValue, Uint8Array.of(1));
-  assert.equal((await cluster.shipped()).backupStatus()?.chainsGivenUp, 1);
-  assert.deepEqual(await cluster.restored(), [2, 4]);
-});
+for (const [way, logCacheMaxBytes, restored] of [
+  ['from memory', 1_000_000, [4]],
+  ['with a new chain', 1024, [2, 4]],
+] as const) {
+  test(`a leader whose log is damaged goes on ${way}`, async () => {
+    await using cluster = await BackedUpCluster.begin({ members: 1, raft: { logCacheMaxBytes } });
+    await cluster.put(2);
+    const [disk] = cluster.disks;
+    const [{ path }] = [...disk.files()].filter((file) => file.path.endsWith('1.wal'));
+    const lastValue = Buffer.from(disk.peek(path)).lastIndexOf('key') + 100;
+    disk.poke(path, lastValue, Uint8Array.of(1));
+    assert.equal((await cluster.shipped()).backupStatus()?.chainsGivenUp, restored.length - 1);
+    assert.deepEqual(await cluster.restored(), restored);
+  });
+}
 
 test('the newest state is found if the next leader continues a chain that was replaced', async () => {
   const objects = new Map<string, Uint8Array>();

@@ -9,7 +9,9 @@ import type { Replica } from '../replica.ts';
 import { openMemoryReader, plainSealer } from './plain-backup.ts';
 import { ReplicaCluster, type ReplicaClusterOptions } from './replica-cluster.ts';
 
-export type BackedUpOptions = Partial<Pick<ReplicaClusterOptions, 'members' | 'seed' | 'dateAheadMs'>> & {
+export type BackedUpOptions = Partial<
+  Pick<ReplicaClusterOptions, 'members' | 'seed' | 'raft' | 'dateAheadMs'>
+> & {
   /** The content of the bucket, which another cluster may share. */
   readonly objects?: Map<string, Uint8Array>;
   readonly retentionMs?: number;
@@ -39,6 +41,7 @@ export class BackedUpCluster extends ReplicaCluster {
       members: options.members ?? 3,
       seed: options.seed ?? 100,
       ...(options.dateAheadMs === undefined ? {} : { dateAheadMs: options.dateAheadMs }),
+      raft: options.raft ?? {},
       compaction: { entries: 3, tailEntries: 0 },
       identity: options.identity ?? {},
       backup: (member) => {
