@@ -54,7 +54,8 @@ export class WatchRecorder implements Interceptor {
     const sessions = new Map<bigint, WatchSession>();
     const send = (body: Uint8Array): void => {
       const { requestUnion } = WatchRequest.decode(body);
-      if (requestUnion?.$case === 'createRequest') {
+      // A request with an id that is in use is a ping. The member refuses it, and that id's watcher goes on.
+      if (requestUnion?.$case === 'createRequest' && !sessions.has(requestUnion.createRequest.watchId)) {
         const request = requestUnion.createRequest;
         const session: WatchSession = { member, asked: request.startRevision, start: null, told: [] };
         sessions.set(request.watchId, session);
