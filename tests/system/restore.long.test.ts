@@ -80,6 +80,7 @@ for (const isSecure of [false, true]) {
         settings: { ...settings, 'backup-url': url },
       });
       const { client } = member;
+      await backedUp(url, 1);
       if (isSecure) {
         await client.users.add(user.name, { password: user.password, timeoutMs });
         await client.users.grantRole(user.name, 'root', { timeoutMs });
