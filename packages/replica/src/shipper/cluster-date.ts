@@ -12,12 +12,14 @@ const answerMaxAgeMs = 60_000;
 /** The date for marks: that of most voters. Where they disagree, or the date has jumped, it is a range. */
 export class ClusterDate {
   readonly #driver: SkewDriver;
+  readonly #startedWithMs: number;
   #answer: (DateOffsets & { readonly ownMs: number; readonly atMs: MonotonicMs }) | null = null;
   #believedMs: number | null = null;
   #doubtedSinceMs: MonotonicMs | null = null;
 
   constructor(driver: SkewDriver) {
     this.#driver = driver;
+    this.#startedWithMs = this.#ownMs;
   }
 
   /** This member's own, until the voters have answered. */
@@ -45,6 +47,8 @@ export class ClusterDate {
   /** Asks the voters, unless their last answer still holds. Without a majority, that answer stays. */
   async refresh(): Promise<void> {
     const { clock, core } = this.#driver;
+    // A step back can hide in a period without writes. A step forward is usual after a boot, and shows once it is undone.
+    if (this.#startedWithMs - this.#ownMs > clockToleranceMs) this.#believedMs ??= this.#startedWithMs;
     const last = this.#answer;
     const holds =
       last !== null &&

@@ -115,6 +115,20 @@ for (const [members, byMs, isRestarted, expected] of [
   });
 }
 
+test('no wrong state comes of clocks that are all set back before a leader is elected', async () => {
+  let aheadMs = 0;
+  await using cluster = await begin({ dateAheadMs: () => aheadMs });
+  await write(cluster);
+  await cluster.clock.advance(6000);
+  const idleMs = cluster.clock.wallMs() - 1000;
+  await cluster.close();
+  for (const id of cluster.ids) await cluster.open(id);
+  aheadMs = -5000;
+  await write(cluster);
+  aheadMs = 0;
+  assert.deepEqual(await restoreAt(cluster, [idleMs, await write(cluster)]), ['3 or 4', 5]);
+});
+
 test('a new key leaves a gap only if writes are missing', async () => {
   let key = 0;
   await using cluster = await begin({
