@@ -56,20 +56,23 @@ export class UndoJournal {
     return new ChangeList(this.#disk, this.#scratchPath);
   }
 
-  /** All plans of the cluster. */
+  /** All plans of the cluster. The list is durable, also if a run was killed before it flushed a rename or a removal. */
   async list(scope: Scope): Promise<PlanName[]> {
-    return (await this.#paths('.undo')).map((path) => ({
+    const paths = await this.#paths('.undo');
+    await onDisk(this.#directory, () => this.#syncIfWritable(this.#directory));
+    return paths.map((path) => ({
       path,
       revision: Number.parseInt(path.slice(path.lastIndexOf('-') + 1), 10),
       isInScope: path.startsWith(this.#stem(scope)),
     }));
   }
 
-  /** The caller closes it. */
+  /** Its progress is durable, also if a run was killed before it flushed that. The caller closes it. */
   open(path: string): Promise<KeptPlan> {
     return onDisk(path, async () => {
       const file = await this.#disk.open(path, 'write');
       try {
+        await file.sync();
         const header = await readFrame(file, headerPosition);
         if (header === null) throw new Error('its header is damaged');
         return new KeptPlan(path, file, header, [await readFrame(file, 0), await readFrame(file, slotBytes)]);
@@ -138,8 +141,13 @@ export class UndoJournal {
       await this.#makeDirectory(dirname(path));
       await this.#disk.makeDirectory(path);
     }
-    // Also if it exists, because a killed run may have made it. It has not if the parent is another user's, or read-only.
-    await this.#disk.syncDirectory(dirname(path)).catch(expecting('EACCES', 'EROFS', 'EINVAL'));
+    // Also if it exists, because a killed run may have made it.
+    await this.#syncIfWritable(dirname(path));
+  }
+
+  /** No run has changed a directory that is missing, another user's, or read-only. */
+  async #syncIfWritable(path: string): Promise<void> {
+    await this.#disk.syncDirectory(path).catch(expecting('ENOENT', 'ENOTDIR', 'EACCES', 'EROFS', 'EINVAL'));
   }
 }
 
