@@ -31,6 +31,30 @@ export const restoreMutations: readonly Mutation[] = [
     detectors,
   },
   {
+    name: 'restore-by-time-overlooks-a-gap',
+    fault: 'entries that were uploaded late pass for the state of a time in the gap after them',
+    edits: [
+      {
+        file: `${backup}/reader/state-at-time.ts`,
+        find: 'stateAfterGap(this.#chains, this.#place)',
+        replace: 'undefined',
+      },
+    ],
+    detectors: [tests(`${backup}/reader/state-at-time.test.ts`)],
+  },
+  {
+    name: 'undo-resumes-an-unflushed-plan',
+    fault: 'a loss of power takes the plan of a resumed undo that is half done',
+    edits: [
+      {
+        file: 'packages/client/src/undo/journal.ts',
+        find: 'await onDisk(this.#directory, () => this.#syncIfWritable(this.#directory));',
+        replace: '',
+      },
+    ],
+    detectors: [tests('packages/cli/src/command-line/undo/journal.test.ts')],
+  },
+  {
     name: 'restore-mixes-histories',
     fault: 'a segment is applied after entries that it does not follow',
     edits: [

@@ -48,7 +48,7 @@ export class BackupReader {
     const chains = followLine(this.catalog, this.chains(), this.#filter, target, this.source.nowMs);
     const place = chooseSpan(chains, target);
     if (target.kind !== 'time') return this.#locateIn(place, target);
-    const { index, revision, wallMs } = await stateAtTime(this.source, place, target.wallMs).catch(
+    const { index, revision, wallMs } = await stateAtTime(this.source, chains, place, target.wallMs).catch(
       (error: unknown) => {
         if (error instanceof BackupError && (error.code === 'key' || error.code === 'moment')) throw error;
         const { start, segments } = place.span;

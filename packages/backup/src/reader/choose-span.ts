@@ -51,7 +51,7 @@ export function unknownMoment(
   chain: Chain,
   wallMs: number,
   reason: 'clocks' | 'unrecorded',
-  sides: readonly { readonly revision: number; readonly index?: number }[],
+  sides: readonly { readonly revision: number; readonly index?: number; readonly chain?: string }[],
 ): BackupError {
   const why =
     reason === 'clocks'
@@ -60,8 +60,8 @@ export function unknownMoment(
   const offers = sides
     .toSorted((a, b) => a.revision - b.revision)
     .map(
-      ({ revision, index }) =>
-        advice`revision ${revision}, with ${flags({ chain: chain.chain, ...(index === undefined ? { revision } : { index }) })}`,
+      ({ revision, index, chain: name = chain.chain }) =>
+        advice`revision ${revision}, with ${flags({ chain: name, ...(index === undefined ? { revision } : { index }) })}`,
     );
   return new BackupError(
     'moment',
@@ -167,6 +167,14 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
       ? 'after the newest backup'
       : 'in a gap of the backup';
   throw new BackupError('moment', `${describeTarget(target)} is ${place}. ${restorable(chains)}`);
+}
+
+/** The next state after a span, if writes are missing between them. Throws a BackupError if none after the gap can be restored. */
+export function stateAfterGap(chains: readonly Chain[], place: ChainSpan): Span['start'] | undefined {
+  const spans = spansByAge(chains).map(({ span }) => span);
+  const next = spans[spans.indexOf(place.span) + 1]?.start;
+  if (next === undefined) expectNothingLater(chains, place);
+  return next !== undefined && next.revision > place.span.end.revision ? next : undefined;
 }
 
 /** Whether two chains descend from one, and were not both written for longer than a change of the leader explains. */

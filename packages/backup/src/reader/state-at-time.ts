@@ -1,8 +1,9 @@
 import { isAuthChange, type StoreEntry } from '@quorate/kv';
+import type { Chain } from '../format/catalog.ts';
 import { type BackupObject, clockToleranceMs, type Mark, type SegmentObject } from '../format/object-name.ts';
 import type { SegmentMark } from '../format/segment.ts';
 import { type BackupSource, fetchSegment, type ReadSegment, segmentsBetween } from './chain-reader.ts';
-import { type ChainSpan, unknownMoment } from './choose-span.ts';
+import { type ChainSpan, stateAfterGap, unknownMoment } from './choose-span.ts';
 import { LoggedTimes, precisionMs } from './logged-times.ts';
 
 /** The state had `revision` at `wallMs`. `index` is null if no mark has that revision. */
@@ -17,13 +18,19 @@ type Step = Required<SegmentMark> & {
 /** A date that is later than the reader's by more than this is from a wrong clock. */
 const futureToleranceMs = 5_000;
 
-/** Finds the state that a span had at a time (FORMAT.md, "Times"). Rejects with a BackupError `moment` rather than guess. */
-export function stateAtTime(source: BackupSource, place: ChainSpan, wallMs: number): Promise<TimedState> {
-  return new TimeSearch(source, place, wallMs).run();
+/** Finds the state that a span of `chains` had at a time (FORMAT.md, "Times"). Rejects with a BackupError `moment` rather than guess. */
+export function stateAtTime(
+  source: BackupSource,
+  chains: readonly Chain[],
+  place: ChainSpan,
+  wallMs: number,
+): Promise<TimedState> {
+  return new TimeSearch(source, chains, place, wallMs).run();
 }
 
 class TimeSearch {
   readonly #source: BackupSource;
+  readonly #chains: readonly Chain[];
   readonly #place: ChainSpan;
   readonly #wallMs: number;
   readonly #segments: readonly SegmentObject[];
@@ -31,9 +38,10 @@ class TimeSearch {
   readonly #objects: readonly BackupObject[];
   #fetched: ReadSegment | null = null;
 
-  constructor(source: BackupSource, place: ChainSpan, wallMs: number) {
+  constructor(source: BackupSource, chains: readonly Chain[], place: ChainSpan, wallMs: number) {
     const { start, end, segments } = place.span;
     this.#source = source;
+    this.#chains = chains;
     this.#place = place;
     this.#wallMs = wallMs;
     this.#segments = segmentsBetween(segments, start.index, end);
@@ -49,14 +57,20 @@ class TimeSearch {
       if (step.earliestMs > this.#wallMs - precisionMs) {
         const doubted = this.#lastDoubtedFrom(step);
         if (doubted !== undefined) throw this.#clocksDisagree(before, doubted);
-        break;
+        return before;
       }
       const hasChange =
         step.revision > before.revision ||
         step.entries.some(({ data }) => data !== null && isAuthChange(data));
       if (hasChange) return this.#byLoggedTimes(before);
     }
-    return before;
+    const mayBeInGap = before.index < this.#place.span.end.index && this.#afterGap() !== undefined;
+    return mayBeInGap ? this.#byLoggedTimes(before) : before;
+  }
+
+  /** A span that ends with entries that were applied late may have ended before the time, whatever its name says. */
+  #afterGap(): Mark | undefined {
+    return stateAfterGap(this.#chains, this.#place);
   }
 
   async #lastMarkBefore(): Promise<Mark> {
@@ -137,13 +151,15 @@ class TimeSearch {
       open.push({ index, revision, wallMs });
       isClockDoubted ||= earliestMs > 0;
     }
-    const last = open.at(-1) ?? before;
+    const isOpenEnded = after === null && times.nextMs === 0;
+    const last = (isOpenEnded ? this.#afterGap() : undefined) ?? open.at(-1) ?? before;
     const isFuture = times.nextMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs;
     if (isClockDoubted || isFuture || !times.isInOrder) throw this.#clocksDisagree(before, last);
     const { revision, wallMs, highest, isKnown } = times.conclude(last.revision);
     if (isKnown)
       return { revision, wallMs, index: open.find((mark) => mark.revision === revision)?.index ?? null };
-    const sides = revision === highest ? [before, last] : [{ revision }, { revision: highest }];
+    const upper = highest > this.#place.span.end.revision ? last : { revision: highest };
+    const sides = revision === highest ? [before, last] : [{ revision }, upper];
     throw unknownMoment(this.#place.chain, this.#wallMs, 'unrecorded', sides);
   }
 

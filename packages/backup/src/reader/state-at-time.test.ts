@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { encodeCommand } from '@quorate/kv';
+import type { TimeMark } from '@quorate/protocol';
+import { catalogOf } from '../format/catalog.ts';
+import { type BackupObject, newChainName, objectName } from '../format/object-name.ts';
+import { encodeSegment } from '../format/segment.ts';
+import { createSealer } from '../node/sealer.ts';
+import { MemoryBucket } from '../testing/memory-bucket.ts';
+import { BackupReader } from './backup-reader.ts';
+
+const chain = { clusterId: 1n, chain: newChainName(0, 0) };
+const start = { ...chain, kind: 'snapshot', index: 5, revision: 5, wallMs: 1000, link: 0 } as const;
+const next = { ...start, chain: newChainName(9000, 0), index: 20, revision: 12, wallMs: 9000 };
+const logged = { revision: 7, dateMs: 2000 };
+
+/** The revision at 4 s, if a restarted member has uploaded the entries up to `revision` at 5 s. */
+async function locate(revision: number, marks: TimeMark[], ...later: BackupObject[]): Promise<number> {
+  const [bucket, sealer] = [new MemoryBucket(), createSealer(null)];
+  const data = encodeCommand({ requestId: undefined, body: { $case: 'markTimes', markTimes: { marks } } });
+  const { object, bytes } = encodeSegment(chain, 0, {
+    entries: [{ index: 6, term: 2, data }],
+    marks: [{ index: 6, revision, wallMs: 5000, earliestMs: 0 }],
+  });
+  await bucket.create(objectName(object), sealer.seal(objectName(object), bytes));
+  const names = [start, object, ...later].map(objectName).toSorted();
+  const catalog = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
+  const reader = new BackupReader({ bucket, sealer, openScratch: () => assert.fail() }, catalog);
+  return (await reader.locate({ kind: 'time', wallMs: 4000 })).point.revision;
+}
+
+test('a time is refused if the writes in a gap after a late upload may be before it', async () => {
+  const sides = (lower: number) =>
+    new RegExp(`sides are revision ${lower}, .* revision 12, with --chain ${next.chain} --index 20`);
+  await assert.rejects(locate(7, [logged], next), sides(7));
+  await assert.rejects(locate(7, [], next), sides(5));
+  await assert.rejects(locate(5, [], next), sides(5));
+  const stranded = { ...next, ...chain, kind: 'segment', firstIndex: 15, previousLink: 0 } as const;
+  await assert.rejects(locate(7, [logged], stranded), /lacks the entries 7 to 14/);
+});
+
+test('a late upload has the state of a time if no write is missing, or a later time is logged', async () => {
+  assert.equal(await locate(7, [logged]), 7);
+  assert.equal(await locate(7, [logged], { ...next, revision: 7 }), 7);
+  assert.equal(await locate(7, [logged, { revision: 7, dateMs: 4500 }], next), 7);
+});
