@@ -38,6 +38,16 @@ test('a wrong date excuses only the early end of keys under a new leader', () =>
   assert(!isFine(false, 2 * second, 6_000));
 });
 
+test('slow clocks do not lengthen a TTL that a new leader takes from the date', () => {
+  const isFine = (isForKeys: boolean, atUs: number): boolean => {
+    const end = { kind: 'expired', atUs, leader: { sinceUs: second, dateErrorMs: 0 } } as const;
+    return checkLeasePromises([{ ...record([0]), isForKeys }], () => end, 0.93) === null;
+  };
+  assert(isFine(true, 10 * second));
+  assert(!isFine(true, 10 * second - 1));
+  assert(!isFine(false, 10 * second));
+});
+
 test('one wrong date among three excuses no more than the tolerance', () => {
   const errorOf = (...jumps: number[]): number =>
     dateErrorMs(

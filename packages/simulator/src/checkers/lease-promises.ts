@@ -17,8 +17,9 @@ export function checkLeasePromises(
     for (const askedUs of end === null ? [] : promisedUs) {
       const { sinceUs = 0, dateErrorMs = 0 } = end?.leader ?? {};
       const isByDate = isForKeys && askedUs < sinceUs;
-      const lastsUntilUs =
-        askedUs + (ttlSeconds * 1_000_000) / fastestRate - (isByDate ? dateErrorMs * 1000 : 0);
+      // The date advances at the true rate, even if all monotonic clocks are slow.
+      const rate = isByDate ? Math.max(1, fastestRate) : fastestRate;
+      const lastsUntilUs = askedUs + (ttlSeconds * 1_000_000) / rate - (isByDate ? dateErrorMs * 1000 : 0);
       if (end !== null && askedUs > end.atUs) {
         return violation(
           `${client} kept lease ${id} alive at ${askedUs} us, after its end at ${end.atUs} us`,
