@@ -31,6 +31,12 @@ export const retryMutations: readonly Mutation[] = [
     detectors: [tests(`${client}/calls/login.test.ts`)],
   },
   {
+    name: 'health-check-outweighs-a-refusal',
+    fault: 'behind a balancer, a client without a valid token stays at a learner for ever',
+    edits: [{ file: `${client}/calls/route-repair.ts`, find: ' && !route.hasRefused', replace: '' }],
+    detectors: [tests(`${client}/calls/route-repair.test.ts`)],
+  },
+  {
     name: 'retry-without-session',
     fault: 'the client retries a write without a session although it may have taken effect',
     edits: [

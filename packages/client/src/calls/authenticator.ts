@@ -54,6 +54,7 @@ async function authenticate(sender: Sender, name: string, password: string): Pro
       if (failure?.advice === 'next-endpoint') sender.loginRefusals.set(route, failure);
       else sender.loginRefusals.delete(route);
       if (failure === null) return sender.decode(call, answer, route).token;
+      route.noteError(failure.error);
       sender.pauses.throwIfEnded(undefined, failure.error);
       policy.pauseAfter(route, failure);
     }

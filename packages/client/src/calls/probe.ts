@@ -15,9 +15,11 @@ export function probeRequest(): Uint8Array {
 /**
  * Whether a connection leads to a member that has a leader. The probe is a linearizable read, like that of `etcdctl endpoint
  * health`. It travels on the stream of operations, which a proxy keeps at one member.
+ *
+ * Without a valid token it can only find that the member is `alive`, as a learner or a member that is cut off is, too.
  */
-export async function probe(connection: Connection): Promise<boolean> {
-  if (!connection.isReady) return false;
+export async function probe(connection: Connection): Promise<'serves' | 'alive' | 'fails'> {
+  if (!connection.isReady) return 'fails';
   const result = await connection.unary({
     path,
     body: probeRequest(),
@@ -26,9 +28,9 @@ export async function probe(connection: Connection): Promise<boolean> {
     session: null,
     operation: OperationMethod.RANGE,
   });
-  if (result.ok) return true;
+  if (result.ok) return 'serves';
   // A member checks the token before it asks the leader, and permissions afterwards.
-  if (!wantsLogin(result.failure.details)) return isForUser(result.failure.details);
+  if (!wantsLogin(result.failure.details)) return isForUser(result.failure.details) ? 'serves' : 'fails';
   const answer = await askOnce(connection, healthService.methods.check, { service: '' }, probeTimeoutMs);
-  return answer?.status === health.HealthCheckResponse_ServingStatus.SERVING;
+  return answer?.status === health.HealthCheckResponse_ServingStatus.SERVING ? 'alive' : 'fails';
 }

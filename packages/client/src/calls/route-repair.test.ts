@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
-import { expiringService, healthService, sessionsService } from '@quorate/protocol/internal';
+import { authService, expiringService, healthService, sessionsService } from '@quorate/protocol/internal';
 import { QuorateClient, type QuorateClientOptions } from '../index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import {
@@ -21,17 +21,29 @@ type Member = (attempt: UnaryAttempt) => UnaryResult | null;
 
 const late = toFailure(localStatus(grpcStatus.deadlineExceeded, 'late'));
 const isProbe = ({ body }: UnaryAttempt): boolean => Buffer.compare(body, probeRequest()) === 0;
-const refuses =
-  (code: number, text: string): Member =>
-  () => ({ ok: false, failure: refusalOf({ code, message: `etcdserver: ${text}`, mayHaveEffect: false }) });
+const refuses = (code: number, text: string) => (): UnaryResult & { ok: false } => ({
+  ok: false,
+  failure: refusalOf({ code, message: `etcdserver: ${text}`, mayHaveEffect: false }),
+});
 const hung: Member = () => null;
 const cutOff = refuses(grpcStatus.unavailable, 'no leader');
+const learner = refuses(grpcStatus.failedPrecondition, 'rpc not supported for learner');
+const tokenEnded = refuses(grpcStatus.unauthenticated, 'invalid auth token');
 const healthy: Member = ({ path }) => {
   const { response } =
     [sessionsService.methods.open, healthService.methods.check].find((method) => method.path === path) ?? {};
   const fields = { session: 1n, status: 1 } as const;
   return { ok: true, body: response?.encode(response.create(fields)).finish() ?? new Uint8Array() };
 };
+
+/** A member that passes the health check, refuses the token, and answers logins like `atLogin`. */
+const withoutToken =
+  (atLogin: Member): Member =>
+  (attempt) => {
+    if (attempt.path === authService.methods.authenticate.path) return atLogin(attempt);
+    return attempt.path === healthService.methods.check.path ? healthy(attempt) : tokenEnded();
+  };
+const user = { name: 'ada', password: 'secret' };
 
 /** A connection through a balancer. Its streams never answer. */
 class Link implements Connection {
@@ -126,7 +138,6 @@ async function start(context: TestContext, options: Partial<QuorateClientOptions
 }
 
 test('writes leave a useless connection with their ids and in their order', async (context) => {
-  const learner = refuses(grpcStatus.failedPrecondition, 'rpc not supported for learner');
   for (const member of [hung, cutOff, learner]) {
     const { client, links, first, after } = await start(context);
     first.member = member;
@@ -180,6 +191,25 @@ test('a connection is replaced also if the user may not read the key of the prob
     balancer.next = (attempt) =>
       (isProbe(attempt) ? refuses(grpcStatus.permissionDenied, text) : healthy)(attempt);
     assert.equal(await after(1_000, client.get('k')), 'served');
+  }
+});
+
+test('a watch whose token has ended leaves a member that is alive but cannot serve', async (context) => {
+  for (const refusal of [learner, cutOff]) {
+    const { client, links, first, after } = await start(context, { user });
+    first.member = withoutToken(refusal);
+    first.openStream = () => failedStream(refusal().failure);
+    await after(500, client.watch('k')[Symbol.asyncIterator]().next());
+    assert.equal(links[1]?.streams, 1);
+  }
+});
+
+test('a login leaves a member that is alive but cannot serve, and stays at a slow one', async (context) => {
+  for (const atLogin of [learner, cutOff, hung]) {
+    const { client, links, first, after } = await start(context, { user });
+    first.member = withoutToken(atLogin);
+    const state = await after(1_500, client.get('k'));
+    assert.deepEqual([state, links.length], atLogin === hung ? ['waits', 1] : ['served', 2]);
   }
 });
 

@@ -66,15 +66,16 @@ export class RouteRepair {
 
   async #check(route: Route): Promise<void> {
     const probed = new AbortController();
-    void probe(route.connection).then((isServed) => {
-      if (isServed) route.served += 1;
+    void probe(route.connection).then((found) => {
+      if (found === 'serves' || (found === 'alive' && !route.hasRefused)) route.served += 1;
+      route.hasRefused = false;
       probed.abort();
     });
     await this.#pauses.wait(headStartMs, probed.signal);
     if (!this.#needsRepair(route)) return;
     const candidate = (this.#candidate = this.#endpoints.newRoute(route.endpoint));
     await candidate.connection.connect(this.#settings.connectTimeoutMs, undefined);
-    const isBetter = (await probe(candidate.connection)) && this.#needsRepair(route);
+    const isBetter = (await probe(candidate.connection)) !== 'fails' && this.#needsRepair(route);
     this.#candidate = null;
     if (!isBetter) return candidate.connection.close();
     candidate.served = 1;

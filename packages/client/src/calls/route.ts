@@ -1,3 +1,4 @@
+import type { QuorateError } from '../quorate-error.ts';
 import type { Connection } from '../transport/connection.ts';
 import type { Endpoint } from '../transport/endpoint.ts';
 import { Silence } from './silence.ts';
@@ -18,6 +19,8 @@ export class Route {
   avoidUntilMs = 0;
   /** Counts the answered operations that needed a leader. */
   served = 0;
+  /** Whether its member has said since the last probe that it cannot serve. */
+  hasRefused = false;
   /** Whether it takes no new calls. It closes when those under way have ended. */
   isRetired = false;
   #successor: Route | null = null;
@@ -39,6 +42,11 @@ export class Route {
 
   get isUsed(): boolean {
     return this.#users > 0;
+  }
+
+  /** Notes the error of a login or a stream. Those learn the member's state even without a valid token. */
+  noteError({ code }: QuorateError): void {
+    this.hasRefused ||= code === 'learner' || code === 'no-leader' || code === 'corrupt';
   }
 
   /** Keeps the connection open until `release`. */

@@ -37,6 +37,7 @@ export async function openStream(
 export function streamFailed(sender: Sender, opened: OpenedStream, failure: TransportFailure): CallFailure {
   const { route, token } = opened;
   const judged = sender.explain(route, failure, 'read');
+  route.noteError(judged.error);
   if (mayLogInAgain(sender, judged, token)) return { ...judged, advice: 'log-in' };
   if (judged.advice === 'log-in') return { ...judged, advice: 'give-up' };
   if (failure.grpcCode === grpcStatus.unavailable) sender.noteUnavailable(route);
