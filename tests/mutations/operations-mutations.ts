@@ -43,6 +43,13 @@ export const operationsMutations: readonly Mutation[] = [
     detectors: [tests(alarmTests)],
   },
   {
+    name: 'alarm-outlasts-what-filled-the-store',
+    fault:
+      'the NOSPACE alarm stands for ever, because the end of sessions and leases never reaches the engine',
+    edits: [{ file: `${kv}/store.ts`, find: ' || mayEndAlarm', replace: '' }],
+    detectors: [tests(`${kv}/sessions/session-table.test.ts`)],
+  },
+  {
     name: 'isolated-member-serves',
     fault: 'a member whose data is wrong goes on answering',
     edits: [

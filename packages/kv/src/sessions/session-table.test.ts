@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { type SessionStamp, TxnRequest } from '@quorate/protocol';
+import {
+  AlarmRequest_AlarmAction as AlarmAction,
+  AlarmType,
+  type SessionStamp,
+  TxnRequest,
+} from '@quorate/protocol';
 import type { CommandBody } from '../commands/command.ts';
 import { MemoryEngine } from '../engine/memory-engine.ts';
 import { SqliteEngine } from '../engine/sqlite-engine.ts';
@@ -36,6 +41,28 @@ function withSession(): StoreDriver {
   driver.apply(open());
   return driver;
 }
+
+test('a session that ends under the alarm NOSPACE frees its space without another write', () =>
+  withDirectory(async (directory) => {
+    const store = Store.open(SqliteEngine.open({ directory }));
+    const driver = new StoreDriver(store);
+    driver.apply(open());
+    driver.put('a', 'x'.repeat(60_000));
+    driver.apply(put('', true), stamp(1));
+    driver.apply({
+      $case: 'alarm',
+      alarm: { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: 1n },
+    });
+    await store.sync();
+    while (store.tidy());
+    const fullBytes = store.sizeInUseBytes;
+    driver.apply(advanceTo(1));
+    driver.apply(advanceTo(1 + idleMs));
+    store.tidy();
+    const freedBytes = fullBytes - store.sizeInUseBytes;
+    await store.close();
+    assert.ok(freedBytes > 40_000, `${freedBytes} bytes are freed`);
+  }));
 
 describe('a write that is repeated', () => {
   test('is executed once and gets its first answer, also after other writes', () => {
