@@ -1,4 +1,4 @@
-import { EngineError, StoreError, thisMember } from '@quorate/kv';
+import { EngineError, readAtOnce, StoreError, thisMember } from '@quorate/kv';
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
 import { ReplicaError } from '@quorate/replica';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -21,6 +21,8 @@ const retryMs = 100;
 const settlingMs = 6000;
 /** The number of election timeouts that the cluster may need after that. */
 const boundElectionTimeouts = 20;
+/** The ten minutes after which an idle client session ends, on a slow clock. */
+const sessionsEndMs = 720_000;
 
 /**
  * Checks liveness. After the end of all faults, every usable member must accept a write and serve a linearizable read
@@ -32,7 +34,6 @@ export class Recovery {
   readonly #cluster: Cluster;
   readonly #recorder: HistoryRecorder;
   readonly #report: Report;
-  readonly #deadlineUs: number;
   readonly #boundMs: number;
   readonly #mayBeFull: boolean;
   readonly #waiting = new Set<SimulatedMember>();
@@ -56,7 +57,6 @@ export class Recovery {
     this.#mayBeFull = parts.plan.ballast !== undefined;
     this.#boundMs = boundMs(parts.plan, lastIndexOf(parts.cluster));
     this.#startedUs = parts.kernel.nowUs;
-    this.#deadlineUs = parts.kernel.nowUs + this.#boundMs * 1000;
   }
 
   get isDone(): boolean {
@@ -76,7 +76,14 @@ export class Recovery {
       this.#waiting.add(member);
       this.#ask(member);
     }
-    this.#kernel.schedule(this.#deadlineUs - this.#kernel.nowUs, () => this.#judge());
+    this.#kernel.schedule(this.#boundMs * 1000, () => {
+      if (this.#finished) return;
+      if (this.#mayBeFull && this.#cluster.usable.some(isFullOfAnswers)) {
+        this.#kernel.schedule(sessionsEndMs * 1000, () => this.#judge(this.#boundMs + sessionsEndMs));
+      } else {
+        this.#judge(this.#boundMs);
+      }
+    });
     this.#converge();
   }
 
@@ -197,7 +204,7 @@ export class Recovery {
     });
   }
 
-  #judge(): void {
+  #judge(waitedMs: number): void {
     if (this.#finished) {
       return;
     }
@@ -214,9 +221,21 @@ export class Recovery {
       names.length > 0 ? `${names.join(', ')} did not serve` : 'the members did not come to the same state';
     this.#report({
       property: 'liveness',
-      explanation: `${who} within ${this.#boundMs} ms after all faults had ended: ${states.join('; ')}`,
+      explanation: `${who} within ${waitedMs} ms after all faults had ended: ${states.join('; ')}`,
     });
   }
+}
+
+/** Whether a member lacks the room to clear its alarm only because of the answers that it keeps for killed clients. */
+function isFullOfAnswers({ replica }: SimulatedMember): boolean {
+  if (replica === null || replica.store.isInstalling) return false;
+  const { sessions, sizeInUseBytes } = replica.store;
+  const keptBytes = readAtOnce(sessions.latest(sessions.size)).reduce(
+    (sum, { answerBytes }) => sum + answerBytes,
+    0,
+  );
+  const excessBytes = sizeInUseBytes - replica.spaceQuotaBytes * 0.9;
+  return excessBytes > 0 && excessBytes <= keptBytes;
 }
 
 /** The last log index of any running member. */
