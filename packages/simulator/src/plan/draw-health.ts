@@ -59,8 +59,8 @@ export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
     quotaBytes: undefined,
     progress: {
       fromMs: onsetMs,
-      // The client needs four writes in a row, and on a slow disk `vanilla` has a queue.
-      leadInMs: plan.mode === 'vanilla' ? 4500 : 1500,
+      // The client needs four writes in a row, and `vanilla` or a small window of replication makes them queue.
+      leadInMs: 4500,
       putEveryMs: 100,
       waitMaxMs: 4500,
       medianBackMs: null,
