@@ -37,6 +37,12 @@ export const retryMutations: readonly Mutation[] = [
     detectors: [tests(`${client}/calls/route-repair.test.ts`)],
   },
   {
+    name: 'token-gets-one-try-behind-a-proxy',
+    fault: 'a proxy gives each login to one member, and each retry to another that has a wrong date',
+    edits: [{ file: `${client}/calls/authenticator.ts`, find: 'isKept || ', replace: '' }],
+    detectors: [tests(`${client}/calls/proxied-login.test.ts`)],
+  },
+  {
     name: 'retry-without-session',
     fault: 'the client retries a write without a session although it may have taken effect',
     edits: [

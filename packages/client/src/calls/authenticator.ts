@@ -1,9 +1,14 @@
 import { authService } from '@quorate/protocol/internal';
 import { QuorateError } from '../quorate-error.ts';
 import type { CallFailure } from './call-failure.ts';
+import { loginsMax } from './login.ts';
 import { PreparedCall, timeLimitOf } from './prepared-call.ts';
 import { RetryPolicy } from './retry-policy.ts';
+import type { Route } from './route.ts';
 import type { Sender } from './sender.ts';
+
+/** Six logins, the last of whose tokens is tried more often than a cluster has members. */
+const proxiedRefusalsMax = 32;
 
 /** Waits for a token. All calls wait for the same login, each for as long as it can. Resolves to the reason it fails. */
 export async function logIn(
@@ -27,11 +32,29 @@ export async function logIn(
   return { error: failure, advice: mayPass ? 'pause' : 'give-up' };
 }
 
-/** Whether another login may help after a member refused something for which this token was sent. */
-export function mayLogInAgain(sender: Sender, { error, advice }: CallFailure, token: string | null): boolean {
+/** How often a call or a stream is retried at this endpoint because its token was refused. */
+export function refusalsMax({ connection }: Route): number {
+  return connection.spreadsCalls === true ? proxiedRefusalsMax : loginsMax;
+}
+
+/**
+ * Whether a refused token is tried again, after so many earlier refusals. A member with a wrong date accepts only its own
+ * tokens, and a proxy may give every login to one member and every retry to another. So each new token gets twice the tries.
+ */
+export function keepsToken({ connection }: Route, refusals: number): boolean {
+  return connection.spreadsCalls === true && refusals > 0 && !Number.isInteger(Math.log2(refusals));
+}
+
+/** Whether a retry may help after a member refused something for which this token was sent. Drops the token unless it `isKept`. */
+export function mayLogInAgain(
+  sender: Sender,
+  { error, advice }: CallFailure,
+  token: string | null,
+  isKept = false,
+): boolean {
   const { login, tls } = sender.settings;
   // A certificate is a login at the beginning of each call, but only if the member has authentication on by then.
-  if (advice === 'log-in') return login.refused(token) || tls.hasCertificate;
+  if (advice === 'log-in') return isKept || login.refused(token) || tls.hasCertificate;
   // Authentication was off, and is on now. The member has taken the client for the user whom its certificate names.
   return token === null && error.code === 'permission-denied' && login.refused(token);
 }

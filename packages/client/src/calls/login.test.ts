@@ -3,6 +3,7 @@ import test, { type TestContext } from 'node:test';
 import type { QuorateClientOptions } from './client-options.ts';
 import { systemClock } from '../clock.ts';
 import { Login, loginsMax } from './login.ts';
+import { networkConnector } from './network-connector.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { FakeCluster } from '../testing/fake-cluster.ts';
@@ -12,6 +13,15 @@ import { ManualClock } from '../testing/manual-clock.ts';
 import { startClient } from '../testing/start-client.ts';
 
 const ada = { name: 'ada', password: 'secret' };
+
+/** Fake members do not say that no proxy is in between. */
+const direct: Partial<QuorateClientOptions> = {
+  connect: (endpoint, login) =>
+    Object.defineProperties(networkConnector({ endpoints: endpoint.address })(endpoint, login), {
+      spreadsCalls: { value: false },
+      isReplaceable: { value: false },
+    }),
+};
 
 async function start(
   context: TestContext,
@@ -41,7 +51,7 @@ test('calls go on after their token has ended, and take effect once', async (con
 });
 
 test('a call gives up if members refuse each new token', async (context) => {
-  const { client, cluster, api } = await start(context);
+  const { client, cluster, api } = await start(context, ada, direct);
   cluster.member(0).always = {
     kind: 'status',
     code: 3,
@@ -52,7 +62,7 @@ test('a call gives up if members refuse each new token', async (context) => {
 });
 
 test('a call leaves a learner that refuses the tokens of the voters, as with a wrong date', async (context) => {
-  const { client, cluster } = await start(context);
+  const { client, cluster } = await start(context, ada, direct);
   await client.get('a');
   const learner = cluster.member(0);
   learner.faultyMethods = new Set(['Range', 'Authenticate']);
@@ -228,7 +238,7 @@ test('a watch logs in, and comes back after its token has ended', async (context
 });
 
 test('a watch leaves a member that refuses each new token, and fails if all do', async (context) => {
-  const { client, cluster } = await start(context);
+  const { client, cluster } = await start(context, ada, direct);
   const first = client.watch('a')[Symbol.asyncIterator]().next();
   const failed = assert.rejects(first, { code: 'unauthenticated' });
   let stream: FakeWatch | undefined;

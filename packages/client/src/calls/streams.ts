@@ -1,7 +1,7 @@
 import { grpcStatus } from '@quorate/grpc/client';
 import type { MessageStream } from '../transport/connection.ts';
 import type { TransportFailure } from '../transport/transport-failure.ts';
-import { logIn, mayLogInAgain } from './authenticator.ts';
+import { keepsToken, logIn, mayLogInAgain } from './authenticator.ts';
 import type { CallFailure } from './call-failure.ts';
 import type { Route } from './endpoint-set.ts';
 import type { Sender } from './sender.ts';
@@ -33,12 +33,21 @@ export async function openStream(
   return { route, token, stream: route.connection.openStream(path, requireLeader), failure };
 }
 
-/** Notes that a stream has failed, and translates the failure. With the advice `log-in`, open another one. */
-export function streamFailed(sender: Sender, opened: OpenedStream, failure: TransportFailure): CallFailure {
+/**
+ * Notes that a stream has failed, and translates the failure. With the advice `log-in`, open another one. `refusals` counts
+ * the streams before it that ended with that advice.
+ */
+export function streamFailed(
+  sender: Sender,
+  opened: OpenedStream,
+  failure: TransportFailure,
+  refusals = 0,
+): CallFailure {
   const { route, token } = opened;
   const judged = sender.explain(route, failure, 'read');
   route.noteError(judged.error);
-  if (mayLogInAgain(sender, judged, token)) return { ...judged, advice: 'log-in' };
+  if (mayLogInAgain(sender, judged, token, keepsToken(route, refusals)))
+    return { ...judged, advice: 'log-in' };
   if (judged.advice === 'log-in') return { ...judged, advice: 'give-up' };
   if (failure.grpcCode === grpcStatus.unavailable) sender.noteUnavailable(route);
   else if (judged.error.code === 'learner' || judged.error.code === 'corrupt') sender.suspect(route);

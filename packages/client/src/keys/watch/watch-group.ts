@@ -1,5 +1,6 @@
 import { grpcStatus } from '@quorate/grpc/client';
 import { watchService } from '@quorate/protocol/internal';
+import { refusalsMax } from '../../calls/authenticator.ts';
 import { type CallFailure, isStreamLimit } from '../../calls/call-failure.ts';
 import type { Caller } from '../../calls/caller.ts';
 import type { Route } from '../../calls/endpoint-set.ts';
@@ -35,6 +36,8 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   readonly #ended = new AbortController();
   readonly #monitor: StreamMonitor;
   #stream: WatchStream | null = null;
+  /** The streams of this round whose tokens were refused. */
+  #refusals = 0;
 
   private constructor(caller: Caller, owner: WatcherOwner) {
     this.#caller = caller;
@@ -116,7 +119,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     const { signal } = this.#ended;
     const tried = new Set<Route>();
     let pauses = 0;
-    let logins = 0;
+    let rounds = 0;
     let again: Route | null = null;
     /** Whether an endpoint that was tried since the last pause failed for a reason that may pass. */
     let mayRecover = false;
@@ -127,14 +130,17 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       if (signal.aborted || this.#caller.isClosed) break;
       if (wasServed) {
         pauses = 0;
-        logins = 0;
+        rounds = 0;
         tried.clear();
       }
-      if (advice === 'log-in') logins += 1;
+      if (advice === 'log-in') this.#refusals += 1;
       // With a wrong date, members refuse each other's tokens, and other calls replace ours. So every member gets a round.
-      const rounds = logins / (loginsMax + 1);
+      if (this.#refusals > refusalsMax(route)) {
+        this.#refusals = 0;
+        rounds += 1;
+      }
       if (advice === 'give-up' || rounds >= this.#caller.sender.endpoints.routes.length) throw error;
-      again = advice === 'log-in' && logins > 1 && !Number.isInteger(rounds) ? route : null;
+      again = advice === 'log-in' && this.#refusals > (rounds === 0 ? 1 : 0) ? route : null;
       if (again !== null) this.#caller.sender.loginRoute = again;
       const nowMs = this.#caller.settings.clock.nowMs();
       for (const watcher of this.#watchers) {
@@ -177,6 +183,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     try {
       for (const watcher of this.#watchers) stream.add(watcher);
       const failure = signal.aborted ? null : await stream.run();
+      if (stream.wasServed) this.#refusals = 0;
       return { ...this.#judge(opened, failure, stream), wasServed: stream.wasServed };
     } finally {
       this.#monitor.stop();
@@ -192,7 +199,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       return { advice, error: new QuorateError('unavailable', `${endpoint} ended the watch`, { endpoint }) };
     if (isStreamLimit(failure.details))
       return { advice, error: new QuorateError('too-many-watches', failure.details, { endpoint }) };
-    const { error, ...judged } = streamFailed(this.#caller.sender, opened, failure);
+    const { error, ...judged } = streamFailed(this.#caller.sender, opened, failure, this.#refusals);
     // One request that is too large ends the whole stream. The other watchers go on.
     const culprit = error.code === 'request-too-large' ? stream.largestUnanswered() : null;
     culprit?.fail(error);
