@@ -42,6 +42,7 @@ function behindProxy(members: number): { client: QuorateClient; tokens: string[]
 }
 
 const uses: Record<string, (client: QuorateClient) => Promise<unknown>> = {
+  call: async (client) => client.get('k'),
   watch: async (client) => client.watch('k')[Symbol.asyncIterator]().next(),
 };
 

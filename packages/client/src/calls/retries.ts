@@ -4,9 +4,8 @@ import {
   maintenanceService,
   versionsService,
 } from '@quorate/protocol/internal';
-import { logIn, mayLogInAgain } from './authenticator.ts';
+import { keepsToken, logIn, mayLogInAgain, refusalsMax } from './authenticator.ts';
 import { noRoutes, type Route } from './endpoint-set.ts';
-import { loginsMax } from './login.ts';
 import type { PreparedCall } from './prepared-call.ts';
 import { RetryPolicy } from './retry-policy.ts';
 import type { EndedAttempt, Sender } from './sender.ts';
@@ -63,7 +62,10 @@ export async function tryUntilDone<Response extends object>(
       logins > 1 && failure.advice === 'log-in' ? sender.loginRefusals.get(route) : undefined;
     if (loginRefusal !== undefined) {
       sender.noteUnavailable(route);
-    } else if (logins < loginsMax && mayLogInAgain(sender, failure, token)) {
+    } else if (
+      logins < refusalsMax(route) &&
+      mayLogInAgain(sender, failure, token, keepsToken(route, logins))
+    ) {
       logins += 1;
       if (logins > 1) again = sender.loginRoute = route;
       continue;
