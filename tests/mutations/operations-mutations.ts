@@ -50,6 +50,18 @@ export const operationsMutations: readonly Mutation[] = [
     detectors: [tests(`${kv}/sessions/session-table.test.ts`)],
   },
   {
+    name: 'put-overtakes-a-deletion-under-the-alarm',
+    fault: 'a put that waits for space is proposed before an earlier deletion of its message',
+    edits: [
+      {
+        file: 'packages/api/src/batch/shared-work.ts',
+        find: 'this.flush(); // Clients',
+        replace: '// Clients',
+      },
+    ],
+    detectors: [tests('packages/api/src/batch/shared-work.test.ts')],
+  },
+  {
     name: 'isolated-member-serves',
     fault: 'a member whose data is wrong goes on answering',
     edits: [

@@ -34,7 +34,11 @@ export class SharedWork implements Batch {
 
   /** A light write waits for `flush`. */
   propose(body: CommandBody, call: Call): Promise<CommandResponse> {
-    if (!isLight(body) || !this.#mayShare(body, call)) return this.#member.propose(body, call);
+    if (!isLight(body)) return this.#member.propose(body, call);
+    if (!this.#mayShare(body, call)) {
+      this.flush(); // Clients rely on the order of light writes.
+      return this.#member.propose(body, call);
+    }
     const bytes = contentBytesOf(body) + overheadBytes + Buffer.byteLength(call.author?.user ?? '');
     if (this.#bytes + bytes > this.#entryMaxBytes) this.flush();
     const { promise, resolve, reject } = Promise.withResolvers<CommandResponse>();
