@@ -133,7 +133,7 @@ export const hedgingMutations: readonly Mutation[] = [
     'serving-connection-replaced',
     'a slow request makes the client replace a good connection',
     `${client}/calls/route-repair.ts`,
-    'if (isServed) route.served += 1;',
+    "if (found === 'serves' || (found === 'alive' && !route.hasRefused)) route.served += 1;",
     '',
     'route-repair',
   ),
