@@ -169,10 +169,15 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
   throw new BackupError('moment', `${describeTarget(target)} is ${place}. ${restorable(chains)}`);
 }
 
+/** The spans that follow one, the oldest first. */
+export function spansAfter(chains: readonly Chain[], place: ChainSpan): readonly Span[] {
+  const spans = spansByAge(chains).map(({ span }) => span);
+  return spans.slice(spans.indexOf(place.span) + 1);
+}
+
 /** The next state after a span, if writes are missing between them. Throws a BackupError if none after the gap can be restored. */
 export function stateAfterGap(chains: readonly Chain[], place: ChainSpan): Span['start'] | undefined {
-  const spans = spansByAge(chains).map(({ span }) => span);
-  const next = spans[spans.indexOf(place.span) + 1]?.start;
+  const next = spansAfter(chains, place)[0]?.start;
   if (next === undefined) expectNothingLater(chains, place);
   return next !== undefined && next.revision > place.span.end.revision ? next : undefined;
 }

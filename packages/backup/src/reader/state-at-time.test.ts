@@ -14,19 +14,30 @@ const start = { ...chain, kind: 'snapshot', index: 5, revision: 5, wallMs: 1000,
 const next = { ...start, chain: newChainName(9000, 0), index: 20, revision: 12, wallMs: 9000 };
 const logged = { revision: 7, dateMs: 2000 };
 
-/** The revision at 4 s, if a restarted member has uploaded the entries up to `revision` at 5 s. */
-async function locate(revision: number, marks: TimeMark[], ...later: BackupObject[]): Promise<number> {
+/** The revision at 4 s, to a reader at 60 s. */
+async function revisionIn(
+  { object, bytes }: ReturnType<typeof encodeSegment>,
+  others: BackupObject[],
+): Promise<number> {
   const [bucket, sealer] = [new MemoryBucket(), createSealer(null)];
+  await bucket.create(objectName(object), sealer.seal(objectName(object), bytes));
+  const names = [start, object, ...others].map(objectName).toSorted();
+  const catalog = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
+  const reader = new BackupReader(
+    { bucket, sealer, openScratch: () => assert.fail(), nowMs: 60_000 },
+    catalog,
+  );
+  return (await reader.locate({ kind: 'time', wallMs: 4000 })).point.revision;
+}
+
+/** A restarted member has uploaded the entries up to `revision` at 5 s. */
+function locate(revision: number, marks: TimeMark[], ...later: BackupObject[]): Promise<number> {
   const data = encodeCommand({ requestId: undefined, body: { $case: 'markTimes', markTimes: { marks } } });
-  const { object, bytes } = encodeSegment(chain, 0, {
+  const segment = encodeSegment(chain, 0, {
     entries: [{ index: 6, term: 2, data }],
     marks: [{ index: 6, revision, wallMs: 5000, earliestMs: 0 }],
   });
-  await bucket.create(objectName(object), sealer.seal(objectName(object), bytes));
-  const names = [start, object, ...later].map(objectName).toSorted();
-  const catalog = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
-  const reader = new BackupReader({ bucket, sealer, openScratch: () => assert.fail() }, catalog);
-  return (await reader.locate({ kind: 'time', wallMs: 4000 })).point.revision;
+  return revisionIn(segment, later);
 }
 
 test('a time is refused if the writes in a gap after a late upload may be before it', async () => {
@@ -43,4 +54,19 @@ test('a late upload has the state of a time if no write is missing, or a later t
   assert.equal(await locate(7, [logged]), 7);
   assert.equal(await locate(7, [logged], { ...next, revision: 7 }), 7);
   assert.equal(await locate(7, [logged, { revision: 7, dateMs: 4500 }], next), 7);
+});
+
+test('a chain lasts until the next one begins, unless that date is in doubt', async () => {
+  const continued = (startMs: number, earliestMs: number, wallMs: number) => {
+    const segment = encodeSegment(next, 0, {
+      entries: [{ index: 21, term: 2, data: null }],
+      marks: [{ index: 21, revision: 6, wallMs, earliestMs }],
+    });
+    return revisionIn(segment, [{ ...next, revision: 5, wallMs: startMs }]);
+  };
+  const refusal = /clocks .* disagree.* revision 5, .* revision 6, /;
+  assert.equal(await continued(9000, 9500, 9500), 5);
+  await assert.rejects(continued(9000, 0, 3000), refusal);
+  await assert.rejects(continued(9000, 3000, 9500), refusal);
+  await assert.rejects(continued(90_000, 90_500, 90_500), refusal);
 });

@@ -1,9 +1,10 @@
 import { isAuthChange, type StoreEntry } from '@quorate/kv';
+import { BackupError } from '../format/backup-error.ts';
 import type { Chain } from '../format/catalog.ts';
 import { type BackupObject, clockToleranceMs, type Mark, type SegmentObject } from '../format/object-name.ts';
 import type { SegmentMark } from '../format/segment.ts';
 import { type BackupSource, fetchSegment, type ReadSegment, segmentsBetween } from './chain-reader.ts';
-import { type ChainSpan, stateAfterGap, unknownMoment } from './choose-span.ts';
+import { type ChainSpan, spansAfter, stateAfterGap, unknownMoment } from './choose-span.ts';
 import { LoggedTimes, precisionMs } from './logged-times.ts';
 
 /** The state had `revision` at `wallMs`. `index` is null if no mark has that revision. */
@@ -65,7 +66,33 @@ class TimeSearch {
       if (hasChange) return this.#byLoggedTimes(before);
     }
     const mayBeInGap = before.index < this.#place.span.end.index && this.#afterGap() !== undefined;
-    return mayBeInGap ? this.#byLoggedTimes(before) : before;
+    if (mayBeInGap) return this.#byLoggedTimes(before);
+    await this.#expectNextSpanLater(before);
+    return before;
+  }
+
+  /** A span lasts until the one that continues it begins. But that one may be named by a clock that was ahead. */
+  async #expectNextSpanLater(before: Mark): Promise<void> {
+    const next = spansAfter(this.#chains, this.#place).find(({ end }) => end.revision > before.revision);
+    if (next?.start.revision !== before.revision) return;
+    const { start, end } = next;
+    const segments = segmentsBetween(next.segments, start.index, end);
+    const isDoubted =
+      start.wallMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs ||
+      segments.some(({ wallMs }) => wallMs + clockToleranceMs < start.wallMs) ||
+      (segments[0] !== undefined && (await this.#mayBeginBefore(segments[0])));
+    if (isDoubted) throw this.#clocksDisagree(before, end);
+  }
+
+  async #mayBeginBefore(object: SegmentObject): Promise<boolean> {
+    try {
+      const { marks } = await this.#fetch(object);
+      return marks.some(({ earliestMs = 0 }) => earliestMs > 0 && earliestMs <= this.#wallMs - precisionMs);
+    } catch (error) {
+      // After a change of the key, only the names can be read.
+      if (error instanceof BackupError && error.code === 'key') return false;
+      throw error;
+    }
   }
 
   /** A span that ends with entries that were applied late may have ended before the time, whatever its name says. */
