@@ -43,6 +43,30 @@ export const restoreMutations: readonly Mutation[] = [
     detectors: [tests(`${backup}/reader/state-at-time.test.ts`)],
   },
   {
+    name: 'restore-believes-the-next-chain',
+    fault: 'the end of a chain passes for later states, because a clock that was ahead named the next chain',
+    edits: [
+      {
+        file: `${backup}/reader/state-at-time.ts`,
+        find: 'await this.#expectNextSpanLater(before);',
+        replace: '',
+      },
+    ],
+    detectors: [tests(`${backup}/reader/state-at-time.test.ts`)],
+  },
+  {
+    name: 'follower-dates-the-silence',
+    fault: 'a restore by time lacks the last writes of a leader that has failed',
+    edits: [
+      {
+        file: 'packages/replica/src/history/revision-times.ts',
+        find: 'Math.max(latest.untilMs, this.#heardMs)',
+        replace: 'nowMs',
+      },
+    ],
+    detectors: [tests('packages/replica/src/history/history.test.ts')],
+  },
+  {
     name: 'undo-resumes-an-unflushed-plan',
     fault: 'a loss of power takes the plan of a resumed undo that is half done',
     edits: [

@@ -53,6 +53,20 @@ test('the cluster remembers when, through the loss of its leader and a restart, 
   }
 });
 
+test('a follower does not take its revision for the latest while the leader is silent', async () => {
+  await using cluster = await found({ members: 3 });
+  await write(cluster);
+  await cluster.clock.advance(200);
+  const { memberId } = (await cluster.awaitLeader()).status();
+  const follower = cluster.member(cluster.member(1).status().memberId === memberId ? 2 : 1);
+  await cluster.stop(memberId);
+  const stoppedMs = cluster.clock.wallMs();
+  await cluster.clock.advance(300);
+  assert.equal(follower.status().leader, memberId);
+  const untilMs = follower.revisionTimes.spans().at(-1)?.untilMs ?? 0;
+  assert(stoppedMs - 100 <= untilMs && untilMs <= stoppedMs);
+});
+
 test('below cluster version 4 the times stay out of the log', async () => {
   await using cluster = await found({ members: 1, versionPolicy: () => ({ max: 3 }) });
   const dateMs = await write(cluster);

@@ -28,6 +28,8 @@ export class RevisionTimes implements Feature {
   #isCurrent = false;
   /** The highest commit index that a leader has sent. */
   #leaderCommit = 0;
+  /** When the leader was last heard. It may have committed more since. */
+  #heardMs = 0;
   /** When the leader logs what is unmarked. What a member finds at its start is due at once, because it may not run for long. */
   #dueMs = Number.NEGATIVE_INFINITY;
   #phase: 'collecting' | 'asking' | 'ready' = 'collecting';
@@ -55,9 +57,10 @@ export class RevisionTimes implements Feature {
   }
 
   stepped(input: Input): void {
-    if (input.type === 'message' && input.message.type === 'append-request') {
-      this.#leaderCommit = Math.max(this.#leaderCommit, input.message.commit);
-    }
+    if (input.type !== 'message') return;
+    const { message } = input;
+    if (message.type === 'append-request') this.#leaderCommit = Math.max(this.#leaderCommit, message.commit);
+    if (message.from === this.#driver.core.leader) this.#heardMs = this.#driver.clock.monotonicMs();
   }
 
   applied(): void {
@@ -122,10 +125,13 @@ export class RevisionTimes implements Feature {
 
   #note(revision: number, nowMs: MonotonicMs, wasCurrent: boolean): void {
     const latest = this.#latest;
+    if (revision === latest.revision) {
+      latest.untilMs = this.#driver.core.role === 'leader' ? nowMs : Math.max(latest.untilMs, this.#heardMs);
+      return;
+    }
     // After a pause of the process, the change may be much older than it seems.
     const hasWatched = wasCurrent && nowMs - latest.untilMs <= this.#driver.electionTimeoutMs;
-    if (hasWatched || revision === latest.revision) latest.untilMs = nowMs;
-    if (revision === latest.revision) return;
+    if (hasWatched) latest.untilMs = nowMs;
     if (latest.revision > 0 && (!hasWatched || nowMs - this.#notedMs >= gapMinMs)) {
       this.#notes.add({ revision: latest.revision, dateMs: latest.fromMs });
       this.#notes.add({ revision: latest.revision, dateMs: latest.untilMs });
