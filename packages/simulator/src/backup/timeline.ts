@@ -42,6 +42,9 @@ export class Timeline {
   readonly #believedOffsetsMs = new Set([0]);
   /** The true dates between which a member may have stood still. */
   readonly #stalls: readonly (readonly [number, number])[];
+  /** The last revision of those with which the backup began under a date that was behind. */
+  #backdated: number | null = null;
+  #hasOtherDates = false;
 
   constructor({ clockRates, faults }: RunPlan, parts: RunParts) {
     this.areClocksRight = clockRates.every((rate) => rate === 1) && !faults.some((fault) => 'byMs' in fault);
@@ -81,6 +84,10 @@ export class Timeline {
 
   /** `previous` is the revision before the segment. */
   uploaded(life: Life, { entries, marks }: Segment, previous: number): void {
+    for (const mark of marks) {
+      this.#hasOtherDates ||= mark.wallMs + unnoticedSkewMs >= (this.#births[mark.revision]?.dateMs ?? 0);
+      if (!this.#hasOtherDates) this.#backdated = mark.revision;
+    }
     const { revision = 0, earliestMs } = marks.at(-1) ?? {};
     for (const birth of this.#births.slice(previous + 1, revision + 1)) {
       const seemsWitnessed = earliestMs === undefined && birth.term === entries.at(-1)?.term;
@@ -109,11 +116,13 @@ export class Timeline {
 
   /** Null if `revision` is the state of that date, or of the end of a backup that goes to `newest`. */
   wrongRevision(dateMs: number, revision: number, newest: number): string | null {
+    // The correction of such a date looks like a time without writes, and no earlier object contradicts it.
+    const seemsToLast = revision === this.#backdated && revision >= this.around(dateMs).first;
     for (const offsetMs of this.#believedOffsetsMs) {
       const { first, last } = this.around(dateMs - offsetMs);
       const isRecent =
         revision >= Math.min(first, newest) || this.#births[revision + 1]?.mayBeDatedLate === true;
-      if (isRecent && revision < last) return null;
+      if ((isRecent || seemsToLast) && revision < last) return null;
     }
     return `gave ${this.#describeRevision(revision)}, but ${this.describe(dateMs)}`;
   }
