@@ -24,13 +24,14 @@ export class Holdings {
     return this.spans.some(({ start, end }) => start.revision <= first && last <= end.revision);
   }
 
-  /** Whether a chain that began by this date overlaps in time with an older one, which its leader could not prove to be its own. */
+  /** Whether a chain that began by this date overlaps with an older one, which its leader could not prove to be its own. */
   hasRivalsAt(dateMs: number): boolean {
     return this.spans.some(({ start }) =>
       this.spans.some(
         ({ end }) =>
           end.chain < start.chain &&
-          start.wallMs <= Math.min(dateMs, end.wallMs) &&
+          start.wallMs <= dateMs &&
+          (start.wallMs <= end.wallMs || start.index < end.index) &&
           !replaces(start.chain, end.chain),
       ),
     );
