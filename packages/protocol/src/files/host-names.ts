@@ -11,6 +11,16 @@ export function namesHost(subjectAltName: string | undefined, host: string): boo
   return namesOf(subjectAltName, 'DNS:').some((name) => matches(lowerCase(name), lowerCase(host)));
 }
 
+/** The URL with the shortest spelling of its IPv6 address, if it has one. */
+export function canonicalUrl(url: string): string {
+  return url.replace(/(?<=^(?!unix)\w+:\/\/)\[[^\]]*:[^\]]*\]/, (host) => canonicalAddress(host) ?? host);
+}
+
+/** Whether two URLs differ at most in how they spell an IPv6 address. Logs of earlier releases have any spelling. */
+export function sameUrl(left: string, right: string): boolean {
+  return left === right || canonicalUrl(left) === canonicalUrl(right);
+}
+
 function namesOf(subjectAltName: string | undefined, kind: string): readonly string[] {
   // Node.js writes a name with a comma or a quote as a JSON string, and escapes the comma.
   return (subjectAltName?.split(', ') ?? [])

@@ -1,3 +1,4 @@
+import { sameUrl } from '@quorate/protocol/internal';
 import type { Configuration, MemberAddress, MemberId } from '@quorate/raft';
 import { ReplicaError } from '../replica-error.ts';
 import type { MembershipChange, MembershipLimits } from '../peers/membership-change.ts';
@@ -150,7 +151,9 @@ function promote(draft: Draft, id: MemberId, view: ClusterView): void {
 
 function checkUrls(draft: Draft, peerUrls: readonly string[], owner: MemberId | null): void {
   for (const address of draft.addresses) {
-    const shared = address.peerUrls.find((url) => address.id !== owner && peerUrls.includes(url));
+    const shared = address.peerUrls.find(
+      (url) => address.id !== owner && peerUrls.some((each) => sameUrl(each, url)),
+    );
     if (shared !== undefined) {
       throw new ReplicaError(
         'peer-url-exists',

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { canonicalUrl } from '@quorate/protocol/internal';
 import { MalformedValue } from './configuration-error.ts';
 import { scalarText, type ValueType } from './value-type.ts';
 
@@ -31,7 +32,7 @@ export type SocketFile = { readonly isSecure: boolean; readonly path: string };
 export function parseUrl(url: string): NetworkAddress {
   const socket = /^unixs?:(?:\/\/)?([^\s,?#]+)$/.exec(url)?.[1];
   if (socket !== undefined) return { isSecure: url.startsWith('unixs:'), path: socket };
-  const match = /^([a-z]+):\/\/(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):([0-9]{1,5})\/?$/.exec(url);
+  const match = /^([a-z]+):\/\/(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+):([0-9]{1,5})\/?$/.exec(canonicalUrl(url));
   const host = match?.[2]?.replace(/^\[|\]$/g, '') ?? '';
   const port = Number(match?.[3] ?? Number.NaN);
   const scheme = match?.[1];
