@@ -1,6 +1,13 @@
-import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
+import {
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  type KeyObject,
+  X509Certificate,
+} from 'node:crypto';
 import { isIP } from 'node:net';
 import { type GeneralName, id_kp_clientAuth, id_kp_serverAuth } from '@peculiar/asn1-x509';
+import { canonicalUrl } from '@quorate/protocol/internal';
 import { CertificateError } from './certificate-error.ts';
 import { signRevocationList } from './revocation-list.ts';
 import { type Issuer, issuerOf, newIssuer, signAgain, signCertificate } from './signed-certificate.ts';
@@ -45,17 +52,7 @@ export class CertificateAuthority {
 
   /** Makes a new authority. */
   static create(valid: ValidTime = validFor(3_650), name = 'Quorate CA'): CertificateAuthority {
-    const { publicKey, privateKey } = newKeys();
-    const statement = {
-      commonName: name,
-      publicKey,
-      valid,
-      isAuthority: true,
-      purposes: [],
-      alternativeNames: [],
-    };
-    const certificate = signCertificate(statement, newIssuer(name, publicKey, privateKey));
-    return new CertificateAuthority({ certificate, key: toPem(privateKey) });
+    return new CertificateAuthority(selfSigned(name, newKeys().privateKey, valid));
   }
 
   /** Makes a certificate with which a member serves clients and other members, and connects to other members. */
@@ -89,11 +86,12 @@ export class CertificateAuthority {
 
   /** Makes a revocation list of these certificates, which are PEM. */
   revoke(certificates: readonly string[], valid: ValidTime = validFor(365)): string {
-    return signRevocationList(
-      certificates.map((certificate) => new X509Certificate(certificate)),
-      valid,
-      this.#issuer,
-    );
+    return this.revokeNumbers(certificates.map(serialNumberOf), valid);
+  }
+
+  /** Makes a revocation list of the certificates with these serial numbers. */
+  revokeNumbers(serialNumbers: readonly bigint[], valid: ValidTime): string {
+    return signRevocationList(serialNumbers, valid, this.#issuer);
   }
 
   #issue(
@@ -126,6 +124,23 @@ export class CertificateAuthority {
   }
 }
 
+/** The certificate of a CA with this key. */
+export function selfSigned(name: string, privateKey: KeyObject, valid: ValidTime): CertifiedKey {
+  const publicKey = createPublicKey(privateKey);
+  const statement = {
+    commonName: name,
+    publicKey,
+    valid,
+    isAuthority: true,
+    purposes: [],
+    alternativeNames: [],
+  };
+  return {
+    certificate: signCertificate(statement, newIssuer(name, publicKey, privateKey)),
+    key: toPem(privateKey),
+  };
+}
+
 /** `what` names the certificate in the CertificateError that is thrown if it is damaged. */
 export function parseCertificate(text: string, what: string): X509Certificate {
   try {
@@ -133,6 +148,12 @@ export function parseCertificate(text: string, what: string): X509Certificate {
   } catch (cause) {
     throw new CertificateError(`${what} is damaged, or is no certificate`, { cause });
   }
+}
+
+/** The serial number of a certificate in PEM. It can be negative. */
+export function serialNumberOf(certificate: string): bigint {
+  const { serialNumber } = parseCertificate(certificate, 'the certificate');
+  return serialNumber.startsWith('-') ? -BigInt(`0x${serialNumber.slice(1)}`) : BigInt(`0x${serialNumber}`);
 }
 
 function parseKey(text: string): KeyObject {
@@ -161,7 +182,7 @@ function hostOf(url: string): string {
   const parsed = URL.parse(url);
   // A URL does not tell the port that is usual for https.
   const origin = parsed?.port === '' ? `${parsed.origin}:443` : parsed?.origin;
-  if (parsed?.protocol !== 'https:' || url.toLowerCase() !== origin) {
+  if (parsed?.protocol !== 'https:' || canonicalUrl(url).toLowerCase() !== origin) {
     throw new CertificateError(`not an https URL with a port: ${JSON.stringify(url)}`, {
       hint: 'Write for example https://10.0.0.1:2380.',
     });
@@ -177,6 +198,6 @@ function withLoopbackNames(host: string): readonly string[] {
 
 function toGeneralName(host: string): Partial<GeneralName> {
   if (isIP(host) !== 0) return { iPAddress: host };
-  if (/^(\*\.)?[\w-]{1,63}(\.[\w-]{1,63})*$/.test(host)) return { dNSName: host };
+  if (/^(\*\.)?[\w-]{1,63}(\.[\w-]{1,63})*\.?$/.test(host)) return { dNSName: host.replace(/\.$/, '') };
   throw new CertificateError(`not a host name or an IP address: ${JSON.stringify(host)}`);
 }

@@ -1,16 +1,20 @@
 import { X509Certificate } from 'node:crypto';
-import { chmod, mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { getSystemErrorMessage } from 'node:util';
 import { id_kp_serverAuth } from '@peculiar/asn1-x509';
 import {
   CertificateAuthority,
   type CertifiedKey,
   type MemberIdentity,
   parseCertificate,
+  serialNumberOf,
 } from './certificate-authority.ts';
-import { pemBlocks, pemText } from '@quorate/protocol/internal';
+import { certificateBlocks, pemBlocks, pemText } from '@quorate/protocol/internal';
 import { CertificateError } from './certificate-error.ts';
+import { always, authoritiesOf, newestOf, secretAuthorityName } from './cluster-secret.ts';
+import { attempt, writeWhole } from './files.ts';
+import { revokedSerialNumbers } from './revoked-serial-numbers.ts';
+import { readSecretFile } from './secret-file.ts';
 import { validFor, type ValidTime } from './valid-time.ts';
 
 /** Whom to make a certificate for. A client has the name of its user. */
@@ -35,13 +39,22 @@ const authorityName = 'ca';
 
 /**
  * A directory with the certificates of a cluster. For each member and each client it has `NAME.crt` and `NAME.key`, and
- * for the authority `ca.crt` and `ca.key`. All are PEM. Only the owner can read the keys.
+ * for the authority `ca.crt` and `ca.key`. All are PEM. Only the owner can read the keys. `NAME.earlier` has the certificates
+ * that were replaced, which a revocation must include, and `revoked.crl` is the revocation list.
  */
 export class CertificateDirectory {
   readonly path: string;
+  readonly #secretFile: string | undefined;
 
-  constructor(path: string) {
+  /** With the file of a cluster secret, its newest secret is the authority, and the directory has no `ca.key`. */
+  constructor(path: string, secretFile?: string) {
     this.path = path;
+    this.#secretFile = secretFile;
+  }
+
+  /** The file that `revoke` writes. */
+  get revocationFile(): string {
+    return join(this.path, 'revoked.crl');
   }
 
   /** Whether an authority has been made here. */
@@ -56,7 +69,7 @@ export class CertificateDirectory {
 
   /** Makes the directory and an authority. Throws a CertificateError if there is one. */
   async createAuthority(valid?: ValidTime): Promise<void> {
-    await attempt(`cannot create ${this.path}`, () => mkdir(this.path, { recursive: true, mode: 0o700 }));
+    await this.#create();
     await this.#refuseExisting([authorityName]);
     await this.#write(authorityName, CertificateAuthority.create(valid));
   }
@@ -80,6 +93,7 @@ export class CertificateDirectory {
         ? authority.issueMember(request, valid)
         : authority.issueClient(request.name, valid),
     );
+    if (this.#secretFile !== undefined) await this.#trustSecrets(this.#secretFile);
     for (const [position, certified] of issued.entries()) await this.#write(names[position] ?? '', certified);
   }
 
@@ -92,8 +106,35 @@ export class CertificateDirectory {
       const file = this.#certificateFile(checkedName(name, true));
       // Read it each time, because it may have been renewed just now.
       const authority = await this.#authority();
-      await replace(file, authority.renew(await read(file), valid), 0o644);
+      const renewed = authority.renew(await read(file), valid);
+      if (await this.isRevoked(name)) {
+        throw new CertificateError(`the certificate of ${name} was revoked`, {
+          hint: 'Make one with a new key: "quorate certs create --overwrite".',
+        });
+      }
+      await this.#remember(name);
+      await writeWhole(file, renewed, { mode: 0o644 });
     }
+  }
+
+  /** Adds every certificate that these names have had to `revocationFile`. Resolves with the length of that list. */
+  async revoke(names: readonly string[]): Promise<number> {
+    const authority = await this.#authority();
+    const numbers = new Set(await this.#revoked());
+    for (const name of names) {
+      const current = await read(this.#certificateFile(checkedName(name)));
+      for (const each of [current, ...(await certificatesIn(this.#earlierFile(name)))])
+        numbers.add(serialNumberOf(each));
+    }
+    await this.#create();
+    const list = authority.revokeNumbers([...numbers], { ...validFor(0), until: always.until });
+    await writeWhole(this.revocationFile, list, { mode: 0o644 });
+    return numbers.size;
+  }
+
+  /** Whether the present certificate of this name is in `revocationFile`. */
+  async isRevoked(name: string): Promise<boolean> {
+    return (await this.#revoked()).has(serialNumberOf(await read(this.#certificateFile(name))));
   }
 
   /** All certificates: the authority first, then the others by name. */
@@ -113,8 +154,52 @@ export class CertificateDirectory {
     return join(this.path, `${name}.key`);
   }
 
+  #earlierFile(name: string): string {
+    return join(this.path, `${name}.earlier`);
+  }
+
+  async #create(): Promise<void> {
+    await attempt(`cannot create ${this.path}`, () => mkdir(this.path, { recursive: true, mode: 0o700 }));
+  }
+
+  async #revoked(): Promise<ReadonlySet<bigint>> {
+    const file = this.revocationFile;
+    if (!(await exists(file))) return new Set();
+    return attempt(`cannot read ${file}`, async () => revokedSerialNumbers(await readFile(file)));
+  }
+
+  /** Keeps the certificate that is about to be replaced, because it stays valid. Forgets those that have expired. */
+  async #remember(name: string): Promise<void> {
+    if (name === authorityName || (await this.#entry(name)).kind === 'unreadable') return;
+    const file = this.#earlierFile(name);
+    const [current = ''] = await certificatesIn(this.#certificateFile(name));
+    const earlier = (await certificatesIn(file)).filter(
+      (each) => parseCertificate(each, file).validToDate > new Date(),
+    );
+    await writeWhole(file, [...earlier, current].join(''), { mode: 0o644 });
+  }
+
+  /** Writes the CAs of the secrets to `ca.crt`. Other CAs stay, for a cluster that moves over from certificate files. */
+  async #trustSecrets(secretFile: string): Promise<void> {
+    const file = this.#certificateFile(authorityName);
+    const others = (await certificatesIn(file)).filter(
+      (each) => !parseCertificate(each, file).subject.includes(secretAuthorityName),
+    );
+    await this.#create();
+    await writeWhole(file, others.join('') + authoritiesOf(readSecretFile(secretFile)), { mode: 0o644 });
+  }
+
   async #authority(): Promise<CertificateAuthority> {
+    if (this.#secretFile !== undefined) return newestOf(readSecretFile(this.#secretFile)).authority();
     const certificate = await read(this.#certificateFile(authorityName));
+    if (
+      !(await this.canIssue()) &&
+      parseCertificate(certificate, 'the certificate of the authority').subject.includes(secretAuthorityName)
+    ) {
+      throw new CertificateError(`the certificates in ${this.path} come from a cluster secret`, {
+        hint: 'Give --cluster-secret-file.',
+      });
+    }
     return new CertificateAuthority({ certificate, key: await read(this.#keyFile(authorityName)) });
   }
 
@@ -141,8 +226,9 @@ export class CertificateDirectory {
   }
 
   async #write(name: string, { certificate, key }: CertifiedKey): Promise<void> {
-    await replace(this.#keyFile(name), key, 0o600);
-    await replace(this.#certificateFile(name), certificate, 0o644);
+    await this.#remember(name);
+    await writeWhole(this.#keyFile(name), key, { mode: 0o600 });
+    await writeWhole(this.#certificateFile(name), certificate, { mode: 0o644 });
   }
 }
 
@@ -165,14 +251,9 @@ function read(file: string): Promise<string> {
   return attempt(`cannot read ${file}`, async () => pemText(pemBlocks(await readFile(file))));
 }
 
-/** Replaces a file atomically, so that a server that reads it now gets the old content or the new one. */
-async function replace(file: string, content: string, mode: number): Promise<void> {
-  await attempt(`cannot write ${file}`, async () => {
-    await writeFile(`${file}.new`, content, { mode });
-    // The mode applies only to a file that did not exist.
-    await chmod(`${file}.new`, mode);
-    await rename(`${file}.new`, file);
-  });
+/** The certificates in a file, or none if it does not exist. */
+async function certificatesIn(file: string): Promise<readonly string[]> {
+  return (await exists(file)) ? certificateBlocks(pemBlocks(await read(file))).map(({ text }) => text) : [];
 }
 
 async function exists(file: string): Promise<boolean> {
@@ -180,14 +261,4 @@ async function exists(file: string): Promise<boolean> {
     () => true,
     () => false,
   );
-}
-
-async function attempt<Result>(what: string, work: () => Promise<Result>): Promise<Result> {
-  try {
-    return await work();
-  } catch (cause) {
-    const errno = cause instanceof Error && 'errno' in cause ? Number(cause.errno) : 0;
-    const reason = errno < 0 ? getSystemErrorMessage(errno) : String(cause);
-    throw new CertificateError(`${what}: ${reason}`, { cause });
-  }
 }

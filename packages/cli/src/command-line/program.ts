@@ -11,6 +11,7 @@ import { Invocation } from './invocation.ts';
 const commands: CommandTable = {
   up: async () => (await import('./commands/up.ts')).addUp,
   serve: async () => (await import('./commands/serve.ts')).addServe,
+  secret: async () => (await import('./commands/secret.ts')).addSecret,
   certs: async () => (await import('./commands/certs.ts')).addCerts,
   inspect: async () => (await import('./commands/inspect.ts')).addInspect,
   recover: async () => (await import('./commands/recover.ts')).addRecover,
@@ -65,7 +66,8 @@ ${Object.values(exitCodes)
 
 Environment:
   QUORATE_ENDPOINTS  the members that client commands talk to, unless --endpoints is given
-  QUORATE_CACERT, QUORATE_CERT, QUORATE_KEY, QUORATE_USER, QUORATE_PASSWORD
+  QUORATE_CACERT, QUORATE_CERT, QUORATE_KEY, QUORATE_USER, QUORATE_PASSWORD,
+  QUORATE_CLUSTER_SECRET_FILE
                      the certificates and the user of client commands, unless options give them
   QUORATE_NO_NODE_DOWNLOAD
                      if set, the command fails on an old Node.js instead of taking another from npm

@@ -15,6 +15,10 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   dataDir: must('the path of a directory', isText),
   name: must('a string', isScalar),
   members: membersProblem,
+  clusterSecret: must(
+    'the path or the content of a file',
+    (value) => isText(value) || value instanceof Uint8Array,
+  ),
   joins: must('true or false', (value) => value === true || !value),
   listenClientUrls: must(
     "an array of URLs, such as ['http://127.0.0.1:2379']",
@@ -44,7 +48,14 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
 const optionKeys = Object.keys(checks) as (keyof OpenMemberOptions)[];
 
 /** Flags that cannot be in `settings`, because `openMember` must know their values. */
-const reservedFlags = ['data-dir', 'name', 'initial-cluster', 'initial-cluster-state', 'listen-client-urls'];
+const reservedFlags = [
+  'data-dir',
+  'name',
+  'initial-cluster',
+  'initial-cluster-state',
+  'listen-client-urls',
+  'cluster-secret-file',
+];
 const noFile = 'An embedded member reads no file: give its content as settings.';
 const ownAddress =
   'A member listens for the others at its address in members, and for clients at listenClientUrls.';
@@ -66,6 +77,7 @@ const names = new OptionNames<OpenMemberOptions>(
         'voters',
         'replicas',
       ],
+      clusterSecret: ['secret', 'secretFile', 'clusterSecretFile'],
       joins: ['join', 'existing', 'initialClusterState'],
       listenClientUrls: ['clientUrls', 'clientUrl', 'clientPort', 'listen'],
       heartbeatIntervalMs: ['heartbeat', 'heartbeatTimeout'],
@@ -127,6 +139,9 @@ export function checkOptions(
   for (const flag of Object.keys(options.settings ?? {})) {
     if (flag.startsWith('backup-') && !(flag in settings))
       warnOnce(`settings['${flag}'] has no value, so its default applies`);
+  }
+  if ('clusterSecret' in options && !('clusterSecret' in given)) {
+    warnOnce('clusterSecret has no value, so the member runs without one');
   }
   return { ...given, settings } as OpenMemberOptions;
 }

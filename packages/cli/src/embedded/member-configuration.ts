@@ -1,6 +1,7 @@
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
 import { readConfiguration } from '@quorate/server/internal/read-configuration';
 import type { OpenMemberOptions } from './member-options.ts';
+import { secretSourceOf } from './member-secret.ts';
 import { OptionWords, optionOfFlag } from './option-words.ts';
 
 type Flags = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -16,7 +17,8 @@ const warningsMax = 64;
 export function configure(options: OpenMemberOptions): ServerConfiguration {
   const { members, listenClientUrls = [], settings = {} } = options;
   const words = new OptionWords(settings);
-  const own = toFlags(options);
+  const clusterSecret = secretSourceOf(options);
+  const own = toFlags(options, clusterSecret?.file);
   try {
     const { configuration, warnings } = readConfiguration({
       flags: Object.entries({ ...own, ...settings }).flatMap(([flag, value]) =>
@@ -41,6 +43,7 @@ export function configure(options: OpenMemberOptions): ServerConfiguration {
     const isOptedIn = (settings['election-timeout-min'] ?? own['election-timeout-min']) !== undefined;
     return {
       ...(isOptedIn ? configuration : patient),
+      ...(clusterSecret !== undefined && { clusterSecret }),
       ...(listenClientUrls.length === 0 ? { listenClientUrls: [] } : {}),
       ...(members === undefined ? { listenPeerUrls: [] } : {}),
     };
@@ -50,20 +53,26 @@ export function configure(options: OpenMemberOptions): ServerConfiguration {
 }
 
 /** The flags of `quorate serve` that the options beside `settings` stand for. */
-function toFlags(options: OpenMemberOptions): Flags {
+function toFlags(options: OpenMemberOptions, secretFile: string | undefined): Flags {
   const { members = {}, settings = {} } = options;
   const names = Object.keys(members);
-  const name = options.name ?? (names.length === 1 ? names[0] : undefined) ?? 'default';
-  if (names.length > 0 && !Object.hasOwn(members, name)) refuseOutsider(options, names);
-  const isSecure = 'peer-cert-file' in settings || String(settings['peer-auto-tls']) === 'true';
+  // With a secret, the server derives the name and where to listen.
+  const hasSecret = secretFile !== undefined;
+  const known = options.name ?? (names.length === 1 ? names[0] : undefined);
+  const name = known ?? (hasSecret ? undefined : 'default');
+  if (names.length > 0 && name !== undefined && !Object.hasOwn(members, name)) refuseOutsider(options, names);
+  const isSecure = hasSecret || 'peer-cert-file' in settings || String(settings['peer-auto-tls']) === 'true';
   const urlOf = (member: string): string => `${isSecure ? 'https' : 'http'}://${members[member]}`;
   return {
     'data-dir': options.dataDir,
     name,
     'initial-cluster': listed(names.map((member) => `${member}=${urlOf(member)}`)),
-    'listen-peer-urls': names.length === 0 ? undefined : urlOf(name),
+    'listen-peer-urls': names.length === 0 || hasSecret || name === undefined ? undefined : urlOf(name),
+    'cluster-secret-file': secretFile,
     'initial-cluster-state': options.joins === true ? 'existing' : undefined,
-    'listen-client-urls': listed(options.listenClientUrls ?? []),
+    // `configure` drops the stand-in, which keeps the server from deriving a client URL.
+    'listen-client-urls':
+      listed(options.listenClientUrls ?? []) ?? (hasSecret ? 'https://127.0.0.1:0' : undefined),
     engine: options.engine,
     replication: options.replication,
     'heartbeat-interval': options.heartbeatIntervalMs,

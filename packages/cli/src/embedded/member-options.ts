@@ -16,10 +16,15 @@ export type OpenMemberOptions = {
    * The `host:port` of every member of the cluster, by name, including this member, which listens there. Without it,
    * the member is alone and does not listen: a durable store for this process, which can later become a cluster.
    *
-   * The members talk by TLS if `settings` has `peer-cert-file` or `peer-auto-tls`. Otherwise an address that other
+   * The members talk by TLS with `clusterSecret`, or if `settings` has `peer-cert-file` or `peer-auto-tls`. Otherwise an address that other
    * hosts can reach gives a process warning, unless `settings` has `allow-plaintext`.
    */
   readonly members?: Readonly<Record<string, string>>;
+  /**
+   * The path or the content of the file from `quorate secret create`. The members then talk by mutual TLS, and join and
+   * return by themselves. `name` defaults to this host's entry in `members`. With a path, a rotation needs no restart.
+   */
+  readonly clusterSecret?: string | Uint8Array;
   /** True if this member was added to a running cluster by `client.addMember`. Harmless at later starts. Default false. */
   readonly joins?: boolean;
   /** The URLs at which other clients can connect, such as `http://127.0.0.1:2379`. Default: none. */
@@ -57,7 +62,7 @@ export type OpenMemberOptions = {
   readonly user?: UserOptions;
   /**
    * How `client` connects to the `https` client URLs of the other members, which it does only for one-round-trip writes.
-   * Default: it trusts the CAs that Node.js knows, and has no certificate.
+   * Default: it uses `clusterSecret`, or else trusts the CAs that Node.js knows, and has no certificate.
    */
   readonly clientTls?: TlsOptions;
   /** Other options of `quorate serve` by name, such as `{ 'snapshot-count': 5_000 }`. */

@@ -16,6 +16,7 @@ export const optionOfFlag: Readonly<Record<string, string>> = {
   'data-dir': 'dataDir',
   name: 'name',
   'initial-cluster': 'members',
+  'cluster-secret-file': 'clusterSecret',
   'initial-cluster-state': 'joins',
   'listen-client-urls': 'listenClientUrls',
   engine: 'engine',

@@ -27,6 +27,7 @@ import { configFileOption, options, type OptionKey, type StatedOptions } from '.
 import { type Origins, withOrigins } from './origins.ts';
 import { misfitOfInitialCluster } from './own-peer-url.ts';
 import { riskyValues } from './risky-values.ts';
+import { withSecretDefaults } from './secret-defaults.ts';
 import { completeConfiguration, dataDirOf, type ServerConfiguration } from './server-configuration.ts';
 import { anyText } from './value-type.ts';
 
@@ -109,10 +110,14 @@ export function readConfiguration(sources: ConfigurationSources): {
   checkEmptyBackupOptions(given, stated as StatedOptions, findings);
   if (findings.problems.length > 0) throw new ConfigurationError(findings.problems);
   const notes: Wording[] = [];
-  let used = withoutStaleCluster(stated as StatedOptions, sources, notes);
+  let used = withoutStaleCluster(
+    namingOrigins(origins, () => withSecretDefaults(stated as StatedOptions)),
+    sources,
+    notes,
+  );
   // With flags or variables, etcd demands advertise-client-urls too.
   if (findValue(options.listenClientUrls.name, given)?.kind === 'file') used = withClientUrls(used, notes);
-  const configuration = complete(used, origins);
+  const configuration = { ...namingOrigins(origins, () => completeConfiguration(used)), origins };
   const risks = [...notes, ...riskyValues(configuration, used)].map((risk) => withOrigins(risk, origins));
   return { configuration, warnings: [...findings.warnings, ...risks], overrides };
 }
@@ -148,6 +153,9 @@ type Findings = { readonly problems: Problem[]; readonly warnings: Wording[] };
 
 /** The value of an option. Undefined if it stands for the default, or is malformed. */
 function readOption(option: AnyOption, found: GivenValue, { problems, warnings }: Findings): unknown {
+  if (option === options.clusterSecretFile && (found.written === null || isEmpty(found))) {
+    warnings.push(advice`${placeOf(option, found)} is empty, so the member runs without a cluster secret`);
+  }
   // Like in etcd, an empty value means the derived default.
   if (found.written === null || (isEmpty(found) && 'derivedDefault' in option)) return undefined;
   const flag = findEtcdFlag(option.name);
@@ -190,9 +198,9 @@ function besideFile(
   return [`${found.source}=${found.written} ${effect}; etcd would ignore it and read only the file`];
 }
 
-function complete(stated: StatedOptions, origins: Origins): ServerConfiguration {
+function namingOrigins<Result>(origins: Origins, work: () => Result): Result {
   try {
-    return { ...completeConfiguration(stated), origins };
+    return work();
   } catch (error) {
     if (!(error instanceof ConfigurationError)) throw error;
     throw new ConfigurationError(

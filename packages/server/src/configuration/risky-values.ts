@@ -9,6 +9,7 @@ import { checksOfCallers, clientSide, peerSide } from './transport-security.ts';
 export function riskyValues(configuration: ServerConfiguration, stated: StatedOptions): readonly Wording[] {
   const { listenClientUrls, listenPeerUrls, memcachedUrl } = configuration;
   const memberUrls = configuration.initialCluster.map(({ peerUrl }) => peerUrl);
+  const secret = stated.clusterSecretFile === undefined ? null : 'clusterSecretFile';
   const warnings: Wording[] = [];
   if (configuration.quotaBackendBytes > quotaWarnBytes) {
     warnings.push(
@@ -22,7 +23,7 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
   }
   const clientUrls = frontOptions.flatMap((option) => configuration[option] ?? []);
   if (configuration.clientSecurity !== null && !clientUrls.some(isSecure)) {
-    warnings.push(unused('certFile', 'listenClientUrls'));
+    warnings.push(unused(secret ?? 'certFile', 'listenClientUrls'));
   }
   if (stated.autoCompactionMode === 'revision' && stated.autoCompactionRetention?.kind === 'time') {
     warnings.push(
@@ -36,7 +37,7 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
     );
   }
   if (configuration.peerSecurity !== null && ![...listenPeerUrls, ...memberUrls].some(isSecure)) {
-    warnings.push(unused('peerCertFile', 'listenPeerUrls'));
+    warnings.push(unused(secret ?? 'peerCertFile', 'listenPeerUrls'));
   }
   return [
     ...warnings,

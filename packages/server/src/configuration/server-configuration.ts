@@ -20,6 +20,7 @@ import {
   exposedUrls,
   peerSide,
   plaintextRefusal,
+  type SecretSource,
   type TlsParameters,
   tlsParameters,
   type TransportSecurity,
@@ -55,8 +56,10 @@ export type ServerConfiguration = Required<
   readonly clientSecurity: TransportSecurity | null;
   /** Null: the member has no certificate for other members, and no `https://` URL. */
   readonly peerSecurity: TransportSecurity | null;
+  /** The member trusts this secret on both ports, and signs its certificate where it has no file. Default: none. */
+  readonly clusterSecret?: SecretSource;
   readonly tls: TlsParameters;
-  /** Whether the name in the certificate of a gRPC client is that of its user. */
+  /** Whether the name in the certificate of a gRPC client is that of its user. With one from the cluster secret, it always is. */
   readonly clientCertAuth: boolean;
   /** Whether the certificates of calling members are not compared with their URLs. */
   readonly peerSkipClientSanVerification: boolean;
@@ -175,6 +178,7 @@ function completeSecurity(stated: StatedOptions, values: PlainValues, problems: 
   return {
     clientSecurity: transportSecurity(clientSide, stated, clientUrls, problems),
     peerSecurity: transportSecurity(peerSide, stated, { listenPeerUrls }, problems),
+    ...(stated.clusterSecretFile !== undefined && { clusterSecret: { file: stated.clusterSecretFile } }),
     tls: tlsParameters(stated, problems),
     clientCertAuth: stated.clientCertAuth ?? options.clientCertAuth.default,
     peerSkipClientSanVerification:

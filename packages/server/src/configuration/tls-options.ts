@@ -1,13 +1,29 @@
+import { hasSecretText, MalformedValue } from '@quorate/protocol/internal';
 import { commonNameList, hostNameList } from './allow-list.ts';
 import { cipherSuiteList } from './cipher-suites.ts';
 import { derivedOption, option } from './option.ts';
-import { choice, text, trueOrFalse, wholeNumber } from './value-type.ts';
+import { choice, text, textual, trueOrFalse, wholeNumber } from './value-type.ts';
 
 const none = 'none';
 const reloaded = 'A new file is noticed while the member runs.';
 
-/** The options for TLS. They have the names of etcd's flags, except `allow-plaintext` and `client-cert-allowed-cn`. */
+const secretPath = textual({
+  ...text('FILE'),
+  parseText: (value) => {
+    if (hasSecretText(value)) throw new MalformedValue('is the secret itself; give the path of its file');
+    return text('FILE').parseText(value);
+  },
+});
+
+/** The options for TLS. They have the names of etcd's flags, except `cluster-secret-file`, `allow-plaintext` and `client-cert-allowed-cn`. */
 export const tlsOptions = {
+  clusterSecretFile: derivedOption({
+    name: 'cluster-secret-file',
+    type: secretPath,
+    derivedDefault: none,
+    summary: 'Has the secret from `quorate secret create`, which gives the member mutual TLS on both ports.',
+    reason: `The member finds its name and its URLs in initial-cluster unless they are stated, and initial-cluster-state defaults to \`auto\`. ${reloaded}`,
+  }),
   allowPlaintext: option({
     name: 'allow-plaintext',
     type: trueOrFalse,

@@ -6,13 +6,21 @@ import { type FrontOption, options, type OptionKey, type StatedOptions } from '.
 /** The files with a certificate and with its private key. */
 export type CertificateFiles = { readonly certificate: string; readonly key: string };
 
+/** Where the cluster secret is. */
+export type SecretSource = {
+  /** The path. With `content`, only a name for messages. */
+  readonly file: string;
+  /** It is a function, so that printing a configuration does not show it. Default: the file is read. */
+  readonly content?: () => Uint8Array;
+};
+
 /** How connections are secured: those of clients, or those between members. */
 export type TransportSecurity = {
   /** The certificate of this member. Null: the member makes one at each start. */
   readonly own: CertificateFiles | null;
   /** The certificate for connections that this member opens. Null: the same. */
   readonly calling: CertificateFiles | null;
-  /** The file with the certificates of CAs. Null: callers need no certificate. */
+  /** The file with the certificates of CAs, or else that of the cluster secret. Null: callers need no certificate. */
   readonly authorities: string | null;
   /** The file with the list of revoked certificates. */
   readonly revocations: string | null;
@@ -79,6 +87,7 @@ const protectingOptions: readonly OptionKey[] = [
       .flat()
       .filter((option) => option !== null),
   ),
+  'clusterSecretFile',
   'authToken',
   'authTokenTtl',
 ];
@@ -101,7 +110,8 @@ export function transportSecurity(
   };
   const [certificate, key] = side.own;
   const own = pairOf(side.own, stated, report);
-  const hasCertificate = own !== null || stated[side.automatic] === true;
+  const hasCertificate =
+    own !== null || stated[side.automatic] === true || stated.clusterSecretFile !== undefined;
   const [secure] = everyUrl(urls).filter(([, url]) => parseUrl(url).isSecure);
   if (secure !== undefined && !hasCertificate) {
     const [option, url] = secure;
@@ -112,11 +122,15 @@ export function transportSecurity(
   if (exposed !== undefined && refusal !== null) {
     const [option, url] = exposed;
     const scheme = url.replace(/:.*/, 's');
+    const remedy =
+      stated.clusterSecretFile === undefined
+        ? advice`${{ kind: 'use-tls', option: options[option].name, scheme }} ${nameOf(certificate)} and ${nameOf(key)}`
+        : `write ${scheme}://`;
     report(
-      advice`${nameOf(option)} has ${url}, where everyone on the network could read and change what is sent, although ${refusal}; ${{ kind: 'use-tls', option: options[option].name, scheme }} ${nameOf(certificate)} and ${nameOf(key)}, or set ${nameOf('allowPlaintext')} to true if you trust the network`,
+      advice`${nameOf(option)} has ${url}, where everyone on the network could read and change what is sent, although ${refusal}; ${remedy}, or set ${nameOf('allowPlaintext')} to true if you trust the network`,
     );
   }
-  const authorities = stated[side.authorities] ?? null;
+  const authorities = stated[side.authorities] ?? stated.clusterSecretFile ?? null;
   // etcd trusts the system's CAs then, which sign for anybody. Without TLS, `riskyValues` warns instead.
   if (secure !== undefined && authorities === null) {
     for (const option of checksOfCallers(side, stated)) {

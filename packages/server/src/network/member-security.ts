@@ -1,13 +1,14 @@
-import type { CertifiedKey } from '@quorate/certificates';
+import type { CertifiedKey, MemberIdentity } from '@quorate/certificates';
 import type { Clock, Logger } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
 import { isWildcard, parseUrl } from '../configuration/network-address.ts';
+import { frontOptions } from '../configuration/options.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { TransportSecurity } from '../configuration/transport-security.ts';
 import { TlsAcceptor } from './listen/tls-acceptor.ts';
 import { type PeerLinks, PlainLinks, SecureLinks } from './peer/peer-links.ts';
 import { ServerError } from '../server-error.ts';
-import type { Expiry } from './tls/credentials.ts';
+import type { Credentials, Expiry } from './tls/credentials.ts';
 import { CredentialsError } from './tls/credentials-error.ts';
 import { CurrentCredentials } from './tls/current-credentials.ts';
 
@@ -85,6 +86,16 @@ export class MemberSecurity {
     return this.#acceptor(this.#configuration.peerSecurity, this.#peers, [], false);
   }
 
+  /** The present credentials of both ports. */
+  credentials(): { readonly clients: Credentials | null; readonly peers: Credentials | null } {
+    return { clients: this.#clients?.value ?? null, peers: this.#peers?.value ?? null };
+  }
+
+  /** The public ids of the cluster secrets. The first one signs. */
+  secretIds(): readonly string[] {
+    return this.#peers?.value.secrets.map(({ id }) => id) ?? [];
+  }
+
   /** Until when the certificates in the files are valid. */
   expiries(): readonly Expiry[] {
     const all = [this.#clients, this.#peers].flatMap((credentials) => credentials?.value.expiries ?? []);
@@ -106,20 +117,35 @@ export class MemberSecurity {
     if (security === null || credentials === null) return null;
     const { clock, logger } = this.#host;
     const parameters = this.#configuration.tls;
-    return new TlsAcceptor({ credentials, security, parameters, protocols, namesUsers, clock, logger });
+    const isForMembers = credentials === this.#peers;
+    return new TlsAcceptor({
+      credentials,
+      security,
+      parameters,
+      protocols,
+      namesUsers,
+      isForMembers,
+      clock,
+      logger,
+    });
   }
 }
 
 async function openCredentials(
   security: TransportSecurity | null,
   urls: readonly string[],
-  { name, tls }: ServerConfiguration,
+  configuration: ServerConfiguration,
   host: MemberSecurityHost,
 ): Promise<CurrentCredentials | null> {
   if (security === null) return null;
-  const selfSigned = security.own === null ? await makeCertificate(name, urls, tls.selfSignedYears) : null;
+  const { name, tls, clusterSecret: source } = configuration;
+  const secret = source === undefined ? {} : { secret: { source, identity: identityOf(configuration) } };
+  const selfSigned =
+    security.own === null && source === undefined
+      ? await makeCertificate(name, urls, tls.selfSignedYears)
+      : null;
   try {
-    return await CurrentCredentials.open({ ...host, security, selfSigned });
+    return await CurrentCredentials.open({ ...host, ...secret, security, selfSigned });
   } catch (error) {
     if (!(error instanceof CredentialsError)) throw error;
     throw new ServerError('invalid-certificate', error.message, error);
@@ -130,11 +156,25 @@ async function openCredentials(
 async function makeCertificate(name: string, urls: readonly string[], years: number): Promise<CertifiedKey> {
   // Load the package here, because it takes time and most members do not need it.
   const { CertificateAuthority, validFor } = await import('@quorate/certificates');
-  const hosts = urls.flatMap((url) => {
-    const address = parseUrl(url);
-    return 'host' in address && !isWildcard(address) ? [address.host] : [];
-  });
   const valid = validFor(years * 365);
   const authority = CertificateAuthority.create(valid);
-  return authority.issueMember({ name, peerUrl: 'https://localhost:2380', hosts }, valid);
+  return authority.issueMember({ name, peerUrl: 'https://localhost:2380', hosts: hostsOf(urls) }, valid);
+}
+
+/** What the certificate from a cluster secret says. A member that moves from http has its next URL among those it listens at. */
+function identityOf(configuration: ServerConfiguration): MemberIdentity {
+  const { name, initialAdvertisePeerUrls, listenPeerUrls, advertiseClientUrls } = configuration;
+  const peerUrls = [...initialAdvertisePeerUrls, ...listenPeerUrls];
+  const clientUrls = frontOptions.flatMap((option) => configuration[option] ?? []);
+  return {
+    name,
+    peerUrl: peerUrls.find((url) => url.startsWith('https:')) ?? 'https://localhost:2380',
+    hosts: ['localhost', ...hostsOf([...peerUrls, ...(advertiseClientUrls ?? []), ...clientUrls])],
+  };
+}
+
+function hostsOf(urls: readonly string[]): readonly string[] {
+  return urls
+    .map(parseUrl)
+    .flatMap((address) => ('host' in address && !isWildcard(address) ? [address.host] : []));
 }

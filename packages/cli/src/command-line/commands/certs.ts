@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import type {
   CertificateDirectory,
@@ -7,13 +8,18 @@ import type {
 } from '@quorate/certificates';
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
+import { secretFileOf } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { formatTable } from '../format/table.ts';
 import { counted, parseCount } from '../format/units.ts';
 import type { Invocation } from '../invocation.ts';
 import { styled } from '../output.ts';
 
-type DirectoryOptions = { readonly dir: string; readonly json?: boolean };
+type DirectoryOptions = {
+  readonly dir: string;
+  readonly json?: boolean;
+  readonly clusterSecretFile?: string;
+};
 type CreateOptions = DirectoryOptions & {
   readonly member?: readonly string[];
   readonly client?: readonly string[];
@@ -28,7 +34,13 @@ const createDescription = `Makes keys and certificates for members and clients. 
 
 Copy ca.crt and the two files of a member to its host, and name them in --trusted-ca-file, --cert-file and --key-file, and in the same options with --peer- before their names. Clients take theirs with --cacert, --cert and --key.
 
-Only making and renewing certificates needs ca.key. Whoever has it can become any member or user: keep it elsewhere.`;
+Only making and renewing certificates needs ca.key. Whoever has it can become any member or user: keep it elsewhere.
+
+With --cluster-secret-file, the secret signs instead of ca.key. Only clients need files then, and they do not expire unless --days says so.`;
+
+const revokeDescription = `Adds all certificates that these names have had to revoked.crl in the directory. Copy that file to every member, and name it in --client-crl-file and --peer-crl-file. Members read it again within ten seconds, and disconnect the owners.
+
+Without names, it only writes the list. Start members with an empty list, so that a revocation needs no restart.`;
 
 const renewDescription = `Extends certificates from now on. Their keys and names stay the same, so copy only the .crt files. Members and clients read them again by themselves.
 
@@ -38,9 +50,9 @@ Without names, it renews the certificates of all members and clients. The CA is 
 export function addCerts(program: Command, cli: Invocation): void {
   const certs = program
     .command('certs')
-    .summary('make, renew and list certificates for TLS')
+    .summary('make, renew, revoke and list certificates for TLS')
     .description('Makes certificates for TLS, for those who have no certificate authority of their own.');
-  withDirectory(certs.command('create'))
+  withAuthority(certs.command('create'))
     .summary('make certificates for members and clients')
     .description(createDescription)
     .option(
@@ -52,12 +64,17 @@ export function addCerts(program: Command, cli: Invocation): void {
     .option('--days <n>', 'how long the certificates are valid (default: 365)')
     .option('--overwrite', 'replace the keys and certificates that these names have')
     .action(async (options: CreateOptions) => create(options, cli));
-  withDirectory(certs.command('renew'))
+  withAuthority(certs.command('renew'))
     .summary('extend certificates')
     .description(renewDescription)
     .argument('[name...]', 'the members and clients')
     .option('--days <n>', 'how long the certificates are valid (default: 365, and 3650 for the CA)')
     .action(async (names: readonly string[], options: RenewOptions) => renew(names, options, cli));
+  withAuthority(certs.command('revoke'))
+    .summary('put certificates on the revocation list')
+    .description(revokeDescription)
+    .argument('[name...]', 'the members and clients')
+    .action(async (names: readonly string[], options: DirectoryOptions) => revoke(names, options, cli));
   withDirectory(certs.command('list'))
     .alias('ls')
     .summary('show certificates and when they expire')
@@ -69,6 +86,13 @@ function withDirectory(command: Command): Command {
   return command
     .option('-d, --dir <dir>', 'the directory of the certificates', './certs')
     .option('--json', 'print JSON');
+}
+
+function withAuthority(command: Command): Command {
+  return withDirectory(command).option(
+    '--cluster-secret-file <file>',
+    'sign with this secret (default without ca.key: $QUORATE_CLUSTER_SECRET_FILE)',
+  );
 }
 
 function collect(value: string, before: readonly string[] = []): readonly string[] {
@@ -84,9 +108,13 @@ async function create(options: CreateOptions, cli: Invocation): Promise<void> {
   if (requests.length === 0) {
     throw usageError('no certificate is asked for', 'Give --member NAME=URL or --client NAME.');
   }
-  const valid = await validFor(options.days, 365);
+  const hasSecret = signingSecret(options, cli) !== undefined;
+  if (hasSecret && members.length > 0) {
+    throw usageError('members with a cluster secret make their own certificates', 'Leave out --member.');
+  }
+  const valid = await validFor(options.days, hasSecret ? null : 365);
   const directory = await open(options, cli);
-  if (!(await directory.hasAuthority())) await directory.createAuthority();
+  if (!hasSecret && !(await directory.hasAuthority())) await directory.createAuthority();
   await directory.issue(requests, { valid, overwrite });
   await print(directory, new Set(requests.map(({ name }) => name)), options, cli);
 }
@@ -105,14 +133,46 @@ function parseMember(text: string): CertificateRequest {
 async function renew(names: readonly string[], options: RenewOptions, cli: Invocation): Promise<void> {
   const directory = await open(options, cli);
   const others = names.filter((name) => name !== caName);
-  const all = await directory.list();
+  const all = await listed(directory);
   const renewed =
     names.length > 0
       ? others
-      : all.flatMap(({ name, kind }) => (kind === 'member' || kind === 'client' ? [name] : []));
-  if (names.includes(caName)) await directory.renew([caName], await validFor(options.days, 3_650));
-  await directory.renew(renewed, await validFor(options.days, 365));
+      : all.flatMap(({ name, kind, isRevoked }) =>
+          (kind === 'member' || kind === 'client') && isRevoked !== true ? [name] : [],
+        );
+  const hasSecret = signingSecret(options, cli) !== undefined;
+  if (names.includes(caName) && !hasSecret)
+    await directory.renew([caName], await validFor(options.days, 3_650));
+  await directory.renew(renewed, await validFor(options.days, hasSecret ? null : 365));
   await print(directory, new Set([...names, ...renewed]), options, cli);
+}
+
+async function revoke(names: readonly string[], options: DirectoryOptions, cli: Invocation): Promise<void> {
+  const directory = await open(options, cli);
+  const count = await directory.revoke(names);
+  const file = directory.revocationFile;
+  const text = `${relative(cli.context.directory, file)} lists ${counted(count, 'certificate')}.
+It takes effect on the members that have a copy in --client-crl-file and --peer-crl-file.
+`;
+  await cli.print(options, { file, count }, text);
+}
+
+type Listed = CertificateEntry & { readonly isRevoked?: boolean };
+
+async function listed(directory: CertificateDirectory): Promise<readonly Listed[]> {
+  return Promise.all(
+    (await directory.list()).map(async (entry) =>
+      entry.kind !== 'unreadable' && (await directory.isRevoked(entry.name))
+        ? { ...entry, isRevoked: true }
+        : entry,
+    ),
+  );
+}
+
+/** The file of the secret that signs. The variable does not override the directory's own CA. */
+function signingSecret(options: DirectoryOptions, { context }: Invocation): string | undefined {
+  const hasKey = existsSync(resolve(context.directory, options.dir, `${caName}.key`));
+  return hasKey && options.clusterSecretFile === undefined ? undefined : secretFileOf(options, context);
 }
 
 const caName = 'ca';
@@ -120,14 +180,16 @@ const caName = 'ca';
 const daysMax = 36_500;
 
 /** Loads the library only now, because the help does not need it. */
-async function open({ dir }: DirectoryOptions, cli: Invocation): Promise<CertificateDirectory> {
+async function open(options: DirectoryOptions, cli: Invocation): Promise<CertificateDirectory> {
   const { CertificateDirectory: Directory } = await import('@quorate/certificates');
-  return new Directory(resolve(cli.context.directory, dir));
+  return new Directory(resolve(cli.context.directory, options.dir), signingSecret(options, cli));
 }
 
-async function validFor(days: string | undefined, usual: number): Promise<ValidTime> {
-  const certificates = await import('@quorate/certificates');
-  return certificates.validFor(days === undefined ? usual : parseCount('--days', days, 1, daysMax));
+/** If `usual` is null, certificates do not expire by default. */
+async function validFor(days: string | undefined, usual: number | null): Promise<ValidTime> {
+  const count = days === undefined ? usual : parseCount('--days', days, 1, daysMax);
+  if (count === null) return (await import('@quorate/certificates/internal')).always;
+  return (await import('@quorate/certificates')).validFor(count);
 }
 
 /** Prints the certificates with the given names, or all of them. */
@@ -138,7 +200,7 @@ async function print(
   cli: Invocation,
 ): Promise<void> {
   const { stdout, directory: current } = cli.context;
-  const all = await directory.list();
+  const all = await listed(directory);
   const entries = all.filter(({ name }) => names === null || names.has(name));
 
   const rows = entries.map((entry) => {
@@ -150,8 +212,10 @@ async function print(
 }
 
 /** The day on which a certificate expires, and how far away that is. */
-function remaining({ expires }: CertificateEntry, output: Context['stdout']): string {
+function remaining({ expires, isRevoked }: Listed, output: Context['stdout']): string {
   if (expires === null) return '';
+  if (isRevoked === true) return styled(output, 'red', 'revoked');
+  if (expires.getUTCFullYear() === 9999) return 'never';
   const remainingMs = expires.getTime() - Date.now();
   const day = expires.toISOString().slice(0, 10);
   if (remainingMs < 0) return styled(output, 'red', `${day}, expired`);

@@ -11,6 +11,7 @@ import type { KnownUser, LoginOptions, Passwords } from './password.ts';
 
 /** The options for access to a cluster that does not let everybody in. */
 export type AccessOptions = LoginOptions & {
+  readonly clusterSecretFile?: string;
   readonly cacert?: string;
   readonly cert?: string;
   readonly key?: string;
@@ -30,6 +31,7 @@ export type Access = { readonly tls?: TlsOptions; readonly user?: KnownUser };
 export const connectionOptionNames: readonly (keyof ConnectionOptions)[] = [
   'endpoints',
   'timeout',
+  'clusterSecretFile',
   'cacert',
   'cert',
   'key',
@@ -61,7 +63,8 @@ export function withConnection(command: Command): Command {
   command
     .optionsGroup('Connection:')
     .option('-e, --endpoints <list>', endpointsHelp)
-    .option('--timeout <duration>', 'give up after this time: 500ms, 5s, 1m (default: 5s)');
+    .option('--timeout <duration>', 'give up after this time: 500ms, 5s, 1m (default: 5s)')
+    .option('--cluster-secret-file <file>', 'use TLS, as the user root of the cluster with this secret');
   return withAccess(command);
 }
 
@@ -123,6 +126,33 @@ export function tlsOf(
   return Object.keys(tls).length === 0 ? {} : { tls };
 }
 
+/** The file of the cluster secret, from the option or from the variable that members read too. */
+export function secretFileOf(
+  { clusterSecretFile }: AccessOptions,
+  { environment, directory }: Context,
+): string | undefined {
+  const path = clusterSecretFile ?? (environment['QUORATE_CLUSTER_SECRET_FILE'] || undefined);
+  return path === undefined ? undefined : resolve(directory, path);
+}
+
+/** Like `tlsOf`, with a certificate for root if there is a cluster secret. Options go before variables, then files before the secret. */
+async function tlsWithSecret(
+  options: AccessOptions,
+  context: Context,
+): Promise<{ readonly tls?: TlsOptions }> {
+  const file = secretFileOf(options, context);
+  const given = tlsOf(
+    options,
+    options.clusterSecretFile === undefined ? context : { ...context, environment: {} },
+  );
+  if (file === undefined) return given;
+  const { readSecretFile, secretClientTls } = await import('@quorate/certificates/internal');
+  if (given.tls?.cert !== undefined && given.tls.ca !== undefined) return given;
+  const derived = secretClientTls('root', () => readSecretFile(file));
+  // A copy would lose the getters, by which a long command follows a rotation.
+  return { tls: Object.defineProperties(derived, Object.getOwnPropertyDescriptors(given.tls ?? {})) };
+}
+
 /** Opens a new client for each command. */
 export class ClientPerCommand implements ClientSource {
   #passwords: Passwords | null = null;
@@ -143,7 +173,7 @@ export class ClientPerCommand implements ClientSource {
 
   /** The certificates of the client, and the user who logs in. */
   async accessOf(options: ConnectionOptions, context: Context): Promise<Access> {
-    const tls = tlsOf(options, context);
+    const tls = await tlsWithSecret(options, context);
     const name = options.user ?? context.environment[clientVariables.user] ?? '';
     if (name === '') return tls;
     // Import it here, because most commands ask for no password.

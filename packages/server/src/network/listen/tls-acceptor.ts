@@ -9,6 +9,7 @@ import { certificateRefusal, explainVerification } from '../tls/certificate-refu
 import { rememberCertifiedName } from '../tls/certified-name.ts';
 import type { Credentials } from '../tls/credentials.ts';
 import type { CurrentCredentials } from '../tls/current-credentials.ts';
+import { dropsSecret, roleBySecret } from '../tls/secret-holder.ts';
 import { secureContextOptions } from '../tls/secure-context.ts';
 import { RefusalLog, remoteOf } from './refusal-log.ts';
 
@@ -18,8 +19,10 @@ export type TlsAcceptorOptions = {
   readonly parameters: TlsParameters;
   /** The protocols that can be spoken over the connections (ALPN), the preferred one first. */
   readonly protocols: readonly string[];
-  /** Whether the common name in a caller's certificate is that of its user. */
+  /** Whether the common name in a caller's certificate is that of its user, also if no cluster secret has signed it. */
   readonly namesUsers: boolean;
+  /** Whether it refuses the certificates that a cluster secret has signed for clients. Default: false. */
+  readonly isForMembers?: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly limits?: HandshakeLimits;
@@ -67,7 +70,7 @@ export class TlsAcceptor {
       // Node.js leaves it open when the time is over.
       socket.destroy();
     });
-    options.credentials.follow((credentials) => this.#use(credentials));
+    options.credentials.follow((credentials, before) => this.#use(credentials, before));
   }
 
   /** Sets who gets the connections. */
@@ -112,11 +115,15 @@ export class TlsAcceptor {
     try {
       const certificate = socket.getPeerX509Certificate();
       const problem = this.#problemOf(socket, certificate);
-      if (problem === null && certificate !== undefined && this.#options.namesUsers) {
-        const name = commonNameOf(certificate);
-        if (name !== null) rememberCertifiedName(socket, name);
+      if (problem !== null || certificate === undefined) return problem;
+      const { credentials, namesUsers, isForMembers = false } = this.#options;
+      const role = roleBySecret(certificate, credentials.value);
+      if (isForMembers && role === 'client') {
+        return `its certificate for ${describeCertificate(certificate)} is that of a client`;
       }
-      return problem;
+      const name = namesUsers || role === 'client' ? commonNameOf(certificate) : null;
+      if (name !== null) rememberCertifiedName(socket, name);
+      return null;
     } catch (error) {
       // The certificate is untrusted input. One that Node.js cannot read must not end this process.
       return `its certificate cannot be read: ${String(error)}`;
@@ -140,9 +147,17 @@ export class TlsAcceptor {
     this.#refusals.add(remote, refusal);
   }
 
-  #use({ own, authorities }: Credentials): void {
+  #use(credentials: Credentials, before: Credentials): void {
+    const { own, authorities } = credentials;
     this.#server.setSecureContext(secureContextOptions(own, authorities, this.#options.parameters));
+    const hasDropped = dropsSecret(before, credentials);
+    // These handshakes would still end with the earlier CAs.
+    if (hasDropped) for (const socket of this.#underWay.values()) socket.destroy();
     for (const socket of this.#open) {
+      if (hasDropped && roleBySecret(socket.getPeerX509Certificate(), credentials) === null) {
+        socket.destroy();
+        continue;
+      }
       const refusal = this.#refusalOf(socket);
       if (refusal !== null) this.#refuse(socket, refusal);
     }

@@ -12,6 +12,7 @@ import type { TlsParameters, TransportSecurity } from '../../configuration/trans
 import { describeCertificate, isForPeerUrl } from '../tls/certificate-names.ts';
 import { certificateRefusal } from '../tls/certificate-refusal.ts';
 import type { CurrentCredentials } from '../tls/current-credentials.ts';
+import { dropsSecret, roleBySecret } from '../tls/secret-holder.ts';
 import { secureContextOptions } from '../tls/secure-context.ts';
 import { isSecure } from '../tls/is-secure.ts';
 
@@ -24,6 +25,8 @@ export interface PeerLinks {
    * members are not told apart by certificates.
    */
   foreignCertificate(caller: Socket, urls: readonly string[]): string | null;
+  /** Whether the other side has shown the certificate of a member, signed by a cluster secret of this one. */
+  holdsSecret(socket: Socket): boolean;
 }
 
 export type SecureLinksOptions = {
@@ -60,6 +63,10 @@ export class PlainLinks implements PeerLinks {
   foreignCertificate(): string | null {
     return null;
   }
+
+  holdsSecret(): boolean {
+    return false;
+  }
 }
 
 /** Connects by TLS to members whose URLs demand it. Closes the connection if the certificate of a member is revoked. */
@@ -73,11 +80,15 @@ export class SecureLinks implements PeerLinks {
   constructor(options: SecureLinksOptions, plain: PeerLinks) {
     this.#options = options;
     this.#plain = plain;
-    options.credentials.follow(({ calling, authorities }) => {
+    options.credentials.follow((credentials, before) => {
+      const { calling, authorities } = credentials;
       this.#context = createSecureContext(secureContextOptions(calling, authorities, options.parameters));
       for (const [socket, url] of this.#open) {
         const problem = socket.authorized ? this.#wrongIdentity(socket, url) : undefined;
         if (problem !== undefined) socket.destroy(problem);
+        else if (dropsSecret(before, credentials) && !this.holdsSecret(socket)) {
+          socket.destroy(new Error('the cluster secret has changed'));
+        }
       }
     });
   }
@@ -105,6 +116,11 @@ export class SecureLinks implements PeerLinks {
     const certificate = caller.getPeerX509Certificate();
     if (certificate === undefined) return 'nobody';
     return urls.some((url) => isForPeerUrl(certificate, url)) ? null : describeCertificate(certificate);
+  }
+
+  holdsSecret(socket: Socket): boolean {
+    if (!isSecure(socket) || !socket.authorized) return false;
+    return roleBySecret(socket.getPeerX509Certificate(), this.#options.credentials.value) === 'member';
   }
 
   /** What is wrong with the certificate of the member at this URL. */

@@ -16,11 +16,16 @@ export type Credentials = {
   readonly calling: CertifiedKey;
   /** The certificates of the CAs for others, in PEM. Null: callers need no certificate. */
   readonly authorities: string | null;
+  /** The cluster secrets, whose CAs are among `authorities`. The first one signs. */
+  readonly secrets: readonly SecretKey[];
   /** The serial numbers of revoked certificates. */
   readonly revoked: ReadonlySet<bigint>;
   /** Until when the certificates in the files are valid. */
   readonly expiries: readonly Expiry[];
 };
+
+/** What is public of a cluster secret. */
+export type SecretKey = { readonly id: string; readonly publicKey: KeyObject };
 
 /** From when and until when the certificate in a file is valid, in milliseconds since 1970. */
 export type Expiry = { readonly file: string; readonly fromMs: number; readonly untilMs: number };
@@ -145,7 +150,7 @@ function expiryOf(file: string, { validFromDate, validToDate }: X509Certificate)
   return { file, fromMs: validFromDate.getTime(), untilMs: validToDate.getTime() };
 }
 
-function contentOf(file: string, contents: FileContents): Buffer {
+export function contentOf(file: string, contents: FileContents): Buffer {
   const content = contents.get(file);
   assert(content !== undefined, 'every file of the configuration has been read');
   return content;

@@ -12,11 +12,14 @@ import {
   readRevocations,
 } from './credentials.ts';
 import { FileValue, type FileValueOptions } from './file-value.ts';
+import type { SecretCredentials, SecretUse } from './secret-credentials.ts';
 
 export type CurrentCredentialsOptions = {
   readonly security: TransportSecurity;
   /** The certificate of a member that has none in a file. */
   readonly selfSigned: CertifiedKey | null;
+  /** Default: there is no cluster secret. */
+  readonly secret?: SecretUse;
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -26,8 +29,11 @@ export type CurrentCredentialsOptions = {
 const lookIntervalMs = 10_000;
 const dayMs = 24 * 60 * 60 * 1000;
 
+type Follower = (credentials: Credentials, before: Credentials) => void;
+
 /** What the credentials are made of. Each part is replaced alone. Null: there is no file for it. */
 type Parts = {
+  readonly secret: SecretCredentials | null;
   readonly own: FileValue<Dated<CertifiedKey>> | null;
   readonly calling: FileValue<Dated<CertifiedKey>> | null;
   readonly authorities: FileValue<Dated<string>> | null;
@@ -41,7 +47,7 @@ type Parts = {
 export class CurrentCredentials {
   readonly #options: CurrentCredentialsOptions;
   readonly #parts: Parts;
-  readonly #followers = new Set<(credentials: Credentials) => void>();
+  readonly #followers = new Set<Follower>();
   #value: Credentials;
   #nextWarningMs = 0;
   #timer: Timer | null = null;
@@ -67,9 +73,9 @@ export class CurrentCredentials {
   }
 
   /** Calls `use` with the credentials now, and again whenever they have changed. */
-  follow(use: (credentials: Credentials) => void): void {
+  follow(use: Follower): void {
     this.#followers.add(use);
-    use(this.#value);
+    use(this.#value, this.#value);
   }
 
   /** Resolves when nothing is read any more. */
@@ -90,10 +96,11 @@ export class CurrentCredentials {
     const changes = await Promise.all(Object.values(this.#parts).map(async (part) => part?.look() ?? []));
     const changed = new Set(changes.flat());
     if (changed.size > 0) {
+      const before = this.#value;
       this.#value = combine(this.#parts, this.#options.selfSigned);
       this.#nextWarningMs = 0;
       this.#options.logger.info({}, `new connections use the new content of ${[...changed].join(', ')}`);
-      for (const use of this.#followers) use(this.#value);
+      for (const use of this.#followers) use(this.#value, before);
     }
     this.#warnOfExpiry();
   }
@@ -117,7 +124,8 @@ function warningMs({ fromMs, untilMs }: Expiry): number {
   return untilMs - Math.min(30 * dayMs, (untilMs - fromMs) / 4);
 }
 
-async function openParts({ security, fileSystem, clock, logger }: CurrentCredentialsOptions): Promise<Parts> {
+async function openParts(options: CurrentCredentialsOptions): Promise<Parts> {
+  const { security, secret, fileSystem, clock, logger } = options;
   const { own, calling, authorities, revocations } = security;
   const open = async <Value>(
     files: readonly string[],
@@ -126,10 +134,15 @@ async function openParts({ security, fileSystem, clock, logger }: CurrentCredent
   const openPair = async (files: CertificateFiles): Promise<Parts['own']> =>
     open([files.certificate, files.key], (contents) => readPair(files, contents, clock.wallMs()));
   return {
+    // Load it here, because it takes time and many members do not need it.
+    secret:
+      secret === undefined
+        ? null
+        : await (await import('./secret-credentials.ts')).SecretCredentials.open({ ...options, ...secret }),
     own: own === null ? null : await openPair(own),
     calling: calling === null ? null : await openPair(calling),
     authorities:
-      authorities === null
+      authorities === null || authorities === secret?.source.file
         ? null
         : await open([authorities], (contents) => readAuthorities(authorities, contents, logger)),
     revoked:
@@ -140,15 +153,16 @@ async function openParts({ security, fileSystem, clock, logger }: CurrentCredent
 }
 
 function combine(
-  { own, calling, authorities, revoked }: Parts,
+  { secret, own, calling, authorities, revoked }: Parts,
   selfSigned: CertifiedKey | null,
 ): Credentials {
-  const ownPair = own?.value.value ?? selfSigned;
+  const ownPair = own?.value.value ?? secret?.value.own ?? selfSigned;
   assert(ownPair !== null, 'a member without a certificate in a file makes one');
   return {
     own: ownPair,
     calling: calling?.value.value ?? ownPair,
-    authorities: authorities?.value.value ?? null,
+    authorities: `${authorities?.value.value ?? ''}${secret?.value.authorities ?? ''}` || null,
+    secrets: secret?.value.secrets ?? [],
     revoked: revoked?.value ?? new Set(),
     expiries: [own, calling, authorities].flatMap((part) => (part === null ? [] : [part.value.expiry])),
   };

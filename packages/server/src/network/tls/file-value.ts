@@ -41,12 +41,14 @@ export class FileValue<Value> {
 
   /** Looks at the files. Resolves with the paths of those whose new content is used. */
   async look(): Promise<readonly string[]> {
-    const { files, read, fileSystem } = this.#options;
+    const { files, read, fileSystem, logger } = this.#options;
     try {
       const contents = await readFiles(files, fileSystem);
       const changed = changedFiles(this.#contents, contents);
       if (changed.length > 0) this.#value = await read(contents);
       this.#contents = contents;
+      if (this.#problem !== null)
+        logger.debug({ resolved: files.join() }, 'the files for TLS can be used again');
       this.#problem = null;
       return changed;
     } catch (error) {
@@ -62,7 +64,7 @@ export class FileValue<Value> {
     this.#problem = problem;
     if (this.#sightings !== 2) return;
     this.#options.logger.error(
-      {},
+      { standing: this.#options.files.join() },
       `the files for TLS have changed, but cannot be used; the old ones stay in use: ${problem}`,
     );
   }
