@@ -90,6 +90,9 @@ put('etc/quorate/quorate.yaml', source('quorate.yaml'));
 put('usr/share/bash-completion/completions/quorate', quorate('completion', 'bash'));
 put('usr/share/zsh/vendor-completions/_quorate', quorate('completion', 'zsh'));
 put('usr/share/fish/vendor_completions.d/quorate.fish', quorate('completion', 'fish'));
+for (const name of ['dashboard.json', 'prometheus.yaml', 'rules.yaml']) {
+  put(`usr/share/quorate/monitoring/${name}`, source(`../monitoring/${name}`));
+}
 put('usr/share/man/man1/quorate.1.gz', gzipSync(manualPage(), { level: 9 }));
 put('usr/share/doc/quorate/copyright', source('copyright'));
 put('usr/share/doc/quorate/licenses.gz', gzipSync(readFileSync(join(dist, 'licenses.txt')), { level: 9 }));
