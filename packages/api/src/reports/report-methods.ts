@@ -15,7 +15,17 @@ export const reportMethods: readonly Method<{
     rpc: methods.cluster,
     ...describesMember,
     routes: ['/v3/quorate/reports/cluster'],
-    handle: ({ reports }, { samples }, context) => reports.make(samples, context),
+    handle: async ({ member, reports }, { samples }, context) => {
+      const { mayAdminister } = member.store.auth.rightsOf(context.author);
+      const report = await reports.make(samples, context);
+      if (mayAdminister) return report;
+      // The settings would tell which member checks least.
+      const members = report.members.map(({ state, ...rest }) => ({
+        ...rest,
+        state: state && { ...state, settings: undefined },
+      }));
+      return { ...report, members };
+    },
   }),
   unary({
     rpc: methods.revisionTimes,

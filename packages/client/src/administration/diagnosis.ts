@@ -21,6 +21,24 @@ export type MemberDiagnosis = {
   readonly leaderPriority?: number;
   /** Absent if the member has no `--backup-url`. */
   readonly backup?: BackupDiagnosis;
+  /** The newest backup chain that the member sees. Empty if there is none, absent if unknown. */
+  readonly backupChain?: string;
+  /**
+   * The options that all members should share. `effect` is what to compare, and `argument` the value for a new member; either
+   * is empty where it does not apply. Absent for releases before 0.3.0.
+   */
+  readonly settings?: readonly {
+    readonly name: string;
+    readonly effect: string;
+    readonly argument: string;
+  }[];
+  /** What the member itself finds wrong. Absent for releases before 0.3.0. */
+  readonly concerns?: readonly {
+    readonly check: string;
+    readonly isFailure: boolean;
+    readonly text: string;
+    readonly advice: string;
+  }[];
   /** Absent for releases before 0.3.0. */
   readonly history?: {
     /** The puts and deletions since the compacted revision. */
@@ -66,6 +84,7 @@ export type PeerDiagnosis = {
 
 export function toMemberDiagnosis(response: diagnostics.DiagnoseResponse): MemberDiagnosis {
   const { memberId, version, disk, peers, plaintextUrls, leaderPriority = 0, backup, history } = response;
+  const { backupChain, settings, concerns } = response;
   return {
     memberId,
     version,
@@ -87,6 +106,9 @@ export function toMemberDiagnosis(response: diagnostics.DiagnoseResponse): Membe
     ...(leaderPriority !== 0 && { leaderPriority }),
     ...(backup !== undefined && { backup: toBackupDiagnosis(backup) }),
     ...(history !== undefined && { history }),
+    ...(backupChain !== undefined && { backupChain }),
+    ...(settings !== undefined && { settings: settings.options }),
+    ...(concerns !== undefined && { concerns: concerns.found }),
   };
 }
 

@@ -1,3 +1,12 @@
-export { alarmAdvice, type AlarmType } from './alarm-advice.ts';
-export { levelOf, limits, type Level } from './limits.ts';
-export { clientUrlOf, parseMemberUrl, startArguments, type StartedMember } from './start-arguments.ts';
+// For programs that import `@quorate/console/advice`.
+export {
+  alarmAdvice,
+  type AlarmType,
+  clientUrlOf,
+  type Level,
+  levelOf,
+  limits,
+  parseMemberUrl,
+  startArguments,
+  type StartedMember,
+} from '@quorate/protocol/internal/findings';

@@ -1,4 +1,4 @@
-import type { BackupMoment, BackupState } from '../advice/backup-findings.ts';
+import type { BackupMoment, BackupState, Setting } from '@quorate/protocol/internal/findings';
 import type { Api } from './api.ts';
 import { idOf, numberOf } from './json-values.ts';
 import { method } from './method.ts';
@@ -48,6 +48,8 @@ export type MemberState = {
   readonly leaderPriority: number;
   /** Null if the member has no `--backup-url`. */
   readonly backup: BackupState | null;
+  /** Only administrators get them. */
+  readonly settings?: readonly Setting[];
   readonly samples: readonly Sample[];
 };
 
@@ -100,6 +102,7 @@ type JsonState = Json<
   readonly samples?: readonly JsonSample[];
   readonly plaintext_urls?: readonly string[];
   readonly backup?: JsonBackup;
+  readonly settings?: { readonly options?: readonly Partial<Setting>[] };
 };
 type JsonBackup = Json<'url' | 'key_id' | 'retention_ms' | 'age_ms' | 'problem'> & {
   readonly is_writer?: boolean;
@@ -163,6 +166,7 @@ function stateOf(json: JsonState): MemberState {
     diskHungMs: numberOf(json.disk_hung_ms),
     leaderPriority: json.leader_priority ?? 0,
     backup: json.backup === undefined ? null : backupOf(json.backup),
+    settings: (json.settings?.options ?? []).map((each) => ({ name: '', effect: '', argument: '', ...each })),
     samples: (json.samples ?? []).map(sampleOf),
   };
 }

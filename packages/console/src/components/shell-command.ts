@@ -1,13 +1,9 @@
+import { shellWord } from '@quorate/protocol/internal/findings';
 import { decodeStrictly, printable } from '@quorate/protocol/printable';
 
-/** Anything else has a meaning for some shell. */
-const plain = /^[\w@%+=:,./-]+$/;
 const control = /[^\P{Cc}\n\t]/u;
 
-/** Quotes a word for bash and other shells. */
-export function shellWord(text: string): string {
-  return plain.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
-}
+export { shellWord };
 
 /**
  * The end of a `quorate` command: its arguments, which may be any bytes. Bytes that a shell or a terminal cannot take are

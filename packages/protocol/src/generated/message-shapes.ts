@@ -520,6 +520,15 @@ export const messageShapes: MessageShapes = {
     {"name":"disk_hung_ms","property":"diskHungMs","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint64","js":"number"},
     {"name":"leader_priority","property":"leaderPriority","isRepeated":false,"oneof":null,"isOptional":true,"type":"int32"},
     {"name":"backup","property":"backup","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.BackupState"},
+    {"name":"settings","property":"settings","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"quorate.v1.Settings"},
+  ],
+  "quorate.v1.Settings": [
+    {"name":"options","property":"options","isRepeated":true,"oneof":null,"type":"message","message":"quorate.v1.Setting"},
+  ],
+  "quorate.v1.Setting": [
+    {"name":"name","property":"name","isRepeated":false,"oneof":null,"type":"string"},
+    {"name":"effect","property":"effect","isRepeated":false,"oneof":null,"type":"string"},
+    {"name":"argument","property":"argument","isRepeated":false,"oneof":null,"type":"string"},
   ],
   "quorate.v1.BackupState": [
     {"name":"url","property":"url","isRepeated":false,"oneof":null,"type":"string"},

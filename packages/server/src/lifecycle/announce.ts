@@ -59,7 +59,7 @@ export function announce(
         const remedy = advice`state ${setting(option)} to admit only those with a certificate`;
         logger.warn(
           ...logged(
-            { url },
+            { url, standing: url },
             advice`${url} demands no certificates: anyone who reaches it may connect; ${remedy}`,
           ),
         );

@@ -113,12 +113,15 @@ export class AuditLog {
     const { path, clock, logger } = this.#options;
     try {
       while (this.#hasLines()) await this.#append();
-      if (this.#isFailing) logger.info({ path }, 'the audit log can be written again');
+      if (this.#isFailing) logger.info({ path, resolved: 'audit-log' }, 'the audit log can be written again');
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) {
         const reason = error instanceof Error ? error.message : String(error);
-        logger.error({ err: error, path }, `the audit log cannot be written, will try again: ${reason}`);
+        logger.error(
+          { err: error, path, standing: 'audit-log' },
+          `the audit log cannot be written, will try again: ${reason}`,
+        );
       }
       this.#isFailing = true;
       if (!this.#isClosed) {

@@ -5,18 +5,18 @@ import { withConnection } from '../connection/connection.ts';
 import { explainNoSpace } from '../connection/largest-prefixes.ts';
 import type { Context } from '../context.ts';
 import { checkCluster } from '../doctor/cluster-checks.ts';
-import type { ExaminedMember } from '../doctor/examination.ts';
+import { doctorLimits, type ExaminedMember } from '../doctor/examination.ts';
 import { formatFindings } from '../doctor/format-findings.ts';
 import { checkMember } from '../doctor/member-checks.ts';
 import { checkClusterVersion } from '../doctor/version-check.ts';
 import { counted, formatId, parseDuration } from '../format/units.ts';
-import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
+import { Survey } from '../doctor/survey.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { readClusterVersion } from '../connection/read-cluster-version.ts';
 
 const description = `Checks a cluster and prints how to repair what is wrong.
 
-The command checks the leader, the quorum, the releases, the cluster version, the alarms and the continuous backup. For each member it checks the free space, whether its disk answers and how long a flush takes, the connections to the other members, and the offset of the clocks. Each member examines its own host. The exit code is 1 if a check has failed, and 0 if there are only warnings.`;
+The command asks every endpoint and every member. It checks that they are one cluster with the same settings, and the leader, the quorum, the releases, the alarms and the backup. Each member examines its disk, peers, clock and certificates, and reports what it keeps warning about and what would raise an alert. The exit code is 1 if a check has failed, and 0 if there are only warnings.`;
 
 /** `quorate doctor` */
 export function addDoctor(program: Command, cli: Invocation): void {
@@ -28,24 +28,25 @@ export function addDoctor(program: Command, cli: Invocation): void {
   withConnection(command).action(async (options: RequestOptions) => {
     const { context } = cli;
     const call = { timeoutMs: parseDuration(options.timeout ?? '5s'), signal: context.signal };
-    const open: OpenClient = (endpoint) => cli.open({ ...options, endpoints: endpoint });
-    const { members, alarms, largest } = await cli.request(options, async (client) => {
-      const located = await locateMembers(client, { signal: context.signal });
-      const examined = await Promise.all(located.map((member) => examine(member, call, open)));
-      // Listing the alarms needs a leader, and would wait for one until the timeout.
-      const isLeaderless = examined.every(({ status }) => status === null || status.leader === 0n);
+    const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
+    const { members, others, committed } = await examine(new Survey(cli, options, call), call);
+    // Listing the alarms needs a leader, and would wait for one until the timeout.
+    const isLeaderless = members.every(({ status }) => status === null || status.leader === 0n);
+    const { alarms, largest } = await cli.request(options, async (client) => {
       const found = isLeaderless ? null : await findAlarms(client, context);
-      const explained = await explainNoSpace(client, found ?? [], { signal: context.signal });
-      return { members: examined, alarms: found, largest: explained };
+      return {
+        alarms: found,
+        largest: await explainNoSpace(client, found ?? [], { signal: context.signal }),
+      };
     });
     const nameOf = (id: bigint): string =>
       members.find(({ member }) => member.id === id)?.name ?? formatId(id);
     const answering = members.flatMap(({ endpoint, status }) => (status === null ? [] : (endpoint ?? [])));
     const version = await readClusterVersion(answering, open, call);
     const findings = [
-      ...checkCluster(members, alarms, largest),
+      ...checkCluster(members, alarms, largest, others),
       ...checkClusterVersion(version),
-      ...members.flatMap((member) => checkMember(member, nameOf)),
+      ...members.flatMap((member) => checkMember(member, nameOf, committed)),
     ];
     await cli.print(options, { findings }, formatFindings(findings, context));
     const failures = findings.filter(({ severity }) => severity === 'failure').length;
@@ -53,22 +54,17 @@ export function addDoctor(program: Command, cli: Invocation): void {
   });
 }
 
-/** Opens a client for these endpoints. */
-type OpenClient = (endpoint: string) => Promise<QuorateClient>;
-
-async function examine(located: LocatedMember, call: CallOptions, open: OpenClient): Promise<ExaminedMember> {
-  const examined = { ...located, status: null, diagnosis: null };
-  const { endpoint } = located;
-  if (endpoint === null) return examined;
-  let { status }: Pick<ExaminedMember, 'status'> = examined;
-  try {
-    await using client = await open(endpoint);
-    status = await client.status(endpoint, call);
-    return { ...examined, status, diagnosis: await client.diagnose(endpoint, call) };
-  } catch (error) {
-    if (!(error instanceof QuorateError) && !(error instanceof CliError)) throw error;
-    return { ...examined, status, problem: error.message };
-  }
+async function examine(survey: Survey, call: CallOptions) {
+  const { members, others } = await survey.all((client, endpoint) => client.diagnose(endpoint, call));
+  const leaders = members.flatMap(({ status }) => (status?.isLeader === true ? status.commitIndex : []));
+  const committed = leaders.length === 0 ? 0 : Math.min(...leaders);
+  const examined = members.map(async ({ detail, ...member }): Promise<ExaminedMember> => {
+    // Under load, a member seems to lag if it merely answered before the leader.
+    const lag = committed - (member.status?.appliedIndex ?? committed);
+    const again = lag < doctorLimits.lagEntries.warning ? member : await survey.one(member);
+    return { ...member, status: again.status ?? member.status, diagnosis: detail };
+  });
+  return { members: await Promise.all(examined), others, committed };
 }
 
 async function findAlarms(client: QuorateClient, { signal }: Context): Promise<readonly Alarm[] | null> {

@@ -1,9 +1,10 @@
 import type { CallOptions, ClusterMember, QuorateClient } from '@quorate/client';
-import { clientUrlOf, parseMemberUrl, startArguments } from '@quorate/console/advice';
+import { parseMemberUrl, planStart, type Setting, shellWord } from '@quorate/protocol/internal/findings';
 import type { Command } from 'commander';
 import { CliError, usageError } from '../cli-error.ts';
 import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
-import { formatId } from '../format/units.ts';
+import { Survey } from '../doctor/survey.ts';
+import { formatId, parseDuration } from '../format/units.ts';
 import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 
@@ -14,7 +15,7 @@ type AddOptions = RequestOptions & {
   readonly voter?: boolean;
 };
 
-const addDescription = `Adds a member to the cluster, and prints the command that starts it.
+const addDescription = `Adds a member to the cluster, and prints the command that starts it with the leader's options for security, backups and limits.
 
 The new member joins as a learner: it receives the data but has no vote. As soon as it has caught up, it becomes a voter automatically, unless --learner is given. The cluster works as before until the member is started.`;
 
@@ -49,6 +50,7 @@ function addAdd(member: Command, cli: Invocation): void {
       throw usageError('--learner and --voter cannot be combined');
     }
     const peer = parsePeerUrl(options.peerUrl);
+    const settings = await readSettings(cli, options);
     const added = await cli.request(options, async (client, call) => {
       const members = await client.members(call);
       if (members.some((other) => other.name === name)) {
@@ -59,20 +61,28 @@ function addAdd(member: Command, cli: Invocation): void {
       const learner = options.learner === true;
       return client.addMember([peer.origin], { ...call, learner });
     });
-    const args = argumentsFor(name, added.member, added.members, options.clientUrl ?? clientUrlOf(peer));
-    const start = ['quorate', 'serve', ...args].join(' ');
+    const cluster = added.members.map((each) => ({
+      name: each.id === added.member.id ? name : each.name || formatId(each.id),
+      peerUrl: each.peerUrls[0] ?? '',
+    }));
+    const started = { name, peerUrl: peer.origin };
+    const { args, needsCertificate, preparation } = planStart(started, cluster, options.clientUrl, settings);
+    const start = ['quorate', 'serve', ...args.map(shellWord)].join(' ');
 
     const role = added.member.isLearner
       ? 'a learner'
       : 'a learner that becomes a voter when it has caught up';
     const title = `${name} (${formatId(added.member.id)}) is added as ${role}.`;
-    const certificate =
-      peer.protocol === 'https:'
-        ? ` Make its certificate: quorate certs create --member ${name}=${peer.origin}.`
-        : '';
-    const text = `${title}${certificate} Start it on the host of ${peer.origin}:\n\n  ${start}\n`;
+    const certificate = needsCertificate
+      ? ` Make its certificate: quorate certs create --member ${name}=${peer.origin}.`
+      : '';
+    const text = `${title}${certificate}${preparation && ` ${preparation}`} Start it on the host of ${peer.origin}:\n\n  ${start}\n`;
     const members = added.members.map(memberToJson);
-    await cli.print(options, { member: memberToJson(added.member), members, command: start, args }, text);
+    await cli.print(
+      options,
+      { member: memberToJson(added.member), members, command: start, args, preparation },
+      text,
+    );
   });
 }
 
@@ -203,18 +213,15 @@ function titleOf({ id, name }: ClusterMember): string {
   return name === '' ? formatId(id) : `${name} (${formatId(id)})`;
 }
 
-/** The arguments of `quorate serve` for the new member. */
-function argumentsFor(
-  name: string,
-  added: ClusterMember,
-  members: readonly ClusterMember[],
-  clientUrl: string,
-): readonly string[] {
-  const cluster = members.map((each) => ({
-    name: each.id === added.id ? name : each.name || formatId(each.id),
-    peerUrl: each.peerUrls[0] ?? '',
-  }));
-  return startArguments({ name, peerUrl: added.peerUrls[0] ?? '' }, cluster, clientUrl);
+/** The settings of the leader, or else of any member. Empty if none tells them. */
+async function readSettings(cli: Invocation, options: ConnectionOptions): Promise<readonly Setting[]> {
+  const call = { timeoutMs: parseDuration(options.timeout ?? '5s'), signal: cli.context.signal };
+  const survey = new Survey(cli, options, call);
+  const { members, others } = await survey.all(
+    async (client, url) => (await client.diagnose(url, call)).settings,
+  );
+  const told = [...members, ...others].filter(({ detail }) => detail !== null);
+  return (told.find(({ status }) => status?.isLeader === true) ?? told[0])?.detail ?? [];
 }
 
 function parsePeerUrl(text: string): URL {

@@ -1,10 +1,4 @@
-import {
-  type CallOptions,
-  type MemberStatus,
-  parseEndpoint,
-  type QuorateClient,
-  QuorateError,
-} from '@quorate/client';
+import type { MemberStatus, QuorateClient } from '@quorate/client';
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
@@ -13,7 +7,8 @@ import { exitCodes } from '../exit-code.ts';
 import { formatTable } from '../format/table.ts';
 import { formatBytes, formatId, parseDuration } from '../format/units.ts';
 import { stageOf } from '../format/upgrade.ts';
-import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
+import { checkIdentity } from '../doctor/identity-check.ts';
+import { addressOf, Survey, type SurveyedMember } from '../doctor/survey.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { styled } from '../output.ts';
 import { readClusterVersion, type ReadVersion } from '../connection/read-cluster-version.ts';
@@ -33,7 +28,7 @@ type Report = {
 
 const description = `Shows the role, the log position and the data size of every member.
 
-The command gets the list of members from the given endpoints, and then asks each member. VERSION is the member's release of Quorate, and a line below the table has the cluster version. Another says so if nilext writes are on. With --json, "clusterVersion" has that version, "nilext" is true or false, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 4 if no member leads.`;
+The command asks every given endpoint and every member. VERSION is the member's release of Quorate, and a line below the table has the cluster version. Another says so if nilext writes are on. With --json, "clusterVersion" has that version, "nilext" is true or false, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 1 if more than one cluster answers, and 4 if no member leads.`;
 
 /** `quorate status` */
 export function addStatus(program: Command, cli: Invocation): void {
@@ -45,9 +40,12 @@ export function addStatus(program: Command, cli: Invocation): void {
   withConnection(command).action(async (options: RequestOptions) => {
     // A short timeout: one member that does not answer must not delay the table for long.
     const call = { timeoutMs: parseDuration(options.timeout ?? '3s'), signal: cli.context.signal };
-    const members = await cli.request(options, (client) => locateMembers(client, call));
+    const survey = new Survey(cli, options, call);
+    const { members, others } = await survey.all((client, url) => client.release(url, call));
+    const [identity, ...rest] = checkIdentity(members, others);
+    const problems = [identity, ...rest].flatMap(({ severity, text }) => (severity === 'ok' ? [] : text));
     const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
-    const reports = await Promise.all(members.map((member) => ask(member, call, open)));
+    const reports = members.map(toReport);
     const urls = members.flatMap(({ endpoint }, at) =>
       reports[at]?.release === null ? [] : (endpoint ?? []),
     );
@@ -55,9 +53,12 @@ export function addStatus(program: Command, cli: Invocation): void {
     const clusterVersion = version.found?.version ?? null;
     await cli.print(
       options,
-      { members: reports.map(toJson), clusterVersion, nilext: version.found?.isNilext ?? null },
-      toTable(reports, cli.context) + versionLine(version),
+      { members: reports.map(toJson), clusterVersion, nilext: version.found?.isNilext ?? null, problems },
+      toTable(reports, cli.context) + problems.map((text) => `${text}\n`).join('') + versionLine(version),
     );
+    if (identity.severity === 'failure') {
+      throw new CliError('more than one cluster answers', { hint: identity.advice ?? '' });
+    }
     if (reports.some((report) => report.status?.isLeader === true)) return;
     throw new CliError('no member leads', {
       exitCode: exitCodes.unavailable.code,
@@ -66,31 +67,16 @@ export function addStatus(program: Command, cli: Invocation): void {
   });
 }
 
-async function ask(
-  { member: { id }, name, endpoint: url, problem }: LocatedMember,
-  call: CallOptions,
-  open: (url: string) => Promise<QuorateClient>,
-): Promise<Report> {
-  const silent = { id, name, status: null, release: null };
-  if (url === null) return { ...silent, endpoint: null, problem };
-  const endpoint = endpointName(url);
-  try {
-    await using client = await open(url);
-    const [status, release] = await Promise.all([client.status(url, call), client.release(url, call)]);
-    return { id, name, endpoint, status, release, problem: null };
-  } catch (error) {
-    if (!(error instanceof QuorateError) && !(error instanceof CliError)) throw error;
-    return { ...silent, endpoint, problem: error.message };
-  }
-}
-
-function endpointName(url: string): string {
-  try {
-    return parseEndpoint(url).address;
-  } catch {
-    // A member may advertise a URL that this client cannot use: print it unchanged.
-    return url;
-  }
+function toReport({
+  member,
+  name,
+  endpoint,
+  status,
+  detail,
+  problem,
+}: SurveyedMember<string | null>): Report {
+  const answer = { status: problem === null ? status : null, release: detail, problem };
+  return { id: member.id, name, endpoint: endpoint && addressOf(endpoint), ...answer };
 }
 
 function toTable(reports: readonly Report[], { stdout }: Context): string {

@@ -1,24 +1,29 @@
 import type { Alarm } from '@quorate/client';
-import { alarmAdvice } from '@quorate/console/advice';
-import { backupFindings } from '@quorate/console/internal';
+import { alarmAdvice, backupFindings, silentAlarmAdvice } from '@quorate/protocol/internal/findings';
 import { counted, formatId } from '../format/units.ts';
-import { Check, type ExaminedMember, type Finding } from './examination.ts';
+import { checkSettings, checkSharedBackup } from './agreement-checks.ts';
+import { Check, type ExaminedMember, type Finding, partiesBy } from './examination.ts';
 import { checkHistory } from './history-check.ts';
+import { checkIdentity } from './identity-check.ts';
+import type { Answer } from './survey.ts';
 
 /** Checks the cluster as a whole. `alarms` is null if no member returned them. `largest` explains NOSPACE. */
 export function checkCluster(
   members: readonly ExaminedMember[],
   alarms: readonly Alarm[] | null,
   largest = '',
+  otherEndpoints: readonly Answer[] = [],
 ): readonly Finding[] {
   return [
     checkLeader(members),
     checkQuorum(members),
-    checkSameCluster(members),
+    ...checkIdentity(members, otherEndpoints),
     checkVersions(members),
     ...checkAlarms(members, alarms, largest),
     ...checkHistory(members),
     ...checkBackup(members),
+    ...checkSharedBackup(members),
+    ...checkSettings(members),
   ];
 }
 
@@ -36,6 +41,16 @@ function checkLeader(members: readonly ExaminedMember[]): Finding {
     const text = `${names} both say that they lead`;
     const advice = 'One of them is cut off, or the leader has just changed: run the command again.';
     return check.found('warning', text, advice);
+  }
+  const alone = members.filter(({ status }) => status?.leader === 0n).map(({ name }) => name);
+  if (alone.length > 0) {
+    const advice =
+      'Read their logs. Check the network between the peer ports, and the certificates of the members.';
+    return check.found(
+      'warning',
+      `${leader.name} leads, but no leader is known to ${alone.join(', ')}`,
+      advice,
+    );
   }
   return check.ok(`${leader.name} leads in term ${leader.status?.term}`);
 }
@@ -74,15 +89,6 @@ function namesHungDisk(error: string): boolean {
   return error.startsWith('the disk hangs');
 }
 
-function checkSameCluster(members: readonly ExaminedMember[]): Finding {
-  const check = new Check('identity');
-  const clusters = partiesBy(members, ({ status }) => status && formatId(status.clusterId));
-  if (clusters.size <= 1) return check.ok(`cluster ${clusters.first ?? 'unknown'}`);
-  const advice =
-    'Members of different clusters use the same addresses: correct the URLs, and give each cluster its own --initial-cluster-token.';
-  return check.found('failure', `members belong to different clusters (${clusters.text})`, advice);
-}
-
 function checkVersions(members: readonly ExaminedMember[]): Finding {
   const check = new Check('versions');
   const versions = partiesBy(members, ({ diagnosis }) => diagnosis && diagnosis.version);
@@ -101,16 +107,6 @@ function checkBackup(members: readonly ExaminedMember[]): readonly Finding[] {
   );
 }
 
-/** Groups the members that have told a value by that value. `text` is such as `n1, n2: A; n3: B`. */
-function partiesBy(
-  members: readonly ExaminedMember[],
-  valueOf: (member: ExaminedMember) => string | null,
-): { readonly size: number; readonly first: string | null; readonly text: string } {
-  const groups = [...Map.groupBy(members, valueOf)].filter(([value]) => value !== null);
-  const parties = groups.map(([value, group]) => `${group.map(({ name }) => name).join(', ')}: ${value}`);
-  return { size: groups.length, first: groups[0]?.[0] ?? null, text: parties.join('; ') };
-}
-
 function checkAlarms(
   members: readonly ExaminedMember[],
   alarms: readonly Alarm[] | null,
@@ -121,7 +117,11 @@ function checkAlarms(
   }
   if (alarms.length === 0) return [new Check('alarms').ok('none')];
   return alarms.map(({ type, memberId }) => {
-    const name = members.find(({ member }) => member.id === memberId)?.name ?? formatId(memberId);
+    const owner = members.find(({ member }) => member.id === memberId);
+    const name = owner?.name ?? formatId(memberId);
+    if (type === 'NOSPACE' && owner?.status === null) {
+      return new Check('alarms', name).found('failure', type, silentAlarmAdvice(name));
+    }
     const advice = `${type === 'NOSPACE' ? largest : ''} ${alarmAdvice[type]}`.trimStart();
     return new Check('alarms', memberId === 0n ? null : name).found('failure', type, advice);
   });

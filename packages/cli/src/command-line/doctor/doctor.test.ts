@@ -1,61 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
+import { diagnosisOf, down, examined, gib, statusOf, three } from '../../testing/examined-members.ts';
 import { checkCluster } from './cluster-checks.ts';
 import type { ExaminedMember, Finding } from './examination.ts';
 import { checkMember } from './member-checks.ts';
-
-const gib = 1024 ** 3;
-
-function statusOf(number: number, changes: Partial<MemberStatus> = {}): MemberStatus {
-  return {
-    ...{ endpoint: `n${number}:2379`, clusterId: 7n, memberId: BigInt(number), version: '3.7.0' },
-    ...{ leader: 1n, isLeader: number === 1, isLearner: false, term: 3, commitIndex: 100, appliedIndex: 100 },
-    ...{ revision: 50, databaseBytes: 1000, databaseInUseBytes: 1000, quotaBytes: 2 * gib, errors: [] },
-    ...changes,
-  };
-}
-
-function diagnosisOf(changes: Partial<MemberDiagnosis> = {}): MemberDiagnosis {
-  return {
-    memberId: 1n,
-    version: '0.1.0',
-    disk: {
-      dataDirectory: '/data',
-      freeBytes: 50 * gib,
-      totalBytes: 100 * gib,
-      flushMs: [1, 2, 3],
-      problem: null,
-    },
-    peers: [{ memberId: 2n, problem: null, roundTripMs: 1, clockOffsetMs: 3, version: '0.1.0' }],
-    plaintextUrls: [],
-    ...changes,
-  };
-}
-
-function examined(number: number, changes: Partial<ExaminedMember> = {}): ExaminedMember {
-  const name = `n${number}`;
-  const member = {
-    id: BigInt(number),
-    name,
-    peerUrls: [],
-    clientUrls: [`http://${name}:2379`],
-    isLearner: false,
-  };
-  const status = statusOf(number);
-  return {
-    name,
-    endpoint: `${name}:2379`,
-    member,
-    status,
-    diagnosis: diagnosisOf(),
-    problem: null,
-    ...changes,
-  };
-}
-
-const three = [examined(1), examined(2), examined(3)];
-const down = { status: null, diagnosis: null, problem: 'connection refused' };
 
 function wrong(findings: readonly Finding[]): string[] {
   return findings
@@ -159,4 +107,53 @@ test('a store without a retention learns what its history costs, and how to choo
   assert.match(found(2 ** 20, 'unset'), /"warning".*64(\.0)? MiB of memory.*--auto-compaction-retention/);
   assert.match(found(2 ** 20, 'all'), /"ok".*keeps all that the quota allows/);
   assert.match(found(9, 'default', 'all'), /"warning".*n1 keeps the last .*n2 keeps all/);
+});
+
+test('an endpoint of another cluster is a failure, even with the same cluster id', () => {
+  const members = three.map((member) => ({ ...member, memberIds: [1n, 2n, 3n] }));
+  const found = (other: Partial<ExaminedMember>) =>
+    wrong(checkCluster(members, [], '', [examined(3, other)]));
+  assert.deepEqual(found({ memberIds: [3n, 2n, 1n] }), []);
+  assert.deepEqual(found({ status: statusOf(3, { clusterId: 8n }) }), ['identity failure']);
+  assert.deepEqual(found({ status: statusOf(3, { leader: 3n }), memberIds: [3n] }), ['identity failure']);
+  assert.deepEqual(found({ memberIds: [1n, 2n, 3n, 4n] }), ['identity warning']);
+  assert.deepEqual(found(down), ['endpoints warning']);
+  assert.deepEqual(wrong(checkCluster(three.with(2, examined(3, { status: statusOf(2) })), [])), [
+    'identity warning',
+  ]);
+});
+
+test('the alarm NOSPACE of a dead member is said to block all writes', () => {
+  const findings = checkCluster(three.with(2, examined(3, down)), [{ memberId: 3n, type: 'NOSPACE' }]);
+  assert.match(
+    findings.find(({ check }) => check === 'alarms')?.advice ?? '',
+    /blocks writes.*member remove n3/,
+  );
+});
+
+test('a member that does not see the chain of the leader does not share its backup', () => {
+  const moment = { revision: 1, timeMs: 0 };
+  const backup = {
+    url: 'file:///b',
+    keyId: null,
+    retentionMs: 1,
+    isWriter: true,
+    ageMs: 0,
+    oldest: moment,
+    newest: moment,
+    problem: null,
+  };
+  const found = (...chains: (string | undefined)[]) =>
+    wrong(
+      checkCluster(
+        chains.map((backupChain, at) =>
+          examined(at + 1, {
+            diagnosis: diagnosisOf({ backup, ...(backupChain !== undefined && { backupChain }) }),
+          }),
+        ),
+        [],
+      ),
+    );
+  assert.deepEqual(found('b', 'b', undefined), []);
+  assert.deepEqual(found('b', 'a', ''), ['backup failure', 'backup failure']);
 });

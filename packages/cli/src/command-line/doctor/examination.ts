@@ -1,14 +1,10 @@
-import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
-import type { Level } from '@quorate/console/advice';
+import type { MemberDiagnosis } from '@quorate/client';
+import type { Level } from '@quorate/protocol/internal/findings';
 import type { LocatedMember } from '../connection/located-member.ts';
+import type { Answer } from './survey.ts';
 
 /** The answers of one member, or the reason why there are none. */
-export type ExaminedMember = LocatedMember & {
-  readonly status: MemberStatus | null;
-  readonly diagnosis: MemberDiagnosis | null;
-  /** Why `status` or `diagnosis` is null; null if neither is. */
-  readonly problem: string | null;
-};
+export type ExaminedMember = LocatedMember & Answer & { readonly diagnosis: MemberDiagnosis | null };
 
 /** `failure`: something does not work, or will soon fail. `warning`: it works, but should be changed. */
 export type Severity = Level;
@@ -29,6 +25,8 @@ export const doctorLimits = {
   flushMs: { warning: 10, failure: 100 },
   /** Only logs and leases depend on the clocks. Such an offset means that no time service sets them. */
   clockOffsetMs: { warning: 500, failure: 10_000 },
+  /** Entries that another member had committed before this one was asked. */
+  lagEntries: { warning: 600, failure: Infinity },
 } as const;
 
 /** Makes the findings of one check, about a member or else about the whole cluster. */
@@ -47,4 +45,14 @@ export class Check {
   found(severity: Severity, text: string, advice: string): Finding {
     return { ...this.#subject, severity, text, advice: severity === 'ok' ? null : advice };
   }
+}
+
+/** Groups the members that have told a value by that value. `text` is such as `n1, n2: A; n3: B`. */
+export function partiesBy<Member extends { readonly name: string }>(
+  members: readonly Member[],
+  valueOf: (member: Member) => string | null,
+): { readonly size: number; readonly first: string | null; readonly text: string } {
+  const groups = [...Map.groupBy(members, valueOf)].filter(([value]) => value !== null);
+  const parties = groups.map(([value, group]) => `${group.map(({ name }) => name).join(', ')}: ${value}`);
+  return { size: groups.length, first: groups[0]?.[0] ?? null, text: parties.join('; ') };
 }

@@ -1,12 +1,13 @@
 import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
-import { levelOf, limits } from '@quorate/console/advice';
+import { levelOf, limits } from '@quorate/protocol/internal/findings';
 import { formatBytes } from '../format/units.ts';
 import { Check, doctorLimits, type ExaminedMember, type Finding } from './examination.ts';
 
-/** Checks one member. `nameOf` returns the name of any member. */
+/** Checks one member. `nameOf` returns the name of any member. `committed` is an index that it should have applied. */
 export function checkMember(
   { name, status, diagnosis, problem, endpoint }: ExaminedMember,
   nameOf: (id: bigint) => string,
+  committed = 0,
 ): readonly Finding[] {
   if (status === null) {
     const text = `does not answer${endpoint === null ? '' : ` at ${endpoint}`}: ${problem}`;
@@ -17,7 +18,7 @@ export function checkMember(
   const findings = [
     new Check('reachable', name).ok(`answers at ${endpoint}`),
     checkSpace(name, status),
-    checkProgress(name, status),
+    checkProgress(name, status, committed),
   ];
   if (diagnosis === null) {
     const text = `could not be examined: ${problem ?? 'no answer'}`;
@@ -31,6 +32,14 @@ export function checkMember(
     checkClock(name, diagnosis, nameOf),
     ...checkPlaintext(name, diagnosis),
     ...showPriority(name, diagnosis),
+    ...(diagnosis.concerns ?? []).map(({ check, isFailure, text, advice }) =>
+      // A line of the log may quote a caller, who must not control the terminal.
+      new Check(check, name).found(
+        isFailure ? 'failure' : 'warning',
+        text.replaceAll(/\p{Cc}/gu, ' '),
+        advice,
+      ),
+    ),
   ];
 }
 
@@ -59,11 +68,16 @@ function checkSpace(name: string, { databaseInUseBytes, quotaBytes }: MemberStat
   return new Check('quota', name).found(severity, text, advice);
 }
 
-function checkProgress(name: string, { appliedIndex, commitIndex }: MemberStatus): Finding {
-  const behind = commitIndex - appliedIndex;
-  const text = `applied ${appliedIndex} of ${commitIndex} committed entries`;
+function checkProgress(
+  name: string,
+  { appliedIndex, commitIndex }: MemberStatus,
+  committed: number,
+): Finding {
+  const own = levelOf(commitIndex - appliedIndex, limits.appliedBehind);
+  const severity = own === 'ok' ? levelOf(committed - appliedIndex, doctorLimits.lagEntries) : own;
+  const text = `applied ${appliedIndex} of ${Math.max(commitIndex, committed)} committed entries`;
   const advice = 'The member is catching up, or its host is too slow: run the command again soon.';
-  return new Check('progress', name).found(levelOf(behind, limits.appliedBehind), text, advice);
+  return new Check('progress', name).found(severity, text, advice);
 }
 
 function checkDisk(name: string, disk: MemberDiagnosis['disk']): readonly Finding[] {

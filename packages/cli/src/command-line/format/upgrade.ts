@@ -1,5 +1,5 @@
 import type { ClusterVersion, MemberVersion } from '@quorate/client';
-import { type UpgradeStage, upgradeStage } from '@quorate/console/internal';
+import { type UpgradeStage, upgradeStage } from '@quorate/protocol/internal/findings';
 import { formatDuration } from '@quorate/server/duration';
 import { formatId } from './units.ts';
 

@@ -1,3 +1,4 @@
+import { shellWord } from '@quorate/protocol/internal/findings';
 import type { EtcdSummary } from '@quorate/server';
 import type { Context } from '../context.ts';
 import type { MigrateOptions } from './migrate-options.ts';
@@ -51,8 +52,4 @@ export function describeNextSteps(
     );
   }
   return steps.map((step) => `\n${step}\n`).join('');
-}
-
-function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

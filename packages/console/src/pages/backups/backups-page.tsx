@@ -1,4 +1,4 @@
-import { backupFindings, type BackupMoment, type BackupState } from '../../advice/backup-findings.ts';
+import { backupFindings, type BackupMoment, type BackupState } from '@quorate/protocol/internal/findings';
 import { readClusterReport } from '../../api/cluster-report.ts';
 import { usePolled } from '../../api/use-polled.ts';
 import { CommandBlock } from '../../components/command-block.tsx';

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { clientUrlOf, parseMemberUrl, startArguments } from '../../advice/index.ts';
+import { parseMemberUrl, planStart, type StartPlan } from '@quorate/protocol/internal/findings';
 import type { Api } from '../../api/api.ts';
 import type { ClusterReport } from '../../api/cluster-report.ts';
 import { may } from '../../api/rights.ts';
@@ -11,11 +11,12 @@ import { shellCommand, shellWord } from '../../components/shell-command.ts';
 import { submitted } from '../../components/submitted.ts';
 import { useAttempts } from '../../components/use-attempts.ts';
 import { memberAdd, startedMember } from './cluster-methods.ts';
+import { leaderOf } from './quorum.ts';
 
 type AddMemberProps = { readonly api: Api; readonly report: ClusterReport };
 
 /** The member that was added, and the command that starts it. */
-type Added = { readonly name: string; readonly peerUrl: URL; readonly command: string };
+type Added = StartPlan & { readonly name: string; readonly peerUrl: URL };
 
 /** A button that adds a member to the cluster, and then says how to start it. */
 export function AddMember(props: AddMemberProps) {
@@ -100,15 +101,11 @@ function addCommand({ name, url, isLearner }: Wish): string {
   return shellCommand(isLearner ? [...words, '--learner'] : words);
 }
 
-async function addMember(
-  api: Api,
-  { members }: ClusterReport,
-  { name, url, isLearner }: Wish,
-): Promise<Added> {
+async function addMember(api: Api, report: ClusterReport, { name, url, isLearner }: Wish): Promise<Added> {
   const peerUrl = parseMemberUrl(url);
   if (peerUrl === null)
     throw new Error(`${url} is not such a URL. Write http://HOST:PORT or https://HOST:PORT.`);
-  if (members.some((member) => member.name === name)) {
+  if (report.members.some((member) => member.name === name)) {
     throw new Error(`There already is a member ${name}. Choose another name, or remove that member first.`);
   }
   const answer = await api.call(memberAdd, { peerURLs: [peerUrl.origin], isLearner });
@@ -116,21 +113,24 @@ async function addMember(
     ...startedMember(member),
     ...(member.ID === answer.member?.ID && { name }),
   }));
-  const flags = startArguments({ name, peerUrl: peerUrl.origin }, cluster, clientUrlOf(peerUrl));
-  return { name, peerUrl, command: ['quorate serve', ...flags.map(shellWord)].join(' \\\n  ') };
+  const settings = leaderOf(report)?.state?.settings ?? [];
+  return { name, peerUrl, ...planStart({ name, peerUrl: peerUrl.origin }, cluster, undefined, settings) };
 }
 
 type StartDialogProps = { readonly added: Added; readonly onClose: () => void };
 
-function StartDialog({ added: { name, peerUrl, command }, onClose }: StartDialogProps) {
+function StartDialog({ added, onClose }: StartDialogProps) {
+  const { name, peerUrl, args, needsCertificate, preparation } = added;
+  const command = ['quorate serve', ...args.map(shellWord)].join(' \\\n  ');
   return (
     <Dialog title={`${name} is added. Now start it`} onClose={onClose}>
-      {peerUrl.protocol === 'https:' && (
+      {needsCertificate && (
         <CommandBlock
           title="First make its certificate, where the key of your CA is"
           command={shellCommand(['quorate', 'certs', 'create', '--member', `${name}=${peerUrl.origin}`])}
         />
       )}
+      {preparation !== '' && <p>{preparation}</p>}
       <CommandBlock title={`Run this on ${peerUrl.hostname}, in an empty directory`} command={command} />
       <div class="actions">
         <Button kind="primary" onClick={onClose}>

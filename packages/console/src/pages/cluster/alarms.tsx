@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import { alarmAdvice, type AlarmType } from '../../advice/index.ts';
+import { alarmAdvice, type AlarmType } from '@quorate/protocol/internal/findings';
 import type { Api } from '../../api/api.ts';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import { may } from '../../api/rights.ts';

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import type { Level } from '../../advice/index.ts';
+import type { Level } from '@quorate/protocol/internal/findings';
 import { ApiError } from '../../api/api-error.ts';
 import type { MemberReport } from '../../api/cluster-report.ts';
 import { formatSpan, formatTime } from '../../components/units.ts';

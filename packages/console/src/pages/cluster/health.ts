@@ -1,6 +1,13 @@
-import { type BackupFinding, backupFindings } from '../../advice/backup-findings.ts';
-import { type Level, levelOf, limits } from '../../advice/index.ts';
-import { upgradeStage } from '../../advice/upgrade-stage.ts';
+import {
+  type BackupFinding,
+  backupFindings,
+  type Level,
+  levelOf,
+  limits,
+  settingDifferences,
+  silentAlarmAdvice,
+  upgradeStage,
+} from '@quorate/protocol/internal/findings';
 import type { ClusterReport, MemberReport } from '../../api/cluster-report.ts';
 import type { Versions } from '../../api/versions.ts';
 import { counted, formatBytes, formatSpan } from '../../components/units.ts';
@@ -203,6 +210,17 @@ function remarksOnAll(members: readonly MemberReport[]): readonly Remark[] {
       text: `The members run different releases: ${parties.join(', ')}.`,
       advice: 'Complete the upgrade: restart them one by one with the newest release, and the leader last.',
     });
+  }
+  const configured = states.map(({ member, state }) => ({
+    name: nameOf(member),
+    settings: state.settings ?? [],
+  }));
+  for (const { text, advice } of settingDifferences(configured)) {
+    remarks.push({ level: 'warning', text: `The option ${text}.`, advice });
+  }
+  for (const member of members.filter((each) => !isAnswering(each) && each.alarms.includes('NOSPACE'))) {
+    const text = 'The alarm NOSPACE will not clear itself.';
+    remarks.push({ level: 'failure', text, advice: silentAlarmAdvice(nameOf(member)) });
   }
   const exposed = states.filter(({ state }) => state.plaintextUrls.length > 0);
   if (exposed.length > 0) {

@@ -1,4 +1,4 @@
-import { limits } from '../../advice/index.ts';
+import { limits } from '@quorate/protocol/internal/findings';
 import type { ClusterReport, MemberState, Sample } from '../../api/cluster-report.ts';
 import { leaderOf } from './quorum.ts';
 

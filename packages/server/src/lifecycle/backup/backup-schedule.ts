@@ -62,7 +62,10 @@ export class BackupSchedule {
   #warnIfOverdue(): void {
     const { clock, logger, directory } = this.#options;
     this.#timer = clock.setTimer(overdueMs, () =>
-      logger.warn({}, `a backup to ${directory} has taken over a minute so far; check its disk or mount`),
+      logger.warn(
+        { standing: 'backup-dir' },
+        `a backup to ${directory} has taken over a minute so far; check its disk or mount`,
+      ),
     );
   }
 
@@ -95,7 +98,10 @@ export class BackupSchedule {
       try {
         const { sizeBytes } = await saveBackup(fileSystem, file, backup.bytes);
         const { revision } = backup;
-        logger.info({ file, sizeBytes, revision }, `saved a backup of revision ${revision} to ${file}`);
+        logger.info(
+          { file, sizeBytes, revision, resolved: 'backup-dir' },
+          `saved a backup of revision ${revision} to ${file}`,
+        );
       } finally {
         this.#backup = null;
         backup.close();
@@ -105,7 +111,10 @@ export class BackupSchedule {
     } catch (error) {
       if (!this.#isStopped) {
         const reason = error instanceof Error ? error.message : String(error);
-        logger.error({ err: error, file }, `could not save a backup, will try again soon: ${reason}`);
+        logger.error(
+          { err: error, file, standing: 'backup-dir' },
+          `could not save a backup, will try again soon: ${reason}`,
+        );
       }
       return Math.min(intervalMs, retryMs);
     }

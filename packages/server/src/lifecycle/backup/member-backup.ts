@@ -1,4 +1,4 @@
-import { BackupError, BucketError } from '@quorate/backup/internal';
+import { BackupError, BucketError, chainStartMs, clusterPrefix } from '@quorate/backup/internal';
 import { createSealer, keyIdOf, openBucket, readBackupKey } from '@quorate/backup/internal/node';
 import type { BackupMoment, BackupState } from '@quorate/protocol';
 import type { BackupOptions, BackupStatus, Logger } from '@quorate/replica';
@@ -11,6 +11,8 @@ export type MemberBackup = {
   readonly options: BackupOptions;
   /** What the member tells about it. */
   report(status: BackupStatus | null): BackupState | undefined;
+  /** Looks into the bucket. Empty if it has no chain of this cluster. */
+  newestChain(clusterId: bigint, signal: AbortSignal): Promise<string>;
 };
 
 /**
@@ -32,6 +34,15 @@ export async function openMemberBackup(configured: ContinuousBackup, logger: Log
   return {
     options: { bucket, sealer: createSealer(key), retentionMs, limits, logger },
     report: (status) => (status === null ? undefined : { url, keyId, retentionMs, ...progressOf(status) }),
+    newestChain: async (clusterId, signal) => {
+      const prefix = clusterPrefix(clusterId);
+      let newest = '';
+      for await (const { name } of bucket.list(prefix, { folders: true }, signal)) {
+        const chain = name.slice(prefix.length, -1);
+        if (!Number.isNaN(chainStartMs(chain))) newest = chain;
+      }
+      return newest;
+    },
   };
 }
 

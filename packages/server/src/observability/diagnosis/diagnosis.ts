@@ -3,6 +3,7 @@ import type { BackupState, diagnostics } from '@quorate/protocol';
 import type { MemberId } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
+import type { Checkup } from './checkup.ts';
 import { probeDisk, unexaminedDisk } from './disk-probe.ts';
 
 export type DiagnosisOptions = {
@@ -15,7 +16,11 @@ export type DiagnosisOptions = {
   /** The state of the continuous backup, if the member has one. */
   readonly backup?: () => BackupState | undefined;
   readonly history?: () => diagnostics.History | undefined;
+  readonly checkup?: Checkup;
+  readonly bucket?: { newestChain(clusterId: bigint, signal: AbortSignal): Promise<string> } | undefined;
 };
+
+type Listing = { readonly chain?: string; readonly problem?: string };
 
 /** The time that a peer has to answer a ping, in milliseconds. */
 const pingMaxMs = 2_000;
@@ -31,6 +36,7 @@ export class Diagnosis {
   #running: Promise<diagnostics.DiagnoseResponse> | null = null;
   /** A probe that hangs holds a thread of the pool, so no other begins until it has ended. */
   #probing: Promise<diagnostics.Disk> | null = null;
+  #listing: Promise<Listing> | null = null;
 
   constructor(options: DiagnosisOptions) {
     this.#options = options;
@@ -54,8 +60,15 @@ export class Diagnosis {
     const { memberId, configuration } = member.status();
     const others = configuration.addresses.map(({ id }) => id).filter((id) => id !== memberId);
     const history = this.#options.history?.();
+    const listing = this.#examineBucket();
     const peers = await Promise.all(others.map((id) => this.#ping(id)));
     const disk = await this.#examineDisk();
+    const { chain, problem } = await listing;
+    const found = [...(this.#options.checkup?.concerns() ?? [])];
+    if (problem !== undefined) {
+      const advice = 'Fix the cause: this member writes the backup when it leads.';
+      found.push({ check: 'backup', isFailure: false, text: `cannot list the backup: ${problem}`, advice });
+    }
     const { leaderPriority } = member.health;
     const backup = this.#options.backup?.();
     return {
@@ -67,7 +80,28 @@ export class Diagnosis {
       leaderPriority,
       backup,
       history,
+      settings: this.#options.checkup?.settings(),
+      concerns: { found },
+      backupChain: chain,
     };
+  }
+
+  async #examineBucket(): Promise<Listing> {
+    const { member, bucket } = this.#options;
+    if (bucket === undefined) return {};
+    const abort = new AbortController();
+    this.#listing ??= bucket
+      .newestChain(member.status().clusterId, abort.signal)
+      .then(
+        (chain) => ({ chain }),
+        (error: unknown) => ({ problem: error instanceof Error ? error.message : String(error) }),
+      )
+      .finally(() => {
+        this.#listing = null;
+      });
+    return this.#inTime(this.#listing, { problem: `no answer in ${probeMaxMs / 1000} s` }).finally(() =>
+      abort.abort(),
+    );
   }
 
   /** A member that has nothing to write does not know that its disk hangs, so the probe has a time limit too. */
@@ -78,10 +112,14 @@ export class Diagnosis {
     this.#probing ??= probeDisk(fileSystem, dataDirectory).finally(() => {
       this.#probing = null;
     });
-    const { promise, resolve, reject } = Promise.withResolvers<diagnostics.Disk>();
     const problem = `the disk hangs: writing and flushing a small file took more than ${probeMaxMs / 1000} s`;
-    const timer = member.clock.setTimer(probeMaxMs, () => resolve(unexaminedDisk(dataDirectory, problem)));
-    this.#probing.then(resolve, reject);
+    return this.#inTime(this.#probing, unexaminedDisk(dataDirectory, problem));
+  }
+
+  async #inTime<Result>(probe: Promise<Result>, otherwise: Result): Promise<Result> {
+    const { promise, resolve, reject } = Promise.withResolvers<Result>();
+    const timer = this.#options.member.clock.setTimer(probeMaxMs, () => resolve(otherwise));
+    probe.then(resolve, reject);
     return promise.finally(() => timer.cancel());
   }
 

@@ -5,8 +5,9 @@ import * as util from 'node:util';
 type BundledFile = { readonly chunk: string; readonly firstLine: number; readonly source: string };
 
 /** The number of stack frames to search. pino's own frames are on top. */
-const framesMax = 8;
-const filesOfLogger = /\/node_modules\/pino\/|\/logging\/(?:create-logger|find-caller)\.[jt]s$/;
+const framesMax = 9;
+const filesOfLogger =
+  /\/node_modules\/pino\/|\/logging\/(?:create-logger|find-caller|standing-warnings)\.[jt]s$/;
 // release/source-table.ts adds ` chunk,line,source` for each file. The one chunk of the executable has no name.
 const bundledFiles = parseTable('sources of the bundle:');
 

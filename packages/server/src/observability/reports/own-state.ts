@@ -1,5 +1,5 @@
 import type { Store } from '@quorate/kv';
-import type { BackupState, MemberState } from '@quorate/protocol';
+import type { BackupState, MemberState, Settings } from '@quorate/protocol';
 import type { Replica, ReportSource } from '@quorate/replica';
 import type { Space } from '../../platform/disk-space.ts';
 import type { Expiry } from '../../network/tls/credentials.ts';
@@ -20,6 +20,7 @@ export type OwnStateOptions = {
   readonly plaintextUrls: readonly string[];
   /** The state of the continuous backup, if the member has one. */
   readonly backup?: () => BackupState | undefined;
+  readonly checkup?: { settings(): Settings };
 };
 
 /** What this member says about itself, to its own clients and to its peers. */
@@ -58,6 +59,7 @@ export class OwnState implements ReportSource {
       diskHungMs: member.health.diskHungMs,
       leaderPriority: member.health.leaderPriority,
       backup: this.#options.backup?.(),
+      settings: this.#options.checkup?.settings(),
     };
   }
 }

@@ -341,6 +341,8 @@ export type MemberState = {
   leaderPriority?: number | undefined;
   /** Absent if the member has no backup-url. */
   backup?: BackupState | undefined;
+  /** Only for administrators. */
+  settings?: Settings | undefined;
 };
 
 export const MemberState: MessageCodec<MemberState> = {
@@ -364,12 +366,13 @@ export const MemberState: MessageCodec<MemberState> = {
     if (message.diskHungMs !== undefined) writer.uint32(136).uint64(message.diskHungMs);
     if (message.leaderPriority !== undefined) writer.uint32(144).int32(message.leaderPriority);
     if (message.backup !== undefined) BackupState.encode(message.backup, writer.uint32(154).fork()).join();
+    if (message.settings !== undefined) Settings.encode(message.settings, writer.uint32(162).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [], diskHungMs: undefined, leaderPriority: undefined, backup: undefined };
+    const message: MemberState = { version: '', uptimeMs: 0, leader: 0n, term: 0, commitIndex: 0, appliedIndex: 0, revision: 0, sizeBytes: 0, sizeInUseBytes: 0, sizeMaxBytes: 0, diskFreeBytes: 0, diskTotalBytes: 0, memoryBytes: 0, samples: [], certificatesUntilMs: 0, plaintextUrls: [], diskHungMs: undefined, leaderPriority: undefined, backup: undefined, settings: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -430,6 +433,9 @@ export const MemberState: MessageCodec<MemberState> = {
         case 154:
           message.backup = BackupState.decode(reader, reader.uint32());
           break;
+        case 162:
+          message.settings = Settings.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -458,9 +464,94 @@ export const MemberState: MessageCodec<MemberState> = {
       diskHungMs: base.diskHungMs ?? undefined,
       leaderPriority: base.leaderPriority ?? undefined,
       backup: ifPresent(base.backup, BackupState.create),
+      settings: ifPresent(base.settings, Settings.create),
     };
   },
   fromPartial: (base) => MemberState.create(base),
+};
+
+/** The options that all members should share. They hold no secret. */
+export type Settings = {
+  options: Setting[];
+};
+
+export const Settings: MessageCodec<Settings> = {
+  encode(message, writer = new BinaryWriter()) {
+    for (const each of message.options) Setting.encode(each, writer.uint32(10).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: Settings = { options: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.options.push(Setting.decode(reader, reader.uint32()));
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      options: base.options?.map(Setting.create) ?? [],
+    };
+  },
+  fromPartial: (base) => Settings.create(base),
+};
+
+export type Setting = {
+  /** The flag without its dashes. */
+  name: string;
+  /** What is compared between members: the value, or a description of the file that it names. Empty if it is not compared. */
+  effect: string;
+  /** The value to give a new member. Empty if it needs none. */
+  argument: string;
+};
+
+export const Setting: MessageCodec<Setting> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.name !== '') writer.uint32(10).string(message.name);
+    if (message.effect !== '') writer.uint32(18).string(message.effect);
+    if (message.argument !== '') writer.uint32(26).string(message.argument);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: Setting = { name: '', effect: '', argument: '' };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.name = reader.string();
+          break;
+        case 18:
+          message.effect = reader.string();
+          break;
+        case 26:
+          message.argument = reader.string();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      name: base.name ?? '',
+      effect: base.effect ?? '',
+      argument: base.argument ?? '',
+    };
+  },
+  fromPartial: (base) => Setting.create(base),
 };
 
 /** The continuous backup, as one member sees it. The writer knows best: the others look every minute. */

@@ -3,7 +3,7 @@ import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent } from '../../../../wire/message-codec.ts';
 import { definitionOf } from '../../../../deprecated.ts';
-import { BackupState } from '../../v1/reports.ts';
+import { BackupState, Settings } from '../../v1/reports.ts';
 
 export type ReleaseRequest = {
 };
@@ -109,6 +109,10 @@ export type DiagnoseResponse = {
   /** Absent if the member has no backup-url. */
   backup?: BackupState | undefined;
   history?: History | undefined;
+  settings?: Settings | undefined;
+  concerns?: Concerns | undefined;
+  /** The newest chain of this cluster that the member sees at its backup-url. Empty if there is none, absent if unknown. */
+  backupChain?: string | undefined;
 };
 
 export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
@@ -121,12 +125,15 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
     if (message.leaderPriority !== undefined) writer.uint32(48).int32(message.leaderPriority);
     if (message.backup !== undefined) BackupState.encode(message.backup, writer.uint32(58).fork()).join();
     if (message.history !== undefined) History.encode(message.history, writer.uint32(66).fork()).join();
+    if (message.settings !== undefined) Settings.encode(message.settings, writer.uint32(74).fork()).join();
+    if (message.concerns !== undefined) Concerns.encode(message.concerns, writer.uint32(82).fork()).join();
+    if (message.backupChain !== undefined) writer.uint32(90).string(message.backupChain);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DiagnoseResponse = { memberId: 0n, version: '', disk: undefined, peers: [], plaintextUrls: [], leaderPriority: undefined, backup: undefined, history: undefined };
+    const message: DiagnoseResponse = { memberId: 0n, version: '', disk: undefined, peers: [], plaintextUrls: [], leaderPriority: undefined, backup: undefined, history: undefined, settings: undefined, concerns: undefined, backupChain: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -154,6 +161,15 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
         case 66:
           message.history = History.decode(reader, reader.uint32());
           break;
+        case 74:
+          message.settings = Settings.decode(reader, reader.uint32());
+          break;
+        case 82:
+          message.concerns = Concerns.decode(reader, reader.uint32());
+          break;
+        case 90:
+          message.backupChain = reader.string();
+          break;
         default:
           reader.skip(tag);
       }
@@ -171,9 +187,101 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
       leaderPriority: base.leaderPriority ?? undefined,
       backup: ifPresent(base.backup, BackupState.create),
       history: ifPresent(base.history, History.create),
+      settings: ifPresent(base.settings, Settings.create),
+      concerns: ifPresent(base.concerns, Concerns.create),
+      backupChain: base.backupChain ?? undefined,
     };
   },
   fromPartial: (base) => DiagnoseResponse.create(base),
+};
+
+/** What the member itself finds wrong. */
+export type Concerns = {
+  found: Concern[];
+};
+
+export const Concerns: MessageCodec<Concerns> = {
+  encode(message, writer = new BinaryWriter()) {
+    for (const each of message.found) Concern.encode(each, writer.uint32(10).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: Concerns = { found: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.found.push(Concern.decode(reader, reader.uint32()));
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      found: base.found?.map(Concern.create) ?? [],
+    };
+  },
+  fromPartial: (base) => Concerns.create(base),
+};
+
+export type Concern = {
+  /** The name of the check, such as `certificate`. */
+  check: string;
+  /** Otherwise it is a warning. */
+  isFailure: boolean;
+  text: string;
+  advice: string;
+};
+
+export const Concern: MessageCodec<Concern> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.check !== '') writer.uint32(10).string(message.check);
+    if (message.isFailure) writer.uint32(16).bool(message.isFailure);
+    if (message.text !== '') writer.uint32(26).string(message.text);
+    if (message.advice !== '') writer.uint32(34).string(message.advice);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: Concern = { check: '', isFailure: false, text: '', advice: '' };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.check = reader.string();
+          break;
+        case 16:
+          message.isFailure = reader.bool();
+          break;
+        case 26:
+          message.text = reader.string();
+          break;
+        case 34:
+          message.advice = reader.string();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      check: base.check ?? '',
+      isFailure: base.isFailure ?? false,
+      text: base.text ?? '',
+      advice: base.advice ?? '',
+    };
+  },
+  fromPartial: (base) => Concern.create(base),
 };
 
 /** The history of the store, and what the member keeps of it while it leads. */

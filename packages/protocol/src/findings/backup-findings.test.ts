@@ -51,3 +51,9 @@ test('a follower that cannot use the bucket is named', () => {
   const [, second] = found(writing, { ...following, problem: 'denied' });
   assert.equal(second, 'warning: m2 cannot use the backup: denied');
 });
+
+test('a follower that misses what the leader has written is named', () => {
+  const missing = { ...following, ageMs: 240_000 };
+  assert.match(found(writing, missing).join(), /warning: the backup that m2 sees .* last 4 min/);
+  assert.equal(found({ ...writing, ageMs: 240_000 }, missing).length, 1, 'the leader has the cause');
+});

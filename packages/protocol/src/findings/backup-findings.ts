@@ -33,7 +33,7 @@ export function backupFindings(members: readonly BackupMember[]): readonly Backu
   const leader = members.find(({ isLeader }) => isLeader);
   return [
     ...(leader === undefined ? [] : [judgeWriter(leader)]),
-    ...members.flatMap(judgeFollower),
+    ...members.flatMap((member) => judgeFollower(member, leader?.backup?.ageMs ?? 0)),
     ...compareOptions(members),
   ];
 }
@@ -65,8 +65,18 @@ function judgeWriter({ name, backup }: BackupMember): BackupFinding {
 }
 
 /** A follower reads the bucket, too, so its wrong credentials show before it leads. */
-function judgeFollower({ name, isLeader, backup }: BackupMember): readonly BackupFinding[] {
-  if (isLeader || backup === null || backup.problem === null) return [];
+function judgeFollower(
+  { name, isLeader, backup }: BackupMember,
+  writerAgeMs: number,
+): readonly BackupFinding[] {
+  if (isLeader || backup === null) return [];
+  if (backup.problem === null) {
+    if (backup.ageMs < ageLimitsMs.warning || writerAgeMs >= ageLimitsMs.warning) return [];
+    const text = `the backup that ${name} sees in ${backup.url} lacks the changes of the last ${Math.ceil(backup.ageMs / 60_000)} min`;
+    return [
+      { level: 'warning', text, advice: 'Check that a member leads, and that all members share this place.' },
+    ];
+  }
   const text = `${name} cannot use the backup: ${backup.problem}`;
   return [{ level: 'warning', text, advice: 'Fix the cause: this member writes the backup when it leads.' }];
 }

@@ -1,2 +1,0 @@
-export { backupFindings } from './backup-findings.ts';
-export { type UpgradeStage, upgradeStage } from './upgrade-stage.ts';

@@ -1,0 +1,20 @@
+// The rules by which the command and the console judge a cluster. They run in browsers, too.
+export { alarmAdvice, type AlarmType, silentAlarmAdvice } from './alarm-advice.ts';
+export {
+  type BackupFinding,
+  backupFindings,
+  type BackupMoment,
+  type BackupState,
+} from './backup-findings.ts';
+export { type Level, levelOf, limits } from './limits.ts';
+export { type Setting, settingDifferences } from './settings.ts';
+export { shellWord } from './shell-word.ts';
+export {
+  clientUrlOf,
+  parseMemberUrl,
+  planStart,
+  startArguments,
+  type StartedMember,
+  type StartPlan,
+} from './start-arguments.ts';
+export { type UpgradeStage, upgradeStage } from './upgrade-stage.ts';

@@ -1,0 +1,56 @@
+import type { CallStatistics, Histogram } from '@quorate/api/internal';
+import type { diagnostics, Settings } from '@quorate/protocol';
+import type { Replica } from '@quorate/replica';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+import type { MemberSecurity } from '../../network/member-security.ts';
+import type { StandingWarnings } from '../logging/standing-warnings.ts';
+import { concernsOf } from './concerns.ts';
+import { settingsOf, type Trust } from './settings.ts';
+import { readCounts, Trends } from './trends.ts';
+
+type CheckedMember = {
+  readonly configuration: ServerConfiguration;
+  readonly replica: Replica;
+  readonly security: MemberSecurity;
+  readonly warnings: StandingWarnings;
+};
+
+/** What a member knows about its own settings and troubles. Call `stop` at the end. */
+export class Checkup {
+  readonly #member: CheckedMember;
+  readonly #trends: Trends;
+  #known: (Omit<Trust, 'secretIds'> & { readonly settings: Settings }) | null = null;
+
+  constructor(member: CheckedMember, calls: CallStatistics, flushes: Histogram) {
+    const { replica } = member;
+    this.#member = member;
+    this.#trends = new Trends(replica.clock, () => readCounts({ replica, calls }, flushes));
+  }
+
+  /** Kept until a file changes: the console asks every few seconds, and a list of CAs or revocations may be long. */
+  settings(): Settings {
+    const { configuration, security } = this.#member;
+    const { clients, peers } = security.credentials();
+    if (this.#known?.clients !== clients || this.#known.peers !== peers) {
+      const options = settingsOf(configuration, { clients, peers, secretIds: security.secretIds() });
+      this.#known = { clients, peers, settings: { options } };
+    }
+    return this.#known.settings;
+  }
+
+  concerns(): readonly diagnostics.Concern[] {
+    const { replica, security, warnings } = this.#member;
+    const present = concernsOf({
+      nowMs: replica.clock.wallMs(),
+      expiries: security.expiries(),
+      isIsolated: replica.isIsolated,
+      isRotating: security.secretIds().length > 1,
+      warnings: warnings.list(),
+    });
+    return [...present, ...this.#trends.concerns()];
+  }
+
+  stop(): void {
+    this.#trends.stop();
+  }
+}

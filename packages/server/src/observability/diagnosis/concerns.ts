@@ -1,0 +1,59 @@
+import type { diagnostics } from '@quorate/protocol';
+import type { Expiry } from '../../network/tls/credentials.ts';
+
+export type Condition = {
+  readonly nowMs: number;
+  readonly expiries: readonly Expiry[];
+  readonly isIsolated: boolean;
+  /** Whether it trusts two cluster secrets. */
+  readonly isRotating: boolean;
+  /** What the member keeps warning about. */
+  readonly warnings: readonly string[];
+};
+
+/** Neither the log nor the alert warns earlier. */
+const expiryWarningMs = 30 * 86_400_000;
+
+const isolation: diagnostics.Concern = {
+  check: 'data',
+  isFailure: true,
+  text: 'serves nothing, because its data is wrong',
+  advice:
+    'It repairs itself within minutes if a majority has the right data. Otherwise see "A member is damaged" in docs/operating/troubleshooting.md.',
+};
+
+const rotation: diagnostics.Concern = {
+  check: 'secret',
+  isFailure: false,
+  text: 'trusts two cluster secrets',
+  advice:
+    'Complete the rotation: see "quorate secret rotate --help". Until then, the old secret gives full access.',
+};
+
+/** What is wrong with a member right now, by its own knowledge. */
+export function concernsOf({
+  nowMs,
+  expiries,
+  isIsolated,
+  isRotating,
+  warnings,
+}: Condition): diagnostics.Concern[] {
+  const ending = expiries.filter(({ untilMs }) => untilMs - nowMs <= expiryWarningMs);
+  return [
+    ...(isIsolated ? [isolation] : []),
+    ...(isRotating ? [rotation] : []),
+    ...ending.map(({ file, untilMs }) => ({
+      check: 'certificate',
+      isFailure: untilMs <= nowMs,
+      text: `${file} ${untilMs <= nowMs ? 'expired' : 'expires'} on ${new Date(untilMs).toISOString()}`,
+      advice:
+        'Renew it with "quorate certs renew", and copy the files. The member uses them without a restart, and cannot start or connect with expired ones.',
+    })),
+    ...warnings.map((text) => ({
+      check: 'log',
+      isFailure: false,
+      text,
+      advice: "Fix the cause. The member's log has the details.",
+    })),
+  ];
+}

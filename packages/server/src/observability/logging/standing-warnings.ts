@@ -1,0 +1,67 @@
+import type { Clock, Logger } from '@quorate/replica';
+
+const kindsMax = 64;
+const lengthMax = 1_000;
+/** A recurring warning is over after twice its interval of silence, but within these limits. */
+const silenceMs = { min: 120_000, max: 2 * 86_400_000 };
+
+type Recurring = { readonly message: string; readonly timesMs: readonly number[] };
+
+/**
+ * What a member keeps warning about, taken from its log at any log level, so that `quorate doctor` needs no rule for it.
+ *
+ * - A line with the field `standing: KEY` counts until a line of any level has `resolved: KEY`.
+ * - Any other warning or error counts while it recurs, from its third time on.
+ */
+export class StandingWarnings {
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  readonly #standing = new Map<unknown, string>();
+  readonly #recurring = new Map<unknown, Recurring>();
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+    this.#clock = clock;
+  }
+
+  /** Returns a logger that passes every line on to this one. */
+  observe(logger: Logger): Logger {
+    const at = (level: Exclude<keyof Logger, 'child'>) => (fields: object, message: string) => {
+      if ('resolved' in fields) this.#standing.delete(fields.resolved);
+      if (level === 'warn' || level === 'error') this.#record(fields, message.slice(0, lengthMax));
+      logger[level](fields, message);
+    };
+    return {
+      trace: at('trace'),
+      debug: at('debug'),
+      info: at('info'),
+      warn: at('warn'),
+      error: at('error'),
+      child: (fields) => this.observe(logger.child(fields)),
+    };
+  }
+
+  /** The latest message of each warning that still holds. */
+  list(): readonly string[] {
+    const nowMs = this.#clock.monotonicMs();
+    const recurring = [...this.#recurring.values()].filter(({ timesMs: [first = 0, second = 0, last] }) => {
+      if (last === undefined) return false;
+      const intervalMs = Math.min(second - first, last - second);
+      return nowMs - last < Math.min(Math.max(2 * intervalMs, silenceMs.min), silenceMs.max);
+    });
+    return [...new Set([...this.#standing.values(), ...recurring.map(({ message }) => message)])];
+  }
+
+  #record(fields: object, message: string): void {
+    if ('standing' in fields) return setNewest(this.#standing, fields.standing, message);
+    // The diagnosis examines peers and expiry dates itself, and so knows at once when they are in order again.
+    if ('peer' in fields || 'until' in fields) return;
+    const kind = message.replaceAll(/\w+/g, (word) => (/\d/.test(word) ? '0' : word));
+    const earlierMs = this.#recurring.get(kind)?.timesMs.slice(-2) ?? [];
+    setNewest(this.#recurring, kind, { message, timesMs: [...earlierMs, this.#clock.monotonicMs()] });
+  }
+}
+
+function setNewest<Value>(map: Map<unknown, Value>, key: unknown, value: Value): void {
+  map.delete(key);
+  map.set(key, value);
+  if (map.size > kindsMax) map.delete(map.keys().next().value);
+}

@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import type { Alarm, MemberDiagnosis, MemberStatus } from '@quorate/client';
+import { ManualClock } from '@quorate/replica/testing';
+import { checkCluster } from '../../packages/cli/src/command-line/doctor/cluster-checks.ts';
+import type { ExaminedMember } from '../../packages/cli/src/command-line/doctor/examination.ts';
+import { checkMember } from '../../packages/cli/src/command-line/doctor/member-checks.ts';
+import {
+  diagnosisOf,
+  down,
+  examined,
+  gib,
+  statusOf,
+  three,
+} from '../../packages/cli/src/testing/examined-members.ts';
+import { type Condition, concernsOf } from '../../packages/server/src/observability/diagnosis/concerns.ts';
+import { type Counts, Trends } from '../../packages/server/src/observability/diagnosis/trends.ts';
+
+/** The checks that complain. */
+function doctor(members: readonly ExaminedMember[], alarms: readonly Alarm[] = [], committed = 0): string[] {
+  return [
+    ...checkCluster(members, alarms),
+    ...members.flatMap((each) => checkMember(each, String, committed)),
+  ]
+    .filter(({ severity }) => severity !== 'ok')
+    .map(({ check }) => check);
+}
+
+const third = (changes: Partial<ExaminedMember>) => doctor(three.with(2, examined(3, changes)));
+const status = (changes: Partial<MemberStatus>) => third({ status: statusOf(3, changes) });
+const diagnosed = (changes: Partial<MemberDiagnosis>) => third({ diagnosis: diagnosisOf(changes) });
+const disk = (changes: Partial<MemberDiagnosis['disk']>) =>
+  diagnosed({ disk: { ...diagnosisOf().disk, ...changes } });
+const well: Condition = { nowMs: 0, expiries: [], isIsolated: false, isRotating: false, warnings: [] };
+const condition = (changes: Partial<Condition>) =>
+  diagnosed({ concerns: concernsOf({ ...well, ...changes }) });
+const backup = {
+  url: 'file:///b',
+  keyId: null,
+  retentionMs: 1,
+  isWriter: true,
+  ageMs: 0,
+  oldest: null,
+  newest: null,
+  problem: null,
+};
+
+/** The findings so many minutes after the counters have risen. */
+async function after(minutes: number, changes: Partial<Counts>): Promise<string[]> {
+  const clock = new ManualClock();
+  let counts: Counts = {
+    leaderChanges: 0,
+    writesFailed: 0,
+    pendingWrites: 0,
+    handovers: 0,
+    backupGaps: 0,
+    calls: 0,
+    callsFailed: 0,
+    writes: 0,
+    slowWrites: 0,
+    flushes: 0,
+    slowFlushes: 0,
+  };
+  const trends = new Trends(clock, () => counts);
+  counts = { ...counts, ...changes };
+  await clock.advance(minutes * 60_000);
+  trends.stop();
+  return diagnosed({ concerns: trends.concerns() });
+}
+
+test('doctor reports the condition of every alert', async () => {
+  const alerts: Record<string, [string, string[]]> = {
+    Down: ['reachable', doctor(three.map((each) => ({ ...each, ...down })))],
+    NoLeader: [
+      'leader',
+      doctor([1, 2, 3].map((at) => examined(at, { status: statusOf(at, { isLeader: false, leader: 0n }) }))),
+    ],
+    QuorumAtRisk: ['quorum', third(down)],
+    MemberDown: ['reachable', third(down)],
+    MemberAlone: ['leader', status({ leader: 0n })],
+    ManyLeaderChanges: ['elections', await after(15, { leaderChanges: 5 })],
+    DiskHangs: ['disk', disk({ problem: 'the disk hangs' })],
+    SlowDisk: ['slow flushes', await after(5, { flushes: 99, slowFlushes: 1 })],
+    LeaderGaveWay: ['handovers', await after(15, { handovers: 1 })],
+    SlowWrites: ['slow writes', await after(5, { writes: 99, slowWrites: 1 })],
+    WritesPending: ['write queue', await after(5, { pendingWrites: 101 })],
+    MemberLags: ['progress', doctor(three, [], 701)],
+    WritesFail: ['failed writes', await after(10, { writesFailed: 6 })],
+    CallsFail: ['failed calls', await after(5, { calls: 99, callsFailed: 5 })],
+    SpaceLow: ['quota', status({ databaseInUseBytes: 1.61 * gib })],
+    DiskNearlyFull: ['disk', disk({ freeBytes: 9.9 * gib })],
+    Alarm: ['alarms', doctor(three, [{ memberId: 1n, type: 'CORRUPT' }])],
+    MemberIsolated: ['data', condition({ isIsolated: true })],
+    CertificateExpires: [
+      'certificate',
+      condition({ expiries: [{ file: 'a', fromMs: 0, untilMs: 10 * 86_400_000 }] }),
+    ],
+    BackupBehind: [
+      'backup',
+      doctor(
+        three.map((each) => ({ ...each, diagnosis: diagnosisOf({ backup: { ...backup, ageMs: 60_001 } }) })),
+      ),
+    ],
+    BackupNotWritten: ['backup', diagnosed({ backup })],
+    BackupGap: ['backup gaps', await after(60, { backupGaps: 1 })],
+  };
+  const rules = readFileSync(new URL('../../deploy/monitoring/rules.yaml', import.meta.url), 'utf8');
+  assert.deepEqual(
+    Object.keys(alerts),
+    rules.match(/(?<=- alert: )\w+/g)?.map((name) => name.replace('Quorate', '')),
+  );
+  for (const [alert, [check, found]] of Object.entries(alerts)) assert.ok(found.includes(check), alert);
+});
+
+test('doctor forgets what is over, and passes what is within the limits', async () => {
+  assert.deepEqual(await after(61, { backupGaps: 1, leaderChanges: 9, calls: 9, callsFailed: 9 }), []);
+  assert.deepEqual(await after(5, { leaderChanges: 4, calls: 100, callsFailed: 5, pendingWrites: 100 }), []);
+  assert.deepEqual(condition({}), []);
+});
+
+test('doctor reports what a member keeps warning about', () => {
+  assert.deepEqual(condition({ isRotating: true, warnings: ['no audit log'] }), ['secret', 'log']);
+});
