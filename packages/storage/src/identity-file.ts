@@ -23,6 +23,10 @@ export type Identity = {
   readonly unpublished?: true;
   /** Where the cluster's first state came from, if this member was restored or recovered. */
   readonly origin?: Origin;
+  /** Set in place of `origin` if the member was restored from a file in etcd's format, which names no cluster. */
+  readonly fromEtcd?: true;
+  /** How the member was last started: with `force-new-cluster`, and with no other member in its list. */
+  readonly lastStart?: { readonly wasForced: boolean; readonly wasListedAlone: boolean };
 };
 
 type Origin = {
@@ -73,6 +77,8 @@ export async function writeIdentity(
         : { joinedPeers: identity.joinedPeers.map(({ id, urls }) => ({ id: id.toString(16), urls })) }),
       ...(identity.unpublished === undefined ? {} : { unpublished: true }),
       origin: identity.origin,
+      fromEtcd: identity.fromEtcd,
+      lastStart: identity.lastStart,
     },
     (_, value: unknown) => (typeof value === 'bigint' ? value.toString(16) : value),
     2,
@@ -141,8 +147,15 @@ function parseIdentity(text: string, path: string): IdentityFile {
     ...(joinedPeers === undefined ? {} : { joinedPeers: parsePeers(joinedPeers, path) }),
     ...(unpublished === true ? ({ unpublished } as const) : {}),
     ...(origin === undefined ? {} : { origin: parseOrigin(origin, path) }),
+    ...(fields['fromEtcd'] === true ? ({ fromEtcd: true } as const) : {}),
+    ...(fields['lastStart'] === undefined ? {} : { lastStart: parseLastStart(fields['lastStart']) }),
   };
   return { identity, formatVersion: version };
+}
+
+function parseLastStart(value: unknown): NonNullable<Identity['lastStart']> {
+  const { wasForced, wasListedAlone } = (value ?? {}) as Record<string, unknown>;
+  return { wasForced: wasForced === true, wasListedAlone: wasListedAlone === true };
 }
 
 function parseOrigin(value: unknown, path: string): Origin {

@@ -30,7 +30,7 @@ export function originOf(
   { clusterId: sourceId }: Source,
   { bumpRevision, replaces }: RestorePlan,
   startRevision: number,
-): Pick<Identity, 'origin'> {
-  if (sourceId === null) return {};
+): Pick<Identity, 'origin' | 'fromEtcd'> {
+  if (sourceId === null) return { fromEtcd: true };
   return { origin: { sourceId, sourceRevision: startRevision - bumpRevision, startRevision, replaces } };
 }
