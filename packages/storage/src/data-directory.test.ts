@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
-import { DataDirectory } from './data-directory.ts';
+import { DataDirectory, setAsideMember } from './data-directory.ts';
 import type { Identity } from './identity-file.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 import { StorageError } from './storage-error.ts';
@@ -420,4 +420,22 @@ test('of two processes that start on one new directory one succeeds, and the oth
   const successor = await DataDirectory.open({ fileSystem: new NodeFileSystem(), path, identity, random });
   assert.equal(successor.isNew, false);
   await successor.close();
+});
+
+test('the log of a member that is set aside survives a power loss at any step, and the directory gets a new owner', async () => {
+  for (let step = 1, isDone = false; !isDone; step += 1) {
+    const disk = await usedDisk(3, step);
+    const failing = disk.operations + step;
+    disk.fault = ({ number }) => (number === failing ? { kind: 'fail', code: 'EIO' } : null);
+    await Promise.allSettled([setAsideMember(new MemoryFileSystem(disk), dataPath)]);
+    isDone = disk.operations < failing;
+    disk.fault = () => null;
+    disk.killProcesses();
+    disk.losePower();
+    const fileSystem = new MemoryFileSystem(disk);
+    await setAsideMember(fileSystem, dataPath);
+    const kept = await WriteAheadLog.open({ fileSystem, directory: `${dataPath}/log.damaged`, random });
+    assert.equal(kept.lastIndex, 3, `step ${step}`);
+    assert.ok((await openOn(disk, { ...identity, memberId: toMemberId(9n) })).isNew);
+  }
 });

@@ -197,29 +197,12 @@ export class DataDirectory {
   /** @deprecated Call it without options. This form can set the snapshots aside too, and resolves to all new paths. */
   setAsideState(options: { readonly snapshots: boolean }): Promise<readonly string[]>;
   async setAsideState(options?: { readonly snapshots: boolean }): Promise<string | null | readonly string[]> {
-    const state = await this.#setAside(this.stateDirectory);
+    const state = await setAside(this.#fileSystem, this.path, this.stateDirectory);
     if (options === undefined) return state;
-    const snapshots = options.snapshots ? await this.#setAside(this.snapshotDirectory) : null;
+    const snapshots = options.snapshots
+      ? await setAside(this.#fileSystem, this.path, this.snapshotDirectory)
+      : null;
     return [state, snapshots].filter((path) => path !== null);
-  }
-
-  async #setAside(directory: string): Promise<string | null> {
-    try {
-      const names = await this.#fileSystem.list(this.path);
-      const name = directory.slice(this.path.length + 1);
-      if (!names.includes(name)) return null;
-      const base = `${name}.damaged`;
-      for (const copy of surplusCopies(names.filter((other) => copyNumber(other, base) > 0))) {
-        await emptyCopy(this.#fileSystem, `${this.path}/${copy}`);
-      }
-      const aside = nextCopyName(names, base);
-      await this.#fileSystem.rename(directory, `${this.path}/${aside}`);
-      await this.#fileSystem.makeDirectory(directory);
-      await this.#fileSystem.syncDirectory(this.path);
-      return `${this.path}/${aside}`;
-    } catch (error) {
-      throw toStorageError(error, 'setting aside the state in', this.path);
-    }
   }
 
   /** Replaces the identity. It is durable when the promise resolves. */
@@ -248,6 +231,56 @@ export class DataDirectory {
   async close(): Promise<void> {
     await this.#lock.release();
   }
+}
+
+/**
+ * Renames the log and all other data of a member that must never run again, so that the directory can have another owner.
+ * Resolves to the new paths. After an interruption the directory is damaged or empty, and the call can be repeated. Only
+ * the first and the latest two copies keep their files. Rejects as `DataDirectory.open` does.
+ */
+export async function setAsideMember(fileSystem: FileSystem, dataDir: string): Promise<readonly string[]> {
+  const path = withoutLastSlashes(dataDir);
+  const lock = await takeLock(fileSystem, path);
+  try {
+    const parts = partsOf(path);
+    // What marks the directory as damaged must last: an identity without a log, or a log without an identity.
+    if (!(await listIfPresent(fileSystem, path)).includes('identity.json')) parts.reverse();
+    const moved: (string | null)[] = [];
+    for (const part of parts) {
+      if ((await listIfPresent(fileSystem, part)).length > 0)
+        moved.push(await setAside(fileSystem, path, part));
+    }
+    await markDiscarded(fileSystem, path);
+    await finishDiscarding(fileSystem, path);
+    return moved.filter((each) => each !== null);
+  } finally {
+    await lock.release();
+  }
+}
+
+async function setAside(fileSystem: FileSystem, path: string, directory: string): Promise<string | null> {
+  try {
+    const names = await fileSystem.list(path);
+    const name = directory.slice(path.length + 1);
+    if (!names.includes(name)) return null;
+    const base = `${name}.damaged`;
+    for (const copy of surplusCopies(names.filter((other) => copyNumber(other, base) > 0))) {
+      await emptyCopy(fileSystem, `${path}/${copy}`);
+    }
+    const aside = nextCopyName(names, base);
+    await fileSystem.rename(directory, `${path}/${aside}`);
+    // The new directory must not reach the disk before the old one has its new name.
+    await fileSystem.syncDirectory(path);
+    await fileSystem.makeDirectory(directory);
+    await fileSystem.syncDirectory(path);
+    return `${path}/${aside}`;
+  } catch (error) {
+    throw toStorageError(error, 'setting aside damaged data in', path);
+  }
+}
+
+function partsOf(path: string): string[] {
+  return [logDirectory(path), snapshotDirectory(path), stateDirectory(path), durabilityDirectory(path)];
 }
 
 function newFile(identity: Identity): IdentityFile {
@@ -299,13 +332,7 @@ async function finishDiscarding(fileSystem: FileSystem, path: string): Promise<v
   const present = new Set(await listIfPresent(fileSystem, path));
   if (!present.has(mark.slice(path.length + 1))) return;
   try {
-    const parts = [
-      logDirectory(path),
-      snapshotDirectory(path),
-      stateDirectory(path),
-      durabilityDirectory(path),
-    ];
-    for (const directory of parts.filter((each) => present.has(each.slice(path.length + 1)))) {
+    for (const directory of partsOf(path).filter((each) => present.has(each.slice(path.length + 1)))) {
       for (const name of await fileSystem.list(directory)) await fileSystem.remove(`${directory}/${name}`);
       // Also if it is empty: an interrupted attempt may have removed the names, and not durably.
       await fileSystem.syncDirectory(directory);
@@ -319,7 +346,7 @@ async function finishDiscarding(fileSystem: FileSystem, path: string): Promise<v
 }
 
 /** Creates a directory and its missing parents. Their names are not durable yet. */
-async function createDirectories(fileSystem: FileSystem, path: string): Promise<void> {
+export async function createDirectories(fileSystem: FileSystem, path: string): Promise<void> {
   const parent = dirname(path);
   try {
     await fileSystem.makeDirectory(path);
