@@ -4,3 +4,12 @@ export { LargestPrefixes } from './integrity/largest-prefixes.ts';
 export { defaultVersionPolicy } from './options/version-policy.ts';
 export { Rotation } from './reads/rotation.ts';
 export { defaultRetention, type RetentionPolicy } from './options/history-options.ts';
+export { type Admission, admit } from './membership/admission.ts';
+export {
+  type Asked,
+  type Description,
+  findOwn,
+  findPlace,
+  type Found,
+  type Joined,
+} from './membership/find-place.ts';

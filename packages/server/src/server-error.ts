@@ -16,6 +16,7 @@ import type { StorageErrorCode } from '@quorate/storage';
  * - `clusters-differ`: the named members belong to several clusters.
  * - `not-added`: the cluster does not know this member. Add it first.
  * - `already-started`: this member has run before, but its data is not in this directory.
+ * - `runs-alone`: the directory has a cluster of this member alone, and the configuration names others.
  * - `discovery-failed`: the members could not be found by DNS.
  * - `unusable-token-key`: a key that `auth-token` names is missing, or does not fit.
  * - `unusable-backup`: a file or a variable for `backup-url` is missing or wrong. A bucket that fails does not stop a start.
@@ -37,6 +38,7 @@ export type ServerErrorCode =
   | 'clusters-differ'
   | 'not-added'
   | 'already-started'
+  | 'runs-alone'
   | 'discovery-failed'
   | 'unusable-token-key'
   | 'unusable-backup'

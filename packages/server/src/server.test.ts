@@ -488,6 +488,55 @@ test('a repair keeps the members that were added after force-new-cluster', async
   await server.close();
 });
 
+/** The content of all files but those of the lock. */
+async function filesOf(directory: string): Promise<readonly unknown[]> {
+  const entries = await readdir(directory, { recursive: true, withFileTypes: true });
+  const files = entries.filter((each) => each.isFile() && !each.name.startsWith('lock'));
+  return Promise.all(
+    files.map(async ({ parentPath, name }) => [name, await readFile(join(parentPath, name))]),
+  );
+}
+
+test('a member that has run alone refuses a longer list, also with the directory of an earlier release', async () => {
+  const directory = await newDirectory();
+  await (await start(alone(directory))).close();
+  const longer = alone(directory, { 'initial-cluster': 'n1=http://127.0.0.1:2380,n2=http://127.0.0.1:1' });
+  const before = await filesOf(directory);
+  await assert.rejects(start(longer), { code: 'runs-alone', message: /member add n2/ });
+  assert.deepEqual(await filesOf(directory), before);
+  const file = join(directory, 'identity.json');
+  await writeFile(
+    file,
+    JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), lastStart: undefined }),
+  );
+  await assert.rejects(start(longer), { code: 'runs-alone' });
+});
+
+test('force-new-cluster changes nothing in a refused start, and acts again only after a start without it', async () => {
+  const directory = await newDirectory();
+  const force = { 'force-new-cluster': 'true' };
+  const membersAfter = async (settings = {}): Promise<number> => {
+    const server = await start(alone(directory, settings));
+    const { length } = server.status().configuration.addresses;
+    const addition = MemberAddRequest.create({ peerURLs: ['http://127.0.0.1:1'] });
+    if (length === 1) await clientOf(server).cluster.memberAdd(addition);
+    await server.close();
+    return length;
+  };
+  await membersAfter();
+  const before = await filesOf(directory);
+  for (const slip of [
+    { 'initial-cluster-token': 'other' },
+    { 'audit-log': join(directory, 'no', 'audit') },
+  ]) {
+    await assert.rejects(start(alone(directory, { ...force, ...slip })), ServerError);
+    assert.deepEqual(await filesOf(directory), before);
+  }
+  const counts: number[] = [];
+  for (const settings of [force, force, {}, force]) counts.push(await membersAfter(settings));
+  assert.deepEqual(counts, [1, 2, 2, 1]);
+});
+
 test('one port serves with and without TLS, and host-whitelist holds only without', async () => {
   const port = await freePort();
   const urls = [`http://127.0.0.1:${port}`, `https://127.0.0.1:${port}`];

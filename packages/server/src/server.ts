@@ -1,3 +1,4 @@
+import { dirname, relative, resolve } from 'node:path';
 import {
   type Api,
   type ApiOptions,
@@ -7,11 +8,13 @@ import {
   LoginAttempts,
   PasswordHashes,
   Publication,
+  type Tokens,
 } from '@quorate/api/internal';
 import type { BackupState } from '@quorate/protocol';
 import { logged } from '@quorate/protocol/internal';
 import { type Logger, type Replica, ReplicaError } from '@quorate/replica';
 import { CleanupStack } from '@quorate/replica/internal';
+import { createDirectories } from '@quorate/storage/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { BcryptThreads } from './authentication/bcrypt-threads.ts';
 import { openTokens } from './authentication/open-tokens.ts';
@@ -28,16 +31,20 @@ import { type MemberHost, openConfiguredMember } from './lifecycle/configured-me
 import { discoverMembers } from './lifecycle/discovery/discover-members.ts';
 import { type Dns, SystemDns } from './lifecycle/discovery/dns.ts';
 import { compareWithLog } from './lifecycle/joining/compare-with-log.ts';
-import { discardFalseStart } from './lifecycle/joining/discard-false-start.ts';
+import { admitsItself, type JoiningHooks } from './lifecycle/joining/found-or-join.ts';
+import { type Loss, lossOf } from './lifecycle/joining/replace-member.ts';
+import { recordStart } from './lifecycle/last-start.ts';
 import { type Ports, takePorts } from './lifecycle/ports.ts';
-import { restartAlone } from './lifecycle/recovery/restart-alone.ts';
+import { prepareData } from './lifecycle/prepare-data.ts';
 import { RepairingServer } from './lifecycle/repairing-server.ts';
 import type { RunningServer } from './lifecycle/running-server.ts';
 import { toServerError } from './lifecycle/to-server-error.ts';
 import { MemberSecurity } from './network/member-security.ts';
 import { AuditLog } from './observability/audit-log.ts';
+import { Checkup } from './observability/diagnosis/checkup.ts';
 import { Diagnosis } from './observability/diagnosis/diagnosis.ts';
 import { historyState } from './observability/diagnosis/history-state.ts';
+import { StandingWarnings } from './observability/logging/standing-warnings.ts';
 import { MemberRegistry } from './observability/metrics/member-registry.ts';
 import { MetricsHistory } from './observability/reports/metrics-history.ts';
 import { OwnState } from './observability/reports/own-state.ts';
@@ -47,7 +54,7 @@ import { SystemClock } from './platform/system-clock.ts';
 import { SystemRandom } from './platform/system-random.ts';
 import { ServerError } from './server-error.ts';
 
-export type StartOptions = {
+export type StartOptions = JoiningHooks & {
   readonly logger: Logger;
   /** The version of this release. Peers can ask for it. */
   readonly version: string;
@@ -57,12 +64,15 @@ export type StartOptions = {
   readonly dns?: Dns;
   /** Whether the process does other work too. The default of `memory-budget-bytes` is smaller then. Default: false. */
   readonly isEmbedded?: boolean;
+  /** Asked when a member that admits itself was removed: whether it deletes its data and joins again. Default: no. */
+  readonly returnsAfterRemoval?: () => boolean;
 };
 
 /**
  * Starts one member. It takes the ports first, because they are most often wrong, and nothing has been written by then.
  * Then it opens the data directory, the log and the engine, connects to the peers, and serves clients. If the state
- * machine is damaged, the member restarts and rebuilds it.
+ * machine is damaged, the member restarts and rebuilds it. With a cluster secret or `admit`, a member whose log is lost
+ * or damaged returns as a new one, and the start waits until the cluster has added that.
  *
  * Rejects with a `ServerError`, and then leaves nothing behind except files in the data directory.
  */
@@ -70,27 +80,31 @@ export async function startServer(
   configuration: ServerConfiguration,
   options: StartOptions,
 ): Promise<RunningServer> {
-  let isRepair = false;
-  return RepairingServer.open(async (signal) => {
-    try {
-      // A repair must not expel the members that have joined since the first start.
-      const forceNewCluster = configuration.forceNewCluster && !isRepair;
-      const server = await start({ ...configuration, forceNewCluster }, options, signal);
-      isRepair = true;
-      return server;
-    } catch (error) {
-      throw toServerError(error);
-    }
-  }, options);
+  const { admit, returnsAfterRemoval } = options;
+  const curable = (failure: Error): Loss | null => {
+    // The data of a member that is to be recovered is the last there is.
+    if (!admitsItself({ configuration, admit }) || configuration.forceNewCluster) return null;
+    const loss = lossOf(failure);
+    return loss?.kind === 'removed' && returnsAfterRemoval?.() !== true ? null : loss;
+  };
+  return RepairingServer.open(
+    async (signal, loss) =>
+      start(configuration, options, signal, loss).catch((error: unknown) => {
+        throw toServerError(error);
+      }),
+    { ...options, lossOf: curable },
+  );
 }
 
 async function start(
   configuration: ServerConfiguration,
   options: StartOptions,
   signal: AbortSignal | undefined,
+  loss: Loss | null,
 ): Promise<RunningServer> {
-  const { logger, version } = options;
   const clock = new SystemClock();
+  const warnings = new StandingWarnings(clock);
+  const logger = warnings.observe(options.logger);
   const random = new SystemRandom();
   const metrics = new MemberRegistry();
   const fileSystem = new NodeFileSystem();
@@ -104,21 +118,25 @@ async function start(
   const ports = await takePorts(configuration, { security, clock, ...memory }, parts);
   const { listenClientUrls: clientListener, listenPeerUrls: peerListener } = ports;
   throwIfCancelled(signal);
-  await restartAlone({ configuration, fileSystem, random, logger });
   const founders = memoized(async () =>
     discoverMembers(configuration, { dns: options.dns ?? new SystemDns(), clock, signal }),
   );
   const network = { peerListener, links: security.links };
-  const shared = { fileSystem, clock, random, logger, version, metrics, signal };
+  const shared = { ...options, logger, fileSystem, clock, random, metrics, signal };
   const host = { ...shared, ...network, ...memory, backup: backup?.options };
-  await discardFalseStart({ ...host, configuration });
-  const replica = await openConfiguredMember(configuration, founders, host);
+  // These can refuse the start, so they come before the data is touched.
+  const keys = { current: () => replica.store.auth.tokenKey };
+  const tokens = await openTokens(configuration, keys, clock, logger);
+  const audit = await openAuditLog(configuration, host, parts);
+  await prepareData(configuration, founders, host, loss);
+  const replica: Replica = await openConfiguredMember(configuration, founders, host);
   parts.defer(async () => replica.close());
+  await recordStart(replica, configuration);
   throwIfCancelled(signal);
   const { memberId, configuration: inForce } = replica.status();
   for (const warning of compareWithLog(configuration, memberId, inForce)) logger.warn(...logged({}, warning));
 
-  const running: RunningMember = { configuration, replica, host, security, backup, parts };
+  const running = { configuration, replica, host, security, warnings, backup, tokens, audit, parts };
   const api = await serveClients(running, ports);
   const ready = publish(running, api, clientListener.urls);
   scheduleBackups(running);
@@ -160,7 +178,10 @@ type RunningMember = {
   readonly replica: Replica;
   readonly host: MemberHost;
   readonly security: MemberSecurity;
+  readonly warnings: StandingWarnings;
   readonly backup: MemberBackup | undefined;
+  readonly tokens: Tokens;
+  readonly audit: AuditLog | undefined;
   readonly parts: CleanupStack;
 };
 
@@ -196,7 +217,6 @@ function publish(
 async function serveClients(running: RunningMember, ports: Ports): Promise<Api> {
   const { configuration, replica: member, host, parts } = running;
   const { clock, random, logger, metrics, budget } = host;
-  const keys = { current: () => member.store.auth.tokenKey };
   const { passwordHash, bcryptCost = defaultBcryptCost } = configuration;
   const bcrypt = new BcryptThreads();
   const passwords = new PasswordHashes({ bcrypt, bcryptCost: passwordHash === 'bcrypt' ? bcryptCost : null });
@@ -219,11 +239,11 @@ async function serveClients(running: RunningMember, ports: Ports): Promise<Api> 
       space: async () => readSpace(`${configuration.dataDir}/snapshot`),
     },
     authentication: {
-      tokens: await openTokens(configuration, keys, clock, logger),
+      tokens: running.tokens,
       passwords,
       attempts: new LoginAttempts(clock),
     },
-    audit: await openAuditLog(running),
+    audit: running.audit,
     metrics: async () => metrics.read(),
     ...observe(running),
   });
@@ -239,10 +259,18 @@ async function serveClients(running: RunningMember, ports: Ports): Promise<Api> 
 }
 
 /** It is closed after the last call has ended. */
-async function openAuditLog({ configuration, host, parts }: RunningMember): Promise<AuditLog | undefined> {
+async function openAuditLog(
+  configuration: ServerConfiguration,
+  host: MemberHost,
+  parts: CleanupStack,
+): Promise<AuditLog | undefined> {
   const { auditLog: path, auditLogCalls: calls } = configuration;
   if (path === null) return undefined;
   const { clock, logger } = host;
+  // The file may be in or beside a data directory that the first start has yet to create.
+  const folder = dirname(resolve(path));
+  if (!relative(folder, configuration.dataDir).startsWith('..'))
+    await createDirectories(host.fileSystem, folder);
   const log = await AuditLog.open({ path, calls, clock, logger: logger.child({ component: 'audit' }) });
   parts.defer(async () => log.close());
   return log;
@@ -266,7 +294,9 @@ function observe(running: RunningMember): Pick<ApiOptions, 'statistics' | 'diagn
   });
   parts.defer(() => history.stop());
   const backup = (): BackupState | undefined => running.backup?.report(member.backupStatus());
-  const own = new OwnState({ member, history, version, space, security, plaintextUrls, backup });
+  const checkup = new Checkup(running, statistics, metrics.logFlushes);
+  parts.defer(() => checkup.stop());
+  const own = new OwnState({ member, checkup, history, version, space, security, plaintextUrls, backup });
   member.reportFrom(own);
   const diagnosis = new Diagnosis({
     member,
@@ -275,6 +305,8 @@ function observe(running: RunningMember): Pick<ApiOptions, 'statistics' | 'diagn
     dataDirectory,
     plaintextUrls,
     backup,
+    checkup,
+    bucket: running.backup,
     history: () => historyState(member.store, retentionOf(configuration)),
   });
   return { statistics, diagnosis, reports: new ClusterReports({ member, own }) };

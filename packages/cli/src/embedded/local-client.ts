@@ -19,7 +19,8 @@ import type { Trouble } from './member-trouble.ts';
 
 /** A member in this process, as its client sees it. */
 export interface LocalMember {
-  readonly api: Pick<RunningServer, 'methods'>;
+  /** It has no methods while it waits to become a member. */
+  readonly api: { readonly methods: RunningServer['methods'] | null };
   readonly name: string;
   trouble(): Trouble | null;
 }
@@ -108,7 +109,7 @@ export class LocalConnection implements Connection, OperationConnection {
     { path, body, timeoutMs, session }: UnaryAttempt,
     signal: CallSignal,
   ): Promise<UnaryResult> {
-    const method = this.#member.api.methods.get(path);
+    const method = this.#member.api.methods?.get(path);
     if (method?.kind !== 'unary') return this.#askStream(path, body, timeoutMs, signal);
     const fields = session === null ? {} : { [sessionKey]: toSessionMetadata(session) };
     try {
@@ -138,8 +139,8 @@ export class LocalConnection implements Connection, OperationConnection {
   }
 
   #open(path: string, fields: Readonly<Record<string, string>>, signal: CallSignal): LocalStream {
-    const method = this.#member.api.methods.get(path);
-    return new LocalStream(method, path, this.#call(signal, null, fields), signal);
+    const { methods } = this.#member.api;
+    return new LocalStream(methods && methods.get(path), path, this.#call(signal, null, fields), signal);
   }
 
   #call(

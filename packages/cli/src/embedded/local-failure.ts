@@ -18,6 +18,10 @@ export function unknownMethod(path: string): TransportFailure {
   return failureOf(new ApiError('unimplemented', `there is no method ${path}`, 'none'));
 }
 
+export function notStarted(): TransportFailure {
+  return failureOf(new ApiError('unavailable', 'the member has not started yet', 'none'));
+}
+
 export function noAnswer(): TransportFailure {
   return failureOf(new ApiError('deadline-exceeded', 'the member gave no answer in time', 'unknown'));
 }

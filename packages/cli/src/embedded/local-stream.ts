@@ -2,7 +2,7 @@ import type { MessageStream, TransportFailure } from '@quorate/client';
 import { Inbox } from '@quorate/protocol/internal';
 import type { ApiMethod, IncomingCall } from '@quorate/server';
 import type { CallSignal } from './call-signal.ts';
-import { failureOf, unknownMethod } from './local-failure.ts';
+import { failureOf, notStarted, unknownMethod } from './local-failure.ts';
 
 /** A stream to the API of a member in the same process. */
 export class LocalStream implements MessageStream {
@@ -10,8 +10,8 @@ export class LocalStream implements MessageStream {
   readonly #signal: CallSignal;
   readonly #answers: AsyncGenerator<Uint8Array, TransportFailure | null, undefined>;
 
-  /** Aborts the signal of the call when the stream has ended. */
-  constructor(method: ApiMethod | undefined, path: string, call: IncomingCall, signal: CallSignal) {
+  /** Aborts the signal of the call when the stream has ended. `method` is null while the member has none. */
+  constructor(method: ApiMethod | undefined | null, path: string, call: IncomingCall, signal: CallSignal) {
     this.#signal = signal;
     this.#answers = this.#receive(method, path, call);
     signal.addEventListener('abort', () => {
@@ -43,7 +43,7 @@ export class LocalStream implements MessageStream {
   }
 
   async *#receive(
-    method: ApiMethod | undefined,
+    method: ApiMethod | undefined | null,
     path: string,
     call: IncomingCall,
   ): AsyncGenerator<Uint8Array, TransportFailure | null, undefined> {
@@ -54,7 +54,7 @@ export class LocalStream implements MessageStream {
         const { value } = await this.#requests[Symbol.asyncIterator]().next();
         for await (const messages of method.invoke(value?.[0] ?? new Uint8Array(), call)) yield* messages;
       } else {
-        return unknownMethod(path);
+        return method === null ? notStarted() : unknownMethod(path);
       }
       return null;
     } catch (error) {

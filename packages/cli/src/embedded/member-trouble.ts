@@ -1,4 +1,4 @@
-import { adviceOfLine } from '@quorate/protocol/internal';
+import { adviceOfLine, canonicalUrl } from '@quorate/protocol/internal';
 import { isVoter } from '@quorate/raft';
 import type { RunningServer } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
@@ -30,7 +30,7 @@ export function findTrouble(server: Server, addresses: Addresses, words: OptionW
   const list = away
     .map((peer) => {
       const { name, urls, problem } = peer;
-      const listed = addresses.initialCluster.find(({ peerUrl }) => urls.includes(peerUrl));
+      const listed = addresses.initialCluster.find(({ peerUrl }) => urls.map(canonicalUrl).includes(peerUrl));
       return `${listed?.name ?? name} at ${hosts(urls)} (${words.text(adviceOfLine(peer, problem ?? ''))})`;
     })
     .join(', ');
@@ -67,7 +67,7 @@ function findMisplacement(server: Server, addresses: Addresses): Trouble | null 
     return { cause, hint: 'Open it with members.' };
   }
   const [url = ''] = addresses.initialAdvertisePeerUrls;
-  if (known.includes(url)) return null;
+  if (known.map(canonicalUrl).includes(url)) return null;
   return {
     cause: `the cluster knows it as ${known.join(', ')}, but members makes it ${url}, and a change of members alone moves nobody`,
     hint: `Let a running member call client.updateMember(0x${memberId.toString(16)}n, ['${url}']). If all have moved, see "Change addresses" in the guide for Node.js.`,

@@ -1,5 +1,6 @@
 import type { QuorateClient } from '@quorate/client';
-import { type RunningServer, ServerError, startServer } from '@quorate/server';
+import { canonicalUrl } from '@quorate/protocol/internal';
+import { type RunningServer, ServerError } from '@quorate/server';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
 import { readVersion } from '../version.ts';
 import { checkOptions } from './check-options.ts';
@@ -9,6 +10,8 @@ import { MemberClient } from './member-client.ts';
 import { configure } from './member-configuration.ts';
 import { memberLogger } from './member-logger.ts';
 import type { OpenMemberOptions } from './member-options.ts';
+import { withClientTls } from './member-secret.ts';
+import { MemberStart } from './member-start.ts';
 import { findTrouble, stopped } from './member-trouble.ts';
 import { OptionWords } from './option-words.ts';
 
@@ -18,27 +21,31 @@ export async function startMember(given: OpenMemberOptions, surplus: unknown): P
   const configuration = configure(options);
   const { settings = {}, signal } = options;
   const words = new OptionWords(settings, configuration.initialAdvertisePeerUrls[0]);
-  const server = await startServer(configuration, {
+  const canGrow = configuration.initialClusterState === 'auto' && configuration.clusterSecret !== undefined;
+  const start = new MemberStart(configuration, {
     logger: memberLogger(options, configuration, words),
     version: readVersion(),
     isEmbedded: true,
-    ...(signal === undefined ? {} : { signal }),
-  }).catch((error: unknown) => {
-    throw words.error(error);
+  });
+  await start.underWay(signal).catch((error: unknown) => {
+    const isAlone = error instanceof ServerError && error.code === 'runs-alone' && !canGrow;
+    throw isAlone ? new ConfigurationError([growingTooFast]) : words.error(error);
   });
   let member: EmbeddedMember | null = null;
   try {
-    member = embed(server, configuration, options, words);
-    if (options.members !== undefined) await settleAddress(server, member.client, configuration);
+    member = embed(start, configuration, await withClientTls(options, configuration), words);
+    if (options.members !== undefined && start.server !== null) {
+      await settleAddress(start.server, member.client, configuration);
+    }
     return member;
   } catch (error) {
-    await (member ?? server).close();
+    await (member ?? start).close();
     throw error;
   }
 }
 
 function embed(
-  server: RunningServer,
+  start: MemberStart,
   configuration: ServerConfiguration,
   options: OpenMemberOptions,
   words: OptionWords,
@@ -47,19 +54,22 @@ function embed(
   const ready = Promise.withResolvers<void>();
   // A program need not look at `ready`. It learns of a failure from `failed` and from its calls.
   ready.promise.catch(() => undefined);
-  void server.ready.then(ready.resolve);
+  void start.ready.then(ready.resolve);
   let failure: Error | null = null;
-  const failed = server.failed.then((error) => {
+  const failed = start.failed.then((error) => {
     failure = words.error(error);
     ready.reject(failure);
     return failure;
   });
-  const trouble = () => (failure === null ? findTrouble(server, configuration, words) : stopped(failure));
+  const trouble = () => {
+    if (failure !== null) return stopped(failure);
+    return start.waiting ?? (start.server && findTrouble(start.server, configuration, words));
+  };
   const client = new MemberClient(
-    { api: server, name, trouble },
+    { api: start, name, trouble },
     {
       ...options,
-      clientUrls: configuration.advertiseClientUrls ?? server.clientUrls,
+      clientUrls: configuration.advertiseClientUrls ?? start.clientUrls,
       peerUrls: configuration.initialAdvertisePeerUrls,
     },
   );
@@ -68,17 +78,17 @@ function embed(
     const message = `member ${name} was closed before it was ready${reason === undefined ? '' : `: it ${reason}`}`;
     ready.reject(new ServerError('start-cancelled', message));
     await client.close();
-    await server.close();
+    await start.close();
   };
   return {
     client,
     ready: ready.promise,
     failed,
     get clientUrls() {
-      return server.clientUrls;
+      return start.clientUrls;
     },
     get isLeader() {
-      return server.status().role === 'leader';
+      return start.server?.status().role === 'leader';
     },
     saveBackup: async (file) => saveMemberBackup(client, file),
     close,
@@ -90,13 +100,13 @@ function embed(
 async function settleAddress(
   server: RunningServer,
   client: QuorateClient,
-  { initialCluster, initialAdvertisePeerUrls: peerUrls }: ServerConfiguration,
+  { initialAdvertisePeerUrls: peerUrls }: ServerConfiguration,
 ): Promise<void> {
   const { memberId, configuration } = server.status();
   const [own, ...others] = configuration.addresses;
   if (own?.id !== memberId || others.length > 0) return;
-  if (initialCluster.length > 1) throw new ConfigurationError([growingTooFast]);
-  if (own.peerUrls.join() !== peerUrls.join()) await client.updateMember(memberId, peerUrls);
+  if (own.peerUrls.map(canonicalUrl).join() !== peerUrls.join())
+    await client.updateMember(memberId, peerUrls);
 }
 
 /** The others would found a cluster of their own, without the data of this member. */

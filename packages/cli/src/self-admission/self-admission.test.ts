@@ -77,19 +77,10 @@ describe('a member that admits itself', () => {
     });
   }
 
-  /** A member that stops itself with these errors, one after the other, and then runs until it is stopped. */
-  function failing(...codes: readonly ('not-added' | 'already-started' | 'removed')[]) {
-    const left = codes.map((code) => new Error(code, { cause: new ServerError(code, code) }));
-    return async (): Promise<void> => {
-      const failure = left.shift();
-      if (failure !== undefined) throw failure;
-    };
-  }
-
   test('leaves when its pod goes for good, and deletes its data', async () => {
     const cluster = new Cluster(member(0xa1n, 'http://q-1:2380'), member(ownId, peerUrl));
     const self = admission(cluster);
-    await self.keepRunning(async () => self.leaveIfFinal());
+    await self.attend(self.leaveIfFinal());
     assert.deepEqual(cluster.changes, ['remove a2']);
     assert.equal(await hasData(), false);
   });
@@ -97,40 +88,36 @@ describe('a member that admits itself', () => {
   test('leaves also if the cluster has it at another URL than its configuration', async () => {
     const cluster = new Cluster(member(0xa1n, 'http://q-1:2380'), member(ownId, 'https://q-2:2380'));
     const self = admission(cluster);
-    await self.keepRunning(async () => self.leaveIfFinal());
+    await self.attend(self.leaveIfFinal());
     assert.deepEqual(cluster.changes, ['remove a2']);
   });
 
   test('keeps its data if the members that answer do not know it', async () => {
     const cluster = new Cluster(member(0xb1n, 'http://other:2380'), member(0xb2n, peerUrl));
     const self = admission(cluster);
-    await self.keepRunning(async () => self.leaveIfFinal());
+    await self.attend(self.leaveIfFinal());
     assert.deepEqual(cluster.changes, []);
     assert.equal(await hasData(), true);
   });
 
-  test('is replaced before its old data is deleted', async () => {
+  test('replaces the earlier member once, and leaves the data to the server', async () => {
     const cluster = new Cluster(member(0xa1n, 'http://q-1:2380'), member(ownId, peerUrl));
-    let runs = 0;
-    await admission(cluster).keepRunning(async () => {
-      runs += 1;
-      if (runs === 2) return;
-      throw new Error('it had to stop', { cause: Object.assign(new Error('lost'), { code: 'data-lost' }) });
-    });
+    await admission(cluster).admit(ownId);
+    await assert.rejects(admission(cluster).admit(ownId), /it has member bb/);
     assert.deepEqual(cluster.changes, ['remove a2', `add ${peerUrl}`]);
-    assert.equal(await hasData(), false);
+    assert.equal(await hasData(), true);
   });
 
   test('is added once, and says why it still cannot start', async () => {
     const cluster = new Cluster(member(0xa1n, 'http://q-1:2380'));
-    await admission(cluster).keepRunning(failing('not-added', 'not-added', 'not-added'));
+    await admission(cluster).admit(null);
+    await assert.rejects(admission(cluster).admit(null), /check that the peer certificate/);
     assert.deepEqual(cluster.changes, [`add ${peerUrl}`]);
-    assert.equal(logged.filter((line) => line.includes('cannot start yet: not-added')).length, 1);
   });
 
   test('keeps its data when it fails for another reason', async () => {
     const failure = new Error('it had to stop', { cause: new ServerError('disk-full', 'no space') });
-    const stopped = admission(new Cluster()).keepRunning(async () => Promise.reject(failure));
+    const stopped = admission(new Cluster()).attend(Promise.reject(failure));
     await assert.rejects(stopped, failure);
     assert.equal(await hasData(), true);
   });

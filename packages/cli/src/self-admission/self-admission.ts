@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterMember, QuorateClient } from '@quorate/client';
+import { sameUrl } from '@quorate/protocol/internal';
 import { discardMemberData, type Logger, ownerOf } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { StatefulSet } from './stateful-set.ts';
@@ -21,8 +22,8 @@ export type SelfAdmissionOptions = {
 const questionsMax = 5;
 
 /**
- * A member that belongs to its cluster while its process runs: `initial-cluster-state` is `auto`. It lets the cluster
- * add it when that is necessary, and leaves when its pod goes for good. docs/decisions/0024 explains the rules.
+ * A member that belongs to its cluster while its process runs: `initial-cluster-state` is `auto`. Without a cluster secret it is
+ * added by the client API, and leaves when its pod goes for good. docs/decisions/0024 explains the rules.
  */
 export class SelfAdmission {
   readonly #options: SelfAdmissionOptions;
@@ -30,60 +31,27 @@ export class SelfAdmission {
   /** Aborted when the member has stopped for good. */
   readonly #ended = new AbortController();
   #hasLeft = false;
-  /** Why the member could not start although the cluster had added it, so that each reason is reported once. */
-  #hindrance = '';
 
   constructor(options: SelfAdmissionOptions) {
     this.#options = options;
     this.#peerUrl = options.configuration.initialAdvertisePeerUrls[0] ?? '';
   }
 
-  /**
-   * Runs the member, and starts it again whenever the cluster must add it first. `run` resolves when the member has
-   * stopped as wanted, and rejects with the reason if it has stopped itself. Rejects if a new start cannot help.
-   */
-  async keepRunning(run: () => Promise<void>): Promise<void> {
+  /** Waits for the end of the running member, and deletes its data if it has left. Rejects if it had to stop. */
+  async attend(running: Promise<void>): Promise<void> {
+    const { configuration, logger, stopping } = this.#options;
     try {
-      await this.#keepRunning(run);
+      await running;
+    } catch (error) {
+      // The member may learn of its removal before the client does.
+      if (!stopping.aborted || codeOf(asError(error)) !== 'removed') throw error;
+      this.#hasLeft = true;
     } finally {
       this.#ended.abort();
     }
-  }
-
-  async #keepRunning(run: () => Promise<void>): Promise<void> {
-    const { stopping } = this.#options;
-    for (;;) {
-      const reason = await run().then(() => null, asError);
-      if (reason === null) {
-        if (this.#hasLeft) await this.#discard('the member has left the cluster');
-        return;
-      }
-      switch (codeOf(reason)) {
-        case 'removed':
-          // The next start finds out what else is necessary.
-          await this.#discard('the member was removed from the cluster');
-          break;
-        case 'data-lost':
-          // The data goes last. Without it, the next start could take this member for one that has never run.
-          if (stopping.aborted || !(await this.#admit(reason))) return;
-          await this.#discard('the member has run before with other data');
-          break;
-        case 'not-added':
-        case 'already-started':
-          if (stopping.aborted || !(await this.#admit(reason))) return;
-          break;
-        default:
-          throw reason;
-      }
-      if (stopping.aborted) return;
-    }
-  }
-
-  /** Nobody may use the data of a member again that was removed, or that lacks what it has acknowledged. */
-  async #discard(reason: string): Promise<void> {
-    const { configuration, logger } = this.#options;
+    if (!this.#hasLeft) return;
     await discardMemberData(configuration.dataDir);
-    logger.info({}, `${reason}: its old data in ${configuration.dataDir} was deleted`);
+    logger.info({}, `the member has left the cluster: its old data in ${configuration.dataDir} was deleted`);
   }
 
   /** Removes the member from the cluster if its pod goes for good. Resolves when the member may stop. */
@@ -120,34 +88,21 @@ export class SelfAdmission {
     }
   }
 
-  /**
-   * Has the cluster add this member, which cannot start for this reason. Replaces an earlier one at this address, whose
-   * data is gone. Resolves with false if the member must stop first.
-   */
-  async #admit(reason: Error): Promise<boolean> {
-    const { client, logger, stopping, retryMs = 1_000 } = this.#options;
-    return this.#persist('the cluster cannot add this member yet', stopping, async () => {
-      const own = this.#findByUrl(await client.members());
-      if (own?.isLearner === true && own.name === '') {
-        const { message } = reason;
-        if (message !== this.#hindrance) {
-          logger.warn({}, `the cluster has this new member, which cannot start yet: ${message}`);
-        }
-        this.#hindrance = message;
-        await sleep(retryMs);
-        return;
-      }
-      if (own !== undefined) await client.removeMember(own.id);
-      await client.addMember([this.#peerUrl]);
-      logger.info(
-        {},
-        `the cluster has added this member${own === undefined ? '' : ' in place of an earlier one'}`,
+  /** Has the cluster add this member. It removes an earlier one at this address only if that is `replaces`. */
+  async admit(replaces: bigint | null): Promise<void> {
+    const { client } = this.#options;
+    const own = this.#findByUrl(await client.members());
+    if (own !== undefined && own.id !== replaces) {
+      throw new Error(
+        `it has member ${own.id.toString(16)} at ${this.#peerUrl}, which its peers do not confirm; if this lasts, check that the peer certificate is for that URL`,
       );
-    });
+    }
+    if (own !== undefined) await client.removeMember(own.id);
+    await client.addMember([this.#peerUrl]);
   }
 
   #findByUrl(members: readonly ClusterMember[]): ClusterMember | undefined {
-    return members.find(({ peerUrls }) => peerUrls.includes(this.#peerUrl));
+    return members.find(({ peerUrls }) => peerUrls.some((url) => sameUrl(url, this.#peerUrl)));
   }
 
   /** Repeats `work` until it succeeds, or resolves with false when the signal is aborted. Reports each new reason. */

@@ -21,11 +21,13 @@ import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { retentionOf } from '../configuration/retention.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { openEngine } from './engine.ts';
-import { foundOrJoin } from './joining/found-or-join.ts';
+import { foundOrJoin, type JoiningHooks } from './joining/found-or-join.ts';
 import { joinCluster } from './joining/join-cluster.ts';
 import { memberIdentity } from './joining/member-identity.ts';
 import { nameTheDifference } from './joining/name-the-difference.ts';
+import { admitCaller } from './joining/peer-admission.ts';
 import { refuseEtcdData } from './joining/refuse-etcd-data.ts';
+import { showsSecret } from './joining/shows-secret.ts';
 import type { Listener } from '../network/listen/listener.ts';
 import { withReplacement } from './log-damage.ts';
 import { MeasuredEngine } from '../observability/metrics/measured-engine.ts';
@@ -36,7 +38,7 @@ import { memberNames, TcpPeerTransport } from '../network/peer/tcp-peer-transpor
 import { defaultTransportLimits } from '../network/peer/transport-limits.ts';
 
 /** The environment of a member. */
-export type MemberHost = {
+export type MemberHost = JoiningHooks & {
   readonly fileSystem: FileSystem;
   readonly clock: Clock;
   readonly random: Random;
@@ -51,6 +53,7 @@ export type MemberHost = {
   readonly memoryBytes: number;
   /** Undefined: there is no continuous backup. */
   readonly backup: BackupOptions | undefined;
+  readonly isEmbedded?: boolean | undefined;
   /** Cancels the start. */
   readonly signal: AbortSignal | undefined;
 };
@@ -67,8 +70,9 @@ export async function openConfiguredMember(
 ): Promise<Replica> {
   const { fileSystem, clock, random, logger, version, metrics, signal, budget } = host;
   const { segmentMaxBytes, engineLogBytes, ...compactionSizes } = logSizes(configuration);
+  let replica: Replica | null = null;
   try {
-    return await openMember({
+    replica = await openMember({
       fileSystem: measuredFileSystem(fileSystem, clock, metrics, 'log'),
       path: configuration.dataDir,
       identity: async (found) => identityOf(configuration, found, founders, host),
@@ -89,7 +93,7 @@ export async function openConfiguredMember(
       clock,
       random,
       logger: logger.child({ component: 'raft' }),
-      connect: (events, data) => connect(configuration, events, data, host),
+      connect: (events, data) => connect(configuration, events, data, host, () => replica),
       corruptionCheckIntervalMs: configuration.corruptionCheckInterval,
       compaction: {
         entries: configuration.snapshotCount,
@@ -102,6 +106,7 @@ export async function openConfiguredMember(
       limits: replicaLimits(configuration, host),
       starting: signal,
     });
+    return replica;
   } catch (error) {
     throw await withReplacement(
       await nameTheDifference(error, configuration, fileSystem),
@@ -115,18 +120,18 @@ async function identityOf(
   configuration: ServerConfiguration,
   found: Identity | null,
   founders: () => Promise<ServerConfiguration>,
-  { fileSystem, peerListener, links, clock, logger, signal }: MemberHost,
+  host: MemberHost,
 ): Promise<Identity> {
   const { dataDir, name, initialAdvertisePeerUrls } = configuration;
   const [peerUrl = ''] = initialAdvertisePeerUrls;
-  if (found === null) await refuseEtcdData(fileSystem, dataDir);
+  if (found === null) await refuseEtcdData(host.fileSystem, dataDir);
   const needsDns = found === null || configuration.peerUrlAlias !== undefined;
   const known = needsDns ? await founders() : configuration;
   const { initialCluster: members } = known;
   return memberIdentity(known, found, async () =>
-    known.initialClusterState === 'auto'
-      ? foundOrJoin({ configuration: known, peerListener, links, clock, logger, signal })
-      : joinCluster({ name, peerUrl, members, links, clock, logger, signal }),
+    known.initialClusterState === 'auto' || showsSecret(known)
+      ? foundOrJoin({ ...host, configuration: known })
+      : joinCluster({ ...host, name, peerUrl, members }),
   );
 }
 
@@ -170,6 +175,7 @@ function connect(
   events: PeerEvents,
   { directory, log, store }: MemberData,
   { clock, random, logger, metrics, peerListener, links, budget }: MemberHost,
+  replica: () => Replica | null,
 ): TcpPeerTransport {
   const founderName = memberNames(members);
   const transport = new TcpPeerTransport({
@@ -192,6 +198,8 @@ function connect(
     nameOf: (id) => store.memberAttributes().get(id)?.name ?? founderName(id),
     initialUrls: initialCluster.filter((member) => member.name !== name).map(({ peerUrl }) => peerUrl),
     startedMembers: () => [...store.memberAttributes().keys()].map(toMemberId),
+    admit: async (application) =>
+      admitCaller(replica(), application, { links, clock, logger, signal: undefined }),
     // A new leader may have replaced the end of the log.
     hasReadLog: () => store.appliedIndex >= Math.min(log.recovered.lastIndex, log.lastIndex),
   });

@@ -25,7 +25,7 @@ export async function openEngine(
   }
 }
 
-async function importLmdb(): Promise<typeof import('@quorate/kv/lmdb')> {
+export async function importLmdb(): Promise<typeof import('@quorate/kv/lmdb')> {
   try {
     return await import('@quorate/kv/lmdb');
   } catch (error) {

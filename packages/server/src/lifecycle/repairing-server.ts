@@ -1,31 +1,34 @@
 import { once } from 'node:events';
 import type { ApiMethod } from '@quorate/api/internal';
 import { isStateDamage, type Logger, type ReplicaStatus } from '@quorate/replica';
+import type { Loss } from './joining/replace-member.ts';
 import type { RunningServer } from './running-server.ts';
 
 /** After this time without damage, in milliseconds, the number of repairs starts from 0 again. */
 const stableAfterMs = 60_000;
 const repairsMax = 3;
 
-/** Starts the member. Aborting the signal cancels the start. */
-type Start = (signal: AbortSignal | undefined) => Promise<RunningServer>;
+/** Starts the member, after a `loss` as a new one. Aborting the signal cancels the start. */
+type Start = (signal: AbortSignal | undefined, loss: Loss | null) => Promise<RunningServer>;
 
 export type RepairingServerOptions = {
   readonly logger: Logger;
   /** Cancels the first start when aborted. It does not affect repairs, which `close` cancels. */
   readonly signal?: AbortSignal | undefined;
+  /** The loss behind a failure, if a new member is to take the place of this one. Default: never. */
+  readonly lossOf?: (failure: Error) => Loss | null;
 };
 
 /**
  * A server that restarts its member when the state machine is damaged. The restart rebuilds it from the log and from
- * other members. Clients lose their connections meanwhile.
+ * other members. A member whose log is unusable may restart as a new one. Clients lose their connections meanwhile.
  */
 export class RepairingServer implements RunningServer {
   readonly ready: Promise<void>;
   /** Resolves when the member has stopped and a restart would not help. */
   readonly failed: Promise<Error>;
   readonly #start: Start;
-  readonly #logger: Logger;
+  readonly #options: RepairingServerOptions;
   readonly #readiness = Promise.withResolvers<void>();
   readonly #failing = Promise.withResolvers<Error>();
   readonly #closing = new AbortController();
@@ -34,14 +37,14 @@ export class RepairingServer implements RunningServer {
   #closed: Promise<void> | null = null;
 
   /** Rejects with the error of `start`, unless a second start succeeds. */
-  static async open(start: Start, { logger, signal }: RepairingServerOptions): Promise<RepairingServer> {
-    return new RepairingServer(await startRepaired(start, logger, signal), start, logger);
+  static async open(start: Start, options: RepairingServerOptions): Promise<RepairingServer> {
+    return new RepairingServer(await startRepaired(start, options, null), start, options);
   }
 
-  private constructor(server: RunningServer, start: Start, logger: Logger) {
+  private constructor(server: RunningServer, start: Start, options: RepairingServerOptions) {
     this.#server = server;
     this.#start = start;
-    this.#logger = logger;
+    this.#options = options;
     this.ready = this.#readiness.promise;
     this.failed = this.#failing.promise;
     this.#supervision = this.#supervise();
@@ -95,14 +98,15 @@ export class RepairingServer implements RunningServer {
       const failure = await Promise.race([this.#server.failed, closing]);
       if (failure === null) return;
       if (performance.now() - startedMs > stableAfterMs) repairs = 0;
-      if (!isStateDamage(failure) || repairs >= repairsMax) {
+      const loss = this.#options.lossOf?.(failure) ?? null;
+      if ((loss === null && !isStateDamage(failure)) || repairs >= repairsMax) {
         this.#failing.resolve(failure);
         return;
       }
-      this.#logger.warn({}, 'restarting to repair the state machine');
+      if (loss === null) this.#options.logger.warn({}, 'restarting to repair the state machine');
       try {
         await this.#closeDamaged();
-        this.#server = await startRepaired(this.#start, this.#logger, signal);
+        this.#server = await startRepaired(this.#start, { ...this.#options, signal }, loss);
       } catch (error) {
         if (!signal.aborted) this.#failing.resolve(error instanceof Error ? error : new Error(String(error)));
         return;
@@ -115,22 +119,26 @@ export class RepairingServer implements RunningServer {
     try {
       await this.#server.close();
     } catch (error) {
-      this.#logger.warn({ err: error }, `could not close everything: ${String(error)}`);
+      this.#options.logger.warn({ err: error }, `could not close everything: ${String(error)}`);
     }
   }
 }
 
-/** Starts a second time if the state machine is damaged, because the first start has set it aside. */
+/** Starts a second time if the first start has set a damaged state machine aside, or has found a loss. */
 async function startRepaired(
   start: Start,
-  logger: Logger,
-  signal: AbortSignal | undefined,
+  { logger, signal, lossOf }: RepairingServerOptions,
+  known: Loss | null,
 ): Promise<RunningServer> {
   try {
-    return await start(signal);
+    return await start(signal, known);
   } catch (error) {
-    if (!isStateDamage(error instanceof Error ? (error.cause ?? error) : error)) throw error;
-    logger.warn({}, 'restarting to repair the state machine');
-    return start(signal);
+    if (!(error instanceof Error)) throw error;
+    const loss = known === null ? (lossOf?.(error) ?? null) : null;
+    if (loss === null) {
+      if (!isStateDamage(error.cause ?? error)) throw error;
+      logger.warn({}, 'restarting to repair the state machine');
+    }
+    return start(signal, loss);
   }
 }

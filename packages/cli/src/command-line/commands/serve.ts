@@ -1,5 +1,12 @@
 import { adviceOf } from '@quorate/protocol/internal';
-import { createLogger, etcdVersion, type RunningServer, ServerError, startServer } from '@quorate/server';
+import {
+  createLogger,
+  etcdVersion,
+  type RunningServer,
+  ServerError,
+  type StartOptions,
+  startServer,
+} from '@quorate/server';
 import {
   configFileOption,
   configurationHelp,
@@ -101,10 +108,17 @@ async function serve(flags: readonly string[], given: ServeOptions, cli: Invocat
   // A second signal ends the process at once. No write is lost, because the log is durable.
   void signals.second.then(() => forceExit(1));
   const stopWanted = isSupervised ? superviseMember(signals) : signals.first;
-  const run = async (until: Promise<void>): Promise<void> =>
-    runMember(configuration, logger, until, isSupervised ? reportToSupervisor : null);
+  const run: Run = async (until, hooks) =>
+    runMember(configuration, { ...hooks, logger }, until, isSupervised ? reportToSupervisor : null);
   try {
-    if (configuration.initialClusterState === 'auto') {
+    const isAuto = configuration.initialClusterState === 'auto';
+    if (isAuto && configuration.forceNewCluster) {
+      throw usageError(
+        'force-new-cluster cannot be combined with initial-cluster-state auto, the default with a cluster secret, because members with the same configuration would found a cluster each',
+        'Stop the members, and run "quorate recover --force-new-cluster" on the data directory of one of them.',
+      );
+    }
+    if (isAuto && (!showsSecret(configuration) || statefulSet !== null)) {
       await runSelfAdmitted(run, stopWanted, { configuration, logger, statefulSet }, cli);
     } else {
       await run(stopWanted);
@@ -114,33 +128,43 @@ async function serve(flags: readonly string[], given: ServeOptions, cli: Invocat
   }
 }
 
-/** Runs a member that joins and leaves its cluster by itself. */
+type Run = (
+  until: Promise<void>,
+  hooks?: Pick<StartOptions, 'admit' | 'returnsAfterRemoval'>,
+) => Promise<void>;
+
+/** Runs a member that needs a client to join or leave its cluster. */
 async function runSelfAdmitted(
-  run: (until: Promise<void>) => Promise<void>,
+  run: Run,
   stopWanted: Promise<void>,
   options: Pick<SelfAdmissionOptions, 'logger' | 'statefulSet'> & {
     readonly configuration: ServerConfiguration;
   },
   cli: Invocation,
 ): Promise<void> {
-  if (options.configuration.forceNewCluster) {
-    throw usageError(
-      'force-new-cluster cannot be combined with initial-cluster-state auto, because members with the same configuration would found a cluster each',
-      'Stop the members, and run "quorate recover --force-new-cluster" on the data directory of one of them.',
-    );
-  }
+  const { clusterSecret } = options.configuration;
+  const hasSecret = showsSecret(options.configuration);
   if ((cli.context.environment[clientVariables.endpoints] ?? '') === '') {
     throw usageError(
-      'initial-cluster-state auto needs members that can add this one',
+      hasSecret
+        ? `${statefulSetFlag} needs members that can remove this one`
+        : 'initial-cluster-state auto needs members that can add this one',
       `Set ${clientVariables.endpoints} to the client addresses of the founding members.`,
     );
   }
   const stopping = new AbortController();
   void stopWanted.then(() => stopping.abort());
-  await using client = await cli.open({});
+  await using client = await cli.open(
+    hasSecret && clusterSecret ? { clusterSecretFile: clusterSecret.file } : {},
+  );
   const admission = new SelfAdmission({ ...options, client, stopping: stopping.signal });
   const mayStop = stopWanted.then(async () => admission.leaveIfFinal());
-  await admission.keepRunning(async () => run(mayStop));
+  await admission.attend(
+    run(mayStop, {
+      admit: hasSecret ? undefined : async (_url, replaces) => admission.admit(replaces),
+      returnsAfterRemoval: () => !stopping.signal.aborted,
+    }),
+  );
 }
 
 function statefulSetOf(
@@ -167,16 +191,24 @@ type Report = (report: MemberReport) => void;
 /** Runs a member until `stopWanted` resolves. Rejects if it cannot start, or had to stop itself. */
 async function runMember(
   configuration: ServerConfiguration,
-  logger: ReturnType<typeof createLogger>,
+  options: Omit<StartOptions, 'version'>,
   stopWanted: Promise<void>,
   report: Report | null,
 ): Promise<void> {
+  const { logger } = options;
+  let isReported = report !== null;
+  const reportStart = (): void => {
+    if (!isReported) reportToServiceManager(logger);
+    isReported = true;
+  };
   const starting = new AbortController();
   void stopWanted.then(() => starting.abort());
   let server: RunningServer;
   try {
     server = await startServer(configuration, {
-      logger,
+      ...options,
+      // The operator starts the next host only when `systemctl start` has returned on this one.
+      onWaiting: reportStart,
       version: readVersion(),
       signal: starting.signal,
     });
@@ -192,7 +224,7 @@ async function runMember(
   }
   letHeapGrow();
   report?.({ kind: 'up' });
-  if (report === null) reportToServiceManager(logger);
+  reportStart();
   const watch = report === null ? null : watchLeader(server, report);
   const failure = await Promise.race([server.failed, stopWanted.then(() => null)]);
   if (failure !== null) report?.({ kind: 'failed', message: messageOf(failure) });
@@ -239,4 +271,9 @@ function watchLeader(server: RunningServer, report: Report): NodeJS.Timeout {
 function exitCodeFor(error: Error): ExitCode {
   const mustNotRun = 'code' in error && (error.code === 'removed' || error.code === 'data-lost');
   return mustNotRun ? exitCodes.mustNotRun.code : exitCodes.error.code;
+}
+
+/** A member that still has a certificate file cannot admit itself by the secret. */
+function showsSecret({ clusterSecret, peerSecurity }: ServerConfiguration): boolean {
+  return clusterSecret !== undefined && peerSecurity?.own === null;
 }

@@ -1,4 +1,4 @@
-import { advice, setting, type Wording } from '@quorate/protocol/internal';
+import { advice, canonicalUrl, setting, type Wording } from '@quorate/protocol/internal';
 import type { Configuration, MemberId } from '@quorate/raft';
 import { withOrigins } from '../../configuration/origins.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
@@ -22,7 +22,7 @@ export function compareWithLog(
   const id = self.toString(16);
   const { name, initialCluster, initialClusterState, initialAdvertisePeerUrls, origins } = configuration;
   const warn = (message: Wording): void => void warnings.push(withOrigins(message, origins));
-  if (!initialAdvertisePeerUrls.every((url) => own.peerUrls.includes(url))) {
+  if (!initialAdvertisePeerUrls.every((url) => own.peerUrls.map(canonicalUrl).includes(url))) {
     warn(
       advice`the other members call this one at ${own.peerUrls.join(',')}, and not at ${initialAdvertisePeerUrls.join(',')} as ${setting('initial-advertise-peer-urls')} says; if it has moved, ${{ kind: 'move-member', id, peerUrls: initialAdvertisePeerUrls }}`,
     );
@@ -31,9 +31,10 @@ export function compareWithLog(
   if (initialClusterState === 'auto') return warnings;
   const others = initialCluster.filter((member) => member.name !== name).map((member) => member.peerUrl);
   const loggedOthers = logged.addresses.filter((address) => address.id !== self);
-  const isOther = (url: string): boolean => loggedOthers.some(({ peerUrls }) => peerUrls.includes(url));
+  const isOther = (url: string): boolean =>
+    loggedOthers.some(({ peerUrls }) => peerUrls.map(canonicalUrl).includes(url));
   const isNamed = ({ peerUrls }: { readonly peerUrls: readonly string[] }): boolean =>
-    peerUrls.some((url) => others.includes(url));
+    peerUrls.some((url) => others.includes(canonicalUrl(url)));
   if (others.length > 0 && !(others.every(isOther) && loggedOthers.every(isNamed))) {
     const urls = logged.addresses.map(({ peerUrls }) => peerUrls.join(',')).join(', ');
     warn(

@@ -1,6 +1,7 @@
+import { findOwn } from '@quorate/replica/internal';
 import { DataDirectory, type FileSystem, inspectLog } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
-import { ask, findOwn, type JoinOptions } from './join-cluster.ts';
+import { ask, type JoinOptions } from './join-cluster.ts';
 
 export type FalseStartOptions = Pick<JoinOptions, 'links' | 'clock' | 'logger' | 'signal'> & {
   readonly configuration: Pick<

@@ -102,6 +102,16 @@ function place(
   });
 }
 
+function emptyMember(founders: readonly FoundingMember[]): NewMemberAnswers {
+  const { clusterId } = clusterIdentity('token', founders);
+  return new NewMemberAnswers({
+    clusterId,
+    hasData: false,
+    links: new PlainLinks(false),
+    clock: new SystemClock(),
+  });
+}
+
 const named = (...urls: readonly string[]): readonly FoundingMember[] =>
   urls.map((peerUrl, index) => ({ name: `n${index + 1}`, peerUrl }));
 
@@ -115,7 +125,7 @@ describe('a member without data', () => {
       assert.equal(await place(name, port, founders, { logger }), null);
       decided += 1;
       // From now on it runs, and still knows no configuration.
-      const answers = new NewMemberAnswers(0n, toMemberId(1n), new SystemClock());
+      const answers = emptyMember(founders);
       port.listener.serve((socket) => answers.accept(socket));
     };
     const early = [found('n1', first, loggers[0]), found('n2', second, loggers[1])];
@@ -138,6 +148,7 @@ describe('a member without data', () => {
     const stop = new AbortController();
     context.after(() => stop.abort());
     const founders = named(port.url, other, 'http://127.0.0.1:1');
+    reply = { ...reply, clusterId: clusterIdentity('token', founders).clusterId };
     const waiting = place('n1', port, founders, { logger, signal: stop.signal });
     await until(
       'it asks in silence',
@@ -181,7 +192,7 @@ describe('a member without data', () => {
   });
 
   describe('beside a running cluster', () => {
-    const other = { id: toMemberId(1n), name: 'n2', peerUrls: ['http://n2:2380'] };
+    const other = { id: toMemberId(1n), name: 'n2', peerUrls: ['http://127.0.0.1:1'] };
     const self = (url: string) => ({ id: toMemberId(4n), name: '', peerUrls: [url] });
 
     const withLearner = (url: string, ...voters: readonly MemberAddress[]): Configuration => {
@@ -250,7 +261,7 @@ describe('a member without data', () => {
       });
       const found = place('n1', port, named(port.url, first));
       await assert.rejects(found, { code: 'already-started' });
-      assert(lagging < 0);
+      assert.equal(lagging, 2, 'the members that it names know better at once');
     });
   });
 
@@ -258,7 +269,7 @@ describe('a member without data', () => {
     const port = await openPort();
     const stop = new AbortController();
     const logger = new RecordingLogger();
-    const other = { id: toMemberId(1n), name: 'n2', peerUrls: ['http://n2:2380'] };
+    const other = { id: toMemberId(1n), name: 'n2', peerUrls: ['http://127.0.0.1:1'] };
     let twin = '';
     const configuration = () =>
       foundingConfiguration([{ id: toMemberId(4n), name: 'n1', peerUrls: [twin] }, other]);
@@ -276,10 +287,9 @@ describe('a member without data', () => {
   test('founds nothing while a running member greets it that none of the others knows', async () => {
     const [port, second] = await Promise.all([openPort(), openPort()]);
     const founders = named(port.url, second.url);
-    const { clusterId, members } = clusterIdentity('token', founders);
-    const [self, peer] = members;
-    assert(self !== undefined && peer !== undefined);
-    const answers = new NewMemberAnswers(clusterId, peer.id, new SystemClock());
+    const [self] = clusterIdentity('token', founders).members;
+    assert(self !== undefined);
+    const answers = emptyMember(founders);
     second.listener.serve((socket) => answers.accept(socket));
     const stop = new AbortController();
     const logger = new RecordingLogger();

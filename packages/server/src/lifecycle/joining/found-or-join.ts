@@ -1,26 +1,44 @@
-import { advice, joinAdvice, logged, setting, type Wording } from '@quorate/protocol/internal';
-import type { LogIndex } from '@quorate/raft';
+import { advice, adviceOf, logged, setting, type Wording } from '@quorate/protocol/internal';
+import { formatMemberId, type MemberId } from '@quorate/raft';
 import type { Clock, Logger } from '@quorate/replica';
+import { type Admission, findOwn, findPlace, type Joined } from '@quorate/replica/internal';
+import type { Identity } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import type { Listener } from '../../network/listen/listener.ts';
-import type { ClusterDescription } from '../../network/peer/inquiry.ts';
 import { NewMemberAnswers } from '../../network/peer/new-member-answers.ts';
 import type { PeerLinks } from '../../network/peer/peer-links.ts';
 import { ServerError } from '../../server-error.ts';
-import { admitted, type Asked, ask, findOwn, type Joined, pause } from './join-cluster.ts';
+import { alreadyStarted, type Asked, ask, pause } from './join-cluster.ts';
+import { applyToPeer } from './peer-admission.ts';
+import { type SecretUse, showsSecret } from './shows-secret.ts';
 
-export type FoundOrJoinOptions = {
+/** How a program takes part when its member joins by itself. */
+export type JoiningHooks = {
+  /**
+   * Has the cluster add a member without a cluster secret, after removing the one that it `replaces`. It is called again
+   * until the member can join. Default: such a member fails to start.
+   */
+  readonly admit?: ((peerUrl: string, replaces: bigint | null) => Promise<void>) | undefined;
+  /** Called with the reason whenever a member without usable data has to wait for others. */
+  readonly onWaiting?: ((reason: string) => void) | undefined;
+};
+
+export type FoundOrJoinOptions = JoiningHooks & {
   readonly configuration: Pick<
     ServerConfiguration,
     'name' | 'clusterId' | 'memberId' | 'initialCluster' | 'initialAdvertisePeerUrls'
-  >;
+  > &
+    SecretUse &
+    Partial<Pick<ServerConfiguration, 'initialClusterState'>>;
+  /** Set if the directory has data with which the member cannot run. Such a member never founds a cluster. */
+  readonly unusable?: { readonly failure: Error; readonly owner: Identity | null };
   /** Other new members ask here. */
   readonly peerListener: Pick<Listener, 'serve'>;
   readonly links: PeerLinks;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal | undefined;
-  /** The pause between two rounds of questions in milliseconds. Default: 1,000. */
+  /** The pause between two rounds of questions in milliseconds. Default: 500. */
   readonly retryMs?: number;
   /** The time for which the member listens before it founds a cluster, in milliseconds. Default: 3,000. */
   readonly listenMs?: number;
@@ -29,181 +47,118 @@ export type FoundOrJoinOptions = {
 const answerTimeoutMs = 2_000;
 /** Running members greet the address of a lost one at least once a second. */
 const defaultListenMs = 3_000;
-/** The log index of the configuration with which a cluster is founded. */
-const foundingIndex = 1;
 /** A member that waits says so again when the reason changes, and after this time, in milliseconds. */
 const reportEveryMs = 60_000;
 
 /**
- * Finds out how a member without data starts, when its configuration does not say so. Resolves to its identity if a
- * running cluster has added it, and to null if it founds one.
+ * Repeats `findPlace` over the network, without a time limit. Resolves to the member's identity when a running cluster has
+ * added it, and to null if it founds one. Members that its list lacks may have data and greet it, so it listens first.
  *
- * A member founds the cluster only after all other founding members have answered, and none knows that this one has run
- * or was removed. An answer does not count while its member reads its log, because it may find that there. If it asked
- * fewer of them, those that have lost their data could be a majority, and found a second cluster beside the remains of
- * the first. So this waits without limit for a member that does not answer. All founding members may have lost their
- * data while members that joined later still have theirs. These greet it, so it listens first.
- *
- * It also waits while another process runs as this member, because the cluster would replace a healthy member.
- *
- * Rejects with a ServerError: `not-added` or `already-started` if a running cluster must add this member first,
- * `clusters-differ`, or `start-cancelled`.
+ * Rejects with a ServerError: `not-added` or `already-started` if it cannot ask to be added, `clusters-differ`, or
+ * `start-cancelled`. Rejects with the failure of unusable data if there is no other member.
  */
 export async function foundOrJoin(options: FoundOrJoinOptions): Promise<Joined | null> {
-  const { configuration, peerListener, clock, logger, signal } = options;
-  const { clusterId, memberId, initialAdvertisePeerUrls } = configuration;
+  const { configuration, unusable, peerListener, links, clock, signal } = options;
+  const { name, clusterId, initialCluster, initialClusterState, initialAdvertisePeerUrls } = configuration;
   const [peerUrl = ''] = initialAdvertisePeerUrls;
-  const others = configuration.initialCluster
-    .filter(({ name }) => name !== configuration.name)
-    .map(({ peerUrl }) => peerUrl);
-  using answers = new NewMemberAnswers(clusterId, memberId, clock);
+  const listed = initialCluster.filter((member) => member.name !== name).map((member) => member.peerUrl);
+  const mayFound = !unusable && initialClusterState !== 'existing' && listed.length < initialCluster.length;
+  const seeker = {
+    name,
+    peerUrl,
+    founder: mayFound ? configuration : null,
+    former: unusable?.owner ?? null,
+    admittedAs: null as MemberId | null,
+    ask: async (url: string) => ask(url, options, { answerTimeoutMs }),
+  };
+  using answers = new NewMemberAnswers({ clusterId, hasData: unusable !== undefined, links, clock });
   peerListener.serve((socket) => answers.accept(socket));
-  const sinceMs = clock.monotonicMs();
-  let reported = { reason: '', atMs: sinceMs };
-  for (;;) {
-    const [own, asked] = await Promise.all([
-      ask(peerUrl, options, { answerTimeoutMs }),
-      Promise.all(others.map(async (url) => ask(url, options, { answerTimeoutMs }))),
+  const listenUntilMs = clock.monotonicMs() + (options.listenMs ?? defaultListenMs);
+  const report = reporter(options);
+  for (let round = 0; ; round += 1) {
+    const hasListened = clock.monotonicMs() >= listenUntilMs;
+    const others = [...new Set([...listed, ...answers.greeters])].filter((url) => url !== peerUrl);
+    const [own, place] = await Promise.all([
+      seeker.ask(peerUrl),
+      findPlace({ ...seeker, others, heardOf: answers.heardOf }),
     ]);
     if (signal?.aborted === true) throw new ServerError('start-cancelled', 'the start was cancelled');
-    const found = isRunning(own) ? 'taken' : judge(asked, configuration, answers.heardOf);
-    const isJoining = found !== null && typeof found !== 'string';
-    const decision = isJoining && !(await isConfirmed(found, asked, options)) ? 'unconfirmed' : found;
-    const isEarly = clock.monotonicMs() - sinceMs < (options.listenMs ?? defaultListenMs);
-    if (typeof decision !== 'string' && (decision !== null || !isEarly)) return decision;
-    if (decision !== null) {
-      const reason = explainWaiting(decision, peerUrl, asked);
-      if (String(reason) !== reported.reason || clock.monotonicMs() - reported.atMs >= reportEveryMs) {
-        reported = { reason: String(reason), atMs: clock.monotonicMs() };
-        logger.warn(...logged({}, reason));
+    if (isTaken(own, answers.id)) {
+      report(`another process runs as this member at ${peerUrl}: stop one of the two`);
+    } else if (unusable !== undefined && others.length === 0) {
+      if (hasListened) throw unusable.failure;
+    } else if (place.kind === 'apply') {
+      const { admission, urls } = place;
+      if (!admitsItself(options)) throw mustBeAdded(admission);
+      try {
+        // The members take turns, because one may be cut off from the leader.
+        seeker.admittedAs = await apply(admission, urls[round % urls.length], answers.id, options);
+      } catch (error) {
+        if (!(error instanceof Error)) throw error;
+        report(advice`the cluster cannot add this member yet, will keep trying: ${adviceOf(error)}`);
       }
+    } else if (place.kind === 'clusters-differ') throw new ServerError(place.kind, place.reason);
+    else if (place.kind === 'wait') report(place.reason);
+    else if (place.kind === 'join' || hasListened) {
+      options.logger.info({ resolved: 'joining' }, `${place.kind}ing the cluster`);
+      return place.kind === 'join' ? place.joined : null;
     }
-    await pause(clock, options.retryMs ?? 1_000, signal);
+    await pause(clock, options.retryMs ?? 500, signal);
   }
 }
 
-/** Why a member cannot start yet. */
-type Obstacle =
-  /** Another process runs as this member. */
-  | 'taken'
-  /** A running member has a later configuration than those that answer. */
-  | 'outdated'
-  /** Less than a majority says that this member was added. */
-  | 'unconfirmed'
-  /** A founding member does not answer, or cannot say everything yet. */
-  | 'unknown';
-
-function explainWaiting(obstacle: Obstacle, peerUrl: string, asked: readonly Asked[]): Wording {
-  switch (obstacle) {
-    case 'taken':
-      return `another process runs as this member at ${peerUrl}: stop one of the two`;
-    case 'outdated':
-      return 'a running member greets this one and has later data than the founding members, so no second cluster is founded: start them with their data, or recover the cluster from that member';
-    case 'unconfirmed':
-      return 'waiting until a majority of the members says that this one was added and has not run yet';
-    case 'unknown':
-      return advice`waiting for the founding members: ${joinAdvice(asked.map(explain), '; ')}`;
-  }
+/** Whether the member has a way to ask the cluster to add it. */
+export function admitsItself({
+  configuration,
+  admit,
+}: Pick<FoundOrJoinOptions, 'configuration' | 'admit'>): boolean {
+  return showsSecret(configuration) || admit !== undefined;
 }
 
-/** Whether a running member has answered at this member's own URL, and not this process. */
-function isRunning(own: Asked): boolean {
+async function apply(
+  admission: Admission,
+  url: string | undefined,
+  applicant: MemberId,
+  options: FoundOrJoinOptions,
+): Promise<MemberId | null> {
+  const { peerUrl, replaces } = admission;
+  let id: MemberId | null = null;
+  if (options.admit !== undefined) await options.admit(peerUrl, replaces);
+  else if (url === undefined) throw mustBeAdded(admission);
+  else id = await applyToPeer(url, { ...admission, applicant }, options);
+  const instead = replaces === null ? '' : ` in place of ${formatMemberId(replaces)}`;
+  options.logger.info({}, `the cluster has added this member${instead}`);
+  return id;
+}
+
+function reporter({ clock, logger, onWaiting, signal }: FoundOrJoinOptions): (reason: Wording) => void {
+  /** The reasons of different members alternate. */
+  const reported = new Set<string>();
+  let sinceMs = clock.monotonicMs();
+  return (reason) => {
+    if (signal?.aborted === true) return;
+    if (clock.monotonicMs() - sinceMs >= reportEveryMs) {
+      reported.clear();
+      sinceMs = clock.monotonicMs();
+    }
+    if (!reported.has(String(reason))) logger.warn(...logged({ standing: 'joining' }, reason));
+    reported.add(String(reason));
+    onWaiting?.(String(reason));
+  };
+}
+
+/** Whether another process with data answers at this member's own URL. The cluster would replace a healthy member. */
+function isTaken(own: Asked, self: MemberId): boolean {
   if ('problem' in own) return own.isUnknown;
   const { description, url } = own;
+  if (description.memberId === self) return false;
   return description.isIncomplete || findOwn(description, url)?.address.id === description.memberId;
 }
 
-/**
- * Whether a majority of the voters says that the member was added and has not run yet. A single one may lag behind, and
- * not know that this member has voted and has lost its data since.
- */
-async function isConfirmed(
-  { memberId }: Joined,
-  asked: readonly Asked[],
-  options: FoundOrJoinOptions,
-): Promise<boolean> {
-  const [peerUrl = ''] = options.configuration.initialAdvertisePeerUrls;
-  const { voters = [], addresses = [] } =
-    latestOf(answersOf(asked))?.description.settled?.configuration ?? {};
-  const urls = addresses
-    .filter(({ id }) => voters.includes(id))
-    .flatMap(({ peerUrls }) => peerUrls.slice(0, 1));
-  const answers = answersOf(
-    await Promise.all(urls.map(async (url) => ask(url, options, { answerTimeoutMs }))),
-  );
-  const agreeing = answers.filter(({ description }) => {
-    const own = description.isIncomplete ? null : findOwn(description, peerUrl);
-    return own?.address.id === memberId && !own.isVoter && !own.hasStarted;
-  });
-  return agreeing.length * 2 > voters.length;
-}
-
-function answersOf(asked: readonly Asked[]): readonly Answer[] {
-  return asked.flatMap((each) => ('description' in each ? [each] : []));
-}
-
-type Configured = FoundOrJoinOptions['configuration'];
-type Answer = { readonly url: string; readonly description: ClusterDescription };
-
-/** Returns the obstacle if the members must be asked again. `heardOf` is the latest configuration of a running member. */
-function judge(
-  asked: readonly Asked[],
-  configuration: Configured,
-  heardOf: LogIndex,
-): Joined | null | Obstacle {
-  const { name, initialCluster, initialAdvertisePeerUrls } = configuration;
-  const [peerUrl = ''] = initialAdvertisePeerUrls;
-  const isFounder = initialCluster.some((member) => member.name === name);
-  const answers = answersOf(asked);
-  const isCertain =
-    answers.length === asked.length && !answers.some(({ description }) => description.isIncomplete);
-  const latest = latestOf(answers);
-  const isOutdated = heardOf > Math.max(foundingIndex, latest === null ? 0 : indexOf(latest));
-  const founds = !isFounder || !isCertain ? 'unknown' : isOutdated ? 'outdated' : null;
-  if (latest === null) {
-    if (asked.some((each) => 'isUnknown' in each && each.isUnknown)) throw notAdded(name, peerUrl);
-    return founds;
-  }
-  const { clusterId } = latest.description;
-  const own = findOwn(latest.description, peerUrl);
-  if (own === null) throw notAdded(name, peerUrl);
-  const { id } = own.address;
-  const hasStarted = answers.some(({ description }) => description.started.includes(id));
-  const isNamed = isFounder && id === configuration.memberId && clusterId === configuration.clusterId;
-  if (isNamed && !hasStarted) return founds;
-  return admitted({ ...own, hasStarted }, clusterId, name);
-}
-
-/** The answer with the latest configuration, or null if no cluster runs yet. */
-function latestOf(answers: readonly Answer[]): Answer | null {
-  const running = answers
-    .filter(({ description }) => description.settled !== null)
-    .toSorted((left, right) => indexOf(right) - indexOf(left));
-  const [latest] = running;
-  const other = running.find(({ description }) => description.clusterId !== latest?.description.clusterId);
-  if (latest !== undefined && other !== undefined) {
-    throw new ServerError(
-      'clusters-differ',
-      advice`${latest.url} and ${other.url} belong to different clusters: name the members of one cluster in ${setting('initial-cluster')}`,
-    );
-  }
-  return latest ?? null;
-}
-
-function indexOf({ description }: Answer): number {
-  return description.settled?.index ?? 0;
-}
-
-function notAdded(name: string, peerUrl: string): ServerError {
+function mustBeAdded({ name, peerUrl, replaces }: Admission): ServerError {
+  if (replaces !== null) return alreadyStarted(replaces);
   return new ServerError(
     'not-added',
     advice`the cluster runs without ${peerUrl}, or the certificate in ${setting('peer-cert-file')} is not for it: ${{ kind: 'add-member', name, peerUrl }}`,
   );
-}
-
-function explain(asked: Asked): Wording {
-  if ('description' in asked && asked.description.isIncomplete) {
-    return `${asked.url} has data, and has not read all of it yet`;
-  }
-  return 'problem' in asked ? advice`${asked.url}: ${asked.problem}` : `${asked.url} is ready`;
 }

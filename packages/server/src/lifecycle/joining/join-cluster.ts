@@ -7,8 +7,9 @@ import {
   setting,
   type Wording,
 } from '@quorate/protocol/internal';
-import type { LogIndex, MemberAddress, MemberId } from '@quorate/raft';
-import type { Clock, Logger, Peer } from '@quorate/replica';
+import type { MemberId } from '@quorate/raft';
+import type { Clock, Logger } from '@quorate/replica';
+import { findOwn, type Found, type Joined } from '@quorate/replica/internal';
 import type { FoundingMember } from '../../configuration/founding-members.ts';
 import { type ClusterDescription, ForeignCertificate, inquire } from '../../network/peer/inquiry.ts';
 import type { PeerLinks } from '../../network/peer/peer-links.ts';
@@ -36,15 +37,6 @@ export type JoinLimits = {
 };
 
 const defaultJoinLimits: JoinLimits = { answerTimeoutMs: 2_000, retryMs: 1_000, roundsMax: 30 };
-
-/** The identity of this member in the cluster that it joins. */
-export type Joined = {
-  readonly clusterId: bigint;
-  readonly memberId: MemberId;
-  readonly joinedAt: LogIndex;
-  /** The other members in the configuration at that index. */
-  readonly joinedPeers: readonly Peer[];
-};
 
 export type Asked = { readonly url: string } & (
   | { readonly description: ClusterDescription }
@@ -132,45 +124,23 @@ function judge(asked: readonly Asked[], { name, peerUrl }: JoinOptions): Joined 
   );
 }
 
-/** The entry of this member in the configuration of another one. */
-export type Found = {
-  readonly address: MemberAddress;
-  readonly peers: readonly Peer[];
-  readonly index: LogIndex;
-  readonly isVoter: boolean;
-  readonly hasStarted: boolean;
-};
-
-export function findOwn({ settled, started }: ClusterDescription, peerUrl: string): Found | null {
-  const address = settled?.configuration.addresses.find(({ peerUrls }) => peerUrls.includes(peerUrl));
-  if (settled === null || address === undefined) return null;
-  const { voters, outgoingVoters, addresses } = settled.configuration;
-  return {
-    address,
-    peers: addresses
-      .filter(({ id }) => id !== address.id)
-      .map(({ id, peerUrls }) => ({ id, urls: peerUrls })),
-    index: settled.index,
-    isVoter: voters.includes(address.id) || outgoingVoters.includes(address.id),
-    hasStarted: started.includes(address.id),
-  };
+export function alreadyStarted(member: MemberId): ServerError {
+  const id = member.toString(16);
+  return new ServerError(
+    'already-started',
+    advice`the member at this URL (${id}) has run before, and its data is not in this data directory: ${{ kind: 'find-data-or-rejoin', id }}`,
+  );
 }
 
 /**
  * Refuses a member that has run before, because without its data it would forget its votes and acknowledged entries.
  */
-export function admitted(
+function admitted(
   { address, peers, index, isVoter, hasStarted }: Found,
   clusterId: bigint,
   name: string,
 ): Joined {
-  const id = address.id.toString(16);
-  if (isVoter || hasStarted) {
-    throw new ServerError(
-      'already-started',
-      advice`the member at this URL (${id}) has run before, and its data is not in this data directory: ${{ kind: 'find-data-or-rejoin', id }}`,
-    );
-  }
+  if (isVoter || hasStarted) throw alreadyStarted(address.id);
   if (address.name !== '' && address.name !== name) {
     throw new ServerError(
       'not-added',

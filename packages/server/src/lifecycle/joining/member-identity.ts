@@ -1,6 +1,7 @@
+import type { Joined } from '@quorate/replica/internal';
 import type { Identity } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
-import type { Joined } from './join-cluster.ts';
+import { showsSecret } from './shows-secret.ts';
 
 /**
  * The identity of a member. An existing data directory has it. With a new one, the configuration has it if the member
@@ -17,7 +18,10 @@ export async function memberIdentity(
   const { name, clusterId, memberId, initialClusterToken: token } = configuration;
   const founded = { clusterId, memberId, name, token };
   if (found === null) {
-    const joined = configuration.initialClusterState === 'new' ? null : await join();
+    const { initialClusterState: state, listenPeerUrls } = configuration;
+    const founds =
+      state === 'new' ? !showsSecret(configuration) : state === 'auto' && listenPeerUrls.length === 0;
+    const joined = founds ? null : await join();
     return joined === null ? { ...founded, unpublished: true } : { ...joined, name };
   }
   if (found.name !== name) return founded;

@@ -59,7 +59,8 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
       // No peer can have other data of the new cluster, so the directory counts as published.
       const { unpublished: _, ...identity } = directory.identity;
       const origin = { sourceId: identity.clusterId, sourceRevision: 0, startRevision: 0, replaces: [] };
-      await directory.changeIdentity({ ...identity, clusterId, origin });
+      const lastStart = { wasForced: false, wasListedAlone: false };
+      await directory.changeIdentity({ ...identity, clusterId, origin, lastStart });
       // Write this after the identity. After a crash in between, the member must not lead alone with the old cluster's
       // id.
       await appendConfiguration(log, configuration);
@@ -70,6 +71,11 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
   } finally {
     await directory.close();
   }
+}
+
+/** Whether the directory's cluster was made by `forceNewCluster`. A restore knows its revision. */
+export function wasRecovered({ origin }: Identity): boolean {
+  return origin?.startRevision === 0;
 }
 
 function expectFound(path: string) {

@@ -1,8 +1,8 @@
 import { advice, logged, setting } from '@quorate/protocol/internal';
 import type { Logger } from '@quorate/replica';
-import { DataDirectory, type FileSystem } from '@quorate/storage';
+import { DataDirectory, type FileSystem, type Identity } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
-import { forceNewCluster } from './force-new-cluster.ts';
+import { forceNewCluster, wasRecovered } from './force-new-cluster.ts';
 
 export type RestartAloneOptions = {
   readonly configuration: Pick<ServerConfiguration, 'dataDir' | 'forceNewCluster'>;
@@ -13,12 +13,19 @@ export type RestartAloneOptions = {
 
 /**
  * Executes the option `force-new-cluster` before the member starts: it becomes the only member of a new cluster. Does
- * nothing if the member has not run before, or if it is alone already. Rejects with a StorageError.
+ * nothing if the member has not run before, if it is alone already, or if its last start had the option too: a
+ * forgotten option would part it from the members that have joined since. Rejects with a StorageError.
  */
 export async function restartAlone(options: RestartAloneOptions): Promise<void> {
   const { configuration, fileSystem, random, logger } = options;
   if (!configuration.forceNewCluster) return;
-  if ((await DataDirectory.identityOf(fileSystem, configuration.dataDir)) === null) return;
+  const identity = await DataDirectory.identityOf(fileSystem, configuration.dataDir);
+  if (identity === null) return;
+  if (isForceSpent(identity)) {
+    const message = advice`${setting('force-new-cluster')} acts once, and is ignored now: omit it. For another recovery, start once without it first`;
+    logger.warn(...logged({ standing: 'force-new-cluster' }, message));
+    return;
+  }
   const forced = await forceNewCluster({
     fileSystem,
     path: configuration.dataDir,
@@ -30,10 +37,10 @@ export async function restartAlone(options: RestartAloneOptions): Promise<void> 
     forced === null
       ? advice`${setting('force-new-cluster')} has nothing to do`
       : `this member is now the only one of the new cluster ${forced.clusterId.toString(16)}`;
-  logger.warn(
-    ...logged(
-      fields,
-      advice`${outcome}; omit it at the next start, which would otherwise drop members that have joined`,
-    ),
-  );
+  logger.warn(...logged(fields, advice`${outcome}; omit it at the next start`));
+}
+
+/** Earlier releases did not record their starts, so their recovery counts. */
+export function isForceSpent(identity: Identity): boolean {
+  return identity.lastStart?.wasForced ?? wasRecovered(identity);
 }

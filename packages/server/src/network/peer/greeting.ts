@@ -12,7 +12,7 @@ export const peerProtocolVersion = 1;
 export type MemberIntroduction = {
   readonly clusterId: bigint;
   readonly self: MemberId;
-  /** Only earlier releases use this URL to connect to this member. */
+  /** Only earlier releases and members without data use this URL to connect to this member. */
   readonly peerUrl: string;
   /** The log index of its last committed configuration. */
   readonly asOf: LogIndex;
@@ -71,10 +71,12 @@ export function encodeHello(own: MemberIntroduction, to: MemberId, greeting: big
   }).finish();
 }
 
-/** The caller's last configuration, from a Hello that nobody checks. Throws `MalformedFrame`. */
-export function configurationOfHello(payload: Uint8Array): LogIndex {
-  const { configurationIndex } = decodePayload('hello', payload, (bytes) => wire.Hello.decode(bytes));
-  return toLogIndex(configurationIndex);
+/** The caller's last configuration and its URL, from a Hello that nobody checks. Throws `MalformedFrame`. */
+export function claimsOfHello(payload: Uint8Array): Pick<MemberIntroduction, 'asOf' | 'peerUrl'> {
+  return decodePayload('hello', payload, (bytes) => {
+    const { configurationIndex, peerUrl } = wire.Hello.decode(bytes);
+    return { asOf: toLogIndex(configurationIndex), peerUrl };
+  });
 }
 
 /** Checks a caller's Hello. `recognises` returns whether the caller is a peer. Throws `MalformedFrame`. */

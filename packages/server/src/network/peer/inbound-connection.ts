@@ -13,6 +13,7 @@ import {
   checkHello,
   type Refusal,
 } from './greeting.ts';
+import { decodeInquiry, type Inquiry } from './inquiry.ts';
 import { decodeBatch } from './message-codec.ts';
 import type { TransportLimits } from './transport-limits.ts';
 import type { Traffic } from './traffic.ts';
@@ -28,8 +29,8 @@ export type InboundConnectionOptions = {
   readonly foreignCertificate: (from: MemberId) => string | null;
   /** Whether a member is known to have run before. */
   readonly hasRun: (member: MemberId) => boolean;
-  /** Encodes the reply to an inquiry. Throws `MalformedFrame`. */
-  readonly describeCluster: (inquiry: Uint8Array) => Uint8Array;
+  /** Encodes the reply to an inquiry, within a time limit. */
+  readonly describeCluster: (inquiry: Inquiry) => Promise<Uint8Array>;
   /** The caller has sent an inquiry, and the connection is closed already. */
   readonly inquired: () => void;
   /**
@@ -64,7 +65,7 @@ export class InboundConnection {
   #greetingTimer: Timer | null;
   #from: MemberId | null = null;
   #closed = false;
-  /** Whether the caller has sent a valid Hello. It may send only one. */
+  /** Whether the caller has sent a valid Hello or an inquiry. It may send only one. */
   #hasGreeted = false;
 
   static accept(socket: Socket, options: InboundConnectionOptions): InboundConnection {
@@ -120,9 +121,13 @@ export class InboundConnection {
       this.#receiveHello(frame.payload);
     } else if (frame.type === 'inquiry' && !this.#hasGreeted) {
       this.#stopGreeting();
-      this.#socket.write('inquiry-reply', this.#options.describeCluster(frame.payload));
-      this.#socket.closeAfterWriting();
-      this.#options.inquired();
+      this.#hasGreeted = true;
+      void this.#options.describeCluster(decodeInquiry(frame.payload)).then((reply) => {
+        if (this.#closed) return;
+        this.#socket.write('inquiry-reply', reply);
+        this.#socket.closeAfterWriting();
+        this.#options.inquired();
+      });
     } else {
       this.#end({ kind: 'malformed', message: `a ${frame.type} frame out of turn` });
     }

@@ -1,34 +1,32 @@
 import { clusterVersionMax } from '@quorate/kv/internal';
 import { carryAdvice } from '@quorate/protocol/internal';
 import * as wire from '@quorate/protocol/peer';
-import { type LoggedConfiguration, type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
+import { type MemberId, toLogIndex, toMemberId } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
+import type { Admission, Description } from '@quorate/replica/internal';
 import { decodePayload, MalformedFrame } from './frame.ts';
 import { FramedSocket } from './framed-socket.ts';
 import { explainForeignCertificate, explainOldSelf, peerProtocolVersion } from './greeting.ts';
 import { configurationFromWire, configurationToWire } from './message-codec.ts';
 import { type PeerLinks, whenConnected } from './peer-links.ts';
 
+/** `applicant` is the `memberId` with which the process answers inquiries meanwhile. */
+export type Application = Admission & { readonly applicant: MemberId };
+
+/** The answer to an application. Earlier releases give neither field. */
+export type Verdict = { readonly admittedAs?: MemberId | undefined; readonly refusal?: string | undefined };
+
 /** A member's reply to an inquiry. */
-export type ClusterDescription = {
-  readonly clusterId: bigint;
-  /** The member that replies. */
-  readonly memberId: MemberId;
-  /** Its last committed configuration, or null if it has none yet. */
-  readonly settled: LoggedConfiguration | null;
-  /** The members that are known to have run. */
-  readonly started: readonly MemberId[];
-  /**
-   * Whether it has sent the greeting in question. Null if there was no question, or if its release does not know
-   * greetings.
-   */
-  readonly isOwnGreeting: boolean | null;
-  /**
-   * Whether the member belongs to a cluster of which it cannot say everything yet: members may have run that are not in
-   * `started`. False from earlier releases.
-   */
-  readonly isIncomplete: boolean;
-};
+export type ClusterDescription = Description &
+  Verdict & {
+    /** The member that replies. */
+    readonly memberId: MemberId;
+    /**
+     * Whether it has sent the greeting in question. Null if there was no question, or if its release does not know
+     * greetings.
+     */
+    readonly isOwnGreeting: boolean | null;
+  };
 
 /** The largest description in bytes. */
 const descriptionMaxBytes = 256 * 1024;
@@ -36,28 +34,43 @@ const descriptionMaxBytes = 256 * 1024;
 /** Asks a member whether it has sent this greeting to the member `from`. */
 export type GreetingQuestion = { readonly from: MemberId; readonly greeting: bigint };
 
-function encodeInquiry(question: GreetingQuestion | null): Uint8Array {
+type Question = GreetingQuestion | { readonly application: Application } | null;
+
+function encodeInquiry(question: Question): Uint8Array {
+  const application = question !== null && 'application' in question ? question.application : undefined;
   return wire.Inquiry.encode({
     protocolVersion: peerProtocolVersion,
     clusterVersionMax,
     ...question,
+    application: application && { ...application, replaces: application.replaces ?? undefined },
   }).finish();
 }
 
-type Inquiry = {
+export type Inquiry = {
   /** Null if it only asks for the cluster. */
   readonly question: GreetingQuestion | null;
   /** The highest cluster version that the asking member understands. 0 if it announces none. */
   readonly versionMax: number;
+  readonly application: Application | undefined;
 };
 
 /** Throws `MalformedFrame`. */
 export function decodeInquiry(payload: Uint8Array): Inquiry {
   return decodePayload('inquiry', payload, (bytes) => {
-    const { from, greeting, clusterVersionMax: versionMax = 0 } = wire.Inquiry.decode(bytes);
+    const {
+      from,
+      greeting,
+      application: applied,
+      clusterVersionMax: versionMax = 0,
+    } = wire.Inquiry.decode(bytes);
     const question =
       from === undefined || greeting === undefined ? null : { from: toMemberId(from), greeting };
-    return { question, versionMax };
+    const application = applied && {
+      ...applied,
+      replaces: applied.replaces === undefined ? null : toMemberId(applied.replaces),
+      applicant: toMemberId(applied.applicant),
+    };
+    return { question, versionMax, application };
   });
 }
 
@@ -79,6 +92,8 @@ export function encodeDescription(description: ClusterDescription): Uint8Array {
     started: [...started],
     ownGreeting: isOwnGreeting ?? undefined,
     incomplete: isIncomplete,
+    admittedAs: description.admittedAs,
+    refusal: description.refusal,
   }).finish();
 }
 
@@ -108,6 +123,8 @@ function decodeDescription(payload: Uint8Array): ClusterDescription {
       started: reply.started.map(toMemberId),
       isOwnGreeting: reply.ownGreeting ?? null,
       isIncomplete: reply.incomplete,
+      ...(reply.admittedAs !== undefined && { admittedAs: toMemberId(reply.admittedAs) }),
+      ...(reply.refusal !== undefined && { refusal: reply.refusal }),
     };
   });
 }
@@ -131,7 +148,7 @@ export class ForeignCertificate extends Error {
 export async function inquire(
   url: string,
   { links, clock, timeoutMs, signal }: InquiryOptions,
-  question: GreetingQuestion | null = null,
+  question: Question = null,
 ): Promise<ClusterDescription> {
   signal?.throwIfAborted();
   const { promise, resolve, reject } = Promise.withResolvers<ClusterDescription>();

@@ -1,29 +1,46 @@
 import type { Socket } from 'node:net';
-import { type LogIndex, type MemberId, noIndex } from '@quorate/raft';
+import { type LogIndex, type MemberId, noIndex, toMemberId } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
 import { FramedSocket } from './framed-socket.ts';
-import { configurationOfHello } from './greeting.ts';
+import { claimsOfHello, newGreeting } from './greeting.ts';
 import { encodeDescription } from './inquiry.ts';
+import type { PeerLinks } from './peer-links.ts';
 import { defaultTransportLimits } from './transport-limits.ts';
 
-/** Answers the inquiries of others while this member has no data yet: it knows of no cluster. */
+type NewMemberOptions = {
+  /** The cluster that this member would found. */
+  readonly clusterId: bigint;
+  /** Whether its directory has data, beside which others must not found a cluster. */
+  readonly hasData: boolean;
+  readonly links: PeerLinks;
+  readonly clock: Clock;
+};
+
+const greetersMax = 16;
+
+/** Answers the inquiries of others while this member does not run yet. */
 export class NewMemberAnswers implements Disposable {
+  /** Random, so that it tells this process from another one with the same configuration. */
+  readonly id: MemberId = toMemberId(newGreeting() | 1n);
+  /** The peer URLs of running members that have greeted this one and hold the cluster secret. */
+  readonly greeters: Set<string> = new Set();
+  readonly #links: PeerLinks;
   readonly #clock: Clock;
   readonly #reply: Uint8Array;
   readonly #open = new Set<FramedSocket>();
   #heardOf: LogIndex = noIndex;
   #isClosed = false;
 
-  /** The ids are those that this member gets if it founds the cluster. */
-  constructor(clusterId: bigint, memberId: MemberId, clock: Clock) {
+  constructor({ clusterId, hasData, links, clock }: NewMemberOptions) {
+    this.#links = links;
     this.#clock = clock;
     this.#reply = encodeDescription({
       clusterId,
-      memberId,
+      memberId: this.id,
       settled: null,
       started: [],
       isOwnGreeting: null,
-      isIncomplete: false,
+      isIncomplete: hasData,
     });
   }
 
@@ -45,7 +62,7 @@ export class NewMemberAnswers implements Disposable {
       receive: ({ type, payload }) => {
         this.#open.delete(connection);
         if (type !== 'inquiry') {
-          if (type === 'hello') this.#hear(payload);
+          if (type === 'hello') this.#hear(payload, socket);
           connection.close();
           return;
         }
@@ -60,8 +77,9 @@ export class NewMemberAnswers implements Disposable {
     connection.watchSilence(defaultTransportLimits, false);
   }
 
-  #hear(hello: Uint8Array): void {
-    const asOf = configurationOfHello(hello);
+  #hear(hello: Uint8Array, caller: Socket): void {
+    const { asOf, peerUrl } = claimsOfHello(hello);
+    if (this.greeters.size < greetersMax && this.#links.holdsSecret(caller)) this.greeters.add(peerUrl);
     if (asOf > this.#heardOf) this.#heardOf = asOf;
   }
 

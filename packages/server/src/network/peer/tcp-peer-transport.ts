@@ -28,7 +28,7 @@ import { PeerInquiries } from './peer-inquiries.ts';
 import { encodeFrame } from './frame.ts';
 import { type Caller, encodeHelloReply, type MemberIntroduction } from './greeting.ts';
 import { type AdmissionRefusal, InboundConnection } from './inbound-connection.ts';
-import { decodeInquiry, encodeDescription, encodeTooOld } from './inquiry.ts';
+import { type Application, encodeDescription, encodeTooOld, type Verdict } from './inquiry.ts';
 import { PeerChannel } from './peer-channel.ts';
 import { KnownPeers } from './known-peers.ts';
 import type { PeerLinks } from './peer-links.ts';
@@ -50,6 +50,8 @@ export type TcpPeerTransportOptions = {
   readonly hasReadLog: () => boolean;
   /** URLs of members that may have been removed before this one started. They are told so. Default: none. */
   readonly initialUrls?: readonly string[];
+  /** Answers a caller that holds the cluster secret and asks to become a member. Default: nobody is admitted. */
+  readonly admit?: (application: Application) => Promise<Verdict>;
   readonly limits?: TransportLimits;
 };
 
@@ -185,7 +187,7 @@ export class TcpPeerTransport implements PeerTransport {
     }
     const { own, links, clock, events } = this.#options;
     const foreign = links.foreignCertificate(socket, this.#known.everyUrl);
-    if (foreign !== null) {
+    if (foreign !== null && !links.holdsSecret(socket)) {
       this.#refuseStranger(socket, foreign);
       return;
     }
@@ -197,10 +199,10 @@ export class TcpPeerTransport implements PeerTransport {
       foreignCertificate: (from) =>
         links.foreignCertificate(socket, this.#channels.get(from)?.peer.urls ?? []),
       hasRun: (member) => this.#options.startedMembers().includes(member),
-      describeCluster: (inquiry) => {
-        const { question, versionMax } = decodeInquiry(inquiry);
+      describeCluster: async ({ question, versionMax, application }) => {
         if (versionMax < own.requiredVersion()) return encodeTooOld(own.requiredVersion());
         return encodeDescription({
+          ...(application && (await this.#judge(application, socket))),
           clusterId: own.clusterId,
           memberId: own.self,
           settled: this.#settled,
@@ -225,6 +227,12 @@ export class TcpPeerTransport implements PeerTransport {
     });
     makeRoom(this.#greeting, this.#limits.greetingsMax);
     this.#greeting.add(connection);
+  }
+
+  async #judge(application: Application, caller: Socket): Promise<Verdict> {
+    const { links, admit } = this.#options;
+    if (admit !== undefined && links.holdsSecret(caller)) return admit(application);
+    return { refusal: 'it admits only members that have its cluster secret' };
   }
 
   /**

@@ -237,6 +237,8 @@ export type Inquiry = {
   greeting?: bigint | undefined;
   /** As in the Hello. */
   clusterVersionMax?: number | undefined;
+  /** Earlier releases ignore it. */
+  application: Application | undefined;
 };
 
 export const Inquiry: MessageCodec<Inquiry> = {
@@ -245,12 +247,13 @@ export const Inquiry: MessageCodec<Inquiry> = {
     if (message.from !== undefined) writer.uint32(25).fixed64(message.from);
     if (message.greeting !== undefined) writer.uint32(65).fixed64(message.greeting);
     if (message.clusterVersionMax !== undefined) writer.uint32(72).uint32(message.clusterVersionMax);
+    if (message.application !== undefined) Application.encode(message.application, writer.uint32(82).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Inquiry = { protocolVersion: 0, from: undefined, greeting: undefined, clusterVersionMax: undefined };
+    const message: Inquiry = { protocolVersion: 0, from: undefined, greeting: undefined, clusterVersionMax: undefined, application: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -266,6 +269,9 @@ export const Inquiry: MessageCodec<Inquiry> = {
         case 72:
           message.clusterVersionMax = reader.uint32();
           break;
+        case 82:
+          message.application = Application.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -279,9 +285,71 @@ export const Inquiry: MessageCodec<Inquiry> = {
       from: ifPresent(base.from, BigInt),
       greeting: ifPresent(base.greeting, BigInt),
       clusterVersionMax: base.clusterVersionMax ?? undefined,
+      application: ifPresent(base.application, Application.create),
     };
   },
   fromPartial: (base) => Inquiry.create(base),
+};
+
+/** A process that holds the cluster secret and has no usable data asks to become a new member. */
+export type Application = {
+  name: string;
+  peerUrl: string;
+  /** The member to remove in the same change. */
+  replaces?: bigint | undefined;
+  becomesVoter: boolean;
+  /** The random member_id with which the process answers inquiries at peer_url. */
+  applicant: bigint;
+};
+
+export const Application: MessageCodec<Application> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.name !== '') writer.uint32(10).string(message.name);
+    if (message.peerUrl !== '') writer.uint32(18).string(message.peerUrl);
+    if (message.replaces !== undefined) writer.uint32(25).fixed64(message.replaces);
+    if (message.becomesVoter) writer.uint32(32).bool(message.becomesVoter);
+    if (message.applicant !== 0n) writer.uint32(41).fixed64(message.applicant);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: Application = { name: '', peerUrl: '', replaces: undefined, becomesVoter: false, applicant: 0n };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.name = reader.string();
+          break;
+        case 18:
+          message.peerUrl = reader.string();
+          break;
+        case 25:
+          message.replaces = reader.fixed64();
+          break;
+        case 32:
+          message.becomesVoter = reader.bool();
+          break;
+        case 41:
+          message.applicant = reader.fixed64();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      name: base.name ?? '',
+      peerUrl: base.peerUrl ?? '',
+      replaces: ifPresent(base.replaces, BigInt),
+      becomesVoter: base.becomesVoter ?? false,
+      applicant: ifPresent(base.applicant, BigInt) ?? 0n,
+    };
+  },
+  fromPartial: (base) => Application.create(base),
 };
 
 export type InquiryReply = {
@@ -303,6 +371,9 @@ export type InquiryReply = {
   incomplete: boolean;
   /** The cluster version, if the asking member is too old for it. The reply says nothing else then. */
   requiredVersion?: number | undefined;
+  /** After an application: the id of the new member, or why none is known to have been added. */
+  admittedAs?: bigint | undefined;
+  refusal?: string | undefined;
 };
 
 export const InquiryReply: MessageCodec<InquiryReply> = {
@@ -320,12 +391,14 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
     if (message.ownGreeting !== undefined) writer.uint32(56).bool(message.ownGreeting);
     if (message.incomplete) writer.uint32(64).bool(message.incomplete);
     if (message.requiredVersion !== undefined) writer.uint32(72).uint32(message.requiredVersion);
+    if (message.admittedAs !== undefined) writer.uint32(81).fixed64(message.admittedAs);
+    if (message.refusal !== undefined) writer.uint32(90).string(message.refusal);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: InquiryReply = { protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, configuration: undefined, started: [], ownGreeting: undefined, incomplete: false, requiredVersion: undefined };
+    const message: InquiryReply = { protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, configuration: undefined, started: [], ownGreeting: undefined, incomplete: false, requiredVersion: undefined, admittedAs: undefined, refusal: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -359,6 +432,12 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
         case 72:
           message.requiredVersion = reader.uint32();
           break;
+        case 81:
+          message.admittedAs = reader.fixed64();
+          break;
+        case 90:
+          message.refusal = reader.string();
+          break;
         default:
           reader.skip(tag);
       }
@@ -377,6 +456,8 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
       ownGreeting: base.ownGreeting ?? undefined,
       incomplete: base.incomplete ?? false,
       requiredVersion: base.requiredVersion ?? undefined,
+      admittedAs: ifPresent(base.admittedAs, BigInt),
+      refusal: base.refusal ?? undefined,
     };
   },
   fromPartial: (base) => InquiryReply.create(base),

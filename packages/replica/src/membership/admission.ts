@@ -1,0 +1,25 @@
+import type { MemberId } from '@quorate/raft';
+import type { Call } from '../call.ts';
+import type { MembershipChange, MembershipOutcome } from '../peers/membership-change.ts';
+
+/** The request of a process without usable data to become a new member. */
+export type Admission = {
+  readonly name: string;
+  readonly peerUrl: string;
+  /** The member at this URL, whose data is gone. The id keeps a late duplicate from removing its successor. */
+  readonly replaces: MemberId | null;
+  /** False for the successor of a permanent learner. */
+  readonly becomesVoter: boolean;
+};
+
+type Admitting = {
+  changeMembership(changes: readonly MembershipChange[], call: Call): Promise<MembershipOutcome>;
+};
+
+/** Removes the old member and adds the new one in one change. Resolves with the new id when a majority has committed it. */
+export async function admit(member: Admitting, admission: Admission, call: Call): Promise<MemberId | null> {
+  const { name, peerUrl, replaces: id, becomesVoter } = admission;
+  const addition = { kind: 'add', name, peerUrls: [peerUrl], becomesVoter } as const;
+  const changes = id === null ? [addition] : [{ kind: 'remove', id } as const, addition];
+  return (await member.changeMembership(changes, call)).added[0] ?? null;
+}

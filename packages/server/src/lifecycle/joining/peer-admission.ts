@@ -1,0 +1,48 @@
+import { formatMemberId, type MemberId } from '@quorate/raft';
+import { type Replica, ReplicaError } from '@quorate/replica';
+import { admit } from '@quorate/replica/internal';
+import { type Application, inquire, type Verdict } from '../../network/peer/inquiry.ts';
+import { ask, type JoinOptions } from './join-cluster.ts';
+
+// Both sides of an admission at the peer port, which the holders of the cluster secret use.
+
+type Host = Pick<JoinOptions, 'links' | 'clock' | 'logger' | 'signal'>;
+
+const answerTimeoutMs = 2_000;
+const changeTimeoutMs = 10_000;
+
+/** Asks the member at `url` to admit this process. Resolves with its new id, or rejects with the reason. */
+export async function applyToPeer(url: string, application: Application, host: Host): Promise<MemberId> {
+  const timeoutMs = changeTimeoutMs + 2 * answerTimeoutMs;
+  const { admittedAs, refusal } = await inquire(url, { ...host, timeoutMs }, { application });
+  if (admittedAs !== undefined) return admittedAs;
+  throw new Error(`${url}: ${refusal ?? 'its release admits no members; upgrade it'}`);
+}
+
+/**
+ * Admits a caller that holds the secret. It must answer at the URL that it claims, so that a copied configuration or a
+ * wrong address removes nobody. `replica` is null while this member starts.
+ */
+export async function admitCaller(
+  replica: Replica | null,
+  application: Application,
+  host: Host,
+): Promise<Verdict> {
+  if (replica === null) return { refusal: 'it is still starting' };
+  const { name, peerUrl, replaces, applicant } = application;
+  const { clock, logger } = host;
+  const called = await ask(peerUrl, host, { answerTimeoutMs });
+  if ('problem' in called) return { refusal: `it cannot reach ${peerUrl}: ${String(called.problem)}` };
+  if (called.description.memberId !== applicant) return { refusal: `another process answers at ${peerUrl}` };
+  try {
+    const admittedAs = await admit(replica, application, {
+      deadlineMs: clock.monotonicMs() + changeTimeoutMs,
+    });
+    const instead = replaces === null ? '' : ` in place of ${formatMemberId(replaces)}, whose data is gone`;
+    logger.info({}, `admitted ${name} at ${peerUrl}${instead}`);
+    return { admittedAs: admittedAs ?? undefined };
+  } catch (error) {
+    if (!(error instanceof ReplicaError)) throw error;
+    return { refusal: `${error.message} (a change needs a running majority of the voters)` };
+  }
+}

@@ -1,0 +1,86 @@
+import { advice, flags, sameUrl, setting } from '@quorate/protocol/internal';
+import type { MemberAddress } from '@quorate/raft';
+import type { FileSystem, Identity } from '@quorate/storage';
+import { findLog } from '@quorate/storage/internal';
+import { clusterIdentity } from '../../configuration/cluster-identity.ts';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+import { NewMemberAnswers } from '../../network/peer/new-member-answers.ts';
+import { ServerError } from '../../server-error.ts';
+import { wasRecovered } from '../recovery/force-new-cluster.ts';
+import { isForceSpent } from '../recovery/restart-alone.ts';
+import type { FoundOrJoinOptions } from './found-or-join.ts';
+import { ask } from './join-cluster.ts';
+
+type LoneStartOptions = Pick<FoundOrJoinOptions, 'peerListener' | 'links' | 'clock' | 'signal'> & {
+  readonly configuration: ServerConfiguration;
+  readonly fileSystem: FileSystem;
+  /** A program can correct its list, so it is also refused for a member that is left over or recovered. */
+  readonly isEmbedded?: boolean | undefined;
+};
+
+/**
+ * Rejects with `runs-alone` if a member that has run alone now has a list with others. They would found a second cluster,
+ * and clients would take both for one. A member that is left over from its list may start. Writes nothing.
+ */
+export async function refuseLoneStart(identity: Identity, options: LoneStartOptions): Promise<void> {
+  const { name, dataDir, initialCluster } = options.configuration;
+  const others = initialCluster.filter((member) => member.name !== name);
+  const [next] = others;
+  if (next === undefined) return;
+  const own = await loneAddress(identity, options);
+  if (own === null) return;
+  const [peerUrl = ''] = options.configuration.initialAdvertisePeerUrls;
+  const isReachable = own.peerUrls.some((url) => sameUrl(url, peerUrl));
+  if (isReachable && (await willJoin(others, identity, options))) return;
+  const move = isReachable
+    ? ''
+    : advice`${{ kind: 'move-member', id: own.id.toString(16), peerUrls: [peerUrl] }}, `;
+  throw new ServerError(
+    'runs-alone',
+    advice`${dataDir} holds a cluster of ${name} alone, and ${setting('initial-cluster')} now names others, which would be a second cluster. Nothing was changed. To begin without this data, move the directory away. To keep it, start with ${flags({ 'initial-cluster': `${name}=${peerUrl}` })}, ${move}and add each of the others with an empty directory: ${{ kind: 'add-member', ...next }}`,
+  );
+}
+
+/** The member's entry in its log, if it has no others there and had none in its list. */
+async function loneAddress(
+  identity: Identity,
+  { configuration, fileSystem, isEmbedded }: LoneStartOptions,
+): Promise<MemberAddress | null> {
+  const { lastStart, name, clusterId } = identity;
+  const isStrict = isEmbedded === true && configuration.clusterSecret === undefined;
+  const hadOthers = lastStart?.wasListedAlone === false || clusterId === configuration.clusterId;
+  if (!isStrict && (hadOthers || wasRecovered(identity) || identity.joinedAt !== undefined)) return null;
+  // Opening reports a missing log.
+  if (!(await fileSystem.list(configuration.dataDir)).includes('log')) return null;
+  const { image } = await findLog(fileSystem, `${configuration.dataDir}/log`);
+  const lists = [image.snapshot ?? [], image.entries.configurations]
+    .flat()
+    .map((each) => each.configuration.addresses);
+  const members = lists.at(-1) ?? [];
+  const own = members.find(({ id }) => id === identity.memberId);
+  const isForced = isStrict && configuration.forceNewCluster && !isForceSpent(identity);
+  if (own === undefined || (members.length > 1 && !isForced)) return null;
+  if (isStrict || lastStart !== undefined) return own;
+  // Earlier releases did not record the list, but the cluster's id depends on the first one.
+  const founders = [{ name, peerUrl: lists[0]?.[0]?.peerUrls[0] ?? '' }];
+  const wasFoundedAlone =
+    clusterIdentity(configuration.initialClusterToken, founders).clusterId === clusterId;
+  return wasFoundedAlone && lists.every(({ length }) => length === 1) ? own : null;
+}
+
+/** With `auto`, the others join this member, if they have no cluster of their own. */
+async function willJoin(
+  others: ServerConfiguration['initialCluster'],
+  { clusterId }: Identity,
+  options: LoneStartOptions,
+): Promise<boolean> {
+  if (options.configuration.initialClusterState !== 'auto') return false;
+  using answers = new NewMemberAnswers({ ...options, clusterId, hasData: true });
+  options.peerListener.serve((socket) => answers.accept(socket));
+  const asked = await Promise.all(
+    others.map(async ({ peerUrl }) => ask(peerUrl, options, { answerTimeoutMs: 2_000 })),
+  );
+  return asked.every((each) =>
+    'problem' in each ? !each.isUnknown : each.description.settled === null && !each.description.isIncomplete,
+  );
+}

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { type Random, ReplicaError } from '@quorate/replica';
+import { DataDirectory, type FileSystem, StorageError } from '@quorate/storage';
+import { setAsideMember } from '@quorate/storage/internal';
+import { logSizes } from '../../configuration/log-sizes.ts';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+import { ServerError } from '../../server-error.ts';
+import { foundOrJoin, type FoundOrJoinOptions } from './found-or-join.ts';
+
+/** Why a member can never run again with its data. */
+export type Loss = {
+  readonly kind: 'damaged' | 'data-lost' | 'removed';
+  readonly reason: string;
+  readonly failure: Error;
+};
+
+/** Null if a new member in the same directory would not help. */
+export function lossOf(failure: Error): Loss | null {
+  const cause = failure instanceof ServerError ? failure.cause : failure;
+  if (cause instanceof StorageError && cause.code === 'damaged') {
+    return { kind: 'damaged', reason: `${cause.file ?? 'the log'} is damaged: ${cause.reason}`, failure };
+  }
+  if (!(cause instanceof ReplicaError)) return null;
+  const { code: kind, message } = cause;
+  if (kind === 'inconsistent-data') return { kind: 'damaged', reason: message, failure };
+  if (kind === 'removed') return { kind, reason: 'this member was removed from the cluster', failure };
+  return kind === 'data-lost'
+    ? { kind, reason: 'this member has run before with other data', failure }
+    : null;
+}
+
+type ReplaceOptions = Omit<FoundOrJoinOptions, 'configuration'> & {
+  readonly configuration: ServerConfiguration;
+  readonly fileSystem: FileSystem;
+  readonly random: Random;
+};
+
+/**
+ * Gives the directory to a new member. The old data stays as it is until a majority has committed the removal of its
+ * owner, because until then it may be the last copy. Rejects like `foundOrJoin`, or with a StorageError.
+ */
+export async function replaceMember({ kind, reason, failure }: Loss, options: ReplaceOptions): Promise<void> {
+  const { configuration, fileSystem, random, logger } = options;
+  const { dataDir: path, name } = configuration;
+  logger.warn({}, `${reason}; asking the cluster to take a new member in its place`);
+  const owner = await DataDirectory.identityOf(fileSystem, path).catch((error: unknown) => {
+    if (error instanceof StorageError && error.code === 'damaged') return null;
+    throw error;
+  });
+  const joined = await foundOrJoin({ ...options, unusable: { failure, owner } });
+  assert(joined !== null, 'a member with data founds no cluster');
+  if (kind === 'damaged') {
+    const moved = await setAsideMember(fileSystem, path);
+    logger.warn(
+      {},
+      `the damaged data is kept in ${moved.join(', ')}: check the disk`,
+    );
+  } else {
+    await DataDirectory.discard(fileSystem, path);
+    logger.info({}, `${reason}: its old data in ${path} was deleted`);
+  }
+  const { segmentMaxBytes } = logSizes(configuration);
+  const identity = { ...joined, name };
+  await (await DataDirectory.open({ fileSystem, path, identity, random, segmentMaxBytes })).close();
+}

@@ -1,0 +1,35 @@
+import { DataDirectory } from '@quorate/storage';
+import type { ServerConfiguration } from '../configuration/server-configuration.ts';
+import type { MemberHost } from './configured-member.ts';
+import { importLmdb } from './engine.ts';
+import { discardFalseStart } from './joining/discard-false-start.ts';
+import { memberIdentity } from './joining/member-identity.ts';
+import { refuseLoneStart } from './joining/refuse-lone-start.ts';
+import { type Loss, replaceMember } from './joining/replace-member.ts';
+import { withReplacement } from './log-damage.ts';
+import { restartAlone } from './recovery/restart-alone.ts';
+
+/**
+ * Does what must happen to the data directory before the member opens it. Every refusal comes before the first change.
+ * `loss` is why the last start could not use the data. Rejects with a ServerError or a StorageError.
+ */
+export async function prepareData(
+  configuration: ServerConfiguration,
+  founders: () => Promise<ServerConfiguration>,
+  host: MemberHost,
+  loss: Loss | null,
+): Promise<void> {
+  if (configuration.engine === 'lmdb') await importLmdb();
+  if (loss !== null) return replaceMember(loss, { ...host, configuration: await founders() });
+  const options = { ...host, configuration };
+  await discardFalseStart(options);
+  const found = await DataDirectory.identityOf(host.fileSystem, configuration.dataDir);
+  if (found === null) return;
+  const known = configuration.peerUrlAlias === undefined ? configuration : await founders();
+  // Opening refuses the directory of another member, and names the difference.
+  if ((await memberIdentity(known, found, async () => null)) !== found) return;
+  await refuseLoneStart(found, options).catch(async (error: unknown) => {
+    throw await withReplacement(error, configuration, host.fileSystem);
+  });
+  await restartAlone(options);
+}

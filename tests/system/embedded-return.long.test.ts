@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { createSecretFile } from '@quorate/certificates/internal';
+import { type EmbeddedMember, openMember } from 'quorate';
+import { eventually } from './harness/eventually.ts';
+import { freePorts } from './harness/free-ports.ts';
+
+const patient = { timeoutMs: 120_000 };
+
+async function damageLog(dataDir: string): Promise<void> {
+  for (const name of await readdir(join(dataDir, 'log'))) {
+    const file = join(dataDir, 'log', name);
+    await writeFile(file, (await readFile(file)).fill(0xff, 16, 32));
+  }
+}
+
+test('with a secret, the same options found a cluster, replace a member, and add one', async (context) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-return-'));
+  const running = new Map<string, EmbeddedMember>();
+  context.after(async () => {
+    await Promise.all([...running.values()].map(async (member) => member.close()));
+    await rm(directory, { recursive: true, force: true });
+  });
+  const clusterSecret = join(directory, 'cluster.secret');
+  await createSecretFile(clusterSecret);
+  const [a = '', b = '', c = '', d = ''] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
+  const open = async (name: string, members: Record<string, string> = { a, b, c }) => {
+    const member = await openMember({ dataDir: join(directory, name), name, members, clusterSecret });
+    running.set(name, member);
+    return member;
+  };
+  const { client } = await open('a');
+  const early = client.put('kept', 'yes', patient);
+  for (const member of [await open('b'), await open('c')]) await member.ready;
+  await early;
+  const idOf = async (name: string) => (await client.members(patient)).find((each) => each.name === name)?.id;
+  const before = [await idOf('b'), await idOf('c')];
+
+  await running.get('b')?.close();
+  await rm(join(directory, 'b'), { recursive: true });
+  await (await open('b')).ready;
+
+  // Without a majority, the damaged data stays where it is.
+  for (const name of ['b', 'c']) await running.get(name)?.close();
+  await damageLog(join(directory, 'c'));
+  const damaged = await open('c');
+  await assert.rejects(damaged.client.get('kept', { timeoutMs: 200 }), /is no member yet/);
+  assert.ok(!(await readdir(join(directory, 'c'))).includes('log.damaged'));
+  await open('b');
+  await damaged.ready;
+  assert.notDeepEqual(await readdir(join(directory, 'c', 'log.damaged')), []);
+
+  const fourth = await open('d', { a, d });
+  await fourth.ready;
+  for (const [name, member] of running) {
+    assert.ok(!before.includes(await idOf(name)), name);
+    assert.equal((await member.client.get('kept', patient))?.text(), 'yes');
+  }
+
+  await eventually('the fourth is removed', async () => {
+    const id = await idOf('d');
+    if (id !== undefined) await client.removeMember(id);
+  });
+  assert.match((await fourth.failed).message, /was removed/);
+});
