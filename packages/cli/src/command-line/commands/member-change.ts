@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { CliError, usageError } from '../cli-error.ts';
 import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
 import { Survey } from '../doctor/survey.ts';
-import { formatId, parseDuration } from '../format/units.ts';
+import { formatId } from '../format/units.ts';
 import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 
@@ -213,15 +213,27 @@ function titleOf({ id, name }: ClusterMember): string {
   return name === '' ? formatId(id) : `${name} (${formatId(id)})`;
 }
 
-/** The settings of the leader, or else of any member. Empty if none tells them. */
+/** The settings of the leader, or else of the first endpoint that answers. Empty if neither tells them. */
 async function readSettings(cli: Invocation, options: ConnectionOptions): Promise<readonly Setting[]> {
-  const call = { timeoutMs: parseDuration(options.timeout ?? '5s'), signal: cli.context.signal };
+  const call = { signal: cli.context.signal };
+  await using client = await cli.open(options);
+  const members = await locateMembers(client, call);
+  // A member is often added because another one hangs, so do not wait for all.
+  const asked = client.endpoints.map(async (endpoint) => ({
+    ...(await client.status(endpoint, call)),
+    endpoint,
+  }));
+  const first = await Promise.any(asked).catch(() => null);
+  if (first === null) return [];
+  const leader = members.find(({ member }) => member.id === first.leader)?.endpoint ?? null;
   const survey = new Survey(cli, options, call);
-  const { members, others } = await survey.all(
-    async (client, url) => (await client.diagnose(url, call)).settings,
-  );
-  const told = [...members, ...others].filter(({ detail }) => detail !== null);
-  return (told.find(({ status }) => status?.isLeader === true) ?? told[0])?.detail ?? [];
+  for (const endpoint of first.isLeader ? [first.endpoint] : [leader, first.endpoint]) {
+    const { status, detail } = await survey.one({ name: '', endpoint, problem: null }, (own, url) =>
+      own.diagnose(url, call),
+    );
+    if (status?.clusterId === first.clusterId && detail?.settings !== undefined) return detail.settings;
+  }
+  return [];
 }
 
 function parsePeerUrl(text: string): URL {

@@ -38,10 +38,10 @@ export class Survey {
     this.#call = call;
   }
 
-  /** Asks every member, and `others`: the given endpoints that no member advertises. */
+  /** Asks every member, with `question` too. `others` are the given endpoints that no member advertises. */
   async all<Detail>(
     question: Question<Detail>,
-  ): Promise<{ members: SurveyedMember<Detail>[]; others: Detailed<Detail>[] }> {
+  ): Promise<{ members: SurveyedMember<Detail>[]; others: Answer[] }> {
     const { located, given } = await this.#cli.request(this.#options, async (client) => ({
       located: await locateMembers(client, this.#call),
       given: client.endpoints,
@@ -51,9 +51,7 @@ export class Survey {
     const [members, others] = await Promise.all([
       Promise.all(located.map(async (member) => ({ ...member, ...(await this.one(member, question)) }))),
       Promise.all(
-        unlisted.map((endpoint) =>
-          this.one({ name: addressOf(endpoint), endpoint, problem: null }, question),
-        ),
+        unlisted.map((endpoint) => this.one({ name: addressOf(endpoint), endpoint, problem: null })),
       ),
     ]);
     return { members, others };

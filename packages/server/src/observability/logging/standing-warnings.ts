@@ -54,7 +54,10 @@ export class StandingWarnings {
     if ('standing' in fields) return setNewest(this.#standing, fields.standing, message);
     // The diagnosis examines peers and expiry dates itself, and so knows at once when they are in order again.
     if ('peer' in fields || 'until' in fields) return;
-    const kind = message.replaceAll(/\w+/g, (word) => (/\d/.test(word) ? '0' : word));
+    const kind = message
+      .split(/\W/)
+      .filter((word) => !/\d/.test(word))
+      .join();
     const earlierMs = this.#recurring.get(kind)?.timesMs.slice(-2) ?? [];
     setNewest(this.#recurring, kind, { message, timesMs: [...earlierMs, this.#clock.monotonicMs()] });
   }

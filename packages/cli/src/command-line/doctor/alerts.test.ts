@@ -3,19 +3,11 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Alarm, MemberDiagnosis, MemberStatus } from '@quorate/client';
 import { ManualClock } from '@quorate/replica/testing';
-import { checkCluster } from '../../packages/cli/src/command-line/doctor/cluster-checks.ts';
-import type { ExaminedMember } from '../../packages/cli/src/command-line/doctor/examination.ts';
-import { checkMember } from '../../packages/cli/src/command-line/doctor/member-checks.ts';
-import {
-  diagnosisOf,
-  down,
-  examined,
-  gib,
-  statusOf,
-  three,
-} from '../../packages/cli/src/testing/examined-members.ts';
-import { type Condition, concernsOf } from '../../packages/server/src/observability/diagnosis/concerns.ts';
-import { type Counts, Trends } from '../../packages/server/src/observability/diagnosis/trends.ts';
+import { type Condition, concernsOf, type Counts, Trends } from '@quorate/server/testing/diagnosis';
+import { checkCluster } from './cluster-checks.ts';
+import type { ExaminedMember } from './examination.ts';
+import { checkMember } from './member-checks.ts';
+import { diagnosisOf, down, examined, gib, statusOf, three } from '../../testing/examined-members.ts';
 
 /** The checks that complain. */
 function doctor(members: readonly ExaminedMember[], alarms: readonly Alarm[] = [], committed = 0): string[] {
@@ -105,7 +97,7 @@ test('doctor reports the condition of every alert', async () => {
     BackupNotWritten: ['backup', diagnosed({ backup })],
     BackupGap: ['backup gaps', await after(60, { backupGaps: 1 })],
   };
-  const rules = readFileSync(new URL('../../deploy/monitoring/rules.yaml', import.meta.url), 'utf8');
+  const rules = readFileSync(new URL('../../../../../deploy/monitoring/rules.yaml', import.meta.url), 'utf8');
   assert.deepEqual(
     Object.keys(alerts),
     rules.match(/(?<=- alert: )\w+/g)?.map((name) => name.replace('Quorate', '')),
