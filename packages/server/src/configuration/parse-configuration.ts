@@ -154,7 +154,8 @@ type Findings = { readonly problems: Problem[]; readonly warnings: Wording[] };
 /** The value of an option. Undefined if it stands for the default, or is malformed. */
 function readOption(option: AnyOption, found: GivenValue, { problems, warnings }: Findings): unknown {
   if (option === options.clusterSecretFile && (found.written === null || isEmpty(found))) {
-    warnings.push(advice`${placeOf(option, found)} is empty, so the member runs without a cluster secret`);
+    // A template whose variable was not set must not start a member without protection.
+    problems.push({ source: found.source, message: 'is empty; give the path of the file, or leave it out' });
   }
   // Like in etcd, an empty value means the derived default.
   if (found.written === null || (isEmpty(found) && 'derivedDefault' in option)) return undefined;

@@ -39,7 +39,8 @@ export function withSecretDefaults(stated: StatedOptions, machine: Host = thisHo
   const listenClientUrls = stated.listenClientUrls ?? clientUrls(own, stated, machine);
   const advertised = networkUrls(stated.listenClientUrls ?? listenClientUrls.slice(0, 1)).map(parseUrl);
   // Only a member that shows a certificate of the secret may admit itself.
-  const admitsItself = stated.peerCertFile === undefined && (stated.discoverySrv ?? '') === '';
+  const admitsItself =
+    own.isSecure && stated.peerCertFile === undefined && (stated.discoverySrv ?? '') === '';
   return {
     name,
     listenPeerUrls: [formatUrl(binding(own, machine))],

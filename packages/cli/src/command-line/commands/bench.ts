@@ -2,7 +2,7 @@ import { distributions, workloads } from '@quorate/bench/workloads';
 import { options as serverOptions } from '@quorate/server/configuration';
 import type { Command } from 'commander';
 import type { BenchOptions } from '../bench/bench-options.ts';
-import { withAccess } from '../connection/connection.ts';
+import { withAccess, withSecret } from '../connection/connection.ts';
 import type { Invocation } from '../invocation.ts';
 
 const description = `Measures how fast a cluster answers, or how long it stands still when a member fails.
@@ -71,7 +71,7 @@ export function addBench(program: Command, { context }: Invocation): void {
     .option('--repeat <n>', 'how often each fault happens', '3')
     .option('--json', 'print JSON')
     .option('--html <file>', 'save a report with plots');
-  withAccess(command).action(async (workload: string, options: BenchOptions) => {
+  withAccess(withSecret(command)).action(async (workload: string, options: BenchOptions) => {
     // Only a measurement needs the code that makes load.
     const { runBenchCommand } = await import('../bench/run-bench-command.ts');
     await runBenchCommand(workload, options, context);

@@ -11,7 +11,8 @@ import type { KnownUser, LoginOptions, Passwords } from './password.ts';
 
 /** The options for access to a cluster that does not let everybody in. */
 export type AccessOptions = LoginOptions & {
-  readonly clusterSecretFile?: string;
+  /** Null: none, not even that of the variable. */
+  readonly clusterSecretFile?: string | null;
   readonly cacert?: string;
   readonly cert?: string;
   readonly key?: string;
@@ -63,9 +64,15 @@ export function withConnection(command: Command): Command {
   command
     .optionsGroup('Connection:')
     .option('-e, --endpoints <list>', endpointsHelp)
-    .option('--timeout <duration>', 'give up after this time: 500ms, 5s, 1m (default: 5s)')
+    .option('--timeout <duration>', 'give up after this time: 500ms, 5s, 1m (default: 5s)');
+  return withAccess(withSecret(command));
+}
+
+/** Adds the option for the cluster secret. */
+export function withSecret(command: Command): Command {
+  return command
+    .optionsGroup('Connection:')
     .option('--cluster-secret-file <file>', 'use TLS, as the user root of the cluster with this secret');
-  return withAccess(command);
 }
 
 /** Adds the options for certificates and for the user who logs in. */
@@ -131,6 +138,7 @@ export function secretFileOf(
   { clusterSecretFile }: AccessOptions,
   { environment, directory }: Context,
 ): string | undefined {
+  if (clusterSecretFile === null) return undefined;
   const path = clusterSecretFile ?? (environment['QUORATE_CLUSTER_SECRET_FILE'] || undefined);
   return path === undefined ? undefined : resolve(directory, path);
 }
@@ -141,11 +149,11 @@ async function tlsWithSecret(
   context: Context,
 ): Promise<{ readonly tls?: TlsOptions }> {
   const file = secretFileOf(options, context);
+  if (file === undefined) return tlsOf(options, context);
   const given = tlsOf(
     options,
     options.clusterSecretFile === undefined ? context : { ...context, environment: {} },
   );
-  if (file === undefined) return given;
   const { readSecretFile, secretClientTls } = await import('@quorate/certificates/internal');
   if (given.tls?.cert !== undefined && given.tls.ca !== undefined) return given;
   const derived = secretClientTls('root', () => readSecretFile(file));

@@ -21,12 +21,13 @@ export type MigrateOptions = AccessOptions & {
 
 export function sourceConnection(options: MigrateOptions): ConnectionOptions {
   // A hash of a large database takes much longer than the requests of other commands.
-  return { timeout: '1m', ...options, endpoints: options.from };
+  // A cluster secret is that of the new members.
+  return { timeout: '1m', ...options, endpoints: options.from, clusterSecretFile: null };
 }
 
 /** The access to the source, with what is given for the other side in its place. Both have the same users. */
 export function targetConnection(options: MigrateOptions, endpoints: string): ConnectionOptions {
-  const { passwordFile, ...source } = sourceConnection(options);
+  const { passwordFile, clusterSecretFile: _, ...source } = sourceConnection(options);
   const own = Object.entries({
     cacert: options.compareCacert,
     cert: options.compareCert,

@@ -32,6 +32,7 @@ every member: if one is down, the command asks the next. Without either, it uses
 
 | To | Option | Variable |
 |---|---|---|
+| use TLS, as root of a cluster with a secret | \`--cluster-secret-file FILE\` | \`QUORATE_CLUSTER_SECRET_FILE\` |
 | use TLS, and trust members with a certificate from this CA | \`--cacert FILE\` | \`QUORATE_CACERT\` |
 | show a certificate | \`--cert FILE --key FILE\` | \`QUORATE_CERT\`, \`QUORATE_KEY\` |
 | log in | \`--user NAME\` | \`QUORATE_USER\` |
