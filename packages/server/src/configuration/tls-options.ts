@@ -22,7 +22,7 @@ export const tlsOptions = {
     type: secretPath,
     derivedDefault: none,
     summary: 'Has the secret from `quorate secret create`, which gives the member mutual TLS on both ports.',
-    reason: `The member finds its name and its URLs in initial-cluster unless they are stated, and initial-cluster-state defaults to \`auto\`. ${reloaded}`,
+    reason: `The member then [derives its name and URLs](../operating/cluster-secret.md#derived-options), and joins by itself. ${reloaded}`,
   }),
   allowPlaintext: option({
     name: 'allow-plaintext',
