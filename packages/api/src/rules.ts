@@ -6,7 +6,7 @@ export type AccessRule = {
    *
    * - `anything`: it may be behind. Such a method works without a leader.
    * - `start`: it must have caught up once since it started. Before that it may not even know that users must log in.
-   *   It also catches up before it refuses a caller without a name.
+   *   If it knows that, and has no leader, its own users decide. It also catches up before it refuses a caller without a name.
    * - `latest`: it catches up for each call.
    */
   readonly knowing: 'anything' | 'start' | 'latest';

@@ -13,11 +13,14 @@ import {
 } from '@quorate/protocol';
 import type { Authentication } from './authentication.ts';
 import { decoyCost } from './decoy-cost.ts';
+import { refuseLockOut } from './lock-out.ts';
 import { isCheckable } from './password-hash.ts';
+import { ApiError } from '../errors/api-error.ts';
 import { AuthenticationError } from '../errors/authentication-error.ts';
 import { unary, type MemberParts, type Method } from '../method.ts';
 import { administers, anybody, user } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
+import { tryToCatchUp } from '../catch-up.ts';
 import { authFailure } from '../errors/error-table.ts';
 import { execute } from '../execute.ts';
 import { currentHeader, type Member } from '../member.ts';
@@ -26,6 +29,8 @@ type AuthParts = MemberParts & { readonly authentication: Authentication };
 type Change = NonNullable<AuthChange['change']>;
 
 const tokenKeyBytes = 32;
+const unconfirmedRefusal =
+  'quorate: the member has no leader, and the user name or password is wrong as far as it knows';
 
 const { methods } = authService;
 
@@ -52,6 +57,7 @@ export const authMethods: readonly Method<AuthParts>[] = [
     rpc: methods.authenticate,
     ...administers,
     access: anybody,
+    starting: 'serves-without-leader',
     metric: 'Authenticate',
     routes: ['/v3/auth/authenticate'],
     handle: async ({ member, authentication }, request, context) => ({
@@ -151,13 +157,19 @@ function change<Request>(
     routes: [route],
     handle: async ({ member, authentication }, request, context) => {
       const authChange = { change: await toChange(request, authentication) };
+      if (authentication.needsPasswords === true) refuseLockOut(member, authChange.change);
       await execute(member, { $case: 'authChange', authChange }, context);
       return { header: currentHeader(member) };
     },
   });
 }
 
-/** Returns a token for a user with the right password. Nothing of the password stays in memory. */
+/**
+ * Returns a token for a user with the right password. Nothing of the password stays in memory.
+ *
+ * Without a leader the member's own users decide, so that operators can examine it. The token has their revision, so a member
+ * that knows a newer password refuses it, and so does every write and linearizable read.
+ */
 async function logIn(
   member: Member,
   { passwords, attempts, tokens, randomBytes = secureBytes }: Authentication,
@@ -165,7 +177,11 @@ async function logIn(
   context: CallContext,
 ): Promise<string> {
   const { auth } = member.store;
-  await member.linearize(context);
+  let isCurrent = await tryToCatchUp(member, context);
+  if (!isCurrent && !auth.isEnabled) {
+    await member.linearize(context);
+    isCurrent = true;
+  }
   if (!auth.isEnabled) throw authFailure('authentication-disabled');
   const attempt = { user: name, address: context.connection.remoteAddress };
   attempts.check(attempt);
@@ -179,10 +195,13 @@ async function logIn(
       const message = `a user cannot log in: the hash of the password is not valid, or its bcrypt cost is above ${bcryptCostMax}; set a new password`;
       member.logger.warn({ user: name }, message);
     }
-    throw authFailure('authentication-failed');
+    // The password may be newer than this member's state, so the client should try another member.
+    throw isCurrent
+      ? authFailure('authentication-failed')
+      : new ApiError('unavailable', unconfirmedRefusal, 'none');
   }
   attempts.addSuccess(attempt);
-  if (auth.tokenKey === null) {
+  if (auth.tokenKey === null && isCurrent) {
     const tokenKey = { $case: 'tokenKey', tokenKey: randomBytes(tokenKeyBytes) } as const;
     const call = { deadlineMs: context.deadlineMs, signal: context.signal, author: thisMember };
     await execute(member, { $case: 'authChange', authChange: { change: tokenKey } }, call);

@@ -7,6 +7,8 @@ export type Authentication = {
   readonly tokens: Tokens;
   readonly passwords: Pick<PasswordHashes, 'hash' | 'verify'>;
   readonly attempts: LoginAttempts;
+  /** Whether a password is the only way to log in at this member. Default false. */
+  readonly needsPasswords?: boolean;
   /** The source of the key that signs tokens. Default: that of `node:crypto`. */
   readonly randomBytes?: (count: number) => Uint8Array;
 };

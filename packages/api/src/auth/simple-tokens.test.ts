@@ -76,13 +76,16 @@ describe('simple tokens', () => {
     assert.equal(issuer.verify(tooEarly), null);
   });
 
-  test('without a key there are no tokens, and a new key ends all tokens', async () => {
+  test('without a key a token is valid only where it was issued, and a new key ends all tokens', async () => {
     const token = await issuer.issue(claims);
     assert.deepEqual(issuer.verify(token), claims);
     keys.key = null;
     assert.equal(issuer.verify(token), null);
-    await assert.rejects(issuer.issue(claims), { code: 'no-token-key' });
+    const local = await issuer.issue(claims);
+    assert.deepEqual(issuer.verify(local), claims);
+    assert.equal(new SimpleTokens({ keys, ttlMs, clock }).verify(local), null);
     keys.key = randomBytes(32);
+    assert.equal(issuer.verify(local), null);
     assert.equal(issuer.verify(token), null);
     assert.deepEqual(issuer.verify(await issuer.issue(claims)), claims);
   });

@@ -47,6 +47,8 @@ export class SimpleTokens implements Tokens {
   readonly #ttlMs: number;
   readonly #clock: Clock;
   readonly #known = new RecentEntries<{ readonly claims: TokenClaims; usedMs: number }>(knownTokensMax);
+  /** Signs while the cluster has no key, because it cannot get one without a majority. */
+  readonly #ownKey = randomBytes(keyMinBytes);
   /** The key that signed the known tokens. */
   #knownKey: Uint8Array = new Uint8Array();
 
@@ -58,9 +60,6 @@ export class SimpleTokens implements Tokens {
 
   async issue({ user, revision }: TokenClaims): Promise<string> {
     const key = this.#key();
-    if (key === null) {
-      throw new AuthenticationError('no-token-key', 'the cluster has no key for tokens yet; try again soon');
-    }
     const head = Buffer.alloc(headBytes);
     head.writeUInt8(format, 0);
     head.writeUIntBE(this.#clock.wallMs(), 1, 6);
@@ -76,7 +75,6 @@ export class SimpleTokens implements Tokens {
 
   verify(token: string): TokenClaims | null {
     const key = this.#key();
-    if (key === null) return null;
     const nowMs = this.#clock.monotonicMs();
     const known = this.#known.get(token);
     if (known !== undefined && nowMs - known.usedMs < this.#ttlMs) {
@@ -89,9 +87,9 @@ export class SimpleTokens implements Tokens {
   }
 
   /** Forgets all tokens when the key has changed. */
-  #key(): Uint8Array | null {
-    const key = this.#keys.current();
-    if (key === null || Buffer.compare(key, this.#knownKey) === 0) return key;
+  #key(): Uint8Array {
+    const key = this.#keys.current() ?? this.#ownKey;
+    if (Buffer.compare(key, this.#knownKey) === 0) return key;
     assert(key.length >= keyMinBytes, 'nobody can guess the key of tokens');
     this.#known.clear();
     this.#knownKey = Uint8Array.from(key);

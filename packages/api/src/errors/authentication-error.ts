@@ -1,7 +1,6 @@
 /**
  * Why a token, a password or a login was refused. A wrong password and an invalid token are no errors: `verify` says so.
  *
- * - `no-token-key`: the cluster has no key for tokens yet. It has one as soon as it has a leader.
  * - `verify-only`: this member has only the public key of JSON Web Tokens.
  * - `user-name-too-long`: a token cannot hold the name of this user.
  * - `empty-password`: a request has no password, but only a hash that members cannot check.
@@ -10,7 +9,6 @@
  * - `too-many-attempts`: too many logins have failed. `retryAfterMs` says when to try again.
  */
 export type AuthenticationErrorCode =
-  | 'no-token-key'
   | 'verify-only'
   | 'user-name-too-long'
   | 'empty-password'

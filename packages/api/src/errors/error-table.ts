@@ -177,7 +177,6 @@ export const authErrors: Readonly<Record<AuthErrorCode, WireError>> = {
 
 /** Errors of passwords, tokens and logins. etcd has none of them; their messages say what to do. */
 const authenticationStatuses: Readonly<Record<AuthenticationErrorCode, StatusName>> = {
-  'no-token-key': 'unavailable',
   'verify-only': 'failed-precondition',
   'user-name-too-long': 'invalid-argument',
   'empty-password': 'invalid-argument',

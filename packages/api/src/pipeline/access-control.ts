@@ -6,11 +6,11 @@ import type { IncomingCall } from '../calls/call-context.ts';
 import { authFailure } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
-import { catchUpBeforeRefusal } from '../catch-up.ts';
+import { catchUpBeforeRefusal, tryToCatchUp } from '../catch-up.ts';
 import type { AccessRule } from '../rules.ts';
 
 export type AccessControlOptions = {
-  readonly member: Pick<Member, 'store' | 'linearize'>;
+  readonly member: Pick<Member, 'store' | 'linearize' | 'status' | 'clock'>;
   readonly tokens: Pick<Tokens, 'verify'>;
   readonly clock: Clock;
   /** The name in the certificate of a client, if it was verified. */
@@ -73,10 +73,12 @@ export class AccessControl {
     call: Call,
   ): Promise<void> {
     if (rule.needs === 'nothing') return;
+    // A member that was restarted without a majority never catches up. If it asks for logins, it goes by the users that it has.
+    if (rule.knowing === 'start' && !this.#hasCaughtUp && this.#isEnabled) await this.#tryToCatchUp(call);
     // A caller without a name must not be refused if authentication has just been turned off.
-    const isInDoubt = !this.#hasCaughtUp || (this.#isEnabled && this.#isAnonymous(caller));
+    const isInDoubt = this.#isEnabled ? this.#isAnonymous(caller) : !this.#hasCaughtUp;
     if (rule.knowing === 'latest' || (rule.knowing === 'start' && isInDoubt)) await this.#catchUp(call);
-    if (this.#isEnabled) caller.author = await this.#authorOf(caller, call);
+    if (this.#isEnabled) caller.author = await this.#authorOf(rule, caller, call);
   }
 
   /**
@@ -120,12 +122,16 @@ export class AccessControl {
     this.caughtUp();
   }
 
+  async #tryToCatchUp(call: Call): Promise<void> {
+    if (await tryToCatchUp(this.#options.member, call)) this.caughtUp();
+  }
+
   #isAnonymous(caller: Caller): boolean {
     const hasLoggedIn = caller.login !== undefined || tokenOf(caller) !== null;
     return !hasLoggedIn && this.#options.certifiedNameOf(caller.connection) === null;
   }
 
-  async #authorOf(caller: Caller, call: Call): Promise<Author | CertifiedAuthor> {
+  async #authorOf(rule: AccessRule, caller: Caller, call: Call): Promise<Author | CertifiedAuthor> {
     const { tokens, member, certifiedNameOf } = this.#options;
     const { auth } = member.store;
     if (caller.login !== undefined) return caller.login;
@@ -135,11 +141,16 @@ export class AccessControl {
       if (user === null) throw authFailure('not-logged-in');
       return { user, revision: auth.revision, isCertified: true };
     }
+    const hadKey = auth.tokenKey !== null;
+    let claims = await tokens.verify(token);
     // The key for tokens, or the user, may be newer than the latest command that this member has applied.
-    if (auth.tokenKey === null) await this.#catchUp(call);
-    const claims = await tokens.verify(token);
+    if (claims === null ? !hadKey : claims.revision > auth.revision) {
+      if (rule.knowing !== 'anything') await this.#catchUp(call);
+      // The client then logs in here, where this member's own users decide.
+      else if (!(await tryToCatchUp(member, call))) throw authFailure('invalid-token');
+      claims ??= await tokens.verify(token);
+    }
     if (claims === null || claims.user === '') throw authFailure('invalid-token');
-    if (claims.revision > auth.revision) await this.#catchUp(call);
     return claims;
   }
 
