@@ -21,6 +21,7 @@ export type Member = Pick<
   | 'revisionTimes'
   | 'largestPrefixes'
 > & {
+  readonly restoredFrom?: Replica['restoredFrom'];
   readonly clusterVersion: Pick<
     Replica['clusterVersion'],
     'current' | 'policy' | 'allows' | 'members' | 'raise'

@@ -82,6 +82,11 @@ export const errorCodes = {
       'The cluster was restored from a backup or replaced, so the revisions of a watch are no longer valid.',
     hint: 'Read the keys again, and start a new watch after the revision of that read.',
   },
+  'wrong-cluster': {
+    meaning: 'An endpoint belongs to another cluster than the one that answered this client first.',
+    hint: 'Run "quorate doctor" with the same endpoints. If the cluster was replaced on purpose, make a new client.',
+    isOutage: true,
+  },
   compacted: {
     meaning: 'The requested revision has been compacted.',
     hint: 'Give a newer revision, or none.',
@@ -104,12 +109,12 @@ export const errorCodes = {
   },
   'tls-mismatch': {
     meaning: 'Only one side of the connection speaks TLS.',
-    hint: 'Write https:// before endpoints with TLS, and http:// before others. Behind a proxy, check that the member runs.',
+    hint: 'Write https:// before endpoints with TLS, and http:// before others. Behind a proxy, check that the member runs. For a cluster with a secret, give commands --cluster-secret-file.',
     isOutage: true,
   },
   'unknown-authority': {
     meaning: 'The certificate of the member is from an authority that the client does not trust.',
-    hint: "Give the certificate of the cluster's authority: tls.ca, or --cacert.",
+    hint: "Give the certificate of the cluster's authority: tls.ca, or --cacert. Commands also take --cluster-secret-file.",
     isOutage: true,
   },
   'wrong-server-name': {

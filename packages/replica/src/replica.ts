@@ -227,6 +227,13 @@ export class Replica {
     };
   }
 
+  /** The clusters whose place this one has taken, as far as they are known. Null unless this member was restored or recovered. */
+  get restoredFrom(): readonly bigint[] | null {
+    const { origin, fromEtcd } = this.#driver.options.data?.directory.identity ?? {};
+    if (origin !== undefined) return [origin.sourceId, ...origin.replaces];
+    return fromEtcd === true ? [] : null;
+  }
+
   /** Whether an alarm CORRUPT concerns this member. It then serves no data. */
   get isIsolated(): boolean {
     return this.#driver.corruptionGate.isDoubted;

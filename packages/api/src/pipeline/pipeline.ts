@@ -13,6 +13,7 @@ import type { Member } from '../member.ts';
 import type { ApiMethod, Method, StreamMethod, UnaryMethod } from '../method.ts';
 import { type CallStatistics, countEnd } from '../metrics/call-statistics.ts';
 import { AccessControl, type AccessControlOptions } from './access-control.ts';
+import { checkExpectedCluster } from './expected-cluster.ts';
 import { LeaderlessStreams } from './leaderless-streams.ts';
 import { Pools, type PoolSizes } from './pools.ts';
 import { ReadyGate } from './ready-gate.ts';
@@ -182,6 +183,7 @@ export class Pipeline {
     count.started += 1;
     try {
       context = new CallContext(call, startedMs, times);
+      checkExpectedCluster(this.#options.member, call);
       if (gate.holds(method, context)) await gate.passCall(context);
       pools.beginCall(method.pool, call.connection);
       isPooled = true;
@@ -226,6 +228,7 @@ export class Pipeline {
     let status: Status = 'cancelled';
     count.started += 1;
     try {
+      checkExpectedCluster(this.#options.member, call);
       if (gate.holds(method, context)) await gate.passStream(context);
       pools.beginStream(context);
       this.admit(method, requiresLeader(context));

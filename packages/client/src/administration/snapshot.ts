@@ -44,7 +44,9 @@ export async function* readSnapshot(
         if (signal.aborted) throw cancelled(signal, 'none');
         if (next.value !== null) {
           const { error, advice } = streamFailed(sender, opened, next.value);
-          if (advice !== 'log-in' || hasBegun || logins === loginsMax) throw error;
+          // The client may just have followed this member to its restored cluster.
+          const mayPass = advice === 'log-in' || error.code === 'wrong-cluster';
+          if (!mayPass || hasBegun || logins === loginsMax) throw error;
           yield* readSnapshot(sender, route, signal, logins + 1);
           return;
         }

@@ -2,7 +2,12 @@ import { grpcStatus } from '@quorate/grpc/client';
 import type { MemberCondition } from '../transport/connection.ts';
 import { type Outcome, QuorateError, type QuorateErrorCode } from '../quorate-error.ts';
 import { refusalMessage } from './refusal-message.ts';
-import { loginWanted, type TransportFailure, wantsLogin } from '../transport/transport-failure.ts';
+import {
+  loginWanted,
+  otherCluster,
+  type TransportFailure,
+  wantsLogin,
+} from '../transport/transport-failure.ts';
 
 /**
  * - `read`: it may always be retried.
@@ -203,6 +208,7 @@ function messageOf(
   { connectionCode }: TransportFailure,
 ): string {
   if (code === 'unavailable' || connectionCode !== undefined) return `${endpoint} is not available: ${text}`;
+  if (code === 'wrong-cluster') return text.replace('quorate: the member', endpoint);
   if (text === 'user name is empty') return 'the cluster requires a login';
   if (code === 'cluster-version-too-low') return 'the cluster version is too low for this request';
   if (code === 'request-too-large' && text.includes('larger than max')) {
@@ -229,6 +235,7 @@ function codeOf(failure: TransportFailure, text: string, responseMaxBytes: numbe
   }
   // Proxies also answer with 500 when they lose their member, and with 408 at an idle timeout.
   if (!failure.isStated && /^HTTP status (408|500)$/.test(text)) return 'unavailable';
+  if (text.startsWith(otherCluster)) return 'wrong-cluster';
   if (text.startsWith(versionTooLow)) return 'cluster-version-too-low';
   return codeOfMessage.get(text) ?? codeOfStatus.get(failure.grpcCode) ?? 'server-error';
 }
@@ -251,7 +258,7 @@ function adviceFor(code: QuorateErrorCode, failure: TransportFailure): Advice {
   if (code === 'corrupt' || code === 'learner') return 'next-endpoint';
   if (code === 'no-leader' || code === 'leader-changed' || code === 'overloaded') return 'pause';
   if (code === 'session-expired') return 'pause';
-  if (code === 'deadline-exceeded') return 'next-endpoint';
+  if (code === 'deadline-exceeded' || code === 'wrong-cluster') return 'next-endpoint';
   // The connection broke during the answer.
   if (code === 'server-error' && failure.details.startsWith('Received RST_STREAM')) return 'next-endpoint';
   return 'give-up';

@@ -17,6 +17,8 @@ export class LeaderTracker {
   readonly #endpoints: EndpointSet;
   readonly #settings: Settings;
   #term = 0;
+  /** The cluster whose term that is. */
+  #clusterId = 0n;
   #leader: Route | null = null;
   #search: Promise<void> | null = null;
   #nextSearchMs = Number.NEGATIVE_INFINITY;
@@ -38,9 +40,14 @@ export class LeaderTracker {
   observe(route: Route, response: object): void {
     const header = (response as { header?: ResponseHeader }).header;
     if (header === undefined) return;
-    route.memberId = header.memberId;
+    const { clusterId } = this.#settings.login;
+    const isForeign = clusterId !== 0n && header.clusterId !== 0n && header.clusterId !== clusterId;
+    route.memberId = isForeign ? 0n : header.memberId;
+    if (isForeign) return;
     if (header.revision > 0) this.#endpoints.lastSeen = header;
-    if (header.raftTerm <= this.#term) return;
+    const isSameCluster = header.clusterId === this.#clusterId || header.clusterId === 0n;
+    if (isSameCluster && header.raftTerm <= this.#term) return;
+    this.#clusterId = header.clusterId;
     this.#term = header.raftTerm;
     this.#leader = null;
   }

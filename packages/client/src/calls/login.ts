@@ -20,6 +20,8 @@ export const loginsMax = 4;
 
 /** Keeps the token of the client's user. All calls share one login. */
 export class Login implements Credentials {
+  /** Set by `ClusterGuard`. */
+  clusterId = 0n;
   readonly #user: UserOptions | null;
   readonly #clock: Clock;
   /** How long the function for the password may take. */

@@ -3,6 +3,7 @@ import {
   browseService,
   type Codec,
   type OperationMethod,
+  type ResponseHeader,
   type SessionStamp,
   versionsService,
   WireError,
@@ -91,6 +92,10 @@ export class PreparedCall<Response extends object = object, Request extends obje
   ticket: WriteTicket | null = null;
   /** The last attempt that may have had an effect, or null. */
   uncertain: QuorateError | null = null;
+  /** The cluster that the client had when it sent the latest attempt. */
+  namedCluster = 0n;
+  /** The latest answer, if `clusterOf` could decode it. */
+  #response: Response | null = null;
   /** The encoded request. */
   readonly body: Uint8Array;
   readonly #method: UnaryMethod<Request, Response>;
@@ -126,6 +131,11 @@ export class PreparedCall<Response extends object = object, Request extends obje
 
   get isOperation(): boolean {
     return this.#operation !== null;
+  }
+
+  /** A call about the member at one endpoint is how tools find out that endpoints belong to different clusters. */
+  get isForAnyCluster(): boolean {
+    return typeof this.to !== 'string' && !this.isOperation;
   }
 
   get wantsSession(): boolean {
@@ -165,8 +175,19 @@ export class PreparedCall<Response extends object = object, Request extends obje
     }
   }
 
+  /** The cluster that gave an answer, or 0n if it does not say. `decodeResponse` reports a malformed one. */
+  clusterOf({ body }: UnaryAnswer): bigint {
+    try {
+      this.#response = this.#method.response.decode(body);
+    } catch {
+      this.#response = null;
+    }
+    return (this.#response as { header?: ResponseHeader } | null)?.header?.clusterId ?? 0n;
+  }
+
   /** Throws `server-error` if the answer of this endpoint is malformed. */
   decodeResponse({ body }: UnaryAnswer, endpoint: string): Response {
+    if (this.#response !== null) return this.#response;
     return decodeAnswer(this.#method.response, body, endpoint, this.#kind === 'read' ? 'none' : 'unknown');
   }
 
@@ -207,6 +228,7 @@ class Attempt implements UnaryAttempt {
   readonly signal: AbortSignal | undefined;
   readonly session: SessionStamp | null;
   readonly operation: OperationMethod | null;
+  readonly isForAnyCluster: boolean;
 
   constructor(call: PreparedCall, timeoutMs: number, operation: OperationMethod | null) {
     this.path = call.path;
@@ -215,6 +237,7 @@ class Attempt implements UnaryAttempt {
     this.signal = call.signal;
     this.session = call.writeId?.stamp() ?? null;
     this.operation = operation;
+    this.isForAnyCluster = call.isForAnyCluster;
   }
 }
 

@@ -11,8 +11,8 @@ import { RetryPolicy } from './retry-policy.ts';
 import type { EndedAttempt, Sender } from './sender.ts';
 
 /**
- * Without a majority nobody can log in, and then people want to know the state of the members. They tell it to whom they
- * know by a certificate, so these calls begin without a login.
+ * etcd and earlier releases log nobody in without a majority. They still tell their state to whom they know by a certificate,
+ * so these calls begin without a login.
  */
 const sameForAllUsers: ReadonlySet<string> = new Set([
   clusterService.methods.memberList.path,

@@ -3,13 +3,14 @@ import { QuorateError, rejected } from '../quorate-error.ts';
 import type { UnaryAnswer, UnaryResult } from '../transport/connection.ts';
 import { type CallFailure, type CallKind, judgeFailure } from './call-failure.ts';
 import type { Settings } from './client-options.ts';
+import { ClusterGuard } from './cluster-guard.ts';
 import { Discovery, type MemberLister } from './discovery.ts';
 import { EndpointSet, noRoutes, type Route } from './endpoint-set.ts';
 import { promptMethods } from './hedged-methods.ts';
 import { Hedger, type LegSender } from './hedger.ts';
 import { LeaderTracker } from './leader-tracker.ts';
 import { Pauses } from './pauses.ts';
-import type { PreparedCall, Sendable } from './prepared-call.ts';
+import { PreparedCall, type Sendable } from './prepared-call.ts';
 import { Delivery, type Race } from './race.ts';
 import { RouteRepair } from './route-repair.ts';
 import { type TransportFailure, unsent } from '../transport/transport-failure.ts';
@@ -31,6 +32,7 @@ const notConnected: UnaryResult = {
 export class Sender implements LegSender {
   readonly settings: Settings;
   readonly endpoints: EndpointSet;
+  readonly cluster: ClusterGuard;
   readonly leader: LeaderTracker;
   readonly pauses: Pauses;
   readonly order: WriteOrder;
@@ -49,6 +51,7 @@ export class Sender implements LegSender {
   constructor(settings: Settings, members: MemberLister) {
     this.settings = settings;
     this.endpoints = new EndpointSet(settings);
+    this.cluster = new ClusterGuard(settings.login);
     this.leader = new LeaderTracker(this.endpoints, settings);
     this.pauses = new Pauses(settings);
     this.order = new WriteOrder(settings, this.endpoints);
@@ -110,6 +113,7 @@ export class Sender implements LegSender {
    * its slot. Rejects only if a connection has a fault.
    */
   send(request: Sendable, route: Route): Promise<Delivery> {
+    if (request instanceof PreparedCall) request.namedCluster = this.settings.login.clusterId;
     if (this.hedger !== null && typeof request.to === 'string' && promptMethods.has(request.path))
       return this.hedger.send(request, route);
     const { token } = this.settings.login;
@@ -146,6 +150,7 @@ export class Sender implements LegSender {
 
   /** Notes whether the endpoint works, and translates a failure. */
   judge(call: PreparedCall, { route, token, result, hasOpenCopy }: Delivery): EndedAttempt {
+    if (result.ok) result = this.#checkCluster(call, route, result);
     if (result.ok) {
       this.endpoints.succeeded(route);
       if (call.isOperation && call.to === 'leader') route.served += 1;
@@ -163,6 +168,12 @@ export class Sender implements LegSender {
     return { route, token, answer: null, failure };
   }
 
+  #checkCluster(call: PreparedCall, { endpoint }: Route, answer: UnaryAnswer): UnaryResult {
+    if (call.isForAnyCluster) return answer;
+    const failure = this.cluster.check(endpoint, call.clusterOf(answer), call.namedCluster);
+    return failure === null ? answer : { ok: false, failure };
+  }
+
   noteFailure(route: Route, { grpcCode }: TransportFailure): void {
     // Any other status is an answer, so the endpoint works.
     if (grpcCode === grpcStatus.unavailable || grpcCode === grpcStatus.deadlineExceeded)
@@ -176,6 +187,7 @@ export class Sender implements LegSender {
     kind: CallKind,
     request = {},
   ): CallFailure {
+    this.cluster.noteFailure(endpoint, failure);
     const known = { condition: connection.condition?.(), ...failure };
     // The settings have worked, so this is a balancer without a member.
     if (known.connectionCode === 'tls-mismatch' && (served > 0 || memberId !== 0n))

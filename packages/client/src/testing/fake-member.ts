@@ -274,7 +274,8 @@ type Done = sendUnaryData<Uint8Array>;
 type WatchCall = ServerDuplexStream<Buffer, Uint8Array>;
 
 function readerOf(metadata: Metadata): (name: string) => string | null {
-  return (name) => metadata.get(name)[0]?.toString() ?? null;
+  // Like etcd, it serves requests for any cluster.
+  return (name) => (name === 'quorate-cluster' ? null : (metadata.get(name)[0]?.toString() ?? null));
 }
 
 function definitionOf(path: string, isStream: boolean): ServiceDefinition[string] {

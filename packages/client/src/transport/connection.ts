@@ -5,6 +5,8 @@ import type { TransportFailure } from './transport-failure.ts';
 export interface Credentials {
   /** The present token. Null if nobody has logged in. */
   readonly token: string | null;
+  /** The cluster that the calls are for, or 0n for any. It is sent as the metadata `quorate-cluster`, in hexadecimal. */
+  readonly clusterId?: bigint;
 }
 
 /** The metadata that carries the token. */
@@ -21,6 +23,8 @@ export type UnaryAttempt = {
   readonly session: SessionStamp | null;
   /** The method by which the request can travel with others in a message, or null. */
   readonly operation: OperationMethod | null;
+  /** Whether it is for the member at this endpoint, whichever cluster that has. Default false. */
+  readonly isForAnyCluster?: boolean;
 };
 
 /** An attempt whose request can travel with others. */

@@ -91,7 +91,10 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
 
   /** `fields` has the name and the value of each header in turn. */
   openStream(path: string, fields: readonly string[], responseMaxBytes: number): MessageStream {
-    return new NetworkStream(this.#grpc.call(path, fields, responseMaxBytes), this.#grpc);
+    return new NetworkStream(
+      this.#grpc.call(path, [...fields, ...this.#clusterField()], responseMaxBytes),
+      this.#grpc,
+    );
   }
 
   async askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
@@ -99,6 +102,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     const fields = ['grpc-timeout', toGrpcTimeout(timeoutMs - answerMarginMs(timeoutMs))];
     if (session !== null) fields.push(sessionKey, toSessionMetadata(session));
     if (token !== null) fields.push(tokenKey, token);
+    if (attempt.isForAnyCluster !== true) fields.push(...this.#clusterField());
     const call = this.#grpc.call(path, fields, this.responseMaxBytes);
     const timer = setTimeout(() => {
       const message = `no answer within ${Math.round(timeoutMs)} ms`;
@@ -116,6 +120,14 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     const { path } = operationsService.methods.execute;
     const fields = token === null ? [] : [tokenKey, token];
     return this.openStream(path, fields, this.responseMaxBytes + resultsMaxBytes);
+  }
+
+  get clusterId(): bigint {
+    return this.#settings.login.clusterId ?? 0n;
+  }
+
+  #clusterField(): readonly string[] {
+    return this.clusterId === 0n ? [] : ['quorate-cluster', this.clusterId.toString(16)];
   }
 
   get responseMaxBytes(): number {

@@ -7,7 +7,7 @@ import { noOptions } from '../options/option-names.ts';
 
 /**
  * The requests of a connection that travel together. The member knows their user by the token with which their stream is
- * opened, so there is another stream after a login.
+ * opened, so there is another stream after a login. The same holds for the cluster that they are for.
  */
 export class Operations {
   static {
@@ -16,6 +16,7 @@ export class Operations {
 
   readonly #connection: OperationConnection;
   #stream: OperationStream;
+  #clusterId = 0n;
 
   constructor(connection: OperationConnection) {
     noOptions.check('Operations', arguments[1], arguments[2]);
@@ -27,7 +28,9 @@ export class Operations {
   ask(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
     if (!isOperation(attempt) || !this.#mayTravel(attempt))
       return askInOwnCall(this.#connection, attempt, token);
-    if (this.#stream.token !== token) {
+    const { clusterId = 0n } = this.#connection;
+    if (this.#stream.token !== token || (this.#clusterId !== clusterId && this.#stream.isSupported)) {
+      this.#clusterId = clusterId;
       this.#stream.finish();
       this.#stream = new OperationStream(this.#connection, token);
     }

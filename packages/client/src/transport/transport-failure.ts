@@ -47,6 +47,9 @@ export function refusalOf({
   return { grpcCode, details, isStated: true, statedOutcome, neverSent: false };
 }
 
+/** How a member begins its refusal of a request for another cluster. */
+export const otherCluster = 'quorate: the member belongs to cluster';
+
 /** The messages of members that want another token, or one at all. They have not begun with the request then. */
 export const loginWanted: readonly string[] = [
   'invalid auth token',

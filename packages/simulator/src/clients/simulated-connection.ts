@@ -75,7 +75,12 @@ export class SimulatedConnection implements Connection {
     const { path, body, timeoutMs, signal, session } = attempt;
     const socket = this.socketForCall();
     if (!(socket instanceof SimulatedSocket)) return { ok: false, failure: socket };
-    const metadata = { ...userAgent, [tokenKey]: token, [sessionKey]: session && toSessionMetadata(session) };
+    const metadata = {
+      ...userAgent,
+      [tokenKey]: token,
+      [sessionKey]: session && toSessionMetadata(session),
+      'quorate-cluster': attempt.isForAnyCluster === true ? null : this.#cluster,
+    };
     // As over the network, the member gives up a little earlier, so that its reason arrives in time.
     const memberTimeoutMs = Math.max(1, Math.floor(timeoutMs - Math.min(timeoutMs / 10, 500)));
     const call = new SimulatedCall(socket, path, metadata, memberTimeoutMs);
@@ -92,6 +97,11 @@ export class SimulatedConnection implements Connection {
     };
   }
 
+  get #cluster(): string | null {
+    const { clusterId = 0n } = this.#credentials;
+    return clusterId === 0n ? null : clusterId.toString(16);
+  }
+
   openStream(path: string, requireLeader: boolean, token = this.#credentials.token): MessageStream {
     const socket = this.socketForCall();
     if (!(socket instanceof SimulatedSocket)) return failedStream(socket);
@@ -100,6 +110,7 @@ export class SimulatedConnection implements Connection {
       [tokenKey]: token,
       hasleader: requireLeader ? 'true' : null,
       'quorate-bookmarks': 'true',
+      'quorate-cluster': this.#cluster,
     };
     return new SimulatedCall(socket, path, metadata, null);
   }

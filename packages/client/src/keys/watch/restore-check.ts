@@ -30,7 +30,6 @@ export class RestoreCheck {
   /** A member of this cluster has created the watcher at this revision. */
   created(watcher: Watcher, now: ClusterRevision): void {
     const { seen } = watcher;
-    this.#caller.sender.endpoints.lastSeen = now;
     if (seen.clusterId !== 0n && now.clusterId !== 0n && seen.clusterId !== now.clusterId) {
       if (watcher.next > now.revision) {
         this.#fail(watcher);

@@ -73,6 +73,7 @@ export class WatchStream {
   #startRevisionMax = 0;
   #hasBookmarks = false;
   #pingsSinceEvent = 0;
+  #wrongCluster: TransportFailure | null = null;
   /** Compacted watchers read their keys one at a time, which leaves room for the program's calls. */
   #keyReads: Promise<void> = Promise.resolve();
 
@@ -93,6 +94,7 @@ export class WatchStream {
       if (this.#ended.signal.aborted) return null;
       if (message.done === true) return message.value;
       this.#receive(message.value);
+      if (this.#wrongCluster !== null) return this.#wrongCluster;
       // A flood of events must not delay calls and the renewal of leases.
       const turn = this.#caller.settings.clock.shareTurn?.() ?? null;
       if (turn !== null) await turn;
@@ -268,6 +270,16 @@ export class WatchStream {
     subscription.id = response.watchId;
     this.#byId.set(subscription.id, subscription);
     const { clusterId = 0n, revision = 0 } = response.header ?? {};
+    const { cluster, endpoints } = this.#caller.sender;
+    // `RestoreCheck` ends a watcher that has seen another cluster, and the next read decides which one the client uses.
+    const isNew = watcher.seen.clusterId === 0n;
+    const failure = cluster.check(this.opened.route.endpoint, clusterId, isNew ? undefined : 0n);
+    if (failure === null) endpoints.lastSeen = { clusterId, revision };
+    if (failure !== null && isNew) {
+      this.#wrongCluster = failure;
+      this.wasServed = false;
+      return;
+    }
     watcher.created(revision);
     watcher.isAtQuorate ||= this.#hasBookmarks;
     this.#restoreCheck.created(watcher, { clusterId, revision });
