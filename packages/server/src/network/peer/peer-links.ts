@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import type { X509Certificate } from 'node:crypto';
 import { connect, isIP, Socket } from 'node:net';
 import {
   connect as connectSecurely,
@@ -120,13 +121,13 @@ export class SecureLinks implements PeerLinks {
 
   holdsSecret(socket: Socket): boolean {
     if (!isSecure(socket) || !socket.authorized) return false;
-    return roleBySecret(socket.getPeerX509Certificate(), this.#options.credentials.value) === 'member';
+    return roleBySecret(certificateOf(socket), this.#options.credentials.value) === 'member';
   }
 
   /** What is wrong with the certificate of the member at this URL. */
   #wrongIdentity(socket: TLSSocket, url: string): Error | undefined {
     try {
-      const certificate = socket.getPeerX509Certificate();
+      const certificate = certificateOf(socket);
       assert(certificate !== undefined, 'a server has a certificate');
       const { security, credentials } = this.#options;
       const problem = isForPeerUrl(certificate, url)
@@ -139,6 +140,15 @@ export class SecureLinks implements PeerLinks {
       return new Error(`its certificate cannot be read: ${String(error)}`);
     }
   }
+}
+
+const certificates = new WeakMap<TLSSocket, X509Certificate | undefined>();
+
+/** The certificate of the other side. Node.js 22 and 24.0 give that of a server only once. */
+function certificateOf(socket: TLSSocket): X509Certificate | undefined {
+  const certificate = certificates.get(socket) ?? socket.getPeerX509Certificate();
+  certificates.set(socket, certificate);
+  return certificate;
 }
 
 /** Calls `ready` when the socket is connected, and the other side has proved who it is. */
