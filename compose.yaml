@@ -7,7 +7,7 @@ x-member: &member
 
 x-environment: &environment
   # The members talk in the network of this project, and their ports are published on loopback. Anywhere else, use
-  # certificates: see docs/operating/security.md.
+  # deploy/compose/compose.yaml, which has mutual TLS.
   QUORATE_ALLOW_PLAINTEXT: "true"
   QUORATE_INITIAL_CLUSTER: n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
   # For commands in a container, such as `docker compose exec n1 quorate status`.

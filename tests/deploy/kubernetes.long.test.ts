@@ -14,6 +14,7 @@ import { NodeAgent } from './harness/node-agent.ts';
 import { missingNetworks, PodNetwork } from './harness/pod-network.ts';
 
 const manifests = join(import.meta.dirname, '../../deploy/kubernetes');
+const isShort = process.env['QUORATE_TEST_SHORT'] === '1';
 
 /** Each test continues with the cluster of the test before it, while clients write through the service. */
 describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, () => {
@@ -58,7 +59,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
   }
 
   test('every overlay is valid', async () => {
-    for (const overlay of ['base', 'development', 'tls']) {
+    for (const overlay of ['base', 'development', 'secret', 'tls']) {
       const options = ['--dry-run=server', '--validate=strict', '--server-side'];
       await plane.kubectl('apply', ...options, '-k', join(manifests, overlay));
     }
@@ -73,7 +74,12 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
 
     const readme = new Guide('deploy/kubernetes/README.md', shop);
     await writeFile(join(shop, 'kustomization.yaml'), readme.block('kind: Kustomization'));
-    const commands = readme.blocks('kubectl apply', 'certs create', 'create secret', 'kubectl scale');
+    const commands = readme.blocks(
+      'kubectl apply',
+      'certs create',
+      'generic quorate-certificates',
+      'kubectl scale',
+    );
     await readme.succeeds(`${setUp}${commands.join('')}`);
     const image = '-o=jsonpath={.spec.replicas} {.spec.template.spec.containers[0].image}';
     assert.equal(
@@ -210,5 +216,34 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await members(4);
     await plane.kubectl('scale', 'statefulset/quorate', '--replicas=3');
     await members(3);
+  });
+
+  test('grows and shrinks with a cluster secret', { skip: isShort }, async () => {
+    await plane.kubectl('delete', '--ignore-not-found', '-k', join(manifests, 'tls'));
+    await eventually('no pod runs', () => assert.equal(node.pods.length, 0));
+    for (const ordinal of [0, 1, 2, 3]) await node.loseVolume(`quorate-${ordinal}`);
+    const file = (name: string): string => join(plane.directory, name);
+    await new Guide('deploy/kubernetes/README.md', plane.directory).succeeds(
+      'quorate secret create cluster.secret\nquorate certs create --client app --cluster-secret-file cluster.secret --dir app',
+    );
+    await plane.kubectl(
+      'create',
+      'secret',
+      'generic',
+      'quorate-secret',
+      `--from-file=${file('cluster.secret')}`,
+    );
+    await plane.kubectl('apply', '-k', join(manifests, 'secret'));
+    const tls = {
+      ca: file('app/ca.crt'),
+      cert: file('app/app.crt'),
+      key: file('app/app.key'),
+      serverName: 'quorate-client.default.svc',
+    };
+    client = parts.use(new QuorateClient({ endpoints: node.endpoint, timeoutMs: requestTimeoutMs, tls }));
+    for (const count of [3, 4, 3]) {
+      await plane.kubectl('scale', 'statefulset/quorate', `--replicas=${count}`);
+      await members(count);
+    }
   });
 });

@@ -51,8 +51,10 @@ export function environmentOf(
   const environment: Record<string, string> = {};
   for (const { name, value, valueFrom } of env) {
     environment[name] =
-      valueFrom?.fieldRef?.fieldPath === 'metadata.name'
-        ? pod.metadata.name
+      valueFrom?.fieldRef !== undefined
+        ? ({ 'metadata.name': pod.metadata.name, 'metadata.namespace': 'default' }[
+            valueFrom.fieldRef.fieldPath
+          ] ?? '')
         : (value ?? '').replace(
             /\$\((\w+)\)/g,
             (reference, known: string) => environment[known] ?? reference,
