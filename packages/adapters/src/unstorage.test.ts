@@ -161,7 +161,9 @@ test('goes on watching after a gap, and tells when it cannot', async (context) =
   const fourth = await stream(3);
   assert.equal(fourth.created.startRevision, 0);
   fourth.clusterId = 0xc2n;
+  const followed = nextWarning();
   fourth.tell('b@6');
+  assert.match(await followed, /the client now uses cluster c2/);
   assert.deepEqual(await events.first(2), ['update a', 'update b']);
   const ended = nextWarning();
   fourth.fail(12, 'unknown service');
