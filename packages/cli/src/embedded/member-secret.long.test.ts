@@ -7,6 +7,7 @@ import { inspect } from 'node:util';
 import { freePortRange } from '@quorate/bench';
 import { CertificateDirectory } from '@quorate/certificates';
 import { ClusterSecret, createSecretFile } from '@quorate/certificates/internal';
+import { CleanupStack } from '@quorate/replica/internal';
 import type { EmbeddedMember } from './embedded-member.ts';
 import { configure } from './member-configuration.ts';
 import { openMember } from './open-member.ts';
@@ -15,7 +16,7 @@ const patient = { timeoutMs: 120_000 };
 
 test('a cluster moves from certificate files to a secret, one member at a time', async () => {
   await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-secret-'));
-  await using opened = new AsyncDisposableStack();
+  await using opened = new CleanupStack();
   const path = (name: string): string => join(directory.path, name);
   const base = await freePortRange(3);
   const names = ['a', 'b', 'c'];
@@ -40,7 +41,9 @@ test('a cluster moves from certificate files to a secret, one member at a time',
       { clusterSecret: bytes, settings: trust },
       { clusterSecret: bytes.toString() },
     ];
-    return opened.use(await openMember({ name, members, dataDir: path(name), ...steps[step] }));
+    const member = await openMember({ name, members, dataDir: path(name), ...steps[step] });
+    opened.defer(async () => member.close());
+    return member;
   };
   const running = await Promise.all(names.map(async (name) => open(name, 0)));
   await Promise.all(running.map(async ({ ready }) => ready));
