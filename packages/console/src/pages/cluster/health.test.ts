@@ -97,3 +97,12 @@ test('a member whose disk hangs is named, and does not count for the quorum', ()
   });
   assert.match(remarksOn(report, 0)[0]?.text ?? '', /^The disk of m2 hangs: .* for 5 s\.$/);
 });
+
+test('remarks name a setting that differs, and the alarm of a dead member', () => {
+  const audited = (number: number, effect: string) =>
+    memberOf(number, { state: stateOf({ settings: [{ name: 'audit-log', effect, argument: '' }] }) });
+  const report = reportOf(audited(1, 'set'), audited(2, 'not set'), silentMember(3, { alarms: ['NOSPACE'] }));
+  const [, alarm, setting] = remarksOn(report, 0);
+  assert.match(alarm?.advice ?? '', /^m3 does not answer, .* blocks writes/);
+  assert.equal(setting?.text, 'The option --audit-log differs (m1: set; m2: not set).');
+});
