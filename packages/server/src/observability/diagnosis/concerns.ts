@@ -27,7 +27,7 @@ const rotation: diagnostics.Concern = {
   isFailure: false,
   text: 'trusts two cluster secrets',
   advice:
-    'Complete the rotation: see "quorate secret rotate --help". Until then, the old secret gives full access.',
+    'Complete the rotation: see "quorate help secret". Until then, the old secret gives full access.',
 };
 
 /** What is wrong with a member right now, by its own knowledge. */

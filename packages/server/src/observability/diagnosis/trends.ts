@@ -63,7 +63,7 @@ const rules: readonly Rule[] = [
     minutes: 15,
     what: 'leader changes',
     advice:
-      'Unless you restarted members, look for a slow disk, a busy CPU or a bad network. A longer --election-timeout helps slow networks.',
+      'Unless you restarted members, look for a slow disk, a busy CPU or a bad network. A longer election timeout helps slow networks.',
   },
   {
     check: 'handovers',
