@@ -58,7 +58,7 @@ export class ClusterVersions implements RunObserver {
   /** By term, the time on its leader's clock at which no member was old or held the raise back for the first time. */
   readonly #possibleSinceMs = new Map<number, number>();
   /** The hosts whose directories have the new format. */
-  readonly #marked = new Set<number>();
+  readonly #marked = new Set<bigint>();
   readonly #versions = new WeakMap<Uint8Array, number>();
   #committed: Raise | null = null;
 
@@ -159,8 +159,8 @@ export class ClusterVersions implements RunObserver {
     ) {
       this.#violated(`${identity.name} has version ${clusterVersion.current} after the raise`);
     }
-    if (directory.formatVersion >= raisedVersion) this.#marked.add(identity.host);
-    else if (this.#marked.has(identity.host)) this.#violated(`the format of ${identity.name} has fallen`);
+    if (directory.formatVersion >= raisedVersion) this.#marked.add(identity.id);
+    else if (this.#marked.has(identity.id)) this.#violated(`the format of ${identity.name} has fallen`);
   }
 
   /** Whether the member is old, and has not gone back after its announcement for the committed raise. */

@@ -23,7 +23,7 @@ type Expected = {
  */
 export class DurableLog implements RunObserver {
   readonly #report: Report;
-  readonly #expected = new Map<number, Expected>();
+  readonly #expected = new Map<bigint, Expected>();
 
   constructor(report: Report) {
     this.#report = report;
@@ -31,13 +31,13 @@ export class DurableLog implements RunObserver {
 
   logRecovered(member: MemberIdentity, recovered: RecoveredLog): void {
     const found = LogMirror.of(recovered);
-    const expected = this.#expected.get(member.host);
+    const expected = this.#expected.get(member.id);
     // Until the core is restored for the first time, the disk may or may not have the founding entry.
     if (expected !== undefined && expected.log.lastIndex > 0) {
       this.#checkHardState(member, recovered.hardState, expected);
       this.#checkEntries(member, found, expected);
     }
-    this.#expected.set(member.host, {
+    this.#expected.set(member.id, {
       hardState: recovered.hardState,
       log: found,
       pending: [],
@@ -47,12 +47,12 @@ export class DurableLog implements RunObserver {
   }
 
   logReplacing(member: MemberIdentity, snapshot: SnapshotDescription): void {
-    const expected = this.#expected.get(member.host);
+    const expected = this.#expected.get(member.id);
     if (expected !== undefined) expected.installing = snapshot;
   }
 
   coreRestored(member: MemberIdentity, core: RaftCore): void {
-    const expected = this.#expected.get(member.host);
+    const expected = this.#expected.get(member.id);
     if (expected === undefined) {
       return;
     }
@@ -66,7 +66,7 @@ export class DurableLog implements RunObserver {
   }
 
   coreStepped(member: MemberIdentity, _core: RaftCore, input: Input, output: Output): void {
-    const expected = this.#expected.get(member.host);
+    const expected = this.#expected.get(member.id);
     if (expected === undefined) {
       return;
     }

@@ -7,6 +7,7 @@ import {
   toMemberId,
 } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
+import type { Joined } from '@quorate/replica/internal';
 import { SimulatedDisk } from '../disk/simulated-disk.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Trace } from '../kernel/trace.ts';
@@ -43,11 +44,13 @@ export class Cluster {
   readonly network: Network;
   /** All current and former members. */
   readonly members: SimulatedMember[];
+  /** The names of the hosts that have lost their data, and are no members again yet. */
+  readonly returning: Set<string> = new Set();
   readonly balancer: Balancer | undefined;
   readonly #parts: ClusterParts;
-  /** By the number of a host, how many faults keep it from starting its process. */
-  readonly #holds = new Map<number, number>();
-  readonly #lost = new Set<number>();
+  /** How many faults keep a member from starting its process. */
+  readonly #holds = new Map<SimulatedMember, number>();
+  readonly #lost = new Set<SimulatedMember>();
   #nextHost: number;
   #latest: LoggedConfiguration | null = null;
 
@@ -96,7 +99,7 @@ export class Cluster {
     const current = this.#current;
     const ids = current === null ? null : membersOf(current);
     return this.members.filter(
-      ({ identity: { host, id } }) => !this.#lost.has(host) && ids?.includes(id) !== false,
+      (member) => !this.#lost.has(member) && ids?.includes(member.identity.id) !== false,
     );
   }
 
@@ -131,7 +134,7 @@ export class Cluster {
   }
 
   at(host: number): SimulatedMember | undefined {
-    return this.members.find((member) => member.identity.host === host);
+    return this.members.findLast((member) => member.identity.host === host);
   }
 
   memberOf(id: MemberId | null): SimulatedMember | null {
@@ -167,9 +170,21 @@ export class Cluster {
     member.start();
   }
 
-  /** Removes a host for good. */
+  /** Starts a new member on the host of a lost one, with the empty disk and engine of a reserved host. */
+  rejoin(host: number, { memberId: id, joinedAt, joinedPeers }: Joined, spare: number): void {
+    for (const { core } of this.members) this.#learn(core?.committedConfiguration ?? null);
+    const member = this.#createMember(
+      { ...identityOf(host), id },
+      { founding: null, joinedAt, joinedPeers },
+      spare,
+    );
+    this.members.push(member);
+    member.start();
+  }
+
+  /** Removes a member for good. */
   lose(member: SimulatedMember): void {
-    this.#lost.add(member.identity.host);
+    this.#lost.add(member);
     member.kill(true);
     this.#parts.trace.story(member.identity.name, 'is lost for good');
   }
@@ -184,7 +199,7 @@ export class Cluster {
       usable.filter(({ identity }) => acquaintances.includes(identity.id)).length * 2 > acquaintances.length;
     for (const member of this.members) {
       if (!usable.includes(member) && !this.isLost(member) && !canLearn(member)) {
-        this.#lost.add(member.identity.host);
+        this.#lost.add(member);
         member.kill(false);
       }
     }
@@ -195,7 +210,7 @@ export class Cluster {
   }
 
   isLost(member: SimulatedMember): boolean {
-    return this.#lost.has(member.identity.host);
+    return this.#lost.has(member);
   }
 
   startAll(): void {
@@ -206,15 +221,13 @@ export class Cluster {
 
   /** Keeps the member of a host down until the hold is released. */
   hold(member: SimulatedMember): void {
-    const { host } = member.identity;
-    this.#holds.set(host, (this.#holds.get(host) ?? 0) + 1);
+    this.#holds.set(member, (this.#holds.get(member) ?? 0) + 1);
   }
 
   /** Releases one hold. The member starts if it was the last one. */
   release(member: SimulatedMember): void {
-    const { host } = member.identity;
-    const left = Math.max(0, (this.#holds.get(host) ?? 0) - 1);
-    this.#holds.set(host, left);
+    const left = Math.max(0, (this.#holds.get(member) ?? 0) - 1);
+    this.#holds.set(member, left);
     this.#startIfFree(member);
   }
 
@@ -237,13 +250,12 @@ export class Cluster {
   }
 
   #startIfFree(member: SimulatedMember): void {
-    const { host } = member.identity;
-    if ((this.#holds.get(host) ?? 0) === 0 && !this.#lost.has(host)) {
+    if ((this.#holds.get(member) ?? 0) === 0 && !this.#lost.has(member)) {
       member.start();
     }
   }
 
-  #createMember(identity: MemberIdentity, origin: Origin): SimulatedMember {
+  #createMember(identity: MemberIdentity, origin: Origin, engineHost = identity.host): SimulatedMember {
     const { plan, kernel, trace, audience, engineHostOf, releaseOf, judgeEnd } = this.#parts;
     const founded = plan.versions === undefined ? 'new' : 'old';
     return new SimulatedMember({
@@ -252,10 +264,10 @@ export class Cluster {
       kernel,
       trace,
       network: this.network,
-      disk: new SimulatedDisk(plan.disk, seededRandom(plan.seed, `disk.${identity.host}`)),
+      disk: new SimulatedDisk(plan.disk, seededRandom(plan.seed, `disk.${engineHost}`)),
       skew: { rate: plan.clockRates[identity.host] ?? 1, leapMs: 0, wallOffsetMs: 0 },
-      engines: engineHostOf(identity.host),
-      random: seededRandom(plan.seed, `member.${identity.host}`),
+      engines: engineHostOf(engineHost),
+      random: seededRandom(plan.seed, `member.${engineHost}`),
       origin,
       release: origin.founding === null ? (releaseOf?.(identity.host) ?? 'new') : founded,
       audience,
@@ -264,7 +276,7 @@ export class Cluster {
         this.#learn(end.committed ?? null);
         if (judgeEnd(member, end) === 'lost') {
           trace.story(identity.name, 'is lost for good');
-          this.#lost.add(identity.host);
+          this.#lost.add(member);
         } else {
           kernel.schedule(restartDelayMs * 1000, () => this.#startIfFree(member));
         }

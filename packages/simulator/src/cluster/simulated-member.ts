@@ -10,6 +10,7 @@ import {
   type RaftCore,
   type ReplicationOptions,
   replicationPreset,
+  toMemberId,
 } from '@quorate/raft';
 import type { RandomStream } from '@quorate/raft/testing';
 import {
@@ -24,7 +25,7 @@ import {
   type Replica,
   type VersionPolicy,
 } from '@quorate/replica';
-import { defaultVersionPolicy } from '@quorate/replica/internal';
+import { defaultVersionPolicy, type Description } from '@quorate/replica/internal';
 import type { FileSystem } from '@quorate/storage';
 import type { SimulatedDisk } from '../disk/simulated-disk.ts';
 import { Life } from '../host/life.ts';
@@ -84,6 +85,7 @@ type Process = {
   readonly life: Life;
   readonly clock: SimulatedClock;
   store: Store | null;
+  log: MemberData['log'] | null;
   endpoint: Endpoint | null;
   replica: Replica | null;
   api: MemberApi | null;
@@ -96,7 +98,7 @@ type Process = {
 /** The limit for inputs that wait for a core. The messages that arrive during a pause can reach it. */
 export const inputQueueMax = 512;
 
-const clusterId = 0xc0ffeen;
+export const clusterId = 0xc0ffeen;
 
 /**
  * A member of a simulated cluster: a host with a disk, a clock and an engine, and at most one process, which runs the
@@ -178,6 +180,16 @@ export class SimulatedMember {
     return this.#process?.life.paused ?? false;
   }
 
+  /** The answer to an inquiry, or null before the process has opened its data. */
+  describe(): Description | null {
+    const { store = null, log = null, core } = this.#process ?? {};
+    if (store === null || log === null) return null;
+    const settled = core?.committedConfiguration ?? null;
+    const started = [...store.memberAttributes().keys()].map(toMemberId);
+    const hasReadLog = store.appliedIndex >= Math.min(log.recovered.lastIndex, log.lastIndex);
+    return { clusterId, settled, started, isIncomplete: settled === null || !hasReadLog };
+  }
+
   /** Starts a process, unless one runs. Its start is complete when `replica` is not null. */
   start(): void {
     if (this.#process !== null) {
@@ -189,6 +201,7 @@ export class SimulatedMember {
       life,
       clock: new SimulatedClock(kernel, life, skew),
       store: null,
+      log: null,
       endpoint: null,
       replica: null,
       api: null,
@@ -379,6 +392,7 @@ export class SimulatedMember {
       opened: (log, store) => {
         audience.logRecovered(this.identity, log.recovered);
         process.store = store;
+        process.log = log;
       },
       replacing: (snapshot) => {
         audience.logReplacing(this.identity, snapshot);

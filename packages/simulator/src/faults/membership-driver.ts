@@ -6,6 +6,7 @@ import type { SimulatedMember } from '../cluster/simulated-member.ts';
 import type { Trace } from '../kernel/trace.ts';
 import { urlOfHost } from '../network/host-url.ts';
 import type { MembershipFault } from '../plan/fault.ts';
+import { WipedHost } from './wiped-host.ts';
 
 /** The time limit of a change. */
 const patienceMs = 3000;
@@ -71,6 +72,9 @@ export class MembershipDriver {
       }
       case 'lose':
         return this.#loss(current);
+      case 'wipe':
+        this.#wipe(current);
+        return null;
     }
   }
 
@@ -93,21 +97,35 @@ export class MembershipDriver {
 
   /** Loses a disk for good, and replaces its member by a new one with another id. */
   #loss(current: Configuration): Plan | null {
-    const [id] = this.#random.shuffled(current.voters);
-    const member = this.#cluster.memberOf(id ?? null);
-    const others = current.voters.filter((other) => other !== id);
-    const addition =
-      id === undefined ||
-      member === null ||
-      !this.#cluster.isSettled ||
-      !this.#cluster.isQuorum(others, current.voters.length)
-        ? null
-        : this.#addition(true);
-    if (id === undefined || member === null || addition === null) {
+    const member = this.#dispensable(current);
+    const addition = member && this.#addition(true);
+    if (member === null || addition === null) {
       return null;
     }
     this.#cluster.lose(member);
-    return { ...addition, changes: [{ kind: 'remove', id }, ...addition.changes] };
+    return { ...addition, changes: [{ kind: 'remove', id: member.identity.id }, ...addition.changes] };
+  }
+
+  /** Only a member that is known to have run is told from one that starts late (docs/decisions/0016). */
+  #wipe(current: Configuration): void {
+    const cluster = this.#cluster;
+    const former = this.#dispensable(current);
+    if (former === null || cluster.isLost(former)) return;
+    const isKnown = cluster.usable.every(
+      (member) => member.describe()?.started.includes(former.identity.id) === true,
+    );
+    const spare = isKnown ? cluster.reserveHost() : null;
+    if (spare === null) return;
+    cluster.lose(former);
+    // Nobody handles a rejection, so that the run is judged to have failed.
+    void new WipedHost({ cluster, random: this.#random, trace: this.#trace, former, spare }).return();
+  }
+
+  /** A random voter, if the cluster keeps its quorum without it. */
+  #dispensable({ voters }: Configuration): SimulatedMember | null {
+    const [id = null, ...others] = this.#random.shuffled(voters);
+    const isSafe = this.#cluster.isSettled && this.#cluster.isQuorum(others, voters.length);
+    return isSafe ? this.#cluster.memberOf(id) : null;
   }
 
   #leavesQuorum({ voters }: Configuration, removed: readonly MemberId[]): boolean {

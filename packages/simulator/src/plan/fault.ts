@@ -148,6 +148,7 @@ export type UpgradeFault = Extract<Fault, { kind: 'release' | 'raise' }>;
  * - `promote`, `remove`, `remove-two`: changes of existing members.
  * - `swap`: a learner replaces a voter in one change, through a joint configuration, like `remove-two`.
  * - `lose`: a disk is lost for good, and its member is replaced by a new one.
+ * - `wipe`: the data of a host is lost or damaged, and the host returns as a new member without the operator.
  */
 export type MembershipFault = Extract<Fault, { kind: 'membership' }>;
 
@@ -160,6 +161,8 @@ export const membershipChanges = [
   'remove-two',
   'swap',
   'lose',
+  'wipe',
+  'wipe',
 ] as const;
 
 /**

@@ -270,7 +270,7 @@ class Run {
 
   get #isOver(): boolean {
     if (this.#violation !== null) return true;
-    if (this.#recovery?.isDone !== true) return false;
+    if (this.#recovery?.isDone !== true || this.#cluster.returning.size > 0) return false;
     // A follower may still install a snapshot after the faults. Its state machine cannot be read during that.
     if (this.#cluster.usable.some(({ store }) => store?.isInstalling === true)) return false;
     const isUpgraded = this.#upgrades.finish((violation) => this.#report(violation));
@@ -297,6 +297,12 @@ class Run {
       report: (violation) => this.#report(violation),
     });
     this.#recovery.start();
+    if (this.#cluster.returning.size === 0) return;
+    this.#cluster.afterMs(60_000, () => {
+      for (const name of this.#cluster.returning) {
+        this.#report({ property: 'liveness', explanation: `${name} is no member a minute after the faults` });
+      }
+    });
   }
 
   #haveWorkloadsSettled(): boolean {
