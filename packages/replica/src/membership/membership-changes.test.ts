@@ -108,6 +108,16 @@ describe('a change of membership at the leader', () => {
     assert.deepEqual((await done).added, [n9]);
   });
 
+  test('replaces a voter at its URL in one entry, although it was active a moment ago', () => {
+    const scene = new Scene();
+    const successor = { ...add, peerUrls: ['http://n2'] };
+    void scene.changes.begin([{ kind: 'remove', id: n2 }, successor], { deadlineMs: 100 });
+    scene.turn();
+    const [input] = scene.given;
+    assert(input?.type === 'propose-configuration');
+    assert.deepEqual(input.configuration.learners, [n9]);
+  });
+
   test('has no effect when another entry was committed there', async () => {
     const scene = new Scene();
     const done = scene.changes.begin([add], { deadlineMs: 100 });

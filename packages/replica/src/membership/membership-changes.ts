@@ -1,3 +1,4 @@
+import { sameUrl } from '@quorate/protocol/internal';
 import type {
   Configuration,
   LoggedConfiguration,
@@ -191,7 +192,10 @@ export class MembershipChanges {
       return;
     }
     const leaving = cluster.configuration.voters.filter(
-      (voter) => !plan.configuration.voters.includes(voter) && view.isActive(voter),
+      (voter) =>
+        !plan.configuration.voters.includes(voter) &&
+        view.isActive(voter) &&
+        !isSucceeded(voter, cluster, plan),
     );
     const demotion = leaving.length === 0 ? null : planDemotion(leaving, cluster);
     const next = demotion ?? plan;
@@ -242,6 +246,17 @@ export class MembershipChanges {
     this.#running?.reject(error);
     this.#running = null;
   }
+}
+
+/**
+ * Whether a new member takes the URL of this one, which then has no requests to finish. A demotion that is interrupted would
+ * make it look like a permanent learner, and its successor would get no vote.
+ */
+function isSucceeded(member: MemberId, before: ClusterView, { configuration }: ChangePlan): boolean {
+  const urls = before.configuration.addresses.find(({ id }) => id === member)?.peerUrls ?? [];
+  return configuration.addresses.some(
+    ({ id, peerUrls }) => id !== member && peerUrls.some((url) => urls.some((each) => sameUrl(each, url))),
+  );
 }
 
 /** Why a proposed change cannot commit any more. Null if its entry is still in the log. */
