@@ -83,7 +83,7 @@ test('ten minutes with Quorate: keep others out', async () => {
 test('rehearse the worst hour', async () => {
   await using directory = await TemporaryDirectory.create();
   const [base, [client = 0, peer = 0]] = [await freePortRange(6), await freePorts(2)];
-  const guide = new Guide('docs/operating/running.md', directory.path, { 12379: client, 12380: peer });
+  const guide = new Guide('docs/operating/practice.md', directory.path, { 12379: client, 12380: peer });
   const [up, mistake, restore, serve, get] = guide.blocks(
     'quorate up',
     'del color',
