@@ -47,6 +47,7 @@ const sections: readonly Section[] = [
       'deploy/kubernetes/README.md',
       'docs/operating/load-balancer.md',
       'docs/operating/two-sites.md',
+      'docs/operating/cluster-secret.md',
       'docs/operating/security.md',
       'docs/operating/certificates.md',
       'docs/operating/authentication.md',
