@@ -51,10 +51,7 @@ export async function replaceMember({ kind, reason, failure }: Loss, options: Re
   assert(joined !== null, 'a member with data founds no cluster');
   if (kind === 'damaged') {
     const moved = await setAsideMember(fileSystem, path);
-    logger.warn(
-      {},
-      `the damaged data is kept in ${moved.join(', ')}: check the disk`,
-    );
+    logger.warn({}, `the damaged data is kept in ${moved.join(', ')}: check the disk`);
   } else {
     await DataDirectory.discard(fileSystem, path);
     logger.info({}, `${reason}: its old data in ${path} was deleted`);
