@@ -13,3 +13,4 @@ export {
   type Found,
   type Joined,
 } from './membership/find-place.ts';
+export { sourcesOf } from './sources-of.ts';

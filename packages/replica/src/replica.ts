@@ -1,6 +1,7 @@
 import type { CommandBody, CommandResponse, Store } from '@quorate/kv';
 import { assert, type MemberId, type RaftCore, toLogIndex } from '@quorate/raft';
 import type { DataDirectory } from '@quorate/storage';
+import { sourcesOf } from './sources-of.ts';
 import type { Call } from './call.ts';
 import { Driver } from './driver/driver.ts';
 import type { ReadKeys } from './driver/feature.ts';
@@ -227,11 +228,9 @@ export class Replica {
     };
   }
 
-  /** The clusters whose place this one has taken, as far as they are known. Null unless this member was restored or recovered. */
+  /** The clusters whose place this one has taken, as far as they are known. Null unless it was restored or recovered. */
   get restoredFrom(): readonly bigint[] | null {
-    const { origin, fromEtcd } = this.#driver.options.data?.directory.identity ?? {};
-    if (origin !== undefined) return [origin.sourceId, ...origin.replaces];
-    return fromEtcd === true ? [] : null;
+    return sourcesOf(this.#driver.options.data?.directory.identity);
   }
 
   /** Whether an alarm CORRUPT concerns this member. It then serves no data. */

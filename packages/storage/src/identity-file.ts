@@ -23,8 +23,8 @@ export type Identity = {
   readonly unpublished?: true;
   /** Where the cluster's first state came from, if this member was restored or recovered. */
   readonly origin?: Origin;
-  /** Set in place of `origin` if the member was restored from a file in etcd's format, which names no cluster. */
-  readonly fromEtcd?: true;
+  /** In place of `origin`: the sources of a restored cluster that this member has joined. A file of etcd names none. */
+  readonly restoredFrom?: readonly bigint[];
   /** How the member was last started: with `force-new-cluster`, and with no other member in its list. */
   readonly lastStart?: { readonly wasForced: boolean; readonly wasListedAlone: boolean };
 };
@@ -77,7 +77,7 @@ export async function writeIdentity(
         : { joinedPeers: identity.joinedPeers.map(({ id, urls }) => ({ id: id.toString(16), urls })) }),
       ...(identity.unpublished === undefined ? {} : { unpublished: true }),
       origin: identity.origin,
-      fromEtcd: identity.fromEtcd,
+      restoredFrom: identity.restoredFrom,
       lastStart: identity.lastStart,
     },
     (_, value: unknown) => (typeof value === 'bigint' ? value.toString(16) : value),
@@ -135,7 +135,7 @@ function parseIdentity(text: string, path: string): IdentityFile {
   if (typeof version !== 'number' || version < 1 || !Number.isInteger(version)) {
     throw damaged(path, null, 'it has no valid formatVersion');
   }
-  const { name, token, joinedAt, joinedPeers, unpublished, origin } = fields;
+  const { name, token, joinedAt, joinedPeers, unpublished, origin, restoredFrom } = fields;
   if (typeof name !== 'string') throw damaged(path, null, 'it has no name');
   if (token !== undefined && typeof token !== 'string') throw damaged(path, null, 'its token is no string');
   const identity = {
@@ -147,7 +147,9 @@ function parseIdentity(text: string, path: string): IdentityFile {
     ...(joinedPeers === undefined ? {} : { joinedPeers: parsePeers(joinedPeers, path) }),
     ...(unpublished === true ? ({ unpublished } as const) : {}),
     ...(origin === undefined ? {} : { origin: parseOrigin(origin, path) }),
-    ...(fields['fromEtcd'] === true ? ({ fromEtcd: true } as const) : {}),
+    ...(Array.isArray(restoredFrom) && {
+      restoredFrom: restoredFrom.map((id) => parseId(id, 'restoredFrom', path)),
+    }),
     ...(fields['lastStart'] === undefined ? {} : { lastStart: parseLastStart(fields['lastStart']) }),
   };
   return { identity, formatVersion: version };

@@ -19,6 +19,8 @@ export type Description = {
   readonly started: readonly MemberId[];
   /** Whether it has data that it has not read, or cannot read, so that `started` may lack members. False from earlier releases. */
   readonly isIncomplete: boolean;
+  /** The sources of a restored cluster. New members keep them, so that clients follow the restore there too. */
+  readonly restoredFrom?: readonly bigint[] | undefined;
 };
 
 type Answer = { readonly url: string; readonly description: Description };
@@ -32,6 +34,7 @@ export type Joined = {
   readonly joinedAt: LogIndex;
   /** The other members in the configuration at that index. */
   readonly joinedPeers: readonly Peer[];
+  readonly restoredFrom?: readonly bigint[];
 };
 
 type Ids = { readonly clusterId: bigint; readonly memberId: MemberId };
@@ -111,7 +114,9 @@ export async function findPlace(seeker: Seeker): Promise<Place> {
   if (addresses.filter(confirms).length * 2 <= voters.length) {
     return wait('waiting until a majority of the members says that this one was added and has not run yet');
   }
-  return { kind: 'join', joined: { clusterId, memberId: id, joinedAt: own.index, joinedPeers: own.peers } };
+  const joined = { clusterId, memberId: id, joinedAt: own.index, joinedPeers: own.peers };
+  const restoredFrom = running.find((each) => each.restoredFrom)?.restoredFrom;
+  return { kind: 'join', joined: { ...joined, ...(restoredFrom && { restoredFrom }) } };
 }
 
 /** Asks the known members, and then those that they name: the list may be years old. */

@@ -13,7 +13,7 @@ import {
   type Replica,
   type ReplicaLimits,
 } from '@quorate/replica';
-import { defaultVersionPolicy } from '@quorate/replica/internal';
+import { defaultVersionPolicy, sourcesOf } from '@quorate/replica/internal';
 import type { FileSystem, Identity } from '@quorate/storage';
 import { foundingConfiguration } from '../configuration/cluster-identity.ts';
 import { logSizes } from '../configuration/log-sizes.ts';
@@ -197,6 +197,7 @@ function connect(
     logger: logger.child({ component: 'peers' }),
     nameOf: (id) => store.memberAttributes().get(id)?.name ?? founderName(id),
     initialUrls: initialCluster.filter((member) => member.name !== name).map(({ peerUrl }) => peerUrl),
+    restoredFrom: sourcesOf(directory.identity) ?? undefined,
     startedMembers: () => [...store.memberAttributes().keys()].map(toMemberId),
     admit: async (application) =>
       admitCaller(replica(), application, { links, clock, logger, signal: undefined }),

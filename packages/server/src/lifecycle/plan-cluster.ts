@@ -30,7 +30,7 @@ export function originOf(
   { clusterId: sourceId }: Source,
   { bumpRevision, replaces }: RestorePlan,
   startRevision: number,
-): Pick<Identity, 'origin' | 'fromEtcd'> {
-  if (sourceId === null) return { fromEtcd: true };
+): Pick<Identity, 'origin' | 'restoredFrom'> {
+  if (sourceId === null) return { restoredFrom: [] };
   return { origin: { sourceId, sourceRevision: startRevision - bumpRevision, startRevision, replaces } };
 }

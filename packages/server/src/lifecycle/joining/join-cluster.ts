@@ -115,7 +115,8 @@ function judge(asked: readonly Asked[], { name, peerUrl }: JoinOptions): Joined 
     const found = findOwn(description, peerUrl);
     if (found !== null && (latest === null || found.index > latest.index)) latest = found;
   }
-  if (latest !== null) return admitted(latest, clusterId, name);
+  const restoredFrom = answers.find((each) => each.description.restoredFrom)?.description.restoredFrom;
+  if (latest !== null) return { ...admitted(latest, clusterId, name), ...(restoredFrom && { restoredFrom }) };
   // A member that does not answer may have a later configuration.
   if (answers.length < asked.length) return null;
   throw new ServerError(

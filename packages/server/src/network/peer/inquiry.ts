@@ -94,6 +94,8 @@ export function encodeDescription(description: ClusterDescription): Uint8Array {
     incomplete: isIncomplete,
     admittedAs: description.admittedAs,
     refusal: description.refusal,
+    restored: description.restoredFrom && true,
+    restoredFrom: [...(description.restoredFrom ?? [])],
   }).finish();
 }
 
@@ -123,6 +125,7 @@ function decodeDescription(payload: Uint8Array): ClusterDescription {
       started: reply.started.map(toMemberId),
       isOwnGreeting: reply.ownGreeting ?? null,
       isIncomplete: reply.incomplete,
+      ...(reply.restored === true && { restoredFrom: reply.restoredFrom }),
       ...(reply.admittedAs !== undefined && { admittedAs: toMemberId(reply.admittedAs) }),
       ...(reply.refusal !== undefined && { refusal: reply.refusal }),
     };

@@ -52,6 +52,8 @@ export type TcpPeerTransportOptions = {
   readonly initialUrls?: readonly string[];
   /** Answers a caller that holds the cluster secret and asks to become a member. Default: nobody is admitted. */
   readonly admit?: (application: Application) => Promise<Verdict>;
+  /** See `Description`. Default: the cluster was not restored. */
+  readonly restoredFrom?: readonly bigint[] | undefined;
   readonly limits?: TransportLimits;
 };
 
@@ -206,6 +208,7 @@ export class TcpPeerTransport implements PeerTransport {
           clusterId: own.clusterId,
           memberId: own.self,
           settled: this.#settled,
+          restoredFrom: this.#options.restoredFrom,
           started: this.#options.startedMembers(),
           isOwnGreeting:
             question && (this.#channels.get(question.from)?.hasGreeted(question.greeting) ?? false),
