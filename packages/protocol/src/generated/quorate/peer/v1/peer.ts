@@ -374,6 +374,9 @@ export type InquiryReply = {
   /** After an application: the id of the new member, or why none is known to have been added. */
   admittedAs?: bigint | undefined;
   refusal?: string | undefined;
+  /** Whether the cluster was restored or recovered, and from which clusters, as far as that is known. */
+  restored?: boolean | undefined;
+  restoredFrom: bigint[];
 };
 
 export const InquiryReply: MessageCodec<InquiryReply> = {
@@ -393,12 +396,18 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
     if (message.requiredVersion !== undefined) writer.uint32(72).uint32(message.requiredVersion);
     if (message.admittedAs !== undefined) writer.uint32(81).fixed64(message.admittedAs);
     if (message.refusal !== undefined) writer.uint32(90).string(message.refusal);
+    if (message.restored !== undefined) writer.uint32(96).bool(message.restored);
+    if (message.restoredFrom.length > 0) {
+      writer.uint32(106).fork();
+      for (const each of message.restoredFrom) writer.fixed64(each);
+      writer.join();
+    }
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: InquiryReply = { protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, configuration: undefined, started: [], ownGreeting: undefined, incomplete: false, requiredVersion: undefined, admittedAs: undefined, refusal: undefined };
+    const message: InquiryReply = { protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, configuration: undefined, started: [], ownGreeting: undefined, incomplete: false, requiredVersion: undefined, admittedAs: undefined, refusal: undefined, restored: undefined, restoredFrom: [] };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -438,6 +447,15 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
         case 90:
           message.refusal = reader.string();
           break;
+        case 96:
+          message.restored = reader.bool();
+          break;
+        case 105:
+          message.restoredFrom.push(reader.fixed64());
+          break;
+        case 106:
+          for (const last = reader.packedEnd(); reader.pos < last; ) message.restoredFrom.push(reader.fixed64());
+          break;
         default:
           reader.skip(tag);
       }
@@ -458,6 +476,8 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
       requiredVersion: base.requiredVersion ?? undefined,
       admittedAs: ifPresent(base.admittedAs, BigInt),
       refusal: base.refusal ?? undefined,
+      restored: base.restored ?? undefined,
+      restoredFrom: base.restoredFrom?.map(BigInt) ?? [],
     };
   },
   fromPartial: (base) => InquiryReply.create(base),
