@@ -3,7 +3,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseConfiguration } from '@quorate/server';
-import { parse } from 'yaml';
 import { Guide } from '../system/harness/guide.ts';
 
 const read = (file: string): string => readFileSync(join(import.meta.dirname, '../..', file), 'utf8');
@@ -18,14 +17,12 @@ function assertSecure(environment: Readonly<Record<string, string>>, file = ''):
 }
 
 test('the members of the secure Compose file keep no plain URL of the image', () => {
-  const image = Object.fromEntries(
-    read('Dockerfile')
-      .matchAll(/(QUORATE_\w+)=(\S+)/g)
-      .map((match) => match.slice(1)),
-  );
-  const { services } = parse(read('deploy/compose/compose.yaml'), { merge: true });
-  for (const name of ['n1', 'n2', 'n3', 'n4', 'n5'])
-    assertSecure({ ...image, ...services[name].environment });
+  const [shared, ...members] = read('deploy/compose/compose.yaml').split(/^ {2}n\d:\n(?= {4})/m);
+  assert.equal(members.length, 5);
+  for (const member of members) {
+    const variables = `${read('Dockerfile')}${shared}${member}`.matchAll(/(QUORATE_\w+)(?:=|: )(\S+)/g);
+    assertSecure(Object.fromEntries(variables.map((match) => match.slice(1))));
+  }
 });
 
 test('the configuration of the Debian guide fits every host', () => {

@@ -80,7 +80,7 @@ export class NodeAgent implements AsyncDisposable {
 
   /** Deletes what is on the volume of a pod, which must not run. */
   async loseVolume(pod: string): Promise<void> {
-    await rm(this.#volume(`data-${pod}`), { recursive: true });
+    await rm(this.#volume(`data-${pod}`), { recursive: true, force: true });
   }
 
   logFile(pod: string): string {

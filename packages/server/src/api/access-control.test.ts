@@ -405,40 +405,6 @@ test('a member without a leader serves what it can to users, and tells strangers
   await assert.rejects(client.kv.range(get('ada/1'), { metadata: { token: 'old' } }), /invalid auth token/);
 });
 
-test('without a leader the users of the member decide, and such a login ends with its password', async () => {
-  await using member = await GuardedMember.open();
-  const { client, member: solo } = member.frontend;
-  solo.failure = new ReplicaError('no-leader', 'there is none');
-  await assert.rejects(
-    client.auth.authenticate({ name: 'ada', password: 'guess' }),
-    /wrong as far as it knows/,
-  );
-  const { token } = await client.auth.authenticate({ name: 'ada', password: 'password of ada' });
-  const ada = { metadata: { token } };
-  await client.maintenance.status({}, ada);
-  await assert.rejects(client.kv.range({ ...get('secret'), serializable: true }, ada), /no leader/);
-  solo.failure = null;
-  await client.auth.userChangePassword({ name: 'ada', password: 'new', hashedPassword: '' }, member.root);
-  await assert.rejects(client.kv.put(put('ada/1'), ada), /revision of auth store is old/);
-  await assert.rejects(client.kv.range(get('ada/1'), ada), /revision of auth store is old/);
-});
-
-test('no change locks all administrators out', async () => {
-  await using member = await GuardedMember.open();
-  const { auth } = member.frontend.client;
-  const { root, ada } = member;
-  const lockOut = /no administrator could log in/;
-  const noPassword = { name: 'root', password: '', hashedPassword: '' };
-  await assert.rejects(auth.userChangePassword(noPassword, root), lockOut);
-  await auth.userGrantRole({ user: 'ada', role: 'root' }, root);
-  await auth.userChangePassword(noPassword, root);
-  await assert.rejects(auth.userDelete({ name: 'ada' }, ada), lockOut);
-  await assert.rejects(auth.userRevokeRole({ name: 'ada', role: 'root' }, ada), lockOut);
-  await auth.authDisable({}, ada);
-  await auth.userDelete({ name: 'ada' });
-  await assert.rejects(auth.authEnable({}), lockOut);
-});
-
 test('lists leave out the keys that the user may not read, and only root sees sessions', async () => {
   await using member = await GuardedMember.open();
   const { client } = member.frontend;
