@@ -138,6 +138,15 @@ test('the connections of a dropped secret end in both directions, and others sta
   assert.deepEqual(await Promise.all(sockets.map(ask)), ['refused', 'refused', 'member', 'member']);
 });
 
+test('a dropped secret is refused although the file of trusted CAs has its CA', async (context) => {
+  const [member, stolen] = [await openPort(context, old), await openPort(context, old)];
+  await member.files.write('ca.crt', fileAuthority.certificate + old.authority().certificate);
+  await member.use(next);
+  await stolen.use(old, next);
+  assert.equal(await ask(stolen.links.dial(member.url)), 'refused');
+  assert.equal(await ask(member.links.dial(stolen.url)), 'refused');
+});
+
 test('a member renews its certificate, also while its file is damaged', async (context) => {
   const { security, links, url, files, pass, use } = await openPort(context, old);
   const socket = links.dial(url);

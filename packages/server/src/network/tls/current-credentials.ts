@@ -158,10 +158,11 @@ function combine(
 ): Credentials {
   const ownPair = own?.value.value ?? secret?.value.own ?? selfSigned;
   assert(ownPair !== null, 'a member without a certificate in a file makes one');
+  const listed = authorities?.value.value ?? null;
   return {
     own: ownPair,
     calling: calling?.value.value ?? ownPair,
-    authorities: `${authorities?.value.value ?? ''}${secret?.value.authorities ?? ''}` || null,
+    authorities: secret?.authoritiesWith(listed ?? '') ?? listed,
     secrets: secret?.value.secrets ?? [],
     revoked: revoked?.value ?? new Set(),
     expiries: [own, calling, authorities].flatMap((part) => (part === null ? [] : [part.value.expiry])),

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import type { CertifiedKey, MemberIdentity } from '@quorate/certificates';
 import {
   always,
@@ -5,7 +6,9 @@ import {
   CertificateError,
   type ClusterSecrets,
   parseSecrets,
+  secretAuthorityName,
 } from '@quorate/certificates/internal';
+import { certificateBlocks, pemBlocks, pemText } from '@quorate/protocol/internal';
 import type { Clock, Logger } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
 import type { SecretSource } from '../../configuration/transport-security.ts';
@@ -58,6 +61,14 @@ export class SecretCredentials {
 
   get value(): Issued {
     return this.#value;
+  }
+
+  /** The CAs of the secrets and of a file, as PEM. A secret's CA in the file does not count: it would outlast a rotation. */
+  authoritiesWith(pem: string): string {
+    const others = certificateBlocks(pemBlocks(pem)).filter(
+      ({ text }) => !new X509Certificate(text).subject.includes(secretAuthorityName),
+    );
+    return pemText(others) + this.#value.authorities;
   }
 
   /** Signs a new certificate if the file has changed, or the renewal is due. Resolves with the names of what is new. */
