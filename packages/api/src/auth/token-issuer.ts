@@ -7,6 +7,8 @@ export type TokenClaims = { readonly user: string; readonly revision: number };
  * stays valid when its user is deleted.
  */
 export interface Tokens {
+  /** The key that verifies tokens, as PEM. Undefined unless it is public. */
+  readonly publicKey?: string | undefined;
   /** Rejects with an `AuthenticationError` when this member cannot issue tokens. */
   issue(claims: TokenClaims): Promise<string>;
   /**

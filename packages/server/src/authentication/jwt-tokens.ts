@@ -43,6 +43,11 @@ export class JwtTokens implements Tokens {
     return tokens;
   }
 
+  get publicKey(): string | undefined {
+    const { verifying } = this.#keys;
+    return verifying instanceof Uint8Array ? undefined : verifying.export({ type: 'spki', format: 'pem' });
+  }
+
   async issue(claims: TokenClaims): Promise<string> {
     const { signing } = this.#keys;
     if (signing === null) {

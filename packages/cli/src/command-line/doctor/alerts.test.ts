@@ -111,6 +111,10 @@ test('doctor forgets what is over, and passes what is within the limits', async 
   assert.deepEqual(condition({}), []);
 });
 
+test('doctor reports a list with which a wiped member could found a second cluster', () => {
+  assert.deepEqual(condition({ listsNoPeer: true }), ['settings']);
+});
+
 test('doctor reports what a member keeps warning about', () => {
   assert.deepEqual(condition({ isRotating: true, warnings: ['no audit log'] }), ['secret', 'log']);
 });

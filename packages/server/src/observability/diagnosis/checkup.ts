@@ -1,4 +1,4 @@
-import type { CallStatistics, Histogram } from '@quorate/api/internal';
+import type { CallStatistics, Histogram, Tokens } from '@quorate/api/internal';
 import type { diagnostics, Settings } from '@quorate/protocol';
 import type { Replica } from '@quorate/replica';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
@@ -12,6 +12,7 @@ type CheckedMember = {
   readonly configuration: ServerConfiguration;
   readonly replica: Replica;
   readonly security: MemberSecurity;
+  readonly tokens: Tokens;
   readonly warnings: StandingWarnings;
 };
 
@@ -29,22 +30,33 @@ export class Checkup {
 
   /** Kept until a file changes: the console asks every few seconds, and a list of CAs or revocations may be long. */
   settings(): Settings {
-    const { configuration, security } = this.#member;
+    const { configuration, security, tokens } = this.#member;
     const { clients, peers } = security.credentials();
     if (this.#known?.clients !== clients || this.#known.peers !== peers) {
-      const options = settingsOf(configuration, { clients, peers, secretIds: security.secretIds() });
+      const options = settingsOf(configuration, {
+        clients,
+        peers,
+        secretIds: security.secretIds(),
+        tokenKey: tokens.publicKey,
+      });
       this.#known = { clients, peers, settings: { options } };
     }
     return this.#known.settings;
   }
 
   concerns(): readonly diagnostics.Concern[] {
-    const { replica, security, warnings } = this.#member;
+    const { configuration, replica, security, warnings } = this.#member;
+    const { initialClusterState, initialCluster, discovery, name } = configuration;
+    const isListedAlone = discovery === null && initialCluster.every((member) => member.name === name);
     const present = concernsOf({
       nowMs: replica.clock.wallMs(),
       expiries: security.expiries(),
       isIsolated: replica.isIsolated,
       isRotating: security.secretIds().length > 1,
+      listsNoPeer:
+        initialClusterState === 'auto' &&
+        isListedAlone &&
+        replica.status().configuration.addresses.length > 1,
       warnings: warnings.list(),
     });
     return [...present, ...this.#trends.concerns()];

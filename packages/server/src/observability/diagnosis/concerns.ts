@@ -7,6 +7,8 @@ export type Condition = {
   readonly isIsolated: boolean;
   /** Whether it trusts two cluster secrets. */
   readonly isRotating: boolean;
+  /** Whether it would look for its cluster after losing its data, but its list names none of the other members. */
+  readonly listsNoPeer?: boolean;
   /** What the member keeps warning about. */
   readonly warnings: readonly string[];
 };
@@ -26,8 +28,14 @@ const rotation: diagnostics.Concern = {
   check: 'secret',
   isFailure: false,
   text: 'trusts two cluster secrets',
-  advice:
-    'Complete the rotation: see "quorate help secret". Until then, the old secret gives full access.',
+  advice: 'Complete the rotation: see "quorate help secret". Until then, the old secret gives full access.',
+};
+
+const loneList: diagnostics.Concern = {
+  check: 'settings',
+  isFailure: false,
+  text: 'lists no other member: without its data, and cut off from them, it would found a second cluster',
+  advice: 'Name all members in its configuration, and restart it.',
 };
 
 /** What is wrong with a member right now, by its own knowledge. */
@@ -36,12 +44,14 @@ export function concernsOf({
   expiries,
   isIsolated,
   isRotating,
+  listsNoPeer = false,
   warnings,
 }: Condition): diagnostics.Concern[] {
   const ending = expiries.filter(({ untilMs }) => untilMs - nowMs <= expiryWarningMs);
   return [
     ...(isIsolated ? [isolation] : []),
     ...(isRotating ? [rotation] : []),
+    ...(listsNoPeer ? [loneList] : []),
     ...ending.map(({ file, untilMs }) => ({
       check: 'certificate',
       isFailure: untilMs <= nowMs,

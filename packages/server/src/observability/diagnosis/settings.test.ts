@@ -9,10 +9,14 @@ import { settingsOf, type Trust } from './settings.ts';
 const [ca, otherCa] = [CertificateAuthority.create().certificate, CertificateAuthority.create().certificate];
 const tls = '--listen-client-urls=https://127.0.0.1:1 --cert-file=a --key-file=b --trusted-ca-file=c';
 
-function settings(line: string, clients: Trust['clients'] = { authorities: ca, revoked: new Set() }) {
+function settings(
+  line: string,
+  clients: Trust['clients'] = { authorities: ca, revoked: new Set() },
+  tokenKey?: string,
+) {
   const flags = line.split(/\s+/);
   const { configuration } = parseConfiguration({ flags, environment: {}, readFile: () => assert.fail() });
-  return settingsOf(configuration, { clients, peers: null, secretIds: [] });
+  return settingsOf(configuration, { clients, peers: null, secretIds: [], tokenKey });
 }
 
 function differences(...all: ReturnType<typeof settings>[]): string[] {
@@ -69,6 +73,10 @@ test('files are compared by content, lists in any order, and older releases not 
     /^--client-crl-file differs \(n1: 1 revoked/,
   );
   assert.match(differences(member('a', ca), member('a', otherCa)).join(), /^--trusted-ca-file differs/);
+  const jwt = (file: string, key: string) =>
+    settings(`--auth-token=jwt,sign-method=RS256,priv-key=${file}`, null, key);
+  assert.deepEqual(differences(jwt('a', 'key'), jwt('b', 'key')), []);
+  assert.match(differences(jwt('a', 'key'), jwt('a', 'other')).join(), /^--auth-token differs/);
   assert.deepEqual(differences(settings('--audit-log=a'), settings('--name=b')), [
     '--audit-log differs (n1: set; n2: not set)',
   ]);

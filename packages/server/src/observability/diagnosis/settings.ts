@@ -14,6 +14,8 @@ export type Trust = {
   readonly peers: Trusted | null;
   /** The public ids of the cluster secrets. */
   readonly secretIds: readonly string[];
+  /** The public key of JSON Web Tokens. The checksum of a shared secret would help to guess it. */
+  readonly tokenKey?: string | undefined;
 };
 
 const unset = 'not set';
@@ -44,6 +46,7 @@ export function settingsOf(configuration: ServerConfiguration, trust: Trust): Se
   const { tls, authToken, auditLog, clusterSecret, clientSnapshotFormat } = configuration;
   const tokens =
     authToken.kind === 'jwt' ? { ...authToken, publicKeyFile: null, privateKeyFile: null } : authToken;
+  const tokenKey = trust.tokenKey === undefined ? '' : `, ${summary([trust.tokenKey], 'key')}`;
   const secretFile = clusterSecret?.file;
   return [
     ...plainOptions.map((key) => shared(key, configuration[key])),
@@ -53,7 +56,7 @@ export function settingsOf(configuration: ServerConfiguration, trust: Trust): Se
     shared('tlsMinVersion', tls.minVersion),
     shared('tlsMaxVersion', tls.maxVersion),
     shared('cipherSuites', tls.cipherSuites),
-    { ...shared('authToken', authToken), effect: options.authToken.type.format(tokens) },
+    { ...shared('authToken', authToken), effect: options.authToken.type.format(tokens) + tokenKey },
     { ...shared('auditLog', auditLog), effect: auditLog === null ? unset : 'set' },
     { ...shared('clientSnapshotFormat', clientSnapshotFormat), effect: clientSnapshotFormat ?? 'quorate' },
     ...retentionSettings(configuration),
