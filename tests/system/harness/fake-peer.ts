@@ -137,7 +137,11 @@ export class FakePeer implements AsyncDisposable {
             started: [],
             incomplete: false,
           };
-          const payload = wire.InquiryReply.encode({ ...reply, configuration: undefined }).finish();
+          const payload = wire.InquiryReply.encode({
+            ...reply,
+            configuration: undefined,
+            restoredFrom: [],
+          }).finish();
           socket.write(encodeFrame('inquiryReply', payload));
         } else if (frame.type === frameTypes.ping) {
           socket.write(encodeFrame('pong', new Uint8Array(0)));
