@@ -66,7 +66,7 @@ export const tlsMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/server/src/network/peer/tcp-peer-transport.ts',
-        find: 'if (foreign !== null) {',
+        find: 'if (foreign !== null && !links.holdsSecret(socket)) {',
         replace: 'if (foreign === undefined) {',
       },
     ],
