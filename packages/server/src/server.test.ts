@@ -210,6 +210,12 @@ describe('members that are found by DNS', () => {
       '--election-timeout=500',
     ]);
 
+  test('are refused by a member that has run alone', async () => {
+    const listed = await member('n1', 'http://127.0.0.1:0', 'http://127.0.0.1:2380');
+    await (await start(alone(listed.dataDir))).close();
+    await assert.rejects(start(listed, undefined, naming([2380, 1])), { code: 'runs-alone' });
+  });
+
   test('found a cluster, and are not looked up again', async () => {
     const [first, second] = [await freePort(), await freePort()];
     const byName = await member('n1', `http://127.0.0.1:${first}`, `http://localhost:${first}`);
@@ -510,6 +516,27 @@ test('a member that has run alone refuses a longer list, also with the directory
     JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), lastStart: undefined }),
   );
   await assert.rejects(start(longer), { code: 'runs-alone' });
+});
+
+test('with auto, a member that has run alone serves nobody while a listed member is silent', async () => {
+  const directory = await newDirectory();
+  await (await start(alone(directory))).close();
+  const list = `n1=http://127.0.0.1:2380,n2=http://127.0.0.1:${await freePort()}`;
+  const waiting = new AbortController();
+  const starting = startServer(
+    alone(directory, { 'initial-cluster': list, 'initial-cluster-state': 'auto' }),
+    {
+      logger: new RecordingLogger(),
+      version: '0.0.0',
+      signal: waiting.signal,
+      onWaiting: (reason) => waiting.abort(reason),
+    },
+  );
+  await assert.rejects(
+    starting.then((server) => servers.push(server)),
+    { code: 'start-cancelled' },
+  );
+  assert.match(String(waiting.signal.reason), /has run alone, and waits/);
 });
 
 test('force-new-cluster changes nothing in a refused start, and acts again only after a start without it', async () => {

@@ -28,7 +28,7 @@ export async function prepareData(
   const known = configuration.peerUrlAlias === undefined ? configuration : await founders();
   // Opening refuses the directory of another member, and names the difference.
   if ((await memberIdentity(known, found, async () => null)) !== found) return;
-  await refuseLoneStart(found, options).catch(async (error: unknown) => {
+  await refuseLoneStart(found, { ...options, founders }).catch(async (error: unknown) => {
     throw await withReplacement(error, configuration, host.fileSystem);
   });
   await restartAlone(options);

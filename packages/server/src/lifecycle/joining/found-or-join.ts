@@ -131,7 +131,13 @@ async function apply(
   return id;
 }
 
-function reporter({ clock, logger, onWaiting, signal }: FoundOrJoinOptions): (reason: Wording) => void {
+/** Returns a function that says why the start waits, without flooding the log. */
+export function reporter({
+  clock,
+  logger,
+  onWaiting,
+  signal,
+}: FoundOrJoinOptions): (reason: Wording) => void {
   /** The reasons of different members alternate. */
   const reported = new Set<string>();
   let sinceMs = clock.monotonicMs();

@@ -8,10 +8,15 @@ import { NewMemberAnswers } from '../../network/peer/new-member-answers.ts';
 import { ServerError } from '../../server-error.ts';
 import { wasRecovered } from '../recovery/force-new-cluster.ts';
 import { isForceSpent } from '../recovery/restart-alone.ts';
-import type { FoundOrJoinOptions } from './found-or-join.ts';
-import { ask } from './join-cluster.ts';
+import { type FoundOrJoinOptions, reporter } from './found-or-join.ts';
+import { ask, pause } from './join-cluster.ts';
 
-type LoneStartOptions = Pick<FoundOrJoinOptions, 'peerListener' | 'links' | 'clock' | 'signal'> & {
+type LoneStartOptions = Pick<
+  FoundOrJoinOptions,
+  'peerListener' | 'links' | 'clock' | 'logger' | 'signal' | 'onWaiting'
+> & {
+  /** The configuration with the members that DNS names. */
+  readonly founders: () => Promise<ServerConfiguration>;
   readonly configuration: ServerConfiguration;
   readonly fileSystem: FileSystem;
   /** A program can correct its list, so it is also refused for a member that is left over or recovered. */
@@ -23,12 +28,14 @@ type LoneStartOptions = Pick<FoundOrJoinOptions, 'peerListener' | 'links' | 'clo
  * and clients would take both for one. A member that is left over from its list may start. Writes nothing.
  */
 export async function refuseLoneStart(identity: Identity, options: LoneStartOptions): Promise<void> {
-  const { name, dataDir, initialCluster } = options.configuration;
-  const others = initialCluster.filter((member) => member.name !== name);
-  const [next] = others;
-  if (next === undefined) return;
+  const { name, dataDir, initialCluster, discovery } = options.configuration;
+  const isNewlyDiscovered = discovery !== null && identity.lastStart?.wasListedAlone === true;
+  if (!isNewlyDiscovered && initialCluster.every((member) => member.name === name)) return;
   const own = await loneAddress(identity, options);
   if (own === null) return;
+  const others = (await options.founders()).initialCluster.filter((member) => member.name !== name);
+  const [next] = others;
+  if (next === undefined) return;
   const [peerUrl = ''] = options.configuration.initialAdvertisePeerUrls;
   const isReachable = own.peerUrls.some((url) => sameUrl(url, peerUrl));
   if (isReachable && (await willJoin(others, identity, options))) return;
@@ -37,7 +44,7 @@ export async function refuseLoneStart(identity: Identity, options: LoneStartOpti
     : advice`${{ kind: 'move-member', id: own.id.toString(16), peerUrls: [peerUrl] }}, `;
   throw new ServerError(
     'runs-alone',
-    advice`${dataDir} holds a cluster of ${name} alone, and ${setting('initial-cluster')} now names others, which would be a second cluster. Nothing was changed. To begin without this data, move the directory away. To keep it, start with ${flags({ 'initial-cluster': `${name}=${peerUrl}` })}, ${move}and add each of the others with an empty directory: ${{ kind: 'add-member', ...next }}`,
+    advice`${dataDir} holds a cluster of ${name} alone, and ${setting(discovery === null ? 'initial-cluster' : 'discovery-srv')} now names others, which would be a second cluster. Nothing was changed. To begin without this data, move the directory away. To keep it, start with ${flags({ 'initial-cluster': `${name}=${peerUrl}` })}, ${move}and add each of the others with an empty directory: ${{ kind: 'add-member', ...next }}`,
   );
 }
 
@@ -48,7 +55,8 @@ async function loneAddress(
 ): Promise<MemberAddress | null> {
   const { lastStart, name, clusterId } = identity;
   const isStrict = isEmbedded === true && configuration.clusterSecret === undefined;
-  const hadOthers = lastStart?.wasListedAlone === false || clusterId === configuration.clusterId;
+  const isFirstList = configuration.discovery === null && clusterId === configuration.clusterId;
+  const hadOthers = lastStart?.wasListedAlone === false || isFirstList;
   if (!isStrict && (hadOthers || wasRecovered(identity) || identity.joinedAt !== undefined)) return null;
   // Opening reports a missing log.
   if (!(await fileSystem.list(configuration.dataDir)).includes('log')) return null;
@@ -68,7 +76,7 @@ async function loneAddress(
   return wasFoundedAlone && lists.every(({ length }) => length === 1) ? own : null;
 }
 
-/** With `auto`, the others join this member, if they have no cluster of their own. */
+/** With `auto`, the others join this member, if they have no cluster of their own. A silent one may have one, so it waits. */
 async function willJoin(
   others: ServerConfiguration['initialCluster'],
   { clusterId }: Identity,
@@ -77,10 +85,24 @@ async function willJoin(
   if (options.configuration.initialClusterState !== 'auto') return false;
   using answers = new NewMemberAnswers({ ...options, clusterId, hasData: true });
   options.peerListener.serve((socket) => answers.accept(socket));
-  const asked = await Promise.all(
-    others.map(async ({ peerUrl }) => ask(peerUrl, options, { answerTimeoutMs: 2_000 })),
-  );
-  return asked.every((each) =>
-    'problem' in each ? !each.isUnknown : each.description.settled === null && !each.description.isIncomplete,
-  );
+  const { clock, logger, signal } = options;
+  const report = reporter(options);
+  for (;;) {
+    const asked = await Promise.all(
+      others.map(async ({ peerUrl }) => ask(peerUrl, options, { answerTimeoutMs: 2_000 })),
+    );
+    if (signal?.aborted === true) throw new ServerError('start-cancelled', 'the start was cancelled');
+    const hasRival = asked.some((each) =>
+      'problem' in each ? each.isUnknown : each.description.settled !== null || each.description.isIncomplete,
+    );
+    if (hasRival) return false;
+    const silent = asked.find((each) => 'problem' in each);
+    if (silent === undefined) break;
+    report(
+      advice`this member has run alone, and waits until all others in ${setting('initial-cluster')} answer without data: start them, or take them out of the list (${silent.url}: ${silent.problem})`,
+    );
+    await pause(clock, 500, signal);
+  }
+  logger.info({ resolved: 'joining' }, 'the other members have no data, and will join this one');
+  return true;
 }
