@@ -1,6 +1,7 @@
 import { link, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
+import { isError } from '@quorate/protocol/internal/realms';
 import { CertificateError } from './certificate-error.ts';
 
 type WriteOptions = {
@@ -48,7 +49,7 @@ export async function attempt<Result>(what: string, work: () => Promise<Result>)
 }
 
 export function fileError(what: string, cause: unknown): CertificateError {
-  const errno = cause instanceof Error && 'errno' in cause ? Number(cause.errno) : 0;
+  const errno = isError(cause) && 'errno' in cause ? Number(cause.errno) : 0;
   return new CertificateError(`${what}: ${errno < 0 ? getSystemErrorMessage(errno) : String(cause)}`, {
     cause,
   });

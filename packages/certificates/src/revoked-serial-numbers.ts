@@ -1,3 +1,4 @@
+import { isError } from '@quorate/protocol/internal/realms';
 import { CertificateError } from './certificate-error.ts';
 import { derTags, type DerValue, derValues } from './der-values.ts';
 
@@ -18,7 +19,7 @@ export function revokedSerialNumbers(content: Uint8Array): ReadonlySet<bigint> {
       for (const entry of entriesOf(list)) numbers.add(serialNumberOf(entry));
     }
   } catch (cause) {
-    if (!(cause instanceof RangeError)) throw cause;
+    if (!isError(cause) || cause.name !== 'RangeError') throw cause;
     throw new CertificateError(cause.message, { cause });
   }
   return numbers;

@@ -1,3 +1,4 @@
+import { isBytes } from '@quorate/protocol/internal/realms';
 import { QuorateError } from './quorate-error.ts';
 
 /** A key or value as an argument. A string stands for its UTF-8 encoding. */
@@ -12,7 +13,7 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 /** Encodes a string. A Uint8Array is not copied: do not change it until the call has settled. */
 export function toBytes(value: Bytes): Uint8Array {
   if (typeof value === 'string') return encodeText(value);
-  if (value instanceof Uint8Array) return value;
+  if (isBytes(value)) return value;
   throw new QuorateError(
     'invalid-argument',
     `a key or value must be a string or a Uint8Array, got ${typeof value}`,

@@ -1,3 +1,5 @@
+import { performance } from 'node:perf_hooks';
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { setImmediate as nextLoopTurn } from 'node:timers/promises';
 
 /** The time and the timers of the client. Tests use another clock. */
@@ -29,6 +31,7 @@ const stepsPerTurn = 512;
 let steps = 0;
 let nextTurn: Promise<void> | null = null;
 
+/** Its timers are imported, because the fake timers of a user's test replace the globals. */
 export const systemClock: Clock = {
   nowMs: () => performance.now(),
   dateMs: () => Date.now(),

@@ -1,4 +1,5 @@
 import { recognizeAcrossCopies } from '@quorate/protocol/internal';
+import { toError } from '@quorate/protocol/internal/realms';
 
 /** The reason why a call failed. Programs may depend on the codes. `errorCodes` explains them. */
 export type QuorateErrorCode = keyof typeof errorCodes;
@@ -332,7 +333,7 @@ export function withUnknownOutcome(error: unknown): unknown {
 
 /** The promise of a function that is not async, and has caught this error. */
 export function rejected(error: unknown): Promise<never> {
-  return Promise.reject(error instanceof Error ? error : new Error(String(error)));
+  return Promise.reject(toError(error));
 }
 
 /** The error of a call whose signal was aborted. */

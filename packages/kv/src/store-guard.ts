@@ -1,3 +1,4 @@
+import { isError } from '@quorate/protocol/internal/realms';
 import { EngineError } from './engine/engine-error.ts';
 import { StoreError } from './store-error.ts';
 
@@ -30,7 +31,7 @@ export class StoreGuard {
     try {
       return work();
     } catch (error) {
-      this.failure = error instanceof Error ? error : new Error('the store failed', { cause: error });
+      this.failure = isError(error) ? error : new Error('the store failed', { cause: error });
       throw this.failure;
     }
   }

@@ -3,6 +3,7 @@
  * methods, so such a message keeps them as data, apart from its prose and from the user's own paths and names.
  */
 import { commandWords, type Term } from './advice-terms.ts';
+import { isError } from './realms.ts';
 
 /** Prose and terms. As a string, it is in the words of the command. */
 export class Advice {
@@ -88,7 +89,7 @@ export function adviceOfLine(fields: object, message: string): Advice {
 }
 
 function quoting(message: string, cause: unknown, causesLeft: number): Advice {
-  if (!(cause instanceof Error) || causesLeft === 0) return new Advice([message]);
+  if (!isError(cause) || causesLeft === 0) return new Advice([message]);
   const quoted = carried.get(cause);
   if (quoted === undefined) return quoting(message, cause.cause, causesLeft - 1);
   return new Advice(

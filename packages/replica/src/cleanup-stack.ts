@@ -1,3 +1,5 @@
+import { messageOf } from '@quorate/protocol/internal/realms';
+
 type Cleanup = () => void | Promise<void>;
 
 /** Closes things in the reverse order of their opening. It is a part of `AsyncDisposableStack`, which Node.js 22 lacks. */
@@ -38,8 +40,4 @@ export class CleanupStack implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.disposeAsync();
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

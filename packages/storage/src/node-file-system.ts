@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { DirectFile } from './direct-file.ts';
 import type { File, FileLock, FileSystem, LockResult, OpenMode } from './file-system.ts';
-import { diskErrorCode } from './storage-error.ts';
+import { diskErrorCode, isError } from './storage-error.ts';
 import { flushIfSupported, retryWhileInUse } from './windows-rules.ts';
 
 const isWindows = process.platform === 'win32';
@@ -91,7 +91,7 @@ export class NodeFileSystem implements FileSystem {
       database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
     } catch (error) {
       if (database.isOpen) database.close();
-      if (error instanceof Error && 'errcode' in error && error.errcode === sqliteBusy) {
+      if (isError(error) && 'errcode' in error && error.errcode === sqliteBusy) {
         return { kind: 'held', by: await describeOwner(path) };
       }
       // SQLite does not report missing permissions clearly. This call fails with EACCES or EROFS if they are the

@@ -59,7 +59,7 @@ export class StorageError extends Error {
 /** Turns an error of a `FileSystem` call into a `StorageError`, unless it is one already. */
 export function toStorageError(error: unknown, doing: string, file: string): StorageError {
   if (error instanceof StorageError) return error;
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = isError(error) ? error.message : String(error);
   switch (diskErrorCode(error) ?? 'unknown') {
     case 'ENOSPC':
     case 'EDQUOT':
@@ -85,9 +85,14 @@ export function toStorageError(error: unknown, doing: string, file: string): Sto
   }
 }
 
+/** Under Jest, the errors of Node.js come from another realm, and are no instances of `Error`. */
+export function isError(value: unknown): value is Error {
+  return value instanceof Error || Object.prototype.toString.call(value) === '[object Error]';
+}
+
 /** The POSIX code of a `FileSystem` error, or null. */
 export function diskErrorCode(error: unknown): string | null {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null;
+  return isError(error) && 'code' in error && typeof error.code === 'string' ? error.code : null;
 }
 
 /** Creates a `damaged` error with the advice that all of them share. */

@@ -1,7 +1,9 @@
 // Loaded into a member with `--import`, to move its date, its monotonic clock and its timers together. It is JavaScript,
 // because stripping types would add to the memory and the start that are measured.
+import { syncBuiltinESMExports } from 'node:module';
 import { createServer } from 'node:net';
 import { createInterface } from 'node:readline';
+import nodeTimers from 'node:timers';
 import { isMainThread } from 'node:worker_threads';
 
 const parameters = new URL(import.meta.url).searchParams;
@@ -26,6 +28,8 @@ globalThis.clearTimeout = (timer) => {
   timers.delete(timer);
   real.clearTimeout(timer);
 };
+Object.assign(nodeTimers, { setTimeout, clearTimeout });
+syncBuiltinESMExports();
 
 /** A timer that is not due yet keeps its real delay, so it fires at a later skip. */
 function skip(ms) {

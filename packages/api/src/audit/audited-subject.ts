@@ -1,3 +1,4 @@
+import { isBytes } from '@quorate/protocol/internal/realms';
 import { printable } from '@quorate/protocol/printable';
 
 type Message = Readonly<Record<string, unknown>>;
@@ -53,9 +54,9 @@ function rangesIn(request: Message): { readonly ranges: readonly Message[]; read
     const message = waiting.pop();
     if (message === undefined) return { ranges, isComplete: true };
     const { key = message['name'], rangeEnd } = message;
-    if (key instanceof Uint8Array) {
+    if (isBytes(key)) {
       if (ranges.length === rangesMax) break;
-      const isRange = rangeEnd instanceof Uint8Array && rangeEnd.length > 0;
+      const isRange = isBytes(rangeEnd) && rangeEnd.length > 0;
       ranges.push({ key: shortKey(key), ...(isRange && { range_end: shortKey(rangeEnd) }) });
     }
     const parts = Array.isArray(message) ? message.slice(0, partsMax) : Object.values(message);
@@ -66,7 +67,7 @@ function rangesIn(request: Message): { readonly ranges: readonly Message[]; read
 
 /** Whether a value has fields or items. */
 function isMessage(value: unknown): value is Message {
-  return typeof value === 'object' && value !== null && !(value instanceof Uint8Array);
+  return typeof value === 'object' && value !== null && !isBytes(value);
 }
 
 function shortKey(key: Uint8Array): string {

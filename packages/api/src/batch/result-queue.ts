@@ -1,4 +1,5 @@
 import type { OperationResult, ResultBatch } from '@quorate/protocol';
+import { toError } from '@quorate/protocol/internal/realms';
 import type { Reservation } from '../calls/reservation.ts';
 import { Wakeup } from '../calls/wakeup.ts';
 
@@ -56,7 +57,7 @@ export class ResultQueue {
 
   /** The same, with an error. */
   fail(cause: unknown): void {
-    this.#end ??= { error: cause instanceof Error ? cause : new Error(String(cause)) };
+    this.#end ??= { error: toError(cause) };
     this.#added.wake();
   }
 

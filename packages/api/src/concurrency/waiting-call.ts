@@ -22,7 +22,9 @@ export class WaitingCalls {
     this.#member = member;
     this.#stopping = stopping;
     // The state machine is in the middle of a command when it calls the listener.
-    const unsubscribe = member.store.auth.onChange(() => queueMicrotask(() => this.#endForbidden()));
+    const unsubscribe = member.store.auth.onChange(
+      () => void Promise.resolve().then(() => this.#endForbidden()),
+    );
     const stop = (): void => {
       unsubscribe();
       for (const waiting of this.#waiting) waiting.end(replicaFailure('stopped'));

@@ -49,7 +49,7 @@ export class AccessControl {
     this.#options = options;
     this.#unsubscribe = options.member.store.auth.onChange(() => {
       // The state machine is in the middle of a command.
-      queueMicrotask(() => this.#endForbidden());
+      void Promise.resolve().then(() => this.#endForbidden());
     });
   }
 

@@ -1,4 +1,5 @@
 import { JoinedMessages, type MethodDescription, WireError } from '@quorate/protocol';
+import { isBytes } from '@quorate/protocol/internal/realms';
 import { isVoter } from '@quorate/raft';
 import type { Clock, Logger } from '@quorate/replica';
 import { passedOn } from '@quorate/storage';
@@ -234,8 +235,8 @@ export class Pipeline {
       this.admit(method, requiresLeader(context));
       this.#leaderless.add(context, method.corrupt === 'refuses');
       await access.identify(method.access, context, context.call());
-      const batches = input instanceof Uint8Array ? null : this.#decodeAll(method, input, context);
-      if (input instanceof Uint8Array) request = this.#decode(method, input);
+      const batches = isBytes(input) ? null : this.#decodeAll(method, input, context);
+      if (isBytes(input)) request = this.#decode(method, input);
       await access.authorizeStream(method.access, context);
       const decoded = batches === null ? request : method.kind === 'batch-stream' ? batches : eachOf(batches);
       for await (const response of untilAborted(method.handle(parts, decoded, context), context.signal)) {

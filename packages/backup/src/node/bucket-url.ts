@@ -1,6 +1,7 @@
 import { isAbsolute } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { advice, flag, MalformedValue } from '@quorate/protocol/internal';
+import { isError } from '@quorate/protocol/internal/realms';
 
 /** How to reach an S3 bucket. A folder needs none of it. */
 export interface BucketOptions {
@@ -38,9 +39,9 @@ function parseFolderUrl(url: string, isWindows: boolean): BucketLocation {
     const path = fileURLToPath(url, { windows: isWindows });
     return { kind: 'folder', url: url.replace(/(?<=[^/:])\/$/, ''), path };
   } catch (error) {
-    if (error instanceof URIError)
-      throw new MalformedValue('has a stray %; in the name of a folder write %25');
-    if (!(error instanceof TypeError)) throw error;
+    const name = isError(error) ? error.name : null;
+    if (name === 'URIError') throw new MalformedValue('has a stray %; in the name of a folder write %25');
+    if (name !== 'TypeError') throw error;
     const example = isWindows ? 'file:///C:/backups' : 'file:///var/backups, with three slashes';
     throw new MalformedValue(`has no absolute path; write it like ${example}`);
   }

@@ -1,3 +1,6 @@
+import { performance } from 'node:perf_hooks';
+import { clearTimeout, setTimeout } from 'node:timers';
+
 export type Timer = { cancel(): void };
 
 /** What a bucket needs of a clock. */

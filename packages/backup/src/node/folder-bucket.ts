@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { isBytes } from '@quorate/protocol/internal/realms';
 import { diskErrorCode } from '@quorate/storage/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import {
@@ -65,7 +66,7 @@ export class FolderBucket implements Bucket {
     const file = await write(async () => fs.open(draft, 'wx', 0o600));
     try {
       try {
-        for await (const piece of content instanceof Uint8Array ? [content] : content) {
+        for await (const piece of isBytes(content) ? [content] : content) {
           signal?.throwIfAborted();
           await write(async () => file.writeFile(piece));
         }

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { isBytes } from '@quorate/protocol/internal/realms';
 import type { Clock, Random } from './clock.ts';
 import {
   assertObjectName,
@@ -74,7 +75,7 @@ export class S3Bucket implements Bucket {
       const first = (await parts.next()).value ?? new Uint8Array();
       if (first.length === this.#sizes.partBytes) return await this.#upload(write, first, parts);
       // A stream may have taken long.
-      if (!(content instanceof Uint8Array) && (await this.#find(write)) !== null) return 'exists';
+      if (!isBytes(content) && (await this.#find(write)) !== null) return 'exists';
       return await this.#commit(write, {
         method: 'PUT',
         headers: { [writerHeader]: write.writer },
@@ -334,7 +335,7 @@ async function* partsOf(
 ): AsyncGenerator<Uint8Array, undefined> {
   let pieces: Uint8Array[] = [];
   let sizeBytes = 0;
-  for await (const piece of content instanceof Uint8Array ? [content] : content) {
+  for await (const piece of isBytes(content) ? [content] : content) {
     signal?.throwIfAborted();
     for (let offset = 0; offset < piece.length; ) {
       const slice = piece.subarray(offset, offset + partBytes - sizeBytes);

@@ -1,4 +1,5 @@
 import { advice, flag, type Wording } from '@quorate/protocol/internal';
+import { isError } from '@quorate/protocol/internal/realms';
 import { BucketError, type BucketErrorCode } from '../format/bucket.ts';
 import type { S3Keys } from './s3-keys.ts';
 import type { S3Settings } from './s3-settings.ts';
@@ -112,7 +113,7 @@ function withoutKeys(text: string, { accessKeyId, secretAccessKey, sessionToken 
 
 /** The error for a connection that could not be made, or broke. Errors without a code are bugs, and stay as they are. */
 export function connectionError(failure: string, cause: unknown): unknown {
-  if (cause instanceof BucketError || !(cause instanceof Error)) return cause;
+  if (cause instanceof BucketError || !isError(cause)) return cause;
   const { code } = cause as NodeJS.ErrnoException;
   if (typeof code !== 'string') return cause;
   const error = (kind: BucketErrorCode, reason: Wording): BucketError =>

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { isError } from '@quorate/protocol/internal/realms';
 import { BucketError } from '../format/bucket.ts';
 import type { Clock } from './clock.ts';
 import { HttpExchange, type HttpRoute } from './http-exchange.ts';
@@ -112,7 +113,7 @@ class Role implements KeySource {
       signal?.throwIfAborted();
       if (this.#keys !== null) return this.#keys;
       // A parser quotes the answer, which may hold keys.
-      const isQuotable = error instanceof Error && !/JSON|Deserialization/.test(error.message);
+      const isQuotable = isError(error) && !/JSON|Deserialization/.test(error.message);
       const reason = isQuotable
         ? error.message.replaceAll(/\s+/g, ' ').slice(0, 300)
         : 'the answer is malformed';

@@ -1,6 +1,7 @@
 import { createCipheriv, createDecipheriv, createHash, hkdfSync, randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
 import { brotliCompress, brotliDecompress, constants, crc32 } from 'node:zlib';
+import { isBytes } from '@quorate/protocol/internal/realms';
 import { BackupError, damagedObject } from '../format/backup-error.ts';
 import type { ObjectContent } from '../format/bucket.ts';
 import type { Sealer } from '../format/sealer.ts';
@@ -170,7 +171,7 @@ class ByteQueue {
   #rest: Uint8Array = new Uint8Array(0);
 
   constructor(content: ObjectContent) {
-    this.#source = content instanceof Uint8Array ? [content].values() : content[Symbol.asyncIterator]();
+    this.#source = isBytes(content) ? [content].values() : content[Symbol.asyncIterator]();
   }
 
   /** Returns fewer bytes only at the end. */

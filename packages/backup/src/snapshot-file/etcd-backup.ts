@@ -1,5 +1,6 @@
 // The entrance to the reader of etcd's files, which is loaded only when there is such a file.
 import path from 'node:path';
+import { codeOf } from '@quorate/protocol/internal/realms';
 import { toLogIndex, toTerm } from '@quorate/raft';
 import { type FileSystem, SnapshotEncoder, StorageError, toStorageError } from '@quorate/storage';
 import type { EtcdImport, EtcdSummary } from '../etcd/etcd-import.ts';
@@ -142,7 +143,7 @@ export async function listIfDirectory(
   try {
     return await fileSystem.list(name);
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : null;
+    const code = codeOf(error);
     if (code === 'ENOENT' || code === 'ENOTDIR') return null;
     throw error;
   }

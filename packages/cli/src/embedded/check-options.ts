@@ -1,5 +1,6 @@
 import { QuorateClient, QuorateError } from '@quorate/client';
 import { type NameList, OptionNames } from '@quorate/client/internal';
+import { isBytes, tagOf } from '@quorate/protocol/internal/realms';
 import { ConfigurationError, type ConfigurationProblem } from '@quorate/server/configuration';
 import { warnOnce } from './member-configuration.ts';
 import type { OpenMemberOptions } from './member-options.ts';
@@ -15,10 +16,7 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   dataDir: must('the path of a directory', isText),
   name: must('a string', isScalar),
   members: membersProblem,
-  clusterSecret: must(
-    'the path or the content of a file',
-    (value) => isText(value) || value instanceof Uint8Array,
-  ),
+  clusterSecret: must('the path or the content of a file', (value) => isText(value) || isBytes(value)),
   joins: must('true or false', (value) => value === true || !value),
   listenClientUrls: must(
     "an array of URLs, such as ['http://127.0.0.1:2379']",
@@ -205,8 +203,4 @@ function kindOf(value: unknown): string {
   if (value === undefined || value === null) return 'nothing';
   const kind = typeof value === 'object' && !isRecord(value) ? tagOf(value) : typeof value;
   return `${/^[aeio]/i.test(kind) ? 'an' : 'a'} ${kind}`;
-}
-
-function tagOf(value: unknown): string {
-  return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }

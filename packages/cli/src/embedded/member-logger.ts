@@ -1,4 +1,5 @@
 import { adviceOf, adviceOfLine } from '@quorate/protocol/internal';
+import { isError } from '@quorate/protocol/internal/realms';
 import type { Logger } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import { warnOnce } from './member-configuration.ts';
@@ -49,7 +50,7 @@ function filtered(logger: Logger, lowest: Level, words: OptionWords): Logger {
 function asText(logger: TextLogger, name: string, words: OptionWords): Logger {
   const lines: Logger = loggerOf(
     (level) => (fields, message) => {
-      const cause = 'err' in fields && fields.err instanceof Error ? words.text(adviceOf(fields.err)) : '';
+      const cause = 'err' in fields && isError(fields.err) ? words.text(adviceOf(fields.err)) : '';
       const line = `quorate ${name}: ${message}${message.includes(cause) ? '' : `: ${cause}`}`;
       // `console.trace` would print a stack with each line.
       logger[level === 'trace' ? 'debug' : level]?.(line);

@@ -1,3 +1,4 @@
+import { toError } from '@quorate/protocol/internal/realms';
 import { type RunningServer, type StartOptions, startServer } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { Trouble } from './member-trouble.ts';
@@ -50,7 +51,7 @@ export class MemberStart {
         resolve();
       },
       (error: unknown) => {
-        const failure = error instanceof Error ? error : new Error(String(error));
+        const failure = toError(error);
         if (!this.#cancel.signal.aborted) this.#failing.resolve(failure);
         reject(failure);
       },

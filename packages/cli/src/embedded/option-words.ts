@@ -8,6 +8,7 @@ import {
   type Term,
   type Wording,
 } from '@quorate/protocol/internal';
+import { isError } from '@quorate/protocol/internal/realms';
 import { ConfigurationError, configFileOption, options } from '@quorate/server/configuration';
 import { StorageError } from '@quorate/storage';
 
@@ -65,7 +66,7 @@ export class OptionWords {
       ]);
     }
     const chain = new Set<Error>();
-    for (let each: unknown = error; each instanceof Error && !chain.has(each); each = each.cause) {
+    for (let each: unknown = error; isError(each) && !chain.has(each); each = each.cause) {
       chain.add(each);
       if (each instanceof StorageError && each.holder !== null) {
         carryAdvice(each, directoryInUse(dirname(each.file ?? ''), each.holder));

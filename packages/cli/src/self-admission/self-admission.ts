@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterMember, QuorateClient } from '@quorate/client';
 import { sameUrl } from '@quorate/protocol/internal';
+import { codeOf, toError } from '@quorate/protocol/internal/realms';
 import { discardMemberData, type Logger, ownerOf } from '@quorate/server';
 import type { ServerConfiguration } from '@quorate/server/configuration';
 import type { StatefulSet } from './stateful-set.ts';
@@ -44,7 +45,7 @@ export class SelfAdmission {
       await running;
     } catch (error) {
       // The member may learn of its removal before the client does.
-      if (!stopping.aborted || codeOf(asError(error)) !== 'removed') throw error;
+      if (!stopping.aborted || codeOf(toError(error).cause) !== 'removed') throw error;
       this.#hasLeft = true;
     } finally {
       this.#ended.abort();
@@ -78,7 +79,7 @@ export class SelfAdmission {
       try {
         return await statefulSet.isScaledDownPast(ordinal);
       } catch (error) {
-        const { message } = asError(error);
+        const { message } = toError(error);
         if (count === questionsMax) {
           logger.warn({}, `stopping as a member that comes back, because nobody says otherwise: ${message}`);
           return false;
@@ -115,20 +116,11 @@ export class SelfAdmission {
         return true;
       } catch (error) {
         if (signal.aborted) return false;
-        const { message } = asError(error);
+        const { message } = toError(error);
         if (message !== reported) logger.warn({}, `${problem}, will keep trying: ${message}`);
         reported = message;
       }
       await sleep(retryMs);
     }
   }
-}
-
-/** The code of the error that has stopped the member. */
-function codeOf({ cause }: Error): unknown {
-  return cause instanceof Error && 'code' in cause ? cause.code : null;
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error));
 }

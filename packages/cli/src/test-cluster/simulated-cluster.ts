@@ -1,5 +1,6 @@
 import { type QuorateClient, QuorateError } from '@quorate/client';
 import { noOptions } from '@quorate/client/internal';
+import { tagOf } from '@quorate/protocol/internal/realms';
 import {
   Audience,
   Cluster,
@@ -174,7 +175,7 @@ export class SimulatedCluster implements TestCluster {
         if (isLate) {
           throw new Error(`this did not come true in ${withinMs} ms of simulated time: ${String(condition)}`);
         }
-        await time.advance(answer instanceof Promise ? askMs : lookMs);
+        await time.advance(tagOf(answer) === 'Promise' ? askMs : lookMs);
       }
     } finally {
       cancel();

@@ -1,3 +1,4 @@
+import { messageOf } from '@quorate/protocol/internal/realms';
 import { openCheckedCluster } from './open-test-cluster.ts';
 import type { TestCluster, TestRunOptions } from './test-cluster.ts';
 import { optionsOf } from './test-options.ts';
@@ -21,7 +22,7 @@ export async function withTestCluster(
       await run(cluster);
     } catch (error) {
       const lines = cluster.story.split('\n').slice(-toldLinesMax);
-      const message = error instanceof Error ? error.message : String(error);
+      const message = messageOf(error);
       throw new Error([message, '', `The test cluster had the seed ${current}:`, ...lines].join('\n'), {
         cause: error,
       });

@@ -54,7 +54,7 @@ export class PutBatcher implements HeldWrites {
     const { order } = this.#caller.sender;
     order.beginWait(put.ticket, put.deadlineMs, (failure) => {
       if (failure !== undefined) put.resolve(failure.finally(() => order.leave(put.ticket)));
-      else if (this.#woken.push(put) === 1) queueMicrotask(() => this.#admitWoken());
+      else if (this.#woken.push(put) === 1) void Promise.resolve().then(() => this.#admitWoken());
     });
   }
 

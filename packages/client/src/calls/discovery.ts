@@ -1,5 +1,6 @@
 import dns from 'node:dns';
 import { isIP } from 'node:net';
+import { clearInterval, setInterval } from 'node:timers';
 import type { Member } from '@quorate/protocol/internal';
 import { systemClock } from '../clock.ts';
 import { QuorateError } from '../quorate-error.ts';

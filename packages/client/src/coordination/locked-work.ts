@@ -1,3 +1,4 @@
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Bytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from '../keys/compare.ts';
@@ -64,6 +65,6 @@ export async function runLocked<Result>(
 }
 
 function lostDuringWork(cause: unknown): QuorateError {
-  const message = `the lock may have been lost before its function ended: ${cause instanceof Error ? cause.message : String(cause)}`;
+  const message = `the lock may have been lost before its function ended: ${messageOf(cause)}`;
   return new QuorateError('not-owner', message, { outcome: 'unknown', cause });
 }

@@ -1,3 +1,4 @@
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Cron } from 'croner';
 import { QuorateError } from '../quorate-error.ts';
 
@@ -24,7 +25,7 @@ export class DueTimes {
       if (cron.getOnce() !== null) throw new TypeError('this is a single date');
       if (cron.nextRun() !== null) return new DueTimes(cron);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       const message = `not a cron expression in the time zone ${timeZone}: ${JSON.stringify(expression)}: ${reason}`;
       throw new QuorateError('invalid-argument', message, { cause: error });
     }

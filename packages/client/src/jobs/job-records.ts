@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { isError } from '@quorate/protocol/internal/realms';
 import type { CallOptions } from '../calls/call-options.ts';
 import { compare, type Comparison, exists } from '../keys/compare.ts';
 import type { JobDefinition } from './job-definition.ts';
@@ -287,12 +288,12 @@ function detailsOf(thrown: unknown): string {
   while (pending.length > 0 && parts.length < 10) {
     const error = pending.shift();
     const text = textOf(error);
-    const stack = error instanceof Error && typeof error.stack === 'string' ? error.stack : '';
+    const stack = isError(error) && typeof error.stack === 'string' ? error.stack : '';
     const frames = stack.split('\n').filter((line) => line.startsWith('    at '));
     // A long message must leave room for the stack.
     parts.push([cut(text, errorDetailsMaxLength / 2), ...frames].join('\n'));
-    if (error instanceof Error && error.cause !== undefined) pending.push(error.cause);
-    if (error instanceof AggregateError && Array.isArray(error.errors))
+    if (isError(error) && error.cause !== undefined) pending.push(error.cause);
+    if (isError(error) && 'errors' in error && Array.isArray(error.errors))
       pending.push(...error.errors.slice(0, 10));
   }
   return cut(parts.join('\nCaused by: '), errorDetailsMaxLength);

@@ -1,3 +1,4 @@
+import { isBytes } from '@quorate/protocol/internal/realms';
 import { type Bytes, toBytes } from '../bytes.ts';
 import { type OptionAdvice, OptionNames } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
@@ -52,7 +53,7 @@ export const insteadOfPrefix = {
 
 /** For a function that takes a key or a range. */
 export function toKeyRange(target: Bytes | KeyRange): KeyRange {
-  return typeof target === 'string' || target instanceof Uint8Array ? { key: target } : target;
+  return typeof target === 'string' || isBytes(target) ? { key: target } : target;
 }
 
 /** Checks a range that a program gave to the function `where`. Throws `invalid-argument`. */

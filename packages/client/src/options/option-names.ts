@@ -1,4 +1,5 @@
 /** `@quorate/client/internal`: for the other packages of Quorate. It can change in any release. */
+import { tagOf } from '@quorate/protocol/internal/realms';
 import { foreignSpellings } from './foreign-spellings.ts';
 import { meantName, type Spellings } from './meant-name.ts';
 import { QuorateError } from '../quorate-error.ts';
@@ -66,7 +67,7 @@ export class OptionNames<Options extends object> {
    * come through a framework. Accepts what a listener of an event gets, such as the name of a signal.
    */
   checkLeniently(where: string, options: unknown): void {
-    if (typeof options !== 'function' && options?.constructor !== Object) return;
+    if (typeof options !== 'function' && options?.constructor?.name !== 'Object') return;
     const problem = this.findProblem(where, options as Options);
     if (problem !== null) this.#warn(problem, () => problem);
   }
@@ -188,8 +189,4 @@ function kindOf(value: unknown): string {
   if (typeof value === 'boolean') return String(value);
   const kind = typeof value === 'object' && !isOptions(value) ? tagOf(value) : typeof value;
   return `${/^[aeio]/i.test(kind) ? 'an' : 'a'} ${kind}`;
-}
-
-function tagOf(value: unknown): string {
-  return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }

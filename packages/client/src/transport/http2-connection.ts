@@ -1,4 +1,5 @@
 import { connect, type Socket } from 'node:net';
+import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import { ClientConnection, type ConnectionOwner, grpcStatus, localStatus } from '@quorate/grpc/client';
 import { operationsService } from '@quorate/protocol/internal';
 import { answerMarginMs } from './answer-margin.ts';

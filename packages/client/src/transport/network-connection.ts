@@ -1,3 +1,5 @@
+import { performance } from 'node:perf_hooks';
+import { clearTimeout, setTimeout } from 'node:timers';
 import { watchService } from '@quorate/protocol/internal';
 import { backoffDelayMs, type BackoffPolicy } from '../backoff.ts';
 import type { Endpoint } from './endpoint.ts';

@@ -9,6 +9,7 @@ import {
   pemBlocks,
   pemText,
 } from '@quorate/protocol/internal';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Endpoint } from './endpoint.ts';
 import { QuorateError } from '../quorate-error.ts';
 
@@ -91,7 +92,7 @@ export class TlsConnector {
     try {
       return tls().createSecureContext({ ...material, minVersion: 'TLSv1.2' });
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = messageOf(cause);
       throw new QuorateError(
         'invalid-argument',
         `the certificate or the key of the client is not valid: ${reason}`,
@@ -152,7 +153,7 @@ function readBytes(title: string, path: string, isSecret: boolean): Uint8Array {
         hint: 'Give the path of a file, or PEM text with its header.',
       });
     }
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     throw new QuorateError('invalid-argument', `${title} cannot be read: ${reason}`, { cause });
   }
 }

@@ -1,3 +1,4 @@
+import { codeOf } from '@quorate/protocol/internal/realms';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import type { QuorateClient } from '../quorate-client.ts';
@@ -32,7 +33,7 @@ export async function* entriesOf(read: ReadPage, prefix: Uint8Array): AsyncGener
   for (let limit = 8; ; ) {
     const answer = await read(rest, limit).catch((error: unknown) => {
       // The store of a backup has the same code in another class of errors.
-      const code = error instanceof Error && 'code' in error ? error.code : null;
+      const code = codeOf(error);
       if (limit > 1 && (code === 'response-too-large' || code === 'answer-too-large')) return null;
       throw error;
     });

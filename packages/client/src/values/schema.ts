@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { tagOf } from '@quorate/protocol/internal/realms';
 import type { KeyValue } from '../keys/key-value.ts';
 import { QuorateError } from '../quorate-error.ts';
 
@@ -91,7 +92,7 @@ function refuseLoss(name: string, value: unknown): unknown {
   const isLost =
     typeof value === 'number'
       ? !Number.isFinite(value)
-      : value instanceof Map || value instanceof Set || value instanceof Promise;
+      : typeof value === 'object' && ['Map', 'Set', 'Promise'].includes(tagOf(value));
   if (!isLost) return value;
   const what = typeof value === 'number' ? value : `a ${(value as object).constructor.name}`;
   throw new TypeError(`${name === '' ? 'it' : JSON.stringify(name)} is ${what}`);

@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks';
 import { errorCode, Http2Error } from './protocol.ts';
 
 /** A peer may send so many idle frames in a second, */

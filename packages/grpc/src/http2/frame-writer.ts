@@ -1,4 +1,6 @@
+import { nextTick } from 'node:process';
 import type { Duplex } from 'node:stream';
+import { setImmediate } from 'node:timers';
 import { type FieldList, HeaderEncoder } from './header-encoder.ts';
 import {
   type ErrorCode,
@@ -223,7 +225,7 @@ export class FrameWriter {
   flushPromptly(): void {
     if (this.#isPrompt) return;
     this.#isPrompt = true;
-    process.nextTick(() => {
+    nextTick(() => {
       this.#isPrompt = false;
       this.flush();
     });

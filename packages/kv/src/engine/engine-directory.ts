@@ -1,6 +1,7 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, statfsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
+import { codeOf } from '@quorate/protocol/internal/realms';
 import { diskFull, EngineError } from './engine-error.ts';
 
 /** Windows refuses to flush a directory. NTFS has names in its journal, which the flush of a file writes. */
@@ -75,7 +76,7 @@ export function freeBytes(directory: string): number {
 
 /** Converts an error of node:fs. */
 export function fileSystemError(error: unknown, file: string): EngineError {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
+  const code = codeOf(error);
   switch (code) {
     case 'EACCES':
     case 'EPERM':

@@ -1,3 +1,5 @@
+import { isError } from '@quorate/protocol/internal/realms';
+
 /**
  * The errors of an engine.
  *
@@ -26,7 +28,7 @@ export class EngineError extends Error {
 
 /** Creates the error for a full disk. */
 export function diskFull(path: string, cause?: unknown): EngineError {
-  const reason = cause instanceof Error ? ` (${cause.message})` : '';
+  const reason = isError(cause) ? ` (${cause.message})` : '';
   return new EngineError(
     'disk-full',
     `no space left on the disk for ${path}: free some space, then start the member again; nothing acknowledged is lost${reason}`,

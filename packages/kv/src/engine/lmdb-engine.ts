@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import path from 'node:path';
+import { codeOf, messageOf } from '@quorate/protocol/internal/realms';
 import { type Database, open, type RootDatabase } from 'lmdb';
 import type { Engine, EngineBatch, EngineView, Fact, PositionedRecord, StoredRecord } from './engine.ts';
 import { Defragmenter, removeUnfinishedCopy } from './defragmenter.ts';
@@ -303,8 +304,8 @@ const noSpaceCodes: ReadonlySet<unknown> = new Set([28, 122, -30792]);
 
 function lmdbError(error: unknown, directory: string): EngineError {
   if (error instanceof EngineError) return error;
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  const message = `${directory}: ${error instanceof Error ? error.message : String(error)}`;
+  const code = codeOf(error);
+  const message = `${directory}: ${messageOf(error)}`;
   const options = { path: directory, cause: error };
   if (damagedCodes.has(code)) return new EngineError('damaged', message, options);
   if (notPermittedCodes.has(code)) return new EngineError('not-writable', message, options);

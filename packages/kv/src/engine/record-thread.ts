@@ -1,5 +1,6 @@
 import { on } from 'node:events';
 import type { Worker } from 'node:worker_threads';
+import { toError } from '@quorate/protocol/internal/realms';
 import { startThread } from './start-thread.ts';
 
 /** Tells which records are wanted: those of the store at an earlier moment. */
@@ -56,7 +57,7 @@ export class RecordThread {
     this.#allowance = allowance;
     this.#messages = on(worker, 'message', { close: ['exit'] }) as AsyncIterator<[EncodedRecords]>;
     worker.on('error', (error: unknown) => {
-      this.#failure = error instanceof Error ? error : new Error(String(error));
+      this.#failure = toError(error);
     });
     this.ended = new Promise((resolve) => {
       worker.once('exit', (code) => {

@@ -1,4 +1,5 @@
 import type { Worker } from 'node:worker_threads';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { EngineUpkeep } from './engine.ts';
 import type { Checkpointed, CheckpointRequest } from './sqlite-checkpoint-worker.ts';
 import { startThread } from './start-thread.ts';
@@ -143,7 +144,7 @@ export class SqliteCheckpointer {
   }
 
   #warn(cause: unknown, consequence: string): void {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = messageOf(cause);
     const message = `the thread that makes the WAL checkpoints of ${this.#file} has failed: ${reason}${consequence}`;
     this.#connection.warn(new Error(message, { cause }));
   }

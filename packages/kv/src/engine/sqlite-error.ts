@@ -1,3 +1,4 @@
+import { isError } from '@quorate/protocol/internal/realms';
 import { diskFull, EngineError, type EngineErrorCode } from './engine-error.ts';
 
 /** The errors for SQLite's primary result codes, which are the low byte of its extended ones. */
@@ -20,7 +21,7 @@ const hints: Readonly<Record<number, string>> = {
 
 /** Converts an error of SQLite into an EngineError. Returns other errors unchanged. */
 export function sqliteError(error: unknown, file: string): Error {
-  if (!(error instanceof Error)) {
+  if (!isError(error)) {
     return new EngineError('failed', `${file} cannot be used`, { path: file, cause: error });
   }
   if (error instanceof EngineError || !('errcode' in error) || typeof error.errcode !== 'number') {

@@ -1,3 +1,4 @@
+import { toError } from '@quorate/protocol/internal/realms';
 import { tokenKeyName } from '../auth/auth-table.ts';
 import { checkpointEntryName } from '../index-checkpoint/checkpoint-metadata.ts';
 import type { EngineView, Fact, PositionedRecord } from '../engine/engine.ts';
@@ -106,7 +107,7 @@ export class StoreSnapshot {
     try {
       this.#thread = this.#view.encodeInThread?.(this.#state) ?? null;
     } catch (error) {
-      this.#startFailure = error instanceof Error ? error : new Error(String(error));
+      this.#startFailure = toError(error);
     }
   }
 

@@ -1,3 +1,5 @@
+import { isError } from '../realms.ts';
+
 /** The text of a file, without what depends on the editor that saved it. */
 export type TextFile = {
   /** Lines end with `\n` and begin with no byte order mark. U+FFFD stands for bytes that are not text. */
@@ -49,7 +51,7 @@ function isValid(bytes: Uint8Array, encoding: string): boolean {
     new TextDecoder(encoding, { fatal: true }).decode(bytes);
     return true;
   } catch (error) {
-    if (error instanceof TypeError) return false;
+    if (isError(error) && error.name === 'TypeError') return false;
     throw error;
   }
 }

@@ -1,4 +1,5 @@
 import { messageShapes } from '../generated/message-shapes.ts';
+import { isBytes } from '../realms.ts';
 import type { FieldShape, MessageShape } from './message-shape.ts';
 
 /** A message in the form that `JSON.stringify` takes. */
@@ -48,11 +49,7 @@ function oneofValue(oneof: unknown, field: FieldShape): unknown {
 
 function isDefault(value: unknown): boolean {
   return (
-    value === 0 ||
-    value === 0n ||
-    value === '' ||
-    value === false ||
-    (value instanceof Uint8Array && value.length === 0)
+    value === 0 || value === 0n || value === '' || value === false || (isBytes(value) && value.length === 0)
   );
 }
 

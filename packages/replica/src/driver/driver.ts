@@ -1,4 +1,5 @@
 import { type CommandBody, type CommandResponse, isAccessRefusal, type Store, StoreError } from '@quorate/kv';
+import { toError } from '@quorate/protocol/internal/realms';
 import {
   type Input,
   type MemberId,
@@ -304,7 +305,7 @@ export class Driver {
 
   /** Stops the member because of an error, which `failed` then has. */
   fail(cause: unknown): void {
-    const error = cause instanceof Error ? cause : new Error(String(cause));
+    const error = toError(cause);
     if (!this.isStopped) {
       // An operating error needs no stack trace, but a fault does.
       const fields = error instanceof ReplicaError ? { code: error.code } : { err: error };
@@ -547,5 +548,5 @@ export class Driver {
 
 /** For methods that every request passes: an async function would cost each of them another promise. */
 function rejected(error: unknown): Promise<never> {
-  return Promise.reject(error instanceof Error ? error : new Error(String(error)));
+  return Promise.reject(toError(error));
 }

@@ -1,4 +1,5 @@
 import { decodeCommand, StoreError, validateCommand } from '@quorate/kv';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { MemberId, Message, MonotonicMs, RaftCore } from '@quorate/raft';
 import type { CoreObserver } from '../options/core-observer.ts';
 import type { Clock, Logger } from '../ports.ts';
@@ -63,7 +64,7 @@ export class MessageCheck {
       return null;
     } catch (error) {
       if (error instanceof StoreError) return `it has an invalid command: ${error.message}`;
-      return `it has a command that this release cannot read: ${error instanceof Error ? error.message : String(error)}`;
+      return `it has a command that this release cannot read: ${messageOf(error)}`;
     }
   }
 

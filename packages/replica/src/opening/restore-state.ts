@@ -1,5 +1,6 @@
 import { SnapshotError } from '@quorate/kv';
 import { advice } from '@quorate/protocol/internal';
+import { toError } from '@quorate/protocol/internal/realms';
 import type { MemberAddress, SnapshotDescription } from '@quorate/raft';
 import { type IncomingSnapshot, StorageError } from '@quorate/storage';
 import type { ReplicaOptions } from '../options/replica-options.ts';
@@ -112,7 +113,7 @@ class Fetching implements SnapshotDemand {
       callPeer: async (peer, request, call) => transport.call(peer, request, call),
       nameOf: (id) => peers.find((peer) => peer.id === id)?.name ?? id.toString(16),
       fail: (error) => {
-        this.#failure = error instanceof Error ? error : new Error(String(error));
+        this.#failure = toError(error);
       },
     };
     this.#receiver = new SnapshotReceiver(driver, this);

@@ -1,4 +1,5 @@
 import { StoreError } from '@quorate/kv';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { MemberId } from '@quorate/raft';
 import { StorageError } from '@quorate/storage';
 import {
@@ -210,5 +211,5 @@ function refusalOf(error: unknown): PeerRefusal {
   ) {
     return { code: error.code, message: error.message };
   }
-  return { code: 'internal', message: error instanceof Error ? error.message : String(error) };
+  return { code: 'internal', message: messageOf(error) };
 }

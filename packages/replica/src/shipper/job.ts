@@ -1,4 +1,5 @@
 import { BucketError } from '@quorate/backup/internal';
+import { isError } from '@quorate/protocol/internal/realms';
 import type { MonotonicMs } from '@quorate/raft';
 import type { Clock } from '../ports.ts';
 
@@ -84,7 +85,7 @@ export class Job {
     this.#running = null;
     if (cause === null || cause === cancelled) return this.cancel();
     const { clock, retryMaxMs, failed } = this.#options;
-    this.error = cause instanceof Error ? cause : new Error('the work has failed', { cause });
+    this.error = isError(cause) ? cause : new Error('the work has failed', { cause });
     this.#retryAtMs = clock.monotonicMs() + retryMaxMs / 2 ** Math.max(0, doublingsMax - this.#failures);
     this.#failures += 1;
     failed(this.error, this.#failures === 1);

@@ -1,6 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { advice, decodeTextFile, pemBlocks, PemError, pemText, setting } from '@quorate/protocol/internal';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Logger } from '@quorate/replica';
 import type { AuthToken } from '../configuration/auth-token.ts';
 import { ServerError } from '../server-error.ts';
@@ -52,7 +53,7 @@ async function readKey<Key>(path: string | null, parse: (bytes: Buffer) => Key):
   try {
     bytes = await readFile(path);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     throw unusableTokenKey(`${path} cannot be read: ${reason}`, error);
   }
   try {

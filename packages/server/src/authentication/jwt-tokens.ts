@@ -6,6 +6,7 @@ import {
   tokenMaxLength,
   type Tokens,
 } from '@quorate/api/internal';
+import { isBytes, messageOf } from '@quorate/protocol/internal/realms';
 import type { Clock, Logger } from '@quorate/replica';
 import { errors, jwtVerify, SignJWT } from 'jose';
 import type { AuthToken } from '../configuration/auth-token.ts';
@@ -45,7 +46,7 @@ export class JwtTokens implements Tokens {
 
   get publicKey(): string | undefined {
     const { verifying } = this.#keys;
-    return verifying instanceof Uint8Array ? undefined : verifying.export({ type: 'spki', format: 'pem' });
+    return isBytes(verifying) ? undefined : verifying.export({ type: 'spki', format: 'pem' });
   }
 
   async issue(claims: TokenClaims): Promise<string> {
@@ -82,7 +83,7 @@ export class JwtTokens implements Tokens {
       const token = canSign ? await this.issue({ user: 'test', revision: 0 }) : `${head}.e30.AAAA`;
       isValid = (await this.#read(token)) !== null;
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       throw unusableTokenKey(`they are not for ${signMethod}: ${reason}`, error);
     }
     if (canSign && !isValid) throw unusableTokenKey('pub-key and priv-key do not belong together');

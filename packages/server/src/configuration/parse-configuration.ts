@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { advice, adviceOf, decodeTextFile, setting, type Wording } from '@quorate/protocol/internal';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import { readCommandLine } from './command-line.ts';
 import { ConfigurationError, MalformedValue, type Problem } from './configuration-error.ts';
 import {
@@ -242,7 +243,7 @@ function readFile(path: string, read: (path: string) => Buffer): ConfigurationFi
   try {
     content = read(path);
   } catch (error) {
-    const message = `cannot be read: ${error instanceof Error ? error.message : String(error)}`;
+    const message = `cannot be read: ${messageOf(error)}`;
     return { values: new Map(), problems: [{ source: `configuration file ${path}`, message }] };
   }
   if (content.byteLength > configurationFileMaxBytes) {

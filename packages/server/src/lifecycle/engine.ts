@@ -1,4 +1,5 @@
 import { type Engine, MemoryEngine } from '@quorate/kv';
+import { isError } from '@quorate/protocol/internal/realms';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { ServerError } from '../server-error.ts';
 
@@ -30,7 +31,7 @@ export async function importLmdb(): Promise<typeof import('@quorate/kv/lmdb')> {
     return await import('@quorate/kv/lmdb');
   } catch (error) {
     if (error instanceof ServerError) throw error;
-    const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
+    const reason = isError(error) ? error.message.split('\n')[0] : String(error);
     const message = `the engine lmdb cannot be loaded: install the package lmdb, or choose engine sqlite (${reason})`;
     throw new ServerError('engine-unavailable', message, error);
   }

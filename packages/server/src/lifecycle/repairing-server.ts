@@ -1,5 +1,7 @@
 import { once } from 'node:events';
+import { performance } from 'node:perf_hooks';
 import type { ApiMethod } from '@quorate/api/internal';
+import { isError, toError } from '@quorate/protocol/internal/realms';
 import { isStateDamage, type Logger, type ReplicaStatus } from '@quorate/replica';
 import type { Loss } from './joining/replace-member.ts';
 import type { RunningServer } from './running-server.ts';
@@ -108,7 +110,7 @@ export class RepairingServer implements RunningServer {
         await this.#closeDamaged();
         this.#server = await startRepaired(this.#start, { ...this.#options, signal }, loss);
       } catch (error) {
-        if (!signal.aborted) this.#failing.resolve(error instanceof Error ? error : new Error(String(error)));
+        if (!signal.aborted) this.#failing.resolve(toError(error));
         return;
       }
     }
@@ -133,7 +135,7 @@ async function startRepaired(
   try {
     return await start(signal, known);
   } catch (error) {
-    if (!(error instanceof Error)) throw error;
+    if (!isError(error)) throw error;
     const loss = known === null ? (lossOf?.(error) ?? null) : null;
     if (loss === null) {
       if (!isStateDamage(error.cause ?? error)) throw error;

@@ -1,5 +1,6 @@
 import { type AuditedCalls, type AuditEvent, auditLine, isAudited } from '@quorate/api/internal';
 import { advice, setting } from '@quorate/protocol/internal';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import { open } from 'node:fs/promises';
 import { ServerError } from '../server-error.ts';
@@ -49,7 +50,7 @@ export class AuditLog {
     try {
       await log.#append();
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       throw new ServerError(
         'not-writable',
         advice`the file of ${setting('audit-log')} cannot be written: ${reason}`,
@@ -117,7 +118,7 @@ export class AuditLog {
       this.#isFailing = false;
     } catch (error) {
       if (!this.#isFailing) {
-        const reason = error instanceof Error ? error.message : String(error);
+        const reason = messageOf(error);
         logger.error(
           { err: error, path, standing: 'audit-log' },
           `the audit log cannot be written, will try again: ${reason}`,

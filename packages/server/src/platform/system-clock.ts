@@ -1,10 +1,12 @@
 import { uptime } from 'node:os';
+import { performance } from 'node:perf_hooks';
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import type { Clock, Timer } from '@quorate/replica';
 
 /** The longest delay of Node's timers. A longer one would fire at once. */
 const timerMaxMs = 2 ** 31 - 1;
 
-/** The host's clocks and timers. */
+/** The host's clocks and timers. They are imported, because the fake timers of a user's test replace the globals. */
 export class SystemClock implements Clock {
   monotonicMs(): number {
     return performance.now();

@@ -1,4 +1,5 @@
 import type { ConsoleFile } from '@quorate/console';
+import { codeOf } from '@quorate/protocol/internal/realms';
 import type { FrontContext } from '../front.ts';
 import { type Answer, json } from './answer.ts';
 import { memberOrigins } from './member-origins.ts';
@@ -76,7 +77,7 @@ async function loadFiles(): Promise<ReadonlyMap<string, ConsoleFile> | null> {
     const { consoleFiles } = await import('@quorate/console');
     return await consoleFiles();
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ERR_MODULE_NOT_FOUND') return null;
+    if (codeOf(error) === 'ERR_MODULE_NOT_FOUND') return null;
     throw error;
   }
 }

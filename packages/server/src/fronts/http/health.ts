@@ -7,6 +7,7 @@ import {
 } from '@quorate/api/internal';
 import { thisMember } from '@quorate/kv';
 import { AlarmType, RangeRequest } from '@quorate/protocol';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import { isVoter } from '@quorate/raft';
 import type { Clock } from '@quorate/replica';
 import { type Answer, json, plainText } from './answer.ts';
@@ -137,8 +138,4 @@ async function diskAnswers({ member }: HealthOptions): Promise<void> {
 
 function unhealthy(reason: string): Answer {
   return json(503, { health: 'false', reason });
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -1,5 +1,6 @@
 import { type BackedUpMember, openBackup } from '@quorate/api/internal';
 import { nameOfPart, saveBackup } from '@quorate/backup/internal/files';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
 
@@ -110,7 +111,7 @@ export class BackupSchedule {
       return intervalMs;
     } catch (error) {
       if (!this.#isStopped) {
-        const reason = error instanceof Error ? error.message : String(error);
+        const reason = messageOf(error);
         logger.error(
           { err: error, file, standing: 'backup-dir' },
           `could not save a backup, will try again soon: ${reason}`,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { advice, setting, type Wording } from '@quorate/protocol/internal';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Clock } from '@quorate/replica';
 import { clusterIdentity } from '../../configuration/cluster-identity.ts';
 import { MalformedValue } from '../../configuration/configuration-error.ts';
@@ -156,7 +157,7 @@ async function ask<Answer>(name: string, question: () => Promise<Answer>): Promi
   try {
     return await question();
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     throw failure(
       `looking up ${name} failed: ${reason}; check this host's name servers and try again`,
       error,

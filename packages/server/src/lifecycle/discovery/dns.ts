@@ -1,4 +1,5 @@
 import { lookup, Resolver } from 'node:dns/promises';
+import { codeOf } from '@quorate/protocol/internal/realms';
 
 /** The address of a service in an SRV record (RFC 2782). The host may end with the dot of the root. */
 export type ServiceRecord = { readonly host: string; readonly port: number };
@@ -44,6 +45,6 @@ export class SystemDns implements Dns {
 const absentCodes: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA']);
 
 function emptyIfAbsent(error: unknown): readonly never[] {
-  if (error instanceof Error && 'code' in error && absentCodes.has(error.code)) return [];
+  if (absentCodes.has(codeOf(error))) return [];
   throw error;
 }

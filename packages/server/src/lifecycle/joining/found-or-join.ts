@@ -1,4 +1,5 @@
 import { advice, adviceOf, logged, setting, type Wording } from '@quorate/protocol/internal';
+import { isError } from '@quorate/protocol/internal/realms';
 import { formatMemberId, type MemberId } from '@quorate/raft';
 import type { Clock, Logger } from '@quorate/replica';
 import { type Admission, findOwn, findPlace, type Joined } from '@quorate/replica/internal';
@@ -94,7 +95,7 @@ export async function foundOrJoin(options: FoundOrJoinOptions): Promise<Joined |
         // The members take turns, because one may be cut off from the leader.
         seeker.admittedAs = await apply(admission, urls[round % urls.length], answers.id, options);
       } catch (error) {
-        if (!(error instanceof Error)) throw error;
+        if (!isError(error)) throw error;
         report(advice`the cluster cannot add this member yet, will keep trying: ${adviceOf(error)}`);
       }
     } else if (place.kind === 'clusters-differ') throw new ServerError(place.kind, place.reason);

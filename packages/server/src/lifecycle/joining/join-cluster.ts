@@ -7,6 +7,7 @@ import {
   setting,
   type Wording,
 } from '@quorate/protocol/internal';
+import { isError } from '@quorate/protocol/internal/realms';
 import type { MemberId } from '@quorate/raft';
 import type { Clock, Logger } from '@quorate/replica';
 import { findOwn, type Found, type Joined } from '@quorate/replica/internal';
@@ -86,7 +87,7 @@ export async function ask(
   try {
     return { url, description: await inquire(url, { links, clock, timeoutMs, signal }) };
   } catch (error) {
-    const problem = error instanceof Error ? adviceOf(error) : String(error);
+    const problem = isError(error) ? adviceOf(error) : String(error);
     return { url, problem, isUnknown: error instanceof ForeignCertificate };
   }
 }

@@ -424,7 +424,7 @@ export class TcpPeerTransport implements PeerTransport {
 
   #reportUnreachable(peer: MemberId): void {
     if (this.#unreachable.size === 0) {
-      queueMicrotask(() => {
+      void Promise.resolve().then(() => {
         const peers = [...this.#unreachable];
         this.#unreachable.clear();
         if (this.#closed) return;

@@ -3,6 +3,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import type { CertifiedKey } from '@quorate/certificates';
 import { certificateBlocks, type PemBlock, PemError, pemBlocks, pemText } from '@quorate/protocol/internal';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Logger } from '@quorate/replica';
 import type { CertificateFiles } from '../../configuration/transport-security.ts';
 import type { FileContents } from './credential-files.ts';
@@ -168,8 +169,4 @@ function blocksOf(what: string, file: string, contents: FileContents): readonly 
 /** Node.js writes each part of a name on its own line. */
 function onOneLine(name: string): string {
   return name.replaceAll('\n', ', ');
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

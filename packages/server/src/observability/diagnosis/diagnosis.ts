@@ -1,5 +1,6 @@
 import { hungDiskProblem } from '@quorate/api/internal';
 import type { BackupState, diagnostics } from '@quorate/protocol';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import type { MemberId } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError } from '@quorate/replica';
 import type { FileSystem } from '@quorate/storage';
@@ -94,7 +95,7 @@ export class Diagnosis {
       .newestChain(member.status().clusterId, abort.signal)
       .then(
         (chain) => ({ chain }),
-        (error: unknown) => ({ problem: error instanceof Error ? error.message : String(error) }),
+        (error: unknown) => ({ problem: messageOf(error) }),
       )
       .finally(() => {
         this.#listing = null;

@@ -1,5 +1,7 @@
 import { statfs } from 'node:fs/promises';
+import { performance } from 'node:perf_hooks';
 import type { diagnostics } from '@quorate/protocol';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import { type FileSystem, StorageError, toStorageError } from '@quorate/storage';
 import { toSpace } from '../../platform/disk-space.ts';
 
@@ -23,7 +25,7 @@ export async function probeDisk(fileSystem: FileSystem, directory: string): Prom
     disk.totalBytes = sizeBytes;
     disk.flushUs = await flushSomeTimes(fileSystem, `${directory}/${probeName}`);
   } catch (error) {
-    disk.problem = error instanceof Error ? error.message : String(error);
+    disk.problem = messageOf(error);
   }
   return disk;
 }
