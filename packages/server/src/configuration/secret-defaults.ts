@@ -14,15 +14,24 @@ import { findOwnName } from './own-entry.ts';
 import { type Host, thisHost } from './this-host.ts';
 
 /** Adds the options that a member with a cluster secret derives from its entry in the list. Throws `ConfigurationError`. */
-export function withSecretDefaults(stated: StatedOptions, machine: Host = thisHost): StatedOptions {
+export function withSecretDefaults(
+  stated: StatedOptions,
+  machine: Host = thisHost,
+  { isForAnyMember = false } = {},
+): StatedOptions {
   if (stated.clusterSecretFile === undefined) return stated;
   const { initialCluster: members = [], initialAdvertisePeerUrls = [], listenPeerUrls = [] } = stated;
   const statedUrls = [
     ...initialAdvertisePeerUrls,
     ...listenPeerUrls.filter((url) => !isWildcard(parseUrl(url))),
   ];
+  const standIn = isForAnyMember
+    ? (members.find(({ peerUrl }) => statedUrls.includes(peerUrl)) ?? members[0])
+    : undefined;
   const name =
-    stated.name ?? (members.length === 0 ? options.name.default : findOwnName(members, statedUrls, machine));
+    stated.name ??
+    standIn?.name ??
+    (members.length === 0 ? options.name.default : findOwnName(members, statedUrls, machine));
   const url = members.find((member) => member.name === name)?.peerUrl ?? statedUrls[0];
   if (url === undefined && members.length > 0) {
     refuse(
