@@ -146,7 +146,8 @@ export class SqliteCheckpointer {
   #warn(cause: unknown, consequence: string): void {
     const reason = messageOf(cause);
     const message = `the thread that makes the WAL checkpoints of ${this.#file} has failed: ${reason}${consequence}`;
-    this.#connection.warn(new Error(message, { cause }));
+    const isLasting = this.#phase === 'over';
+    this.#connection.warn(Object.assign(new Error(message, { cause }), { isLasting }));
   }
 
   #checkpointed({ logPages }: Checkpointed): void {

@@ -28,7 +28,7 @@ export async function readJwtKeys(
     }
     if (hasAdditionsOfEditor(secret)) {
       logger?.warn(
-        { file: privateKeyFile },
+        { file: privateKeyFile, standing: 'auth-token' },
         `${privateKeyFile} has a byte order mark, CR, an empty last line or UTF-16, which is part of the secret; all members and issuers of tokens need exactly these bytes`,
       );
     }

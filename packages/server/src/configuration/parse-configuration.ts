@@ -42,6 +42,8 @@ export type ConfigurationSources = {
   readonly readFile: (path: string) => Buffer;
   /** Whether a member has run in this data directory. `initial-cluster` need not fit such a member. Default: no. */
   readonly hasData?: (dataDir: string) => boolean;
+  /** Whether the caller needs only what all members share, so that this host need not be one. Default: no. */
+  readonly isForAnyMember?: boolean;
 };
 
 export type ParsedConfiguration = {
@@ -112,7 +114,7 @@ export function readConfiguration(sources: ConfigurationSources): {
   if (findings.problems.length > 0) throw new ConfigurationError(findings.problems);
   const notes: Wording[] = [];
   let used = withoutStaleCluster(
-    namingOrigins(origins, () => withSecretDefaults(stated as StatedOptions)),
+    namingOrigins(origins, () => withSecretDefaults(stated as StatedOptions, undefined, sources)),
     sources,
     notes,
   );

@@ -1,9 +1,8 @@
 import { type AuditedCalls, type AuditEvent, auditLine, isAudited } from '@quorate/api/internal';
-import { advice, setting } from '@quorate/protocol/internal';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import type { Clock, Logger, Timer } from '@quorate/replica';
 import { open } from 'node:fs/promises';
-import { ServerError } from '../server-error.ts';
+import { refuse } from './audit-file.ts';
 
 export type AuditLogOptions = {
   readonly path: string;
@@ -47,16 +46,7 @@ export class AuditLog {
   /** Rejects with a ServerError, `not-writable`, if the file cannot be opened. */
   static async open(options: AuditLogOptions): Promise<AuditLog> {
     const log = new AuditLog(options);
-    try {
-      await log.#append();
-    } catch (error) {
-      const reason = messageOf(error);
-      throw new ServerError(
-        'not-writable',
-        advice`the file of ${setting('audit-log')} cannot be written: ${reason}`,
-        error,
-      );
-    }
+    await log.#append().catch(refuse);
     return log;
   }
 

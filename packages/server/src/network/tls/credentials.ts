@@ -91,8 +91,10 @@ function checkRoots(file: string, certificates: readonly X509Certificate[], logg
   if (!certificates.some((each) => each.checkIssued(each))) {
     throw new CredentialsError(`${file} has no root certificate: ${addIssuer(rootless[0])}`);
   }
+  if (rootless.length === 0) logger.debug({ resolved: `roots of ${file}` }, `${file} has all its roots`);
   for (const each of rootless) {
-    logger.warn({ file }, `a certificate in ${file} is not trusted without its root: ${addIssuer(each)}`);
+    const message = `a certificate in ${file} is not trusted without its root: ${addIssuer(each)}`;
+    logger.warn({ file, standing: `roots of ${file}` }, message);
   }
 }
 
