@@ -131,7 +131,8 @@ export class LeaseService implements Feature {
     for (const operation of ownOperationsOf({ $case: 'txn', txn })) {
       if ('by' in operation && operation.ttl <= 0) continue;
       operation.lease = this.#chosenId(0n);
-      operation.ttl = this.#allowedTtl(operation.ttl);
+      // The minimum leaves time for renewals. Nobody renews a counter, and a longer window would lower a rate limit.
+      if (!('by' in operation)) operation.ttl = this.#allowedTtl(operation.ttl);
     }
   }
 
