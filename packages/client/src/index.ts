@@ -40,7 +40,7 @@ export { KeyValue, type KeyValueJson } from './keys/key-value.ts';
 export type { UserOptions } from './calls/login.ts';
 export type { Leader, Leadership } from './coordination/election.ts';
 export type { Lease, LeaseOptions, LeaseStatus } from './keys/lease.ts';
-export type { Lock } from './coordination/lock.ts';
+export type { Lock, TryLockOptions } from './coordination/lock.ts';
 export { type ManyOptions, type PutManyOptions, transactionOperationsMax } from './keys/many.ts';
 export {
   type DeleteOptions,
@@ -50,6 +50,7 @@ export {
   type Operation,
   operation,
   type OperationResult,
+  type PutIfMissingOptions,
   type PutOptions,
   type PutResult,
   type TransactionParts,

@@ -9,10 +9,12 @@ import {
   type IncrementOptions,
   insteadOfCondition,
   insteadOfTtl,
+  type PutIfMissingOptions,
   type PutOptions,
   putNames,
 } from './keys/operation.ts';
 import { type NameList, type OptionAdvice, OptionNames } from './options/option-names.ts';
+import type { TryLockOptions } from './coordination/lock.ts';
 import type { LockOptions } from './coordination/ownership.ts';
 import type { RangeOptions } from './keys/range-pages.ts';
 import { type PageOptions, pageAdvice, pageNames, type ReadOptions, readNames } from './keys/read-options.ts';
@@ -70,6 +72,12 @@ export const optionsOf = {
     { ttlSeconds: true, ...putNames, ...callNames },
     { spellings: { previous: ['GET'] }, instead: insteadOfCondition },
   ),
+  putIfMissing: new OptionNames<PutIfMissingOptions>({ ttlSeconds: true, lease: true, ...callNames }),
+  expire: new OptionNames<CallOptions>(callNames, {
+    instead: Object.fromEntries(
+      ['NX', 'XX', 'GT', 'LT'].map((name) => [name, 'It always replaces the TTL.']),
+    ),
+  }),
   increment: new OptionNames<IncrementOptions & CallOptions>({ ...incrementNames, ...callNames }),
   set: new OptionNames<CallOptions>(callNames, {
     instead: {
@@ -141,6 +149,14 @@ export const optionsOf = {
   lock: new OptionNames<LockOptions & { holder?: unknown }>(
     { ...lockNames, holder: true },
     { ...lockAdvice, callback: 'Give the function before the options: lock(name, work, options).' },
+  ),
+  tryLock: new OptionNames<TryLockOptions>(
+    { ttlSeconds: true, lease: true, holder: true, ...callNames },
+    {
+      spellings: { holder: lockAdvice.spellings.holder },
+      instead: { waitMs: 'Use lock, which waits.' },
+      callback: 'Write `await using lock = await client.tryLock(name)`, and do the work unless that is null.',
+    },
   ),
   campaign: new OptionNames<LockOptions>(lockNames, {
     ...lockAdvice,

@@ -1,10 +1,8 @@
 import {
   clusterService,
   diagnosticsService,
-  healthService,
   kvService,
   leaseService,
-  maintenanceService,
   reportsService,
   versionsService,
   recognizeAcrossCopies,
@@ -18,31 +16,23 @@ import { type CallOptions, callOptions } from './calls/call-options.ts';
 import { Caller } from './calls/caller.ts';
 import { offerReservations } from './calls/reservation.ts';
 import { clientOptions, type QuorateClientOptions, toSettings } from './calls/client-options.ts';
-import {
-  type AddedMember,
-  changeMembers,
-  type ClusterMember,
-  type Health,
-  type MemberStatus,
-  toAddedMember,
-  toHealth,
-  toMembers,
-  toMemberStatus,
-} from './administration/cluster.ts';
+import type { AddedMember, ClusterMember, Health, MemberStatus } from './administration/cluster.ts';
+import * as cluster from './administration/cluster.ts';
 import { type ClusterVersion, readRelease, toClusterVersion } from './administration/cluster-version.ts';
 import { type MemberDiagnosis, toMemberDiagnosis } from './administration/diagnosis.ts';
 import { type KvHash, readKvHash } from './administration/kv-hash.ts';
 import { type Route, routeTo } from './calls/endpoint-set.ts';
 import { putExpiring } from './keys/expiring-put.ts';
 import { increment } from './keys/increment.ts';
-import { committerOf, deleteKeys, putManyInOrder, readPage } from './keys/key-calls.ts';
+import { committerOf, deleteKeys, putIfMissing, putManyInOrder, readPage } from './keys/key-calls.ts';
+import { changeTtl, readTtl } from './keys/key-ttl.ts';
 import { checkRangeCall, type KeyRange, toKeyRange } from './keys/key-range.ts';
 import { type Leader, Leadership, observeLeaders, toLeader } from './coordination/election.ts';
 import { Jobs } from './jobs/jobs.ts';
 import type { KeyValue } from './keys/key-value.ts';
 import { Lease, type LeaseOptions, type LeaseStatus, renewLease } from './keys/lease.ts';
 import { createLease, readLeaseStatus } from './keys/lease-calls.ts';
-import { Lock } from './coordination/lock.ts';
+import { Lock, tryLock, type TryLockOptions } from './coordination/lock.ts';
 import { type HolderOptions, type LockedWork, runLocked } from './coordination/locked-work.ts';
 import { getMany, type ManyOptions, type PutManyOptions } from './keys/many.ts';
 import { optionsOf } from './method-options.ts';
@@ -51,6 +41,7 @@ import {
   type DeleteResult,
   type ExpiringPutOptions,
   type IncrementOptions,
+  type PutIfMissingOptions,
   type PutOptions,
   type PutResult,
   toDeleteRequest,
@@ -74,6 +65,8 @@ import type { LiveOptions } from './values/follower.ts';
 import { type Live, LiveOpener } from './values/live.ts';
 import type { StandardSchema } from './values/schema.ts';
 import { Values } from './values/values.ts';
+
+const { memberAdd, memberRemove, memberUpdate, memberPromote } = clusterService.methods;
 
 /**
  * A client of a Quorate cluster, or of another server with the etcd v3 API.
@@ -156,6 +149,24 @@ export class QuorateClient implements AsyncDisposable {
     } catch (error) {
       return rejected(error);
     }
+  }
+
+  /** Creates a key. Resolves to false, and changes nothing, if it exists. `ttlSeconds` needs cluster version 3. */
+  async putIfMissing(key: Bytes, value: Bytes, options: PutIfMissingOptions = {}): Promise<boolean> {
+    optionsOf.putIfMissing.check('putIfMissing', options, arguments[3]);
+    return putIfMissing(this.#caller, key, value, options);
+  }
+
+  /** The whole seconds that a key has left. Infinity if it does not expire, and null if it does not exist. */
+  async ttl(key: Bytes, options: CallOptions = {}): Promise<number | null> {
+    callOptions.check('ttl', options, arguments[2]);
+    return readTtl(this.#caller, key, options);
+  }
+
+  /** Replaces the TTL or lease of a key; Infinity removes it. Watches see a put. False if the key does not exist. */
+  async expire(key: Bytes, ttlSeconds: number, options: CallOptions = {}): Promise<boolean> {
+    optionsOf.expire.check('expire', options, arguments[3]);
+    return changeTtl(this.#caller, key, ttlSeconds, options);
   }
 
   /**
@@ -290,12 +301,7 @@ export class QuorateClient implements AsyncDisposable {
     options: CallOptions & { readonly serializable?: boolean } = {},
   ): Promise<readonly ClusterMember[]> {
     optionsOf.members.check('members', options, arguments[1]);
-    const linearizable = options.serializable !== true;
-    const method = clusterService.methods.memberList;
-    const to = linearizable ? 'leader' : 'any';
-    return toMembers(
-      await this.#caller.call({ method, request: { linearizable }, kind: 'read', to }, options),
-    );
+    return cluster.readMembers(this.#caller, options);
   }
 
   /**
@@ -308,17 +314,13 @@ export class QuorateClient implements AsyncDisposable {
   ): Promise<AddedMember> {
     optionsOf.addMember.check('addMember', options, arguments[2]);
     const request = { peerURLs: [...peerUrls], isLearner: options.learner === true };
-    return toAddedMember(
-      await changeMembers(this.#caller, clusterService.methods.memberAdd, request, options),
-    );
+    return cluster.toAddedMember(await cluster.changeMembers(this.#caller, memberAdd, request, options));
   }
 
   /** Removes a member, voter or learner. Resolves to the members that remain. */
   async removeMember(id: bigint, options: CallOptions = {}): Promise<readonly ClusterMember[]> {
     callOptions.check('removeMember', options, arguments[2]);
-    return toMembers(
-      await changeMembers(this.#caller, clusterService.methods.memberRemove, { ID: id }, options),
-    );
+    return cluster.toMembers(await cluster.changeMembers(this.#caller, memberRemove, { ID: id }, options));
   }
 
   /** Changes the peer URLs of a member. */
@@ -329,34 +331,25 @@ export class QuorateClient implements AsyncDisposable {
   ): Promise<readonly ClusterMember[]> {
     callOptions.check('updateMember', options, arguments[3]);
     const request = { ID: id, peerURLs: [...peerUrls] };
-    return toMembers(
-      await changeMembers(this.#caller, clusterService.methods.memberUpdate, request, options),
-    );
+    return cluster.toMembers(await cluster.changeMembers(this.#caller, memberUpdate, request, options));
   }
 
   /** Makes a learner a voter. It must have caught up with the leader. */
   async promoteMember(id: bigint, options: CallOptions = {}): Promise<readonly ClusterMember[]> {
     callOptions.check('promoteMember', options, arguments[2]);
-    return toMembers(
-      await changeMembers(this.#caller, clusterService.methods.memberPromote, { ID: id }, options),
-    );
+    return cluster.toMembers(await cluster.changeMembers(this.#caller, memberPromote, { ID: id }, options));
   }
 
   /** Transfers leadership to a voter. `endpoint` must be the leader's, else it rejects with `not-leader`. */
   async moveLeader(endpoint: string, id: bigint, options: CallOptions = {}): Promise<void> {
     callOptions.check('moveLeader', options, arguments[3]);
-    const method = maintenanceService.methods.moveLeader;
-    const to = this.#route(endpoint);
-    await this.#caller.call({ method, request: { targetID: id }, kind: 'write', to }, options);
+    await cluster.moveLeader(this.#caller, this.#route(endpoint), id, options);
   }
 
   /** Requests the status of one member, without retries. `endpoint` must be one of the client's endpoints. */
   async status(endpoint: string, options: CallOptions = {}): Promise<MemberStatus> {
     callOptions.check('status', options, arguments[2]);
-    const route = this.#route(endpoint);
-    const method = maintenanceService.methods.status;
-    const response = await this.#caller.call({ method, request: {}, kind: 'read', to: route }, options);
-    return toMemberStatus(route.endpoint.address, response);
+    return cluster.readStatus(this.#caller, this.#route(endpoint), options);
   }
 
   /**
@@ -518,9 +511,13 @@ export class QuorateClient implements AsyncDisposable {
     return new Lock(await own(this, this.#caller, name, second.holder ?? '', second));
   }
 
-  /**
-   * Waits for the leadership of an election, and leads until `resign` or until its lease is lost. Rejects like `lock`.
-   */
+  /** Like `lock`, but resolves to null if the lock is taken. Rejects if the cluster does not answer within `timeoutMs`. */
+  async tryLock(name: Bytes, options: TryLockOptions = {}): Promise<Lock | null> {
+    optionsOf.tryLock.check('tryLock', options, arguments[2]);
+    return tryLock(this, this.#caller, name, options);
+  }
+
+  /** Waits for the leadership of an election, and leads until `resign` or until its lease is lost. Rejects like `lock`. */
   async campaign(name: Bytes, value: Bytes, options: LockOptions = {}): Promise<Leadership> {
     optionsOf.campaign.check('campaign', options, arguments[3]);
     return new Leadership(await own(this, this.#caller, name, value, options));
@@ -571,9 +568,7 @@ export class QuorateClient implements AsyncDisposable {
   /** Checks whether a member serves requests: the member at `endpoint`, without retries, or any member. */
   async health(endpoint?: string, options: CallOptions = {}): Promise<Health> {
     callOptions.check('health', options, arguments[2]);
-    const to = endpoint === undefined ? 'any' : this.#route(endpoint);
-    const method = healthService.methods.check;
-    return this.#caller.callFor({ method, request: { service: '' }, kind: 'read', to }, options, toHealth);
+    return cluster.readHealth(this.#caller, endpoint === undefined ? 'any' : this.#route(endpoint), options);
   }
 
   /**

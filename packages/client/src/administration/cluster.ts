@@ -1,6 +1,15 @@
-import { health, type Member, type MemberAddResponse, type StatusResponse } from '@quorate/protocol/internal';
+import {
+  clusterService,
+  health,
+  healthService,
+  maintenanceService,
+  type Member,
+  type MemberAddResponse,
+  type StatusResponse,
+} from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import type { Route } from '../calls/endpoint-set.ts';
 import type { UnaryMethod } from '../calls/prepared-call.ts';
 import { QuorateError } from '../quorate-error.ts';
 
@@ -71,7 +80,7 @@ function toMember(member: Member): ClusterMember {
   };
 }
 
-export function toMemberStatus(endpoint: string, response: StatusResponse): MemberStatus {
+function toMemberStatus(endpoint: string, response: StatusResponse): MemberStatus {
   const { header } = response;
   const memberId = header?.memberId ?? 0n;
   return {
@@ -93,7 +102,7 @@ export function toMemberStatus(endpoint: string, response: StatusResponse): Memb
   };
 }
 
-export function toHealth({ status }: health.HealthCheckResponse): Health {
+function toHealth({ status }: health.HealthCheckResponse): Health {
   if (status === health.HealthCheckResponse_ServingStatus.SERVING) return 'serving';
   return status === health.HealthCheckResponse_ServingStatus.NOT_SERVING ? 'not-serving' : 'unknown';
 }
@@ -106,4 +115,30 @@ export async function changeMembers<Request extends object, Response extends obj
   options: CallOptions,
 ): Promise<Response> {
   return caller.call({ method, request, kind: 'write', to: 'leader' }, options);
+}
+
+export async function readMembers(
+  caller: Caller,
+  options: CallOptions & { readonly serializable?: boolean },
+): Promise<readonly ClusterMember[]> {
+  const request = { linearizable: options.serializable !== true };
+  const to = request.linearizable ? 'leader' : 'any';
+  const method = clusterService.methods.memberList;
+  return toMembers(await caller.call({ method, request, kind: 'read', to }, options));
+}
+
+export async function readStatus(caller: Caller, to: Route, options: CallOptions): Promise<MemberStatus> {
+  const method = maintenanceService.methods.status;
+  const response = await caller.call({ method, request: {}, kind: 'read', to }, options);
+  return toMemberStatus(to.endpoint.address, response);
+}
+
+export function readHealth(caller: Caller, to: Route | 'any', options: CallOptions): Promise<Health> {
+  const method = healthService.methods.check;
+  return caller.callFor({ method, request: { service: '' }, kind: 'read', to }, options, toHealth);
+}
+
+export async function moveLeader(caller: Caller, to: Route, id: bigint, options: CallOptions): Promise<void> {
+  const method = maintenanceService.methods.moveLeader;
+  await caller.call({ method, request: { targetID: id }, kind: 'write', to }, options);
 }

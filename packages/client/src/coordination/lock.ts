@@ -1,6 +1,28 @@
+import type { Bytes } from '../bytes.ts';
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
+import { timeLimitOf } from '../calls/prepared-call.ts';
 import type { Comparison } from '../keys/compare.ts';
-import type { Ownership } from './ownership.ts';
+import type { HolderOptions } from './locked-work.ts';
+import { NameTaken, own, type Ownership, type QueueClient } from './ownership.ts';
+
+export type TryLockOptions = Omit<HolderOptions, 'waitMs'> & CallOptions;
+
+/** Resolves to null if another candidate is first in the queue. Of several that try a free lock together, one gets it. */
+export async function tryLock(
+  client: QueueClient,
+  caller: Caller,
+  name: Bytes,
+  options: TryLockOptions,
+): Promise<Lock | null> {
+  const waitMs = timeLimitOf(options, caller.settings).timeoutMs;
+  try {
+    return new Lock(await own(client, caller, name, options.holder ?? '', { ...options, waitMs }, true));
+  } catch (error) {
+    if (error instanceof NameTaken) return null;
+    throw error;
+  }
+}
 
 /**
  * A lock that this process holds. Nobody else holds it while its key exists. But a process that was paused may not know

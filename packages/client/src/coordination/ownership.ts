@@ -42,6 +42,9 @@ export type LockOptions = WaitOptions & {
   readonly lease?: Lease;
 };
 
+/** Ends an attempt that must not wait. It never reaches the user. */
+export class NameTaken extends Error {}
+
 const defaultTtlSeconds = 10;
 /** How long a candidate that gave up waits for the deletion of its key. After that it goes on in the background. */
 const cleanupMs = 500;
@@ -51,6 +54,8 @@ const cleanupMs = 500;
  * cluster cannot be reached at the beginning, it rejects like any call. Later it waits for the end of outages. If an
  * outage ends its lease or its place in the queue, it takes a new one. With a given lease it rejects with `lease-lost`
  * or `not-owner` instead. The outcome is `unknown` if its key may still be in the queue, or appear there.
+ *
+ * With `isTrying` it rejects with `NameTaken` instead of waiting for another candidate.
  */
 export async function own(
   client: QueueClient,
@@ -58,19 +63,23 @@ export async function own(
   name: Bytes,
   value: Bytes,
   options: LockOptions,
+  isTrying = false,
 ): Promise<Ownership> {
   using limit = new WaitLimit(caller.settings.clock, options);
   const { signal } = limit;
   const ttlSeconds = options.ttlSeconds ?? defaultTtlSeconds;
-  const grant = async (): Promise<Lease> => client.grantLease({ ttlSeconds, signal });
+  const call = isTrying && isGiven(options.waitMs) ? { signal, timeoutMs: options.waitMs } : { signal };
+  const grant = async (): Promise<Lease> => client.grantLease({ ttlSeconds, ...call });
   const ownsLease = !isGiven(options.lease);
   let mayRemain = false;
   try {
+    // Most refusals then cost one read and no write.
+    if (isTrying && (await ownerOf(client, name, call)).owner !== null) throw new NameTaken();
     let lease = options.lease ?? (await grant());
     for (;;) {
       const ownership = new Ownership(client, caller, name, lease, ownsLease);
       try {
-        await ownership.acquire(value, signal);
+        await ownership.acquire(value, signal, isTrying);
         return ownership;
       } catch (error) {
         try {
@@ -83,7 +92,10 @@ export async function own(
       }
     }
   } catch (error) {
-    const failure = limit.isReached ? new QuorateError('deadline-exceeded', notOwned(options)) : error;
+    if (error instanceof NameTaken) throw error;
+    const failure = limit.isReached
+      ? new QuorateError('deadline-exceeded', notOwned(options, isTrying))
+      : error;
     throw mayRemain ? withUnknownOutcome(failure) : failure;
   }
 }
@@ -101,8 +113,9 @@ function mayPass(error: unknown): error is QuorateError {
   );
 }
 
-function notOwned({ waitMs }: WaitOptions): string {
-  return `no ownership within ${waitMs} ms: the name has another owner, or the cluster could not be reached`;
+function notOwned({ waitMs }: WaitOptions, isTrying: boolean): string {
+  if (isTrying) return `the cluster did not answer within ${waitMs} ms whether the lock is free`;
+  return `no ownership within ${waitMs} ms: the name has another owner, or the cluster could not be reached${waitMs === 0 ? '. To take a lock only if it is free, use tryLock' : ''}`;
 }
 
 /** Aborts `signal` after `waitMs`, or when the caller's signal is aborted. */
@@ -145,6 +158,7 @@ export class Ownership {
   #revision = 0;
   /** True if a request to create the key had an unknown outcome. */
   #mayHaveEntered = false;
+  #isTrying = false;
   #leaving: Promise<void> | null = null;
   #endTurn: () => void = () => undefined;
 
@@ -175,7 +189,8 @@ export class Ownership {
    * Enters the queue, and waits for the ownership, even during outages. Rejects with `lease-lost`, with `not-owner` if
    * the key was deleted, or with `cancelled`. Call `withdraw` then, because the key may still exist.
    */
-  async acquire(value: Bytes, stopped: AbortSignal): Promise<void> {
+  async acquire(value: Bytes, stopped: AbortSignal, isTrying = false): Promise<void> {
+    this.#isTrying = isTrying;
     using link = new LinkedSignal(this.lease.lost, stopped);
     const { signal } = link;
     try {
@@ -303,6 +318,7 @@ export class Ownership {
       const { revision, items } = await this.#readKey(signal);
       const [taken] = items;
       if (taken === undefined) return;
+      if (this.#isTrying) throw new NameTaken();
       await this.#deletionOf(taken, revision + 1, signal);
     }
   }
@@ -350,6 +366,7 @@ export class Ownership {
       // In a restored cluster, the key of another client may have this revision.
       if (own?.createRevision !== this.#revision || own.lease !== this.lease.id) throw lostOwnership();
       if (before === undefined) return;
+      if (this.#isTrying) throw new NameTaken();
       await this.#deletionOf(before, revision + 1, signal);
     }
   }

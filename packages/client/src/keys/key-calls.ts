@@ -3,12 +3,15 @@ import { type Bytes, toBytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { Reservation } from '../calls/reservation.ts';
+import { missing } from './compare.ts';
 import { putMany, type PutManyOptions } from './many.ts';
 import type { KeyRange } from './key-range.ts';
 import {
   type DeleteOptions,
   type DeleteResult,
   type Operation,
+  operation,
+  type PutIfMissingOptions,
   toDeleteRequest,
   toDeleteResult,
 } from './operation.ts';
@@ -36,6 +39,21 @@ export function deleteKeys(
   const request = toDeleteRequest(range, options);
   const method = kvService.methods.deleteRange;
   return caller.callFor({ method, request, kind: 'session-write', to: 'leader' }, options, toDeleteResult);
+}
+
+/** Resolves to true if it has created the key. */
+export async function putIfMissing(
+  caller: Caller,
+  key: Bytes,
+  value: Bytes,
+  options: PutIfMissingOptions,
+): Promise<boolean> {
+  const { ttlSeconds, lease } = options;
+  const put = operation.put(key, value, {
+    ...(ttlSeconds !== undefined && { ttlSeconds }),
+    ...(lease !== undefined && { lease }),
+  });
+  return (await new Transaction(caller).if(missing(key)).then(put).commit(toCallOptions(options))).succeeded;
 }
 
 /** Like `putMany`. Later writes to the keys wait for all its requests. */

@@ -10,6 +10,7 @@ import {
   type TxnRequest,
 } from '@quorate/protocol/internal';
 import { type Bytes, toBytes } from '../bytes.ts';
+import type { CallOptions } from '../calls/call-options.ts';
 import { integer } from '../calls/client-options.ts';
 import type { Comparison } from './compare.ts';
 import { checkRangeCall, insteadOfPrefix, type KeyRange, toWireRange } from './key-range.ts';
@@ -44,6 +45,8 @@ export type ExpiringPutOptions = {
    */
   readonly ttlSeconds?: number;
 };
+
+export type PutIfMissingOptions = Pick<PutOptions, 'lease'> & ExpiringPutOptions & CallOptions;
 
 export type PutResult = {
   /** The revision of the put. */
@@ -111,9 +114,20 @@ export const insteadOfTtl = {
 
 /** Redis, Consul and etcd's v2 API have conditions as options of a write. */
 export const insteadOfCondition = Object.fromEntries(
-  ['NX', 'XX', 'condition', 'cas', 'prevExist', 'prevIndex', 'ifNotExists', 'ifExists'].map((name) => [
+  [
+    'NX',
+    'XX',
+    'condition',
+    'cas',
+    'prevExist',
+    'prevIndex',
+    'ifNotExists',
+    'ifMissing',
+    'ifAbsent',
+    'ifExists',
+  ].map((name) => [
     name,
-    'Write on a condition with client.transaction().if(...): see missing, exists and compare.',
+    'Use client.putIfMissing, or client.transaction().if(...) with missing, exists or compare.',
   ]),
 );
 

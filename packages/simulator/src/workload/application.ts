@@ -63,6 +63,15 @@ export class Application {
     return write(
       ...random.pick<Parameters<typeof write>>([
         ['put', 1, async (id, call) => values.put(key, [id, null], { ...call, ...expiry })],
+        [
+          'putIfMissing',
+          1,
+          async (id, call) => {
+            // The checkers take it for an update of no value, and a refusal for the outcome `none`.
+            if (!(await client.putIfMissing(prefix + key, json([id, 0]), call)))
+              throw new QuorateError('conflict', 'the key exists');
+          },
+        ],
         ['set', 1, async (id, call) => client.set(prefix + key, textOf(id), call)],
         [
           'putMany',

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { QuorateError } from '@quorate/client';
 import type { LeasePlan } from '../plan/plan.ts';
 import type { LeaseRecord } from './lease-record.ts';
@@ -39,24 +40,37 @@ export async function reuseLeaseIds(
   }
 }
 
+/** Gives a new key a TTL afterwards, and resolves to its lease. */
+async function changeTtl({ client }: Program, key: string, ttlSeconds: number): Promise<bigint> {
+  await client.put(key, 'v');
+  assert.equal(await client.ttl(key), Infinity);
+  assert(await client.expire(key, ttlSeconds), `expire did not find ${key}`);
+  const [entry, left] = await Promise.all([client.get(key), client.ttl(key)]);
+  if (entry === null) throw new QuorateError('key-not-found', 'the key has already expired');
+  assert(entry.text() === 'v' && left !== Infinity, `expire left ${key} as ${entry.text()} for ${left} s`);
+  return entry.lease;
+}
+
 async function holdLease(program: Program, plan: LeasePlan, records: LeaseRecord[]): Promise<void> {
   const { name, client, process, random, kernel, trace } = program;
   const askedUs = kernel.nowUs;
   const keyOf = (number: number): string => `leased/${name}/${askedUs}/${number}`;
   const asked = { ttlSeconds: random.between(1, plan.ttlMaxSeconds) };
-  const kind = random.pick(['renewed', 'plain', 'with-key', 'for-keys'] as const);
+  const kind = random.pick(['renewed', 'plain', 'with-key', 'for-keys', 'changed'] as const);
   const renewed = kind === 'renewed' ? await client.grantLease(asked) : null;
   const { id, ttlSeconds } =
     kind === 'with-key'
       ? { ...asked, id: (await client.put(keyOf(0), 'v', asked)).lease ?? 0n }
-      : (renewed ?? (await client.createLease({ ...asked, forKeys: kind === 'for-keys' })));
+      : kind === 'changed'
+        ? { ...asked, id: await changeTtl(program, keyOf(0), asked.ttlSeconds) }
+        : (renewed ?? (await client.createLease({ ...asked, forKeys: kind === 'for-keys' })));
   const promisedUs = [askedUs];
   records.push({
     id,
     client: name,
     ttlSeconds,
     promisedUs,
-    isForKeys: kind === 'with-key' || kind === 'for-keys',
+    isForKeys: kind !== 'renewed' && kind !== 'plain',
   });
   trace.detail(name, () => `has the lease ${id} of ${ttlSeconds} s`);
 

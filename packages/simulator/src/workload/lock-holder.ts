@@ -108,9 +108,12 @@ export class LockHolder {
     const { name, client, process, random, kernel, trace } = this.#program;
     const { actsMax, holdMaxMs } = this.#plan;
     const askedUs = kernel.nowUs;
-    const acquiring = random.chance(0.5)
-      ? client.lock(lockName, options)
-      : client.campaign(lockName, '', options);
+    const acquiring = random.pick<() => Promise<Lock | Leadership>>([
+      async () => client.lock(lockName, options),
+      async () => (await client.tryLock(lockName, options)) ?? client.lock(lockName, options),
+      async () => client.campaign(lockName, '', options),
+      async () => client.campaign(lockName, '', options),
+    ])();
     this.#mayStall();
     const holder = await acquiring;
     const token = holder.fencingToken;
