@@ -14,11 +14,19 @@ export async function runProgram(
   context: Context,
 ): Promise<number> {
   try {
+    if (args[0] === 'help' && args.length > 2) subcommandOf(program, args.slice(1))?.help();
     await program.parseAsync(args, { from: 'user' });
     return exitCodes.ok.code;
   } catch (error) {
     return reportError(error, context);
   }
+}
+
+/** The help command of commander looks only at the first of several names. */
+function subcommandOf(command: Command, [name, ...rest]: readonly string[]): Command | undefined {
+  if (name === undefined) return command;
+  const inner = command.commands.find((each) => [each.name(), ...each.aliases()].includes(name));
+  return inner && subcommandOf(inner, rest);
 }
 
 /** Prints an error, in one line if it is an expected one, and returns its exit code. */
@@ -63,7 +71,7 @@ function reportUsage(error: CommanderError, context: Context): number {
   // The command line names no subcommand: commander has printed the help on standard error.
   if (error.code === 'commander.help') return exitCodes.usage.code;
   const [message = '', ...suggestion] = error.message.replace(/^error: /, '').split('\n');
-  const [, unknown = ''] = /^unknown command '(.*)'$/.exec(message) ?? [];
+  const [, unknown = ''] = /^unknown (?:command|option) '(-\w|[^=']*)/.exec(message) ?? [];
   const hint = hintForOtherName(unknown) ?? suggestion.join(' ').replace(/^\((.*)\)$/, '$1');
   tell(context, message, hint);
   return exitCodes.usage.code;

@@ -1,16 +1,16 @@
 import type { LeaseStatus } from '@quorate/client';
 import type { Command } from 'commander';
-import { usageError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
 import { toBase64 } from '../format/entry-json.ts';
 import { decodeStrictly, printable } from '@quorate/protocol/printable';
+import { parseLeaseId } from '../format/lease-id.ts';
 import { counted, formatId, parseTtl } from '../format/units.ts';
 import { Interruption } from '../interruption.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 
 const description =
-  'Manages leases. When a lease ends, the cluster deletes the keys that are attached to it. Lease ids are hexadecimal, as in etcdctl.';
+  'Manages leases. When a lease ends, the cluster deletes the keys that are attached to it. Lease ids are hexadecimal, as in etcdctl. In the JSON of an entry, "leaseId" has that form. Its decimal "lease" is understood if it has more than 16 digits, as nearly all have that the cluster chooses.';
 
 const keepAliveDescription =
   'Renews a lease until the command is interrupted. It fails when the lease has ended. If the cluster cannot be reached, the command reports that and tries again until the lease ends.';
@@ -128,17 +128,4 @@ function toJson(id: bigint, status: LeaseStatus | null): object {
     keys: keys.map(toBase64),
     keyTexts: keys.map(decodeStrictly),
   };
-}
-
-/** Reads a lease id in hexadecimal, as it is printed. */
-export function parseLeaseId(text: string): bigint {
-  const [, sign = '', digits] = /^(-?)(?:0x)?([\da-f]{1,16})$/i.exec(text) ?? [];
-  if (digits === undefined) {
-    throw usageError(
-      `${JSON.stringify(text)} is not a lease id`,
-      'Ids are hexadecimal, such as 32695410dcc0ca06.',
-    );
-  }
-  const id = BigInt(`0x${digits}`);
-  return BigInt.asIntN(64, sign === '-' ? -id : id);
 }

@@ -1,9 +1,9 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { hostname } from 'node:os';
 import type { Bytes, Leadership, Lock, QuorateClient } from '@quorate/client';
 import type { Command } from 'commander';
-import { CliError, usageError } from '../cli-error.ts';
+import { runChild } from '../child-command.ts';
+import { usageError } from '../cli-error.ts';
 import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { printable } from '@quorate/protocol/printable';
@@ -160,38 +160,14 @@ async function runHolding(
   { signal }: Interruption,
   context: Context,
 ): Promise<void> {
-  const [command = '', ...args] = words;
   const key = printable(lock.key);
   const revision = `${lock.fencingToken}`;
-  const child = spawn(command, args, {
-    cwd: context.directory,
-    env: {
-      ...context.environment,
-      QUORATE_LOCK_KEY: key,
-      QUORATE_LOCK_REVISION: revision,
-      ETCD_LOCK_KEY: key,
-      ETCD_LOCK_REV: revision,
-    },
-    stdio: ['inherit', 'pipe', 'pipe'],
-  });
-  child.stdout.pipe(context.stdout, { end: false });
-  child.stderr.pipe(context.stderr, { end: false });
-  const stop = (): void => void child.kill('SIGTERM');
-  lock.lost.addEventListener('abort', stop, { once: true });
-  signal.addEventListener('abort', stop, { once: true });
-  // Either signal may have been aborted while the command started.
-  if (lock.lost.aborted || signal.aborted) stop();
-  try {
-    const [code] = (await once(child, 'close')) as [number | null];
-    if (lock.lost.aborted) throw lock.lost.reason;
-    if (code !== 0) throw new CliError('', { exitCode: code ?? 1, isReported: true });
-  } catch (error) {
-    if (error instanceof Error && 'syscall' in error) {
-      throw usageError(`cannot run ${JSON.stringify(command)}: ${error.message}`);
-    }
-    throw error;
-  } finally {
-    lock.lost.removeEventListener('abort', stop);
-    signal.removeEventListener('abort', stop);
-  }
+  const variables = {
+    QUORATE_LOCK_KEY: key,
+    QUORATE_LOCK_REVISION: revision,
+    ETCD_LOCK_KEY: key,
+    ETCD_LOCK_REV: revision,
+  };
+  const running = runChild(words, { variables, signal: AbortSignal.any([signal, lock.lost]) }, context);
+  await running.finally(() => lock.lost.throwIfAborted());
 }

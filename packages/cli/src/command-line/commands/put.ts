@@ -5,7 +5,7 @@ import { entryToJson } from '../format/entry-json.ts';
 import { parseTtl } from '../format/units.ts';
 import { printable } from '@quorate/protocol/printable';
 import type { Invocation, RequestOptions } from '../invocation.ts';
-import { parseLeaseId } from './lease.ts';
+import { parseLeaseId } from '../format/lease-id.ts';
 import { type EscapeOptions, toBytes, withEscapes } from './key-range.ts';
 
 type PutOptions = RequestOptions &

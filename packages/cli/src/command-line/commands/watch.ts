@@ -1,11 +1,13 @@
 import type { KeyRange, QuorateClient, WatchBatch, WatchEvent, WatchOptions } from '@quorate/client';
 import type { Command } from 'commander';
+import { runChild } from '../child-command.ts';
 import { usageError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
 import { entryToJson } from '../format/entry-json.ts';
-import { printable } from '@quorate/protocol/printable';
+import { decodeStrictly, printable } from '@quorate/protocol/printable';
 import { parseCount, parseDuration } from '../format/units.ts';
+import { Interruption } from '../interruption.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { styled, write, writeJson } from '../output.ts';
 import { type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
@@ -19,9 +21,14 @@ type WatchCommandOptions = RequestOptions &
     readonly count?: string;
   };
 
+/** Operating systems limit the size of the environment. */
+const variableMaxBytes = 16 * 1024;
+
 const description = `Prints changes of one key or several keys, until it is interrupted.
 
 Each line has one change: the revision, "put" or "delete", the key, and for a put the value, separated by tabs. Bytes that are not printable are written as \\n, \\t, \\\\ and \\xNN. With --prev-kv, a line "before: VALUE" follows if the key had a value. With --json, each line is an object with all events of one revision.
+
+"watch KEY -- COMMAND" also runs COMMAND for each change, one at a time. It gets the value on standard input, and the variables QUORATE_WATCH_REVISION, QUORATE_WATCH_EVENT_TYPE and QUORATE_WATCH_KEY as they are printed. QUORATE_WATCH_VALUE is set for text of up to 16 KiB. If COMMAND fails, the watch ends with its exit code.
 
 If the connection breaks or the member fails, the watch continues at another member without missing a change. It fails if it finds no member for the time of --timeout, or if the next changes have been compacted.`;
 
@@ -29,28 +36,62 @@ If the connection breaks or the member fails, the watch continues at another mem
 export function addWatch(program: Command, cli: Invocation): void {
   const command = program.command('watch').summary('print changes as they happen').description(description);
   withKeyRange(command)
+    .argument('[command...]', 'after --, the command to run for each change')
     .option('--rev <revision>', 'start with this revision, in the past or in the future')
     .option('--prev, --prev-kv', 'also print the values before the changes')
     .option('--only <kind>', 'print only puts, or only deletions')
     .option('--progress', 'also print from time to time the revision up to which all changes were printed')
     .option('--count <n>', 'end after this many changes')
     .option('--json', 'print JSON, with keys and values in base64 and as text');
-  withConnection(command).action(
-    async (key: string | undefined, end: string | undefined, options: WatchCommandOptions) => {
-      const range = toKeyRange(key, end, options);
-      const watched = toWatchOptions(options);
-      await cli.request(options, (client) => watch(client, range, watched, options, cli.context));
-    },
-  );
+  withConnection(command).action(async () => {
+    const options = command.opts<WatchCommandOptions>();
+    const keys = [...command.args];
+    const words = keys.splice(commandStart(program, keys, options));
+    if (keys.length > 2) throw usageError('too many arguments', 'Write -- before a command.');
+    const range = toKeyRange(keys[0], keys[1], options);
+    const watched = toWatchOptions(options);
+    await cli.request(options, async (client) => {
+      using interruption = words.length > 0 ? new Interruption(cli.context) : null;
+      const context = { ...cli.context, ...(interruption && { signal: interruption.signal }) };
+      await watch(client, range, watched, { ...options, words }, context);
+    });
+  });
+}
+
+/** The index of COMMAND among the arguments. `--` also stands before keys that begin with a dash, and then there is none. */
+function commandStart(program: Command, args: readonly string[], { all }: KeyRangeOptions): number {
+  // Commander removes the dashes from the arguments.
+  const { rawArgs } = program as Command & { readonly rawArgs: readonly string[] };
+  const after = rawArgs.includes('--') ? rawArgs.slice(rawArgs.indexOf('--') + 1) : [];
+  const start = args.length - after.length;
+  return (start > 0 || all === true) && after[0]?.startsWith('-') === false ? start : args.length;
+}
+
+async function runFor(
+  event: WatchEvent,
+  words: readonly string[],
+  signal: AbortSignal,
+  context: Context,
+): Promise<void> {
+  const input = event.entry.value;
+  const text = input.length > variableMaxBytes || input.includes(0) ? null : decodeStrictly(input);
+  const variables = {
+    QUORATE_WATCH_REVISION: `${event.revision}`,
+    QUORATE_WATCH_EVENT_TYPE: event.type,
+    QUORATE_WATCH_KEY: printable(event.key),
+    QUORATE_WATCH_VALUE: text ?? undefined,
+  };
+  await runChild(words, { variables, signal, input }, context);
 }
 
 async function watch(
   client: QuorateClient,
   range: KeyRange,
   watched: WatchOptions,
-  options: WatchCommandOptions,
-  { stdout, signal }: Context,
+  options: WatchCommandOptions & { readonly words: readonly string[] },
+  context: Context,
 ): Promise<void> {
+  const { stdout, signal } = context;
   const countMax =
     options.count === undefined ? Number.POSITIVE_INFINITY : parseCount('--count', options.count, 1);
   await using changes = client.watch(range, watched);
@@ -63,6 +104,9 @@ async function watch(
     if (events.length > 0 || options.progress === true) {
       if (options.json === true) await writeJson(stdout, toJson({ ...batch, events }));
       else await print({ ...batch, events }, stdout);
+    }
+    for (const event of options.words.length > 0 ? events : []) {
+      if (signal?.aborted === false) await runFor(event, options.words, signal, context);
     }
     count += events.length;
     if (count >= countMax) break;

@@ -4,6 +4,7 @@ import { decodeStrictly } from '@quorate/protocol/printable';
 /**
  * An entry as JSON. Keys and values are base64, because they may be any bytes. `keyText` and `valueText` are null if
  * the bytes are not UTF-8. The lease is a decimal string, because many JSON parsers lose digits of large numbers.
+ * `leaseId` is the same in hexadecimal, as commands take it.
  */
 export function entryToJson(entry: KeyValue): Record<string, string | number | null> {
   return {
@@ -15,6 +16,7 @@ export function entryToJson(entry: KeyValue): Record<string, string | number | n
     modRevision: entry.modRevision,
     version: entry.version,
     lease: String(entry.lease),
+    ...(entry.lease !== 0n && { leaseId: entry.lease.toString(16) }),
   };
 }
 

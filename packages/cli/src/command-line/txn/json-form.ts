@@ -11,6 +11,7 @@ import {
   QuorateError,
 } from '@quorate/client';
 import { messageOf, usageError } from '../cli-error.ts';
+import { parseLeaseId } from '../format/lease-id.ts';
 import { numberProperties, type TransactionPlan } from './transaction-plan.ts';
 
 /**
@@ -65,7 +66,11 @@ function toCondition(value: unknown, path: string): Comparison {
   const property = fields['compare'];
   const at = `${path}.to`;
   if (property === 'value') return compare(key, 'value', operator, toBytes(operand, at));
-  if (property === 'lease') return compare(key, 'lease', operator, BigInt(toInteger(operand, at)));
+  if (property === 'lease') {
+    const id =
+      typeof operand === 'string' ? parseLeaseId(operand, 'decimal') : BigInt(toInteger(operand, at));
+    return compare(key, 'lease', operator, id);
+  }
   const counter = numberProperties.get(property);
   if (counter !== undefined) return compare(key, counter, operator, toInteger(operand, at));
   throw usageError(`${path}.compare must be value, version, create, mod or lease`);

@@ -10,6 +10,7 @@ import {
   QuorateError,
 } from '@quorate/client';
 import { CliError, usageError } from '../cli-error.ts';
+import { parseLeaseId } from '../format/lease-id.ts';
 import { splitWords, type Word } from '../text/words.ts';
 import { numberProperties, type TransactionPlan } from './transaction-plan.ts';
 
@@ -70,7 +71,7 @@ export function parseCondition(words: readonly Word[]): Comparison {
   }
   const sign = parseOperator(operator);
   if (kind === 'value') return compare(key.bytes, 'value', sign, operand.bytes);
-  if (kind === 'lease') return compare(key.bytes, 'lease', sign, BigInt(parseNumber(operand)));
+  if (kind === 'lease') return compare(key.bytes, 'lease', sign, parseLeaseId(operand.text, 'decimal'));
   const counter = numberProperties.get(kind);
   if (counter !== undefined) return compare(key.bytes, counter, sign, parseNumber(operand));
   throw usageError(`a condition cannot begin with ${JSON.stringify(head?.text)}`, `Write ${conditionForms}.`);

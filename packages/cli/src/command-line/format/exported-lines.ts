@@ -1,0 +1,64 @@
+import { decodeTextFile } from '@quorate/protocol/internal';
+import { decodeStrictly, printable } from '@quorate/protocol/printable';
+import { usageError } from '../cli-error.ts';
+import { toBase64 } from './entry-json.ts';
+
+export type ExportedEntry = { readonly key: Uint8Array; readonly value: Uint8Array };
+
+/** The console's limit. A file is checked in memory before anything is written. */
+const fileMaxBytes = 256 * 1024 ** 2;
+const form = 'Each line must be like {"key":"color","value":"blue"}, as "export" writes it.';
+
+/** A line in the format of the console's export. What is not UTF-8 becomes `{"base64":"..."}`. */
+export function toExportedLine(entry: ExportedEntry): string {
+  const [key, value] = [entry.key, entry.value].map(
+    (bytes) => decodeStrictly(bytes) ?? { base64: toBase64(bytes) },
+  );
+  return `${JSON.stringify({ key, value })}\n`;
+}
+
+/** Throws a usage error that names the first wrong line. */
+export function parseExportedLines(file: Uint8Array): readonly ExportedEntry[] {
+  if (file.length > fileMaxBytes)
+    throw usageError('the file is larger than 256 MiB', 'Split it between lines.');
+  const { text, problem } = decodeTextFile(file);
+  if (problem !== null) throw usageError(`the file ${problem}`);
+  const entries = new Map<string, ExportedEntry>();
+  for (const [index, line] of text.split('\n').entries()) {
+    if (line.trim() === '') continue;
+    const where = `line ${index + 1}`;
+    const entry = parseLine(line, where);
+    const name = toBase64(entry.key);
+    if (name === '') throw usageError(`${where}: the key is empty`);
+    if (entries.has(name)) throw usageError(`${where}: the key ${printable(entry.key)} is there twice`);
+    entries.set(name, entry);
+  }
+  if (entries.size === 0) throw usageError('the file has no keys');
+  return [...entries.values()];
+}
+
+function parseLine(line: string, where: string): ExportedEntry {
+  let fields: Record<string, unknown> | null;
+  try {
+    fields = JSON.parse(line) as typeof fields;
+  } catch {
+    // The parser's message quotes the line, which may have a secret.
+    throw usageError(`${where} is not JSON`, form);
+  }
+  const { key, value, ...others } = fields ?? {};
+  // The entries of `get --json` and etcdctl have more fields, and base64 that must not be stored as text.
+  const [other] = Object.keys(others);
+  if (other !== undefined) throw usageError(`${where} has the unknown field ${JSON.stringify(other)}`, form);
+  return { key: toBytes(key, `${where}: key`), value: toBytes(value, `${where}: value`) };
+}
+
+function toBytes(content: unknown, where: string): Uint8Array {
+  if (typeof content === 'string') return Buffer.from(content);
+  const base64 = (content as { base64?: unknown } | null | undefined)?.base64;
+  if (typeof base64 !== 'string') throw usageError(`${where} is neither a string nor {"base64":"..."}`);
+  try {
+    return Buffer.from(atob(base64), 'latin1');
+  } catch {
+    throw usageError(`${where} is not valid base64`);
+  }
+}
