@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { KeyValue, QuorateClient, QuorateError } from '@quorate/client';
 import { warningsOf } from '@quorate/client/testing';
 import { createStorage } from 'unstorage';
+import { QuorateRateLimitStore } from './express-rate-limit.ts';
 import { QuorateSessionStore } from './express-session.ts';
 import { QuorateKeyv } from './keyv.ts';
 import { QuorateRunCoordinator } from './node-cron.ts';
@@ -18,6 +19,18 @@ test('each adapter refuses a misspelt option', () => {
   assert.throws(() => new QuorateRunCoordinator(withClient({ prefx: 'a' })), /did you mean prefix/);
   assert.throws(() => new QuorateSessionStore(withClient({ ttlMs: 1 })), /mean ttl\? It is in seconds/);
   assert.throws(() => quorateDriver(withClient({ base: 'a' })), /did you mean prefix/);
+});
+
+test('a number may be the text of a variable, and other text fails at the start', async () => {
+  const limits = new QuorateRateLimitStore({ client, prefix: 'limits/' });
+  limits.init({ windowMs: '900000' as never });
+  assert.equal((await limits.increment('ada')).totalHits, 1);
+  await new QuorateKeyv({ client, prefix: 'text/' }).set('key', 'value', '3600000' as never);
+  const { items } = await client.rangePage({ prefix: 'text/' });
+  assert((await client.leaseStatus(items[0].lease))!.ttlSeconds >= 3_600);
+  const options = { client, ttl: '1h' as never };
+  assert.throws(() => new QuorateSessionStore(options), /ttl must be a positive number of seconds, got '1h'/);
+  assert.throws(() => quorateDriver(options), /ttl must be a positive number of seconds/);
 });
 
 test('what comes through a framework is never refused', async () => {

@@ -54,6 +54,6 @@ test('a counter belongs to its window, expires, and never falls below zero', asy
   await store.resetAll();
   assert.equal(await client.count({ prefix: 'windows/' }), 0);
 
-  store.init({ windowMs: 0 });
+  assert.throws(() => store.init({ windowMs: 0 }), /windowMs must be a positive number/);
   await assert.rejects(store.increment('ada'), /windowMs must be a positive number/);
 });

@@ -2,6 +2,7 @@ import { type QuorateClient, QuorateError } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
 import type { ClientRateLimitInfo, Store } from 'express-rate-limit';
 import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
+import { positiveNumber } from './numeric-option.ts';
 
 /** A counter outlives its window by so much, for the servers whose clocks are late. */
 const reserveSeconds = 5;
@@ -30,8 +31,9 @@ export class QuorateRateLimitStore implements Store {
 
   /** The limiter calls it. */
   init({ windowMs }: { readonly windowMs: number }): void {
-    // The limiter only logs what `init` throws, so `#counter` checks the value.
+    // Some limiters only log what `init` throws. Their requests must then fail, and not use the default.
     this.#windowMs = windowMs;
+    this.#counter('');
   }
 
   /** Undefined if `key` has no counter in the current window. */
@@ -66,10 +68,8 @@ export class QuorateRateLimitStore implements Store {
   }
 
   #counter(key: string): { name: string; resetTime: Date; ttlSeconds: number } {
-    const windowMs = this.#windowMs;
-    if (!(windowMs > 0 && Number.isFinite(windowMs))) {
-      throw new RangeError(`windowMs must be a positive number of milliseconds, got ${windowMs}`);
-    }
+    const windowMs = positiveNumber('windowMs', this.#windowMs, 'milliseconds');
+    if (windowMs === Infinity) throw new RangeError('windowMs must be finite');
     const nowMs = Date.now();
     const window = Math.floor(nowMs / windowMs);
     const endMs = (window + 1) * windowMs;

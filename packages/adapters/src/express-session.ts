@@ -1,8 +1,9 @@
 import { callbackify, isDeepStrictEqual } from 'node:util';
-import type { KeyValue } from '@quorate/client';
+import { type KeyValue, QuorateError } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
 import session, { type SessionData } from 'express-session';
 import { adapterNames, type AdapterOptions, adapterSpellings, type Item, KeySpace } from './key-space.ts';
+import { positiveNumber } from './numeric-option.ts';
 
 export type QuorateSessionStoreOptions = AdapterOptions & {
   /** How long a session without `cookie.maxAge` lasts after its last use, in seconds. Default: a day. */
@@ -16,6 +17,9 @@ const storeOptions = new OptionNames<QuorateSessionStoreOptions>(
 
 /** A session lasts so much longer than it must, as a part of its TTL, that most requests need not prolong it. */
 const reserve = 1 / 8;
+
+/** How often `compareAndSet` tries while other requests write the same session. */
+const attemptsMax = 100;
 
 /** What this process knows of a session in the store. */
 type StoredSession = {
@@ -33,10 +37,10 @@ type Request = Parameters<session.Store['createSession']>[0];
 type Callback<Result = void> = (error: unknown, result?: Result) => void;
 
 /**
- * A store for express-session: `session({ store: new QuorateSessionStore({ client }), ... })`.
+ * A store for express-session and @fastify/session: `session({ store: new QuorateSessionStore({ client }), ... })`.
  *
- * A session ends when it has not been used for its `cookie.maxAge`, or about an eighth later. A request reads its
- * session and writes nothing, unless it has changed the session or an eighth of the time has passed.
+ * A session ends when it has not been used for its `cookie.maxAge`, or about an eighth later. With Express, a request
+ * reads its session and writes nothing, unless it has changed the session or an eighth of the time has passed.
  */
 export class QuorateSessionStore extends session.Store {
   readonly #space: KeySpace;
@@ -47,9 +51,9 @@ export class QuorateSessionStore extends session.Store {
   constructor(options: QuorateSessionStoreOptions) {
     super();
     storeOptions.check('QuorateSessionStore', options, arguments[1]);
-    const { client, prefix = 'sessions/', ttl = 24 * 60 * 60 } = options;
+    const { client, prefix = 'sessions/', ttl } = options;
     this.#space = new KeySpace(client, prefix);
-    this.#ttlMs = ttl * 1_000;
+    this.#ttlMs = positiveNumber('ttl', ttl ?? 24 * 60 * 60, 'seconds') * 1_000;
   }
 
   override get(sid: string, callback: Callback<SessionData | null>): void {
@@ -59,6 +63,11 @@ export class QuorateSessionStore extends session.Store {
   /** Writes nothing if `data` was read or written as this session before, and the session has ended since. */
   override set(sid: string, data: SessionData, callback?: Callback): void {
     settle(this.#set(sid, data), callback);
+  }
+
+  /** For @fastify/session: writes only while the stored session has this generation, and fails with `ENOENT` otherwise. */
+  compareAndSet(sid: string, generation: string, data: SessionData, callback?: Callback): void {
+    settle(this.#compareAndSet(sid, generation, data), callback);
   }
 
   /** Prolongs a session. Does not bring back one that was destroyed, and keeps what other requests have written. */
@@ -126,6 +135,23 @@ export class QuorateSessionStore extends session.Store {
     this.#stored.set(data, { ...item, ...(await this.#space.putWithRevisions(item)) });
   }
 
+  async #compareAndSet(sid: string, generation: string, data: SessionData): Promise<void> {
+    const item = toItem(sid, JSON.stringify(data), Math.max(1, this.#ttlOf(data, null)));
+    for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
+      const stored = await this.#read(sid);
+      if (stored === null || generationOf(stored) !== generation) {
+        throw Object.assign(new Error('the session has ended or was regenerated'), { code: 'ENOENT' });
+      }
+      // The parallel requests of a page all prolong its session. One write is enough.
+      if (attempt > 1 && isSameSave(parse(stored), parse(item))) return;
+      if ((await this.#space.putIf(stored.revision, item)) !== null) return;
+    }
+    throw new QuorateError(
+      'conflict',
+      `other requests changed the session during ${attemptsMax} attempts to save it`,
+    );
+  }
+
   async #touch(sid: string, data: SessionData): Promise<void> {
     const known = this.#known(sid, data);
     const ttlMs = this.#ttlOf(data, known);
@@ -178,7 +204,23 @@ export class QuorateSessionStore extends session.Store {
   }
 }
 
-function parse({ text }: StoredSession): SessionData {
+/** @fastify/session keeps the id of a session that it regenerates, and changes this. */
+function generationOf({ sid, text }: StoredSession): string {
+  const data = JSON.parse(text) as { __fastifySessionMetadata?: { generation?: string } };
+  return data.__fastifySessionMetadata?.generation ?? sid;
+}
+
+/** Whether two sessions differ only in their dates, by less than a second. */
+function isSameSave(one: SessionData, other: SessionData): boolean {
+  const isSameDate = Math.abs((expiryOf(one) || 0) - (expiryOf(other) || 0)) < 1_000;
+  return (
+    isSameDate &&
+    haveSameCookie(one, other) &&
+    isDeepStrictEqual({ ...one, cookie: null }, { ...other, cookie: null })
+  );
+}
+
+function parse({ text }: Pick<StoredSession, 'text'>): SessionData {
   return JSON.parse(text) as SessionData;
 }
 
@@ -195,7 +237,12 @@ function haveSameCookie(one: SessionData, other: SessionData): boolean {
 }
 
 function attributesOf({ cookie }: SessionData): object {
-  return { ...(JSON.parse(JSON.stringify(cookie ?? {})) as object), expires: null, originalMaxAge: null };
+  return {
+    ...(JSON.parse(JSON.stringify(cookie ?? {})) as object),
+    expires: null,
+    originalExpires: null,
+    originalMaxAge: null,
+  };
 }
 
 /** How long the cookie lasts after each request, in milliseconds. 0 if it lasts as long as the browser runs. */
@@ -228,5 +275,7 @@ function settle<Result>(result: Promise<Result>, callback: Callback<Result> = wa
 }
 
 function warnOfFailure(error: unknown): void {
-  if (error instanceof Error) process.emitWarning(error);
+  const failure = error as Partial<QuorateError> | null;
+  // As text, because `emitWarning` refuses the errors of another realm.
+  if (failure) process.emitWarning(String(failure.message), failure.name, failure.code);
 }

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { isArrayBuffer } from 'node:util/types';
 
 /**
  * Writes a message as one line: a marker, a space, and JSON. Binary data becomes a string of the marker and base64.
@@ -27,6 +28,6 @@ export function fromLine(line: string): unknown {
 }
 
 function bytesOf(value: unknown): Buffer | null {
-  if (value instanceof ArrayBuffer) return Buffer.from(value);
+  if (isArrayBuffer(value)) return Buffer.from(value);
   return ArrayBuffer.isView(value) ? Buffer.from(value.buffer, value.byteOffset, value.byteLength) : null;
 }

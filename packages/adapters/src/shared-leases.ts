@@ -35,14 +35,16 @@ export class SharedLeases {
     this.#aheadMs = clock.dateMs() - clock.nowMs();
   }
 
-  /** Calls `write` with a lease that lasts at least `ttlMs`, for at most `keys` keys. May call it a second time. */
+  /** Calls `write` with a lease that lasts at least `given` ms, for at most `keys` keys. May call it a second time. */
   async attach<Result>(
-    ttlMs: number,
+    given: number | string,
     keys: number,
     write: (lease: bigint) => Promise<Result>,
   ): Promise<Result> {
+    // Keyv passes on the text of an environment variable.
+    const ttlMs = Number(given);
     if (!(ttlMs > 0 && ttlMs < Number.POSITIVE_INFINITY)) {
-      const message = `the time to live must be a positive number of milliseconds, got ${ttlMs}`;
+      const message = `the time to live must be a positive number of milliseconds, got ${given}`;
       throw new QuorateError('invalid-argument', message);
     }
     const first = await this.#lease(ttlMs, keys);

@@ -98,6 +98,21 @@ test('a server finds and moves the sockets of others', async () => {
   );
 });
 
+test('local sockets are served at once, and all get what was emitted', async () => {
+  const received = Promise.all([next(a.socket, 'score'), next(b.socket, 'score')]);
+  const [local] = a.server.sockets.sockets.values();
+  const score = { points: 1 };
+  a.server.to('table').emit('score', 'before they joined');
+  a.server.socketsJoin('table');
+  assert(local.rooms.has('table'));
+  a.server.to('table').emit('score', score);
+  score.points = 2;
+  a.server.socketsLeave('table');
+  assert(!local.rooms.has('table'));
+  assert.deepEqual(await received, [[{ points: 1 }], [{ points: 1 }]]);
+  assert.deepEqual(await a.server.timeout(120_000).in('table').fetchSockets(), []);
+});
+
 test('a lost message is a warning, and costs no other', async () => {
   const warnings = await warningsOf(async () => {
     const arrived = next(b.socket, 'small');
@@ -149,5 +164,6 @@ test('in an outage, waiting writes fail together, and later ones arrive', async 
 test('wrong options are refused', () => {
   assert.throws(() => createAdapter({ client, key: 'a' } as never), /did you mean prefix/);
   assert.throws(() => createAdapter({ client, heartbeatInterval: 20_000 }), /less than heartbeatTimeout/);
+  createAdapter({ client, heartbeatInterval: '5000', heartbeatTimeout: '10000' } as never);
   assert.throws(() => createAdapter({} as never), /`client` is missing/);
 });

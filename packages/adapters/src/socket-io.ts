@@ -1,12 +1,15 @@
 import { OptionNames } from '@quorate/client/internal';
 import {
-  type Adapter,
+  Adapter,
+  type BroadcastOptions,
   type ClusterAdapterOptions,
   ClusterAdapterWithHeartbeat,
   type ClusterMessage,
   type ClusterResponse,
+  MessageType,
 } from 'socket.io-adapter';
 import { adapterNames, type AdapterOptions, adapterSpellings } from './key-space.ts';
+import { positiveNumber } from './numeric-option.ts';
 import { MessageChannel } from './message-channel.ts';
 
 export type QuorateSocketAdapterOptions = AdapterOptions & {
@@ -31,11 +34,19 @@ const adapterOptions = new OptionNames<QuorateSocketAdapterOptions>(
 export function createAdapter(options: QuorateSocketAdapterOptions): (namespace: unknown) => Adapter {
   adapterOptions.check('createAdapter', options, arguments[1]);
   const channel = new MessageChannel(options.client, options.prefix ?? 'socket.io/');
-  const heartbeatInterval = options.heartbeatInterval ?? 5_000;
-  const heartbeatTimeout = options.heartbeatTimeout ?? 10_000;
-  if (!(heartbeatInterval > 0 && heartbeatTimeout > heartbeatInterval)) {
+  const heartbeatInterval = positiveNumber(
+    'heartbeatInterval',
+    options.heartbeatInterval ?? 5_000,
+    'milliseconds',
+  );
+  const heartbeatTimeout = positiveNumber(
+    'heartbeatTimeout',
+    options.heartbeatTimeout ?? 10_000,
+    'milliseconds',
+  );
+  if (heartbeatInterval >= heartbeatTimeout) {
     const given = `${heartbeatInterval} and ${heartbeatTimeout} ms`;
-    throw new RangeError(`heartbeatInterval must be positive and less than heartbeatTimeout, got ${given}`);
+    throw new RangeError(`heartbeatInterval must be less than heartbeatTimeout, got ${given}`);
   }
   // socket.io calls it with `new`, which an arrow function refuses.
   return function (namespace) {
@@ -67,6 +78,38 @@ class ChannelAdapter extends ClusterAdapterWithHeartbeat {
   override async close(): Promise<void> {
     super.close();
     await this.#channel.leave(this.#receive);
+  }
+
+  // The base class serves local sockets after the write, when rooms and emitted objects may have changed. These four
+  // do it at once. They are not async, so that the caller gets their errors, as without an adapter.
+  override broadcast(packet: unknown, to: BroadcastOptions): Promise<void> {
+    this.#tellOthers(MessageType.BROADCAST, to, { packet });
+    Adapter.prototype.broadcast.call(this, packet, to);
+    return Promise.resolve();
+  }
+
+  override addSockets(to: BroadcastOptions, rooms: string[]): Promise<void> {
+    this.#tellOthers(MessageType.SOCKETS_JOIN, to, { rooms });
+    Adapter.prototype.addSockets.call(this, to, rooms);
+    return Promise.resolve();
+  }
+
+  override delSockets(to: BroadcastOptions, rooms: string[]): Promise<void> {
+    this.#tellOthers(MessageType.SOCKETS_LEAVE, to, { rooms });
+    Adapter.prototype.delSockets.call(this, to, rooms);
+    return Promise.resolve();
+  }
+
+  override disconnectSockets(to: BroadcastOptions, close: boolean): Promise<void> {
+    this.#tellOthers(MessageType.DISCONNECT_SOCKETS, to, { close });
+    Adapter.prototype.disconnectSockets.call(this, to, close);
+    return Promise.resolve();
+  }
+
+  #tellOthers(type: MessageType, { rooms, except = new Set(), flags }: BroadcastOptions, data: object): void {
+    if (flags?.local === true) return;
+    const opts = { rooms: [...rooms], except: [...except], flags };
+    this.publish({ type, data: { ...data, opts } } as ClusterMessage);
   }
 
   /** The result is an offset for connection state recovery, which this adapter does not have. */

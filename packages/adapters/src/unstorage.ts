@@ -1,8 +1,10 @@
 import { nextTick } from 'node:process';
+import { isArrayBuffer, isUint8Array } from 'node:util/types';
 import { type QuorateClient, QuorateError } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
 import type { Driver, TransactionOptions, WatchCallback } from 'unstorage';
 import { adapterNames, type AdapterOptions, adapterSpellings, type Item, KeySpace } from './key-space.ts';
+import { positiveNumber } from './numeric-option.ts';
 
 export type QuorateDriverOptions = AdapterOptions & {
   /** The time to live of items in seconds. `setItem(key, value, { ttl })` overrides it. Default: without a limit. */
@@ -24,12 +26,12 @@ export function quorateDriver(options: QuorateDriverOptions): Driver<QuorateDriv
   driverOptions.check('quorateDriver', options, arguments[1]);
   const { client, prefix = 'unstorage/' } = options;
   const space = new KeySpace(client, prefix);
+  const defaultTtlMs = toTtlMs(options.ttl);
   const watches = new Set<AsyncDisposable>();
   const toItem = (name: string, value: unknown, call: TransactionOptions = {}): Item => {
     itemOptions.checkLeniently('setItem', call);
-    const { ttl = options.ttl } = call;
-    // As in other drivers, 0 means no limit.
-    return { name, value: toBytes(name, value), ttlMs: ttl ? ttl * 1_000 : undefined };
+    const { ttl } = call;
+    return { name, value: toBytes(name, value), ttlMs: ttl === undefined ? defaultTtlMs : toTtlMs(ttl) };
   };
   return {
     name: 'quorate',
@@ -132,8 +134,13 @@ function report(callback: WatchCallback, ...event: Parameters<WatchCallback>): v
   }
 }
 
+/** As in other drivers, 0 means no limit. */
+function toTtlMs(ttl: unknown): number | undefined {
+  return !ttl || ttl === '0' ? undefined : positiveNumber('ttl', ttl, 'seconds') * 1_000;
+}
+
 function toBytes(name: string, value: unknown): string | Uint8Array {
-  if (typeof value === 'string' || value instanceof Uint8Array) return value;
-  if (value instanceof ArrayBuffer) return new Uint8Array(value);
+  if (typeof value === 'string' || isUint8Array(value)) return value;
+  if (isArrayBuffer(value)) return new Uint8Array(value);
   throw new TypeError(`${name} is neither text nor bytes: use setItem, which serializes other values`);
 }
