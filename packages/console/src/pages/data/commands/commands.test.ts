@@ -35,9 +35,6 @@ test('a put demands that nobody has changed the key', () => {
   assert.equal(putCommand(key, bytes('x'.repeat(999)), 3, { lease: null }), 'quorate put --file VALUE motd');
 });
 
-test('an import says how many keys a step has', () => {
-  assert.equal(
-    importCommand("jobs' copy.jsonl", 100),
-    `split --lines=100 --filter='jq -s "{then: map({put: .})}" | quorate txn' 'jobs'\\'' copy.jsonl'`,
-  );
+test('an import quotes its file', () => {
+  assert.equal(importCommand("jobs' copy.jsonl"), `quorate import 'jobs'\\'' copy.jsonl'`);
 });

@@ -54,27 +54,23 @@ export function putCommand(key: Key, value: Uint8Array, modRevision: number, lea
   return lines.join('\n');
 }
 
-const exportFilter = '.kvs[] | {key: {base64: .key}, value: {base64: .value}}';
-
 export function exportCommand(range: KeyRange, file: string): string {
-  return `${rangeCommand('get', range, '--json')} | jq -c ${shellWord(exportFilter)} > ${shellWord(file)}`;
+  return `${rangeCommand('export', range)} > ${shellWord(file)}`;
 }
 
-/** Writes the lines of an exported file, in transactions of as many keys as a member allows. */
-export function importCommand(file: string, keysInStep: number): string {
-  const step = 'jq -s "{then: map({put: .})}" | quorate txn';
-  return `split --lines=${keysInStep} --filter=${shellWord(step)} ${shellWord(file)}`;
+export function importCommand(file: string): string {
+  return `quorate import ${shellWord(file)}`;
 }
 
 /** Copies all keys with one prefix to another, through a file. Null if one of the prefixes is not text. */
-export function copyCommand(from: Key, to: Key, keysInStep: number): string | null {
+export function copyCommand(from: Key, to: Key): string | null {
   const [fromText, toText] = [from, to].map((prefix) => decodeStrictly(bytesOfKey(prefix)));
   if (typeof fromText !== 'string' || typeof toText !== 'string') return null;
   const name = '(.keyText // error("a key is not text"))';
   const filter = `.kvs[] | {key: ($to + (${name} | ltrimstr($from))), value: {base64: .value}}`;
   const values = `--arg from ${shellWord(fromText)} --arg to ${shellWord(toText)}`;
   const get = rangeCommand('get', prefixRange(from), '--json');
-  return `${get} | jq -c ${values} ${shellWord(filter)} > copy.jsonl\n${importCommand('copy.jsonl', keysInStep)}`;
+  return `${get} | jq -c ${values} ${shellWord(filter)} > copy.jsonl\n${importCommand('copy.jsonl')}`;
 }
 
 /** A word of the text that `quorate txn` reads. */

@@ -13,7 +13,6 @@ import type { Workspace } from '../workspace/workspace.ts';
 import type { Wanted } from './export-format.ts';
 import { type PrefixDialogProps, Preview, useExtent } from './preview.tsx';
 import { WriteKeys } from './write-keys.tsx';
-import { stepMaxKeys } from './write-plan.ts';
 
 /** The browser has all of it in memory. */
 const copyMaxBytes = 100 * 1024 ** 2;
@@ -72,7 +71,7 @@ export function CopyDialog({ workspace, prefix, onClose }: PrefixDialogProps) {
             workspace={workspace}
             wanted={copied.wanted}
             action="Copy"
-            command={copyCommand(prefix, copied.to, stepMaxKeys)}
+            command={copyCommand(prefix, copied.to)}
             onClose={close}
           />
         </>

@@ -7,7 +7,6 @@ import { importCommand } from '../commands/commands.ts';
 import type { Workspace } from '../workspace/workspace.ts';
 import { type ImportedFile, readImport } from './export-format.ts';
 import { WriteKeys } from './write-keys.tsx';
-import { stepMaxKeys } from './write-plan.ts';
 
 /** The browser has all of it in memory. */
 const fileMaxBytes = 100 * 1024 ** 2;
@@ -54,7 +53,7 @@ export function ImportDialog({ workspace, onClose }: { workspace: Workspace; onC
           workspace={workspace}
           wanted={chosen.wanted}
           action="Import"
-          command={chosen.isExport ? importCommand(chosen.name, stepMaxKeys) : null}
+          command={chosen.isExport ? importCommand(chosen.name) : null}
           onClose={onClose}
         />
       )}
