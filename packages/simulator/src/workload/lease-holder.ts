@@ -43,11 +43,13 @@ export async function reuseLeaseIds(
 /** Gives a new key a TTL afterwards, and resolves to its lease. */
 async function changeTtl({ client }: Program, key: string, ttlSeconds: number): Promise<bigint> {
   await client.put(key, 'v');
-  assert.equal(await client.ttl(key), Infinity);
-  assert(await client.expire(key, ttlSeconds), `expire did not find ${key}`);
-  const [entry, left] = await Promise.all([client.get(key), client.ttl(key)]);
-  if (entry === null) throw new QuorateError('key-not-found', 'the key has already expired');
-  assert(entry.text() === 'v' && left !== Infinity, `expire left ${key} as ${entry.text()} for ${left} s`);
+  const before = await client.ttl(key);
+  const isFound = await client.expire(key, ttlSeconds);
+  const after = await client.ttl(key);
+  // Other programs delete ranges, but none creates this key. If it exists now, it did during all those calls.
+  const entry = await client.get(key);
+  if (entry === null) throw new QuorateError('key-not-found', 'the key has expired or was deleted');
+  assert.deepEqual([before, isFound, Number.isFinite(after), entry.text()], [Infinity, true, true, 'v']);
   return entry.lease;
 }
 
