@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
 import type { TimerOptions } from 'node:timers';
+import nodeTimers, * as importedTimers from 'node:timers';
 import timerPromises from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type RandomStream, type Replacement, replaceProperties } from '@quorate/simulator/cluster';
@@ -29,10 +30,20 @@ export function runWithGlobals<Result>(globals: ProcessGlobals, code: () => Resu
   if (replacements.length === 0 || !replacements.every(isInPlace)) {
     replacements = [...timers(), ...clocks(), chance()];
     replaceProperties(replacements);
-    // This changes what `import { setTimeout } from 'node:timers/promises'` means, also in modules that are loaded.
-    syncBuiltinESMExports();
+    updateImports();
   }
   return present.run(globals, code);
+}
+
+/**
+ * Changes what `import { setTimeout } from 'node:timers/promises'` means, also in modules that are loaded. Imports of
+ * `node:timers` stay as they are, or real clients would keep the fake timers of the present test for ever.
+ */
+function updateImports(): void {
+  const kept = Object.entries(importedTimers).filter(([, value]) => typeof value === 'function');
+  const restore = replaceProperties(kept.map(([name, value]) => ({ owner: nodeTimers, name, value })));
+  syncBuiltinESMExports();
+  restore();
 }
 
 function isInPlace({ owner, name, value }: Replacement): boolean {
