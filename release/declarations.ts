@@ -8,12 +8,17 @@ import { structural } from './structural-types.ts';
 /** Where release/tsconfig.types.json puts the declarations of all sources. */
 const emitted = join(dist, 'all-types');
 
-/** Writes to dist/types the declarations that the exports need. They import each other by path, not by package. */
+/**
+ * Writes to dist/types the declarations that the exports need. They import each other by path, not by package. They are
+ * marked as CommonJS, because TypeScript with `module: node16` refuses to `require` an ES module, although Node.js can.
+ * Only the entry points also exist as ES modules.
+ */
 export async function writeDeclarations(): Promise<void> {
   const tsc = join(root, 'node_modules/typescript/bin/tsc');
   await promisify(execFile)(process.execPath, [tsc, '-p', 'release/tsconfig.types.json'], { cwd: root });
+  const entryPoints = entries.map((entry) => posix.relative('packages', entry['quorate-source']));
   // Sources, by their paths below packages/. The loop also visits what it adds.
-  const needed = new Set(entries.map((entry) => posix.relative('packages', entry['quorate-source'])));
+  const needed = new Set(entryPoints);
   for (const source of needed) {
     const name = source.replace(/\.ts$/, '.d.ts');
     const folder = posix.dirname(source);
@@ -28,7 +33,9 @@ export async function writeDeclarations(): Promise<void> {
     const file = join(dist, 'types', name);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, structural(text));
+    if (entryPoints.includes(source)) writeFileSync(file.replace(/\.ts$/, '.mts'), structural(text));
   }
+  writeFileSync(join(dist, 'types/package.json'), '{ "type": "commonjs" }\n');
   rmSync(emitted, { recursive: true });
 }
 

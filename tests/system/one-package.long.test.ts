@@ -9,7 +9,7 @@ import { runCommand, succeed } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
 import { freePortRange, freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
-import { type InstalledPackage, installInto, packPackage, withDist } from './harness/installed-package.ts';
+import { type InstalledPackage, installInto, packPackage } from './harness/installed-package.ts';
 import { type Runtime, runtime } from './harness/runtimes.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { UpProcess } from './harness/up-process.ts';
@@ -32,7 +32,7 @@ Object.assign(process.env, {
 
 before(async () => {
   file = await packPackage(directory.path);
-  gitUrl = `git+${pathToFileURL(await withDist(cloneOfCheckout)).href}`;
+  gitUrl = `git+${pathToFileURL(await cloneOfCheckout()).href}`;
   packed = await installInto(at('packed'), ['--omit=optional', file]);
 });
 after(() => directory[Symbol.asyncDispose]());
@@ -125,10 +125,7 @@ test('the package is small, needs no other, and has no install script', async ()
   const lock = JSON.parse(await readFile(join(modules, '.package-lock.json'), 'utf8'));
   assert.deepEqual(Object.keys(lock.packages), ['node_modules/quorate']);
   const { scripts } = JSON.parse(await readFile(join(modules, 'quorate/package.json'), 'utf8'));
-  assert.deepEqual(
-    Object.keys(scripts).filter((name) => /install$|^prepare$/.test(name)),
-    [],
-  );
+  assert.equal(scripts, undefined);
 });
 
 test('its types need no package but those of Node.js', async () => {
@@ -169,6 +166,25 @@ test('npm install -g of a git URL gives the command', async () => {
     (await succeed(at('from-git/bin/quorate'), ['--version'], options)).stdout,
     /^\d+\.\d+\.\d+\n$/,
   );
+});
+
+const skipYarn = process.env['QUORATE_TEST_SHORT'] !== undefined && 'it builds a third clone';
+
+test('Yarn 1 installs a git URL', { skip: skipYarn }, async () => {
+  const tool = await installInto(at('yarn'), ['--ignore-scripts', 'yarn@1.22.22']);
+  const project = at('with-yarn');
+  await mkdir(project);
+  await writeFile(join(project, 'package.json'), '{ "private": true }');
+  const environment = {
+    YARN_REGISTRY: (await succeed('npm', ['config', 'get', 'registry'])).stdout.trim(),
+    YARN_CACHE_FOLDER: at('yarn/cache'),
+    YARN_DISABLE_SELF_UPDATE_CHECK: 'true',
+  };
+  const options = { directory: project, environment, timeoutMs: 1_200_000 };
+  await succeed(join(tool.project, 'node_modules/.bin/yarn'), ['add', '--non-interactive', gitUrl], options);
+  const command = join(project, 'node_modules/.bin/quorate');
+  assert.match((await succeed(command, ['--version'], options)).stdout, /^\d+\.\d+\.\d+\n$/);
+  assert.equal(await runExample({ project, command }, 'node26'), 'hello\n');
 });
 
 test('a member whose package is removed still has its metrics, and says why it has no console', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { cp, readFile, writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type CommandResult, succeed } from './harness/command.ts';
 import { freePortRange } from './harness/free-ports.ts';
@@ -82,7 +82,7 @@ type Manifest = {
 async function publicPackages(): Promise<ReadonlyMap<string, Manifest>> {
   const { workspaces } = await readJson<{ workspaces: readonly string[] }>('package.json');
   const packages = new Map<string, Manifest>();
-  for (const path of ['.', ...workspaces]) {
+  for (const path of [...workspaces, '.']) {
     const manifest = await readJson<Manifest>(`${path}/package.json`);
     if (manifest.private !== true) packages.set(path, manifest);
   }
@@ -111,27 +111,20 @@ function run(directory: string, file: string, args: readonly string[]): Promise<
   return succeed(file, args, { directory });
 }
 
-type PackedPackage = { readonly filename: string; readonly files: readonly { readonly path: string }[] };
-
 const directory = await TemporaryDirectory.create();
 const packages = await publicPackages();
 /** The packed files, by the folders of their packages. */
-const packed = new Map<string, PackedPackage>();
+const packed = new Map<string, string>();
 
 before(() =>
   withDist(async () => {
-    await run(root, 'npm', ['run', 'build']);
-    await run(root, 'npm', ['run', 'build:packages']);
+    const { stdout } = await succeed('npm', ['run', '--silent', 'release:pack'], { timeoutMs: 1_200_000 });
+    const files = stdout.trim().split('\n');
+    assert.equal(files.length, packages.size);
     for (const path of packages.keys()) {
-      // Without scripts: they change package.json for a moment, which other tests read.
-      const packing = [
-        'pack',
-        '--ignore-scripts',
-        '--json',
-        '--silent',
-        `--pack-destination=${directory.path}`,
-      ];
-      packed.set(path, JSON.parse((await run(join(root, path), 'npm', packing)).stdout)[0]);
+      const file = files.shift() ?? '';
+      packed.set(path, join(directory.path, basename(file)));
+      await cp(file, join(directory.path, basename(file)));
     }
   }),
 );
@@ -144,8 +137,7 @@ function install(): Promise<InstalledPackage> {
       .filter(([name]) => Object.hasOwn(peerDependencies, name.replace(/^@types\//, '')))
       .map(([name, version]) => `${name}@${version}`),
   );
-  const files = [...packed.values()].map(({ filename }) => join(directory.path, filename));
-  return installInto(join(directory.path, 'project'), [...files, ...frameworks]);
+  return installInto(join(directory.path, 'project'), [...packed.values(), ...frameworks]);
 }
 
 test('built packages work together in a project that installs them', async () => {
@@ -187,12 +179,13 @@ async function readJson<Value>(path: string): Promise<Value> {
 
 test('every published package has files and types where its manifest says', async () => {
   for (const [path, manifest] of packages) {
-    const { filename = '', files = [] } = packed.get(path) ?? {};
-    const names = files.map((file) => file.path);
+    const file = packed.get(path) ?? '';
+    const names = (await run(root, 'tar', ['-tf', file])).stdout.replaceAll(/^package\//gm, '').split('\n');
+    const { engines } = JSON.parse((await run(root, 'tar', ['-xOf', file, 'package/package.json'])).stdout);
+    assert.equal(engines.node, path === '.' ? '>=20' : '^22.18.0 || >=24');
     assert.ok(names.includes('LICENSE') && names.includes('README.md'), `${path}: ${names.join()}`);
     const tests = names.filter((name) => /\.test\.|\/testing\//.test(name));
     assert.deepEqual(tests, []);
-    const file = join(directory.path, filename);
     await run(root, join(root, 'node_modules/.bin/publint'), ['run', file, '--strict']);
     // All are ES modules, which CommonJS can load, too. So do not ask for a second build in its format.
     const options = ['--profile=esm-only', '--format=ascii'];
