@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
+import { codeOf } from '@quorate/protocol/internal/realms';
 import { type Change, ChangeList, type Changes, decodeChanges } from './change-list.ts';
 import type { Difference, WriteRules } from './difference.ts';
 import { type Disk, type DiskFile, frameHeaderBytes, readFrame, readFrames, writeFrame } from './frames.ts';
@@ -211,7 +212,7 @@ function onDisk<Result>(path: string, work: () => Promise<Result>): Promise<Resu
 /** Turns the errors with these codes into null. */
 function expecting(...codes: readonly unknown[]): (error: unknown) => null {
   return (error) => {
-    if (error instanceof Error && 'code' in error && codes.includes(error.code)) return null;
+    if (codes.includes(codeOf(error))) return null;
     throw error;
   };
 }
