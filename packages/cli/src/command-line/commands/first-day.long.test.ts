@@ -102,11 +102,33 @@ test('watch runs a command for each change, until it fails', async () => {
     (await quorate([...watch, 'sh', '-c', script])).stderr,
     'put w [a $b] 4\nput w [] 300000\ndelete w [] 0\n',
   );
-  assert.equal((await quorate([...watch, 'true'])).code, 0);
+  assert.equal((await quorate([...watch, 'env', 'true'])).code, 0);
   assert.equal((await quorate([...watch, 'sh', '-c', 'exit 7'])).code, 7);
   assert.match((await quorate([...watch, './missing'])).stderr, /cannot run/);
   assert.match((await quorate('shell', { stdin: `${watch.join(' ')} echo ran\n` })).stdout, /\nran\n$/);
   assert.match((await quorate(`watch --rev ${revision} --count 1 -- -w`)).stdout, /-w\tdash/);
+});
+
+test('watch never runs what is valid as a key or as the end of a range', async () => {
+  const { revision } = await client.putMany([
+    ['/b', 'v'],
+    ['f', 'v'],
+  ]);
+  const watch = `watch --rev ${revision} --count 1`;
+  for (const keys of [
+    'ez -- false',
+    '-- f',
+    '-- ez false',
+    'ez false --',
+    '/a -- /bin/false',
+    '--prefix -- f',
+  ]) {
+    const { code, stdout } = await quorate(`${watch} ${keys}`);
+    assert.deepEqual([code, stdout.endsWith('\tv\n')], [0, true], keys);
+  }
+  assert.match((await quorate(`${watch} f -- false`)).stderr, /write: watch KEY -- env COMMAND/);
+  for (const keys of ['f --prefix', 'f --from-key', '--all', 'f g'])
+    assert.equal((await quorate(`${watch} ${keys} -- echo`)).stdout.endsWith('\tv\n\n'), true, keys);
 });
 
 test('options of etcdctl get a hint, and help reaches subcommands', async () => {

@@ -24,11 +24,13 @@ type WatchCommandOptions = RequestOptions &
 /** Operating systems limit the size of the environment. */
 const variableMaxBytes = 16 * 1024;
 
+const endNotice = 'One word after -- is the end of a range. To run it, write: watch KEY -- env COMMAND\n';
+
 const description = `Prints changes of one key or several keys, until it is interrupted.
 
 Each line has one change: the revision, "put" or "delete", the key, and for a put the value, separated by tabs. Bytes that are not printable are written as \\n, \\t, \\\\ and \\xNN. With --prev-kv, a line "before: VALUE" follows if the key had a value. With --json, each line is an object with all events of one revision.
 
-"watch KEY -- COMMAND" also runs COMMAND for each change, one at a time. It gets the value on standard input, and the variables QUORATE_WATCH_REVISION, QUORATE_WATCH_EVENT_TYPE and QUORATE_WATCH_KEY as they are printed. QUORATE_WATCH_VALUE is set for text of up to 16 KiB. If COMMAND fails, the watch ends with its exit code.
+"watch KEY -- COMMAND" also runs COMMAND for each change, one at a time. It gets the value on standard input, and the variables QUORATE_WATCH_REVISION, QUORATE_WATCH_EVENT_TYPE and QUORATE_WATCH_KEY as they are printed. QUORATE_WATCH_VALUE is set for text of up to 16 KiB. If COMMAND fails, the watch ends with its exit code. "watch a -- b" is the range from a to b, so write a command without arguments as "./reload.sh" or "env reload".
 
 If the connection breaks or the member fails, the watch continues at another member without missing a change. It fails if it finds no member for the time of --timeout, or if the next changes have been compacted.`;
 
@@ -46,7 +48,9 @@ export function addWatch(program: Command, cli: Invocation): void {
   withConnection(command).action(async () => {
     const options = command.opts<WatchCommandOptions>();
     const keys = [...command.args];
-    const words = keys.splice(commandStart(program, keys, options));
+    const start = afterDashes(program, keys);
+    const words = isCommandAt(start, keys, options) ? keys.splice(start) : [];
+    if (start === 1 && keys.length === 2 && !keys[1]?.startsWith('-')) cli.context.stderr.write(endNotice);
     if (keys.length > 2) throw usageError('too many arguments', 'Write -- before a command.');
     const range = toKeyRange(keys[0], keys[1], options);
     const watched = toWatchOptions(options);
@@ -58,13 +62,22 @@ export function addWatch(program: Command, cli: Invocation): void {
   });
 }
 
-/** The index of COMMAND among the arguments. `--` also stands before keys that begin with a dash, and then there is none. */
-function commandStart(program: Command, args: readonly string[], { all }: KeyRangeOptions): number {
+/** The index of the first argument after `--`, or the number of arguments. */
+function afterDashes(program: Command, args: readonly string[]): number {
   // Commander removes the dashes from the arguments.
   const { rawArgs } = program as Command & { readonly rawArgs: readonly string[] };
-  const after = rawArgs.includes('--') ? rawArgs.slice(rawArgs.indexOf('--') + 1) : [];
-  const start = args.length - after.length;
-  return (start > 0 || all === true) && after[0]?.startsWith('-') === false ? start : args.length;
+  return args.length - (rawArgs.includes('--') ? rawArgs.length - rawArgs.indexOf('--') - 1 : 0);
+}
+
+/** Scripts also write `--` before keys, so arguments that are valid as keys must never be run. */
+function isCommandAt(start: number, args: readonly string[], options: KeyRangeOptions): boolean {
+  const [key = '', word = '-'] = [args[0], args[start]];
+  if (word.startsWith('-')) return false;
+  if (options.all === true) return true;
+  if (start <= 0) return false;
+  if (args.length > 2 || options.prefix === true || options.fromKey === true) return true;
+  // A path that sorts before KEY by its first character cannot be END.
+  return options.escaped !== true && /^\.{0,2}\//.test(word) && word.charAt(0) < key.charAt(0);
 }
 
 async function runFor(
