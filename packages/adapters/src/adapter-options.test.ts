@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { registerHooks } from 'node:module';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 import { KeyValue, QuorateClient, QuorateError } from '@quorate/client';
 import { warningsOf } from '@quorate/client/testing';
 import { createStorage } from 'unstorage';
@@ -29,8 +30,19 @@ test('a number may be the text of a variable, and other text fails at the start'
   const { items } = await client.rangePage({ prefix: 'text/' });
   assert((await client.leaseStatus(items[0].lease))!.ttlSeconds >= 3_600);
   const options = { client, ttl: '1h' as never };
-  assert.throws(() => new QuorateSessionStore(options), /ttl must be a positive number of seconds, got '1h'/);
   assert.throws(() => quorateDriver(options), /ttl must be a positive number of seconds/);
+});
+
+test('a session store with an unusable ttl warns, and keeps sessions whose cookies expire', async () => {
+  for (const ttl of [0, -1, Number.NaN, Infinity, '', '1h']) {
+    const warnings = await warningsOf(async () => {
+      const store = new QuorateSessionStore({ client, prefix: `ttl ${ttl}/`, ttl: ttl as number });
+      const cookie = { originalMaxAge: 3_600_000, expires: new Date(Date.now() + 3_600_000) };
+      await promisify(store.set.bind(store))('ada', { cookie });
+    });
+    assert.match(warnings.join(), /ttl must be a positive number of seconds/);
+    assert.equal(await client.count({ prefix: `ttl ${ttl}/` }), 1);
+  }
 });
 
 test('what comes through a framework is never refused', async () => {

@@ -1,9 +1,8 @@
-import { callbackify, isDeepStrictEqual } from 'node:util';
+import { callbackify, inspect, isDeepStrictEqual } from 'node:util';
 import { type KeyValue, QuorateError } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
 import session, { type SessionData } from 'express-session';
 import { adapterNames, type AdapterOptions, adapterSpellings, type Item, KeySpace } from './key-space.ts';
-import { positiveNumber } from './numeric-option.ts';
 
 export type QuorateSessionStoreOptions = AdapterOptions & {
   /** How long a session without `cookie.maxAge` lasts after its last use, in seconds. Default: a day. */
@@ -53,7 +52,13 @@ export class QuorateSessionStore extends session.Store {
     storeOptions.check('QuorateSessionStore', options, arguments[1]);
     const { client, prefix = 'sessions/', ttl } = options;
     this.#space = new KeySpace(client, prefix);
-    this.#ttlMs = positiveNumber('ttl', ttl ?? 24 * 60 * 60, 'seconds') * 1_000;
+    this.#ttlMs = (ttl ?? 24 * 60 * 60) * 1_000;
+    // No error, because an application whose cookies all have a `maxAge` works with any value.
+    if (!(this.#ttlMs > 0 && this.#ttlMs < Infinity)) {
+      process.emitWarning(
+        `QuorateSessionStore cannot keep sessions without cookie.maxAge: ttl must be a positive number of seconds, got ${inspect(ttl)}`,
+      );
+    }
   }
 
   override get(sid: string, callback: Callback<SessionData | null>): void {
