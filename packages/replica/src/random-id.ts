@@ -5,6 +5,8 @@ export function randomId(random: Random): bigint {
   return (BigInt(random.integer(2 ** 31)) << 32n) | BigInt(random.integer(2 ** 32 - 1) + 1);
 }
 
+/** With 17 decimal digits, an id cannot be taken for a hexadecimal one. Commands read both forms. */
+const idMin = 10n ** 16n;
 const idMax = 2n ** 63n - 1n;
 
 /**
@@ -13,5 +15,7 @@ const idMax = 2n ** 63n - 1n;
  */
 export function idAfter(last: bigint | null, random: Random): bigint {
   const next = last === null ? null : last + BigInt(random.integer(2 ** 24) + 1);
-  return next === null || next > idMax ? randomId(random) : next;
+  if (next !== null && next <= idMax) return next;
+  const first = randomId(random);
+  return first < idMin ? first + idMin : first;
 }

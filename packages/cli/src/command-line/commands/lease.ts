@@ -10,7 +10,7 @@ import type { Invocation, RequestOptions } from '../invocation.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 
 const description =
-  'Manages leases. When a lease ends, the cluster deletes the keys that are attached to it. Lease ids are hexadecimal, as in etcdctl. In the JSON of an entry, "leaseId" has that form. Its decimal "lease" is understood if it has more than 16 digits, as nearly all have that the cluster chooses.';
+  'Manages leases. When a lease ends, the cluster deletes the keys that are attached to it. Lease ids are hexadecimal, as in etcdctl. In the JSON of an entry, "leaseId" has that form. Its decimal "lease" is understood if it has more than 16 digits, like the ids that Quorate chooses.';
 
 const keepAliveDescription =
   'Renews a lease until the command is interrupted. It fails when the lease has ended. If the cluster cannot be reached, the command reports that and tries again until the lease ends.';
