@@ -42,6 +42,9 @@ export async function changeTtl(
     const transaction = new Transaction(caller).if(exists(key)).then(put);
     return (await reservation.write(() => transaction.commit(remaining()))).succeeded;
   };
+  // If the revocation fails, the empty lease expires.
+  const discard = (ID: bigint): Promise<unknown> =>
+    Promise.allSettled([caller.write(leaseService.methods.leaseRevoke, { ID }, remaining())]);
   if (ttlSeconds === Infinity) return await attach(0n);
   for (;;) {
     const { id } = await createLease(caller, { ...remaining(), ttlSeconds, forKeys: true });
@@ -50,10 +53,12 @@ export async function changeTtl(
     } catch (error) {
       // A short lease can end during a failover.
       if (error instanceof QuorateError && error.code === 'lease-not-found') continue;
+      // With another outcome the key may have the lease, and a revocation would delete it.
+      if (error instanceof QuorateError && error.code === 'permission-denied' && error.outcome === 'none')
+        await discard(id);
       throw error;
     }
-    // The answer is certain. If the revocation fails, the empty lease expires.
-    await Promise.allSettled([caller.write(leaseService.methods.leaseRevoke, { ID: id }, remaining())]);
+    await discard(id);
     return false;
   }
 }
