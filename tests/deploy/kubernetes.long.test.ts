@@ -14,7 +14,6 @@ import { NodeAgent } from './harness/node-agent.ts';
 import { missingNetworks, PodNetwork } from './harness/pod-network.ts';
 
 const manifests = join(import.meta.dirname, '../../deploy/kubernetes');
-const isShort = process.env['QUORATE_TEST_SHORT'] === '1';
 
 /** Each test continues with the cluster of the test before it, while clients write through the service. */
 describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, () => {
@@ -218,7 +217,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await members(3);
   });
 
-  test('grows and shrinks with a cluster secret', { skip: isShort }, async () => {
+  test('grows and shrinks with a cluster secret', async () => {
     await plane.kubectl('delete', '--ignore-not-found', '-k', join(manifests, 'tls'));
     await eventually('no pod runs', () => assert.equal(node.pods.length, 0));
     for (const ordinal of [0, 1, 2, 3]) await node.loseVolume(`quorate-${ordinal}`);

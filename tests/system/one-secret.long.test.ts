@@ -123,8 +123,8 @@ describe('the cluster of the guide', { skip: process.platform !== 'linux' }, () 
     });
   });
 
-  test('grows to five members', { skip: isShort }, async () => {
-    for (const number of [4, 5]) {
+  test('grows', async () => {
+    for (const number of isShort ? [4] : [4, 5]) {
       await guide.succeeds(`cp cluster.secret backup.key ${hostOf(number)}`);
       serve(number);
     }
@@ -132,7 +132,7 @@ describe('the cluster of the guide', { skip: process.platform !== 'linux' }, () 
   });
 
   // Members take up to ten seconds to notice each step.
-  test('rotates its secret', { skip: isShort }, async () => {
+  test('rotates its secret', async () => {
     for (const step of ['add', 'switch', 'finish']) {
       for (const member of running.values()) member.output = '';
       await guide.succeeds(`quorate secret rotate ${step} cluster.secret\n${distribute}`);
