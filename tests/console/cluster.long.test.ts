@@ -142,7 +142,7 @@ describe('the page Cluster', { skip: noBrowser }, () => {
     await client.put('big', 'again');
   });
 
-  test('shows every user how the cluster is, and offers changes only to root', async () => {
+  test('shows every user how the cluster is, also without a majority, and offers changes only to root', async () => {
     await using cluster = await TestCluster.start({ secure: false });
     await using browser = await ConsoleBrowser.open();
     const { client } = cluster;
@@ -156,6 +156,18 @@ describe('the page Cluster', { skip: noBrowser }, () => {
     await health(page).getByText('The cluster is healthy.').waitFor();
     await rowOf(page, 'm3').waitFor();
     assert.equal(await page.getByRole('button', { name: /Remove|Add a member|Make leader/ }).count(), 0);
+
+    // Without a majority, the open page goes on, and a new one can log in.
+    await cluster.member(1).kill();
+    await cluster.member(2).kill();
+    await health(page).getByText('The cluster cannot write, or m1 is cut off').waitFor();
+    const second = await browser.visit(cluster.member(0).endpoint);
+    await second.getByLabel('User').fill('root');
+    await second.getByLabel('Password').fill('root');
+    await second.getByRole('button', { name: 'Log in' }).click();
+    await health(second).getByText('The cluster cannot write, or m1 is cut off').waitFor();
+    await rowOf(second, 'm3').getByText('no answer').waitFor();
+    await browser.capture(second, 'cluster-lost-with-login');
   });
 });
 
