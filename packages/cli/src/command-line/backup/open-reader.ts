@@ -22,7 +22,9 @@ function configure(url: string, options: BackupOptions, context: Context): Serve
   );
   const own = { ...context, environment: Object.fromEntries(variables) };
   try {
-    const { configuration, warnings } = readConfiguration(backupFlags(url, options), own);
+    const { configuration, warnings } = readConfiguration(backupFlags(url, options), own, {
+      isForAnyMember: true,
+    });
     for (const warning of warnings) context.stderr.write(`quorate: warning: ${warning}\n`);
     return configuration;
   } catch (error) {

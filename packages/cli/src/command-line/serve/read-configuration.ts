@@ -5,8 +5,13 @@ import { clientVariables } from '../connection/client-variables.ts';
 import type { Context } from '../context.ts';
 
 /** The configuration of a member, from flags, variables and its file. Throws a ConfigurationError. */
-export function readConfiguration(flags: readonly string[], context: Context): ParsedConfiguration {
+export function readConfiguration(
+  flags: readonly string[],
+  context: Context,
+  { isForAnyMember = false } = {},
+): ParsedConfiguration {
   return parseConfiguration({
+    isForAnyMember,
     flags,
     environment: memberEnvironment(context),
     readFile: (path) => readFileSync(resolve(context.directory, path)),

@@ -142,7 +142,8 @@ export class Pasts implements PastSource, AsyncDisposable {
     const file = this.#request.options.configFile ?? context.environment['QUORATE_CONFIG_FILE'] ?? '';
     if (file === '') return '';
     const { readConfiguration } = await import('../serve/read-configuration.ts');
-    return readConfiguration([`--config-file=${file}`], context).configuration.continuousBackup?.url ?? '';
+    const { configuration } = readConfiguration([`--config-file=${file}`], context, { isForAnyMember: true });
+    return configuration.continuousBackup?.url ?? '';
   }
 
   /** Null if the revision is compacted. */
