@@ -554,7 +554,9 @@ test('force-new-cluster changes nothing in a refused start, and acts again only 
   const before = await filesOf(directory);
   for (const slip of [
     { 'initial-cluster-token': 'other' },
+    { 'initial-cluster-token': 'other', 'audit-log': join(directory, 'audit') },
     { 'audit-log': join(directory, 'no', 'audit') },
+    { 'audit-log': directory },
   ]) {
     await assert.rejects(start(alone(directory, { ...force, ...slip })), ServerError);
     assert.deepEqual(await filesOf(directory), before);

@@ -1,4 +1,3 @@
-import { dirname, relative, resolve } from 'node:path';
 import {
   type Api,
   type ApiOptions,
@@ -14,7 +13,6 @@ import type { BackupState } from '@quorate/protocol';
 import { logged } from '@quorate/protocol/internal';
 import { type Logger, type Replica, ReplicaError } from '@quorate/replica';
 import { CleanupStack } from '@quorate/replica/internal';
-import { createDirectories } from '@quorate/storage/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { BcryptThreads } from './authentication/bcrypt-threads.ts';
 import { openTokens } from './authentication/open-tokens.ts';
@@ -40,6 +38,8 @@ import { RepairingServer } from './lifecycle/repairing-server.ts';
 import type { RunningServer } from './lifecycle/running-server.ts';
 import { toServerError } from './lifecycle/to-server-error.ts';
 import { MemberSecurity } from './network/member-security.ts';
+import { watchSecretMode } from './network/tls/secret-mode.ts';
+import { checkAuditFile } from './observability/audit-file.ts';
 import { AuditLog } from './observability/audit-log.ts';
 import { Checkup } from './observability/diagnosis/checkup.ts';
 import { Diagnosis } from './observability/diagnosis/diagnosis.ts';
@@ -113,6 +113,7 @@ async function start(
   await using parts = new CleanupStack();
   const security = await MemberSecurity.open(configuration, { fileSystem, clock, logger });
   parts.defer(async () => security.close());
+  parts.defer(await watchSecretMode(configuration.clusterSecret, clock, logger));
   metrics.followCertificates(() => security.expiries());
   const backup = await loadBackup(configuration, logger);
   const ports = await takePorts(configuration, { security, clock, ...memory }, parts);
@@ -127,16 +128,27 @@ async function start(
   // These can refuse the start, so they come before the data is touched.
   const keys = { current: () => replica.store.auth.tokenKey };
   const tokens = await openTokens(configuration, keys, clock, logger);
-  const audit = await openAuditLog(configuration, host, parts);
+  if (configuration.auditLog !== null) await checkAuditFile(configuration.auditLog, configuration.dataDir);
   await prepareData(configuration, founders, host, loss);
   const replica: Replica = await openConfiguredMember(configuration, founders, host);
   parts.defer(async () => replica.close());
   await recordStart(replica, configuration);
   throwIfCancelled(signal);
-  const { memberId, configuration: inForce } = replica.status();
-  for (const warning of compareWithLog(configuration, memberId, inForce)) logger.warn(...logged({}, warning));
+  const audit = await openAuditLog(configuration, host, parts);
+  const mistakes = findMistakes(configuration, replica, logger);
 
-  const running = { configuration, replica, host, security, warnings, backup, tokens, audit, parts };
+  const running = {
+    configuration,
+    replica,
+    host,
+    security,
+    warnings,
+    mistakes,
+    backup,
+    tokens,
+    audit,
+    parts,
+  };
   const api = await serveClients(running, ports);
   const ready = publish(running, api, clientListener.urls);
   scheduleBackups(running);
@@ -163,6 +175,21 @@ async function start(
   };
 }
 
+/** Logs where the configuration contradicts the log. Returns its warnings as a function, since a change of members can end them. */
+function findMistakes(
+  configuration: ServerConfiguration,
+  replica: Replica,
+  logger: Logger,
+): RunningMember['mistakes'] {
+  const compare = () => {
+    const { memberId, configuration: inForce } = replica.status();
+    return compareWithLog(configuration, memberId, inForce);
+  };
+  const atStart = compare();
+  for (const warning of atStart) logger.warn(...logged({}, warning));
+  return () => [...(configuration.warnings ?? []), ...(atStart.length > 0 ? compare().map(String) : [])];
+}
+
 function memoryOf(
   { memoryBudgetBytes, maxRequestBytes }: ServerConfiguration,
   { isEmbedded = false }: StartOptions,
@@ -179,6 +206,7 @@ type RunningMember = {
   readonly host: MemberHost;
   readonly security: MemberSecurity;
   readonly warnings: StandingWarnings;
+  readonly mistakes: () => readonly string[];
   readonly backup: MemberBackup | undefined;
   readonly tokens: Tokens;
   readonly audit: AuditLog | undefined;
@@ -267,10 +295,6 @@ async function openAuditLog(
   const { auditLog: path, auditLogCalls: calls } = configuration;
   if (path === null) return undefined;
   const { clock, logger } = host;
-  // The file may be in or beside a data directory that the first start has yet to create.
-  const folder = dirname(resolve(path));
-  if (!relative(folder, configuration.dataDir).startsWith('..'))
-    await createDirectories(host.fileSystem, folder);
   const log = await AuditLog.open({ path, calls, clock, logger: logger.child({ component: 'audit' }) });
   parts.defer(async () => log.close());
   return log;

@@ -66,7 +66,10 @@ export class Publication {
       } catch (error) {
         if (error instanceof ReplicaError && error.code === 'stopped') return;
         if (!(error instanceof ReplicaError)) {
-          this.#options.logger.error({ err: error }, 'could not publish the attributes of this member');
+          this.#options.logger.error(
+            { err: error, standing: 'publication' },
+            'could not publish the attributes of this member',
+          );
           this.#options.failed?.();
           return;
         }

@@ -29,9 +29,8 @@ export function configure(options: OpenMemberOptions): ServerConfiguration {
         throw new RangeError('an embedded member does not read a configuration file');
       },
     });
-    for (const warning of [...warnings.map((each) => words.text(each)), ...ignoredParts(options, own)]) {
-      warnOnce(warning);
-    }
+    const texts = [...warnings.map((each) => words.text(each)), ...ignoredParts(options, own)];
+    for (const text of texts) warnOnce(text);
     // By default nobody reads the member's log, which has this warning too.
     for (const url of settings['allow-plaintext'] === undefined ? (configuration.plaintextUrls ?? []) : []) {
       warnOnce(
@@ -43,6 +42,7 @@ export function configure(options: OpenMemberOptions): ServerConfiguration {
     const isOptedIn = (settings['election-timeout-min'] ?? own['election-timeout-min']) !== undefined;
     return {
       ...(isOptedIn ? configuration : patient),
+      warnings: texts,
       ...(clusterSecret !== undefined && { clusterSecret }),
       ...(listenClientUrls.length === 0 ? { listenClientUrls: [] } : {}),
       ...(members === undefined ? { listenPeerUrls: [] } : {}),

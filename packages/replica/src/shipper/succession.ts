@@ -66,7 +66,7 @@ export class Succession {
     const { logger = this.#driver.logger, bucket } = this.#options;
     const own = flags({ cluster: claim.replacedId.toString(16) });
     const message = advice`the restored cluster ${claim.clusterId.toString(16)} also backs up to ${bucket.url}. A restore of this cluster now needs ${own}`;
-    logger.warn(...logged({}, message));
+    logger.warn(...logged({ standing: 'shared-backup' }, message));
   }
 
   #warnOfReuse(lasts: readonly (Stored | undefined)[], revision: number): void {
@@ -74,7 +74,7 @@ export class Succession {
     if (highest <= revision) return;
     const { logger = this.#driver.logger, bucket } = this.#options;
     const message = advice`goes on from revision ${revision}, but ${bucket.url} shows that an earlier cluster has reached ${highest}, so revisions and fencing tokens are given out again. A restore with a larger ${flag('bump-revision')} avoids that`;
-    logger.warn(...logged({}, message));
+    logger.warn(...logged({ standing: 'reused-revisions' }, message));
   }
 
   /** The last object of a cluster's newest chain. */

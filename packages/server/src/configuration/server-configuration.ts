@@ -96,6 +96,8 @@ export type ServerConfiguration = Required<
   readonly peerUrlAlias?: string;
   /** The variables and lines that have set options. */
   readonly origins?: Origins;
+  /** Warnings about this configuration, for `quorate doctor`. The member does not log them. */
+  readonly warnings?: readonly string[];
   /** With `initialClusterState` `auto`, the ids count only if `initialCluster` names this member. */
   readonly memberId: MemberId;
   readonly clusterId: bigint;

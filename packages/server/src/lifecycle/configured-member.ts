@@ -151,7 +151,10 @@ async function openStore(
   { clock, logger, metrics, budget: { bytes, counts } }: MemberHost,
 ): Promise<Store> {
   const opened = await openEngine(name, directory, { logBytes: engineLogBytes });
-  opened.onWarning?.((warning) => logger.warn({ err: warning.cause }, warning.message));
+  opened.onWarning?.((warning) => {
+    const isLasting = 'isLasting' in warning && warning.isLasting === true;
+    logger.warn({ err: warning.cause, ...(isLasting && { standing: 'engine' }) }, warning.message);
+  });
   const engine = new MeasuredEngine(opened, clock, metrics);
   try {
     return Store.open(engine, {

@@ -78,3 +78,9 @@ test('only administrators see the settings in a report', async () => {
     assert.equal(report.includes('client-crl-file'), name === 'root');
   }
 });
+
+test('doctor reports a risky configuration, which the member mentions only at its start', async () => {
+  await using member = await open('risky', { 'backup-dir': join(directory, 'risky', 'backups') });
+  const { stdout } = await run(member.clientUrls, 'doctor');
+  assert.match(stdout, /^log +risky +warning .*backup-dir.* is inside/m);
+});

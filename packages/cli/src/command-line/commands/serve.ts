@@ -109,7 +109,12 @@ async function serve(flags: readonly string[], given: ServeOptions, cli: Invocat
   void signals.second.then(() => forceExit(1));
   const stopWanted = isSupervised ? superviseMember(signals) : signals.first;
   const run: Run = async (until, hooks) =>
-    runMember(configuration, { ...hooks, logger }, until, isSupervised ? reportToSupervisor : null);
+    runMember(
+      { ...configuration, warnings },
+      { ...hooks, logger },
+      until,
+      isSupervised ? reportToSupervisor : null,
+    );
   try {
     const isAuto = configuration.initialClusterState === 'auto';
     if (isAuto && configuration.forceNewCluster) {

@@ -37,7 +37,9 @@ export async function restartAlone(options: RestartAloneOptions): Promise<void> 
     forced === null
       ? advice`${setting('force-new-cluster')} has nothing to do`
       : `this member is now the only one of the new cluster ${forced.clusterId.toString(16)}`;
-  logger.warn(...logged(fields, advice`${outcome}; omit it at the next start`));
+  logger.warn(
+    ...logged({ ...fields, standing: 'force-new-cluster' }, advice`${outcome}; omit it at the next start`),
+  );
 }
 
 /** Earlier releases did not record their starts, so their recovery counts. */

@@ -14,6 +14,8 @@ type CheckedMember = {
   readonly security: MemberSecurity;
   readonly tokens: Tokens;
   readonly warnings: StandingWarnings;
+  /** What the start has warned about in the configuration, as far as it still holds. */
+  readonly mistakes: () => readonly string[];
 };
 
 /** What a member knows about its own settings and troubles. Call `stop` at the end. */
@@ -57,7 +59,7 @@ export class Checkup {
         initialClusterState === 'auto' &&
         isListedAlone &&
         replica.status().configuration.addresses.length > 1,
-      warnings: warnings.list(),
+      warnings: [...this.#member.mistakes(), ...warnings.list()],
     });
     return [...present, ...this.#trends.concerns()];
   }
