@@ -140,7 +140,7 @@ describe('a data directory', () => {
       const disk = await usedDisk(3, seed);
       const fileSystem = new MemoryFileSystem(disk);
       await fileSystem.makeDirectory(`${dataPath}/durability`);
-      const file = await fileSystem.open(`${dataPath}/durability/1.log`, 'create');
+      const file = await fileSystem.open(`${dataPath}/durability/0000000000000001.wal`, 'create');
       await file.close();
       await fileSystem.syncDirectory(`${dataPath}/durability`);
       await DataDirectory.discard(fileSystem, dataPath);

@@ -153,11 +153,13 @@ export class DataDirectory {
 
   /**
    * Deletes the data of a member that must never run again, so that the directory can have another owner. If the process
-   * ends meanwhile, the next `open` deletes the rest. Rejects as `open` does.
+   * ends meanwhile, the next `open` deletes the rest. Every file in `state/` counts as data, because the engine may be
+   * the caller's own. Rejects as `open` does.
    */
   static async discard(fileSystem: FileSystem, path: string): Promise<void> {
     const lock = await takeLock(fileSystem, path);
     try {
+      await removeMatching(fileSystem, path, 'state', /./);
       await markDiscarded(fileSystem, path);
       await finishDiscarding(fileSystem, path);
     } finally {
@@ -230,6 +232,17 @@ export class DataDirectory {
   /** Releases the lock. Close everything in the directory first. */
   async close(): Promise<void> {
     await this.#lock.release();
+  }
+}
+
+/** Like `DataDirectory.discard` for a member with a built-in engine: files that it has not written stay in `state/` too. */
+export async function discardMember(fileSystem: FileSystem, path: string): Promise<void> {
+  const lock = await takeLock(fileSystem, path);
+  try {
+    await markDiscarded(fileSystem, path);
+    await finishDiscarding(fileSystem, path);
+  } finally {
+    await lock.release();
   }
 }
 
@@ -326,17 +339,41 @@ async function markDiscarded(fileSystem: FileSystem, path: string): Promise<void
   }
 }
 
+const logFiles = /^(\d{16}\.wal|spare\.tmp)$/;
+
+/** The data in each part. Other files are an operator's, or temporary ones that the next start removes. */
+const ownFiles = {
+  log: logFiles,
+  snapshot: /^\d{16}-\d{16}[-.]/,
+  state: /^(store\.sqlite(-wal|-shm|-journal)?|(data|lock)\.mdb|index(\.new)?)$/,
+  durability: logFiles,
+};
+
+async function removeMatching(
+  fileSystem: FileSystem,
+  path: string,
+  part: string,
+  names: RegExp,
+): Promise<void> {
+  if (!(await listIfPresent(fileSystem, path)).includes(part)) return;
+  const directory = `${path}/${part}`;
+  try {
+    for (const name of await fileSystem.list(directory)) {
+      if (names.test(name)) await fileSystem.remove(`${directory}/${name}`);
+    }
+    // Also if it is empty: an interrupted attempt may have removed the names, and not durably.
+    await fileSystem.syncDirectory(directory);
+  } catch (error) {
+    throw toStorageError(error, 'discarding the data in', path);
+  }
+}
+
 /** Deletes discarded data. The mark goes last, and only when the rest is durably gone. */
 async function finishDiscarding(fileSystem: FileSystem, path: string): Promise<void> {
   const mark = discardMark(path);
-  const present = new Set(await listIfPresent(fileSystem, path));
-  if (!present.has(mark.slice(path.length + 1))) return;
+  if (!(await listIfPresent(fileSystem, path)).includes(mark.slice(path.length + 1))) return;
+  for (const [part, names] of Object.entries(ownFiles)) await removeMatching(fileSystem, path, part, names);
   try {
-    for (const directory of partsOf(path).filter((each) => present.has(each.slice(path.length + 1)))) {
-      for (const name of await fileSystem.list(directory)) await fileSystem.remove(`${directory}/${name}`);
-      // Also if it is empty: an interrupted attempt may have removed the names, and not durably.
-      await fileSystem.syncDirectory(directory);
-    }
     await removeIfPresent(fileSystem, identityPath(path));
     await fileSystem.syncDirectory(path);
     await fileSystem.remove(mark);
@@ -346,7 +383,7 @@ async function finishDiscarding(fileSystem: FileSystem, path: string): Promise<v
 }
 
 /** Creates a directory and its missing parents. Their names are not durable yet. */
-export async function createDirectories(fileSystem: FileSystem, path: string): Promise<void> {
+async function createDirectories(fileSystem: FileSystem, path: string): Promise<void> {
   const parent = dirname(path);
   try {
     await fileSystem.makeDirectory(path);

@@ -3,5 +3,5 @@ export { formatVersionMax } from './identity-file.ts';
 export { collectPassedDataWith } from './young-garbage.ts';
 export { diskErrorCode } from './storage-error.ts';
 export { crc32 } from 'node:zlib';
-export { createDirectories, setAsideMember } from './data-directory.ts';
+export { discardMember, setAsideMember } from './data-directory.ts';
 export { findLog } from './recovery.ts';

@@ -1,5 +1,6 @@
 import { findOwn } from '@quorate/replica/internal';
 import { DataDirectory, type FileSystem, inspectLog } from '@quorate/storage';
+import { discardMember } from '@quorate/storage/internal';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ask, type JoinOptions } from './join-cluster.ts';
 
@@ -40,7 +41,7 @@ export async function discardFalseStart(options: FalseStartOptions): Promise<voi
     return [added.address, ...added.peers].every(({ id }) => id !== identity.memberId);
   });
   if (!isReplaced) return;
-  await DataDirectory.discard(fileSystem, dataDir);
+  await discardMember(fileSystem, dataDir);
   logger.info({}, `joining as a new member: deleted what a refused start had written to ${dataDir}`);
 }
 

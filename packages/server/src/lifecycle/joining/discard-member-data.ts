@@ -1,4 +1,5 @@
 import { DataDirectory } from '@quorate/storage';
+import { discardMember } from '@quorate/storage/internal';
 import { NodeFileSystem } from '@quorate/storage/node';
 import { toServerError } from '../to-server-error.ts';
 
@@ -17,7 +18,7 @@ export async function ownerOf(dataDir: string): Promise<bigint | null> {
  */
 export async function discardMemberData(dataDir: string): Promise<void> {
   try {
-    await DataDirectory.discard(new NodeFileSystem(), dataDir);
+    await discardMember(new NodeFileSystem(), dataDir);
   } catch (error) {
     throw toServerError(error);
   }

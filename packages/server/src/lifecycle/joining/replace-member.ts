@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type Random, ReplicaError } from '@quorate/replica';
 import { DataDirectory, type FileSystem, StorageError } from '@quorate/storage';
-import { setAsideMember } from '@quorate/storage/internal';
+import { discardMember, setAsideMember } from '@quorate/storage/internal';
 import { logSizes } from '../../configuration/log-sizes.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import { ServerError } from '../../server-error.ts';
@@ -53,7 +53,7 @@ export async function replaceMember({ kind, reason, failure }: Loss, options: Re
     const moved = await setAsideMember(fileSystem, path);
     logger.warn({}, `the damaged data is kept in ${moved.join(', ')}: check the disk`);
   } else {
-    await DataDirectory.discard(fileSystem, path);
+    await discardMember(fileSystem, path);
     logger.info({}, `${reason}: its old data in ${path} was deleted`);
   }
   const { segmentMaxBytes } = logSizes(configuration);
