@@ -108,10 +108,10 @@ test('two spellings of an IPv6 address are one address', () => {
   assert.ok(!sameUrl('https://[fd00::10]:2380', 'https://[fd00::1]:2380'));
 });
 
-test('a reader of the backup need not be a member', () => {
-  const list = '--initial-cluster=n1=https://192.0.2.1:2380,n2=https://192.0.2.2:2380';
+test('a reader of the backup needs no entry of its own', () => {
+  const list = '--initial-cluster=n1=https://127.0.0.1:2380,n2=https://127.0.0.2:2380';
   const flags = ['--cluster-secret-file=secret', list, '--backup-url=s3://backups/a'];
-  assert.throws(() => parse(...flags), /no member/);
+  assert.throws(() => parse(...flags), /fits several/);
   const sources = { flags, environment: {}, readFile: () => assert.fail(), isForAnyMember: true };
   assert.equal(parseConfiguration(sources).configuration.continuousBackup?.url, 's3://backups/a');
 });
