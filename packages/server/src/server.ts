@@ -137,18 +137,8 @@ async function start(
   const audit = await openAuditLog(configuration, host, parts);
   const mistakes = findMistakes(configuration, replica, logger);
 
-  const running = {
-    configuration,
-    replica,
-    host,
-    security,
-    warnings,
-    mistakes,
-    backup,
-    tokens,
-    audit,
-    parts,
-  };
+  const services = { security, backup, tokens, audit };
+  const running = { configuration, replica, host, warnings, mistakes, parts, ...services };
   const api = await serveClients(running, ports);
   const ready = publish(running, api, clientListener.urls);
   scheduleBackups(running);
