@@ -7,12 +7,13 @@ import { Gateway } from './gateway/gateway.ts';
 import { GrpcServer } from './grpc/grpc-server.ts';
 import { HandshakeGate } from './grpc/handshake-gate.ts';
 import { openHttp } from './http/http-api.ts';
+import { PlainApi } from './plain/plain-api.ts';
 
 /** The most calls at a time on one connection. */
 const connectionCallsMax = 2_048;
 /** A request in JSON may be larger by this factor, because it has bytes in base64. */
 const jsonExpansion = 1.5;
-/** The time that a client of the JSON gateway has to send a request, in milliseconds. */
+/** The time that a client of HTTP has to send a request, in milliseconds. */
 const bodyTimeoutMs = 10_000;
 /** The value is etcd's. */
 const keepaliveIntervalMs = 2 * 60 * 60 * 1000;
@@ -26,7 +27,7 @@ export function openClientPort(context: FrontContext): Front {
   const limits = { clock, memory, messageMaxBytes, connectionCallsMax, keepaliveIntervalMs };
   const bodyMaxBytes = jsonExpansion * messageMaxBytes;
   const gateway = new Gateway(methods, methodDescriptions, { clock, memory, bodyMaxBytes, bodyTimeoutMs });
-  const http = openHttp(context, gateway);
+  const http = openHttp(context, gateway, new PlainApi(context, bodyTimeoutMs));
   const http2 = new HandshakeGate(api.gate, new GrpcServer(methods, { ...limits, http }));
   return new ClientPort({ clock, connections, http1: http, http2, silenceMaxMs });
 }

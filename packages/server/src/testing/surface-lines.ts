@@ -7,6 +7,7 @@ import { prefixes } from '../fronts/gateway/gateway.ts';
 import { consolePath } from '../fronts/http/console-pages.ts';
 import { probes } from '../fronts/http/health.ts';
 import { plainPaths } from '../fronts/http/http-api.ts';
+import { keyMethods, keysPath } from '../fronts/plain/plain-request.ts';
 import { createLogger } from '../observability/logging/create-logger.ts';
 import { durationMetrics } from '../observability/metrics/duration-metrics.ts';
 import { memberMetrics } from '../observability/metrics/member-metrics.ts';
@@ -38,6 +39,7 @@ function routeLines(): string[] {
     ...each.map(([name]) => `${path}/${name}`),
   ]);
   return [
+    ...keyMethods.map((method) => `route ${method} ${keysPath}`),
     ...[...plainPaths, consolePath, ...checks].map((path) => `route GET ${path}`),
     ...[...gatewayRoutes].map(([path, method]) => `route POST ${path}: ${method}`),
     `route prefixes: ${prefixes.source}`,

@@ -4,13 +4,13 @@ import {
   type ApiMethod,
   type FairPool,
   gatewayRoutes,
-  noRoomForAnswer,
   Reservation,
   toApiError,
 } from '@quorate/api/internal';
 import type { MethodDescription } from '@quorate/protocol';
 import { fromJson, JsonFormatError, jsonText, methodShapes, parseJson } from '@quorate/protocol/json';
 import { type Clock, ReadTurns } from '@quorate/replica';
+import { writeAnswer } from './answer-writer.ts';
 import { HttpCall } from './http-call.ts';
 import { failureOf, streamFailureOf } from './http-failure.ts';
 import { readBody, readObjects } from './request-body.ts';
@@ -33,11 +33,6 @@ type JsonMethod = {
   /** Works in steps, because the response may be long. */
   readonly decodeResponse: (bytes: Uint8Array) => ReturnType<typeof jsonText>;
 };
-
-/** Such answers take no memory of the pool. A larger one takes twice its size: as protobuf, and as text. */
-const smallAnswerBytes = 16 * 1024;
-/** The time in which a client must read something of a large answer, in milliseconds. */
-const unreadMaxMs = 60_000;
 
 /** The path of etcd's gateway, and its path before etcd 3.4. */
 export const prefixes = /^\/v3(beta)?\//;
@@ -103,7 +98,8 @@ export class Gateway {
     // A request stays in memory while its call waits, such as for a leader.
     const held = new Reservation(memory, call.connection);
     const readOne = async (): Promise<Uint8Array> => {
-      const bytes = encodeRequest(await readBody(request, { ...limits, clock, timeoutMs: bodyTimeoutMs }));
+      const body = await readBody(request, { ...limits, clock, timeoutMs: bodyTimeoutMs });
+      const bytes = encodeRequest(body.toString('utf8'));
       held.resize(bytes.length);
       return bytes;
     };
@@ -112,14 +108,10 @@ export class Gateway {
     /** Passes answers to `send` as JSON, and waits until the client has room for more. */
     const write = async (answers: readonly Uint8Array[], send: (texts: string[]) => void): Promise<void> => {
       const bytes = answers.reduce((sum, { length }) => sum + length, 0);
-      const isLarge = bytes > smallAnswerBytes;
-      if (isLarge && !unread.tryResize(2 * bytes)) throw noRoomForAnswer();
-      response.isReserved = isLarge;
       const turn = { deadlineMs: Infinity, signal, caller };
-      send(await Promise.all(answers.map(async (each) => this.#turns.run(decodeResponse(each), turn))));
-      if (response.writableNeedDrain || (isLarge && response.writableEnded)) await drained(response, isLarge);
-      response.isReserved = false;
-      unread.resize(0);
+      await writeAnswer(response, unread, bytes, async () =>
+        send(await Promise.all(answers.map(async (each) => this.#turns.run(decodeResponse(each), turn)))),
+      );
     };
     try {
       if (method.kind === 'unary') {
@@ -141,7 +133,6 @@ export class Gateway {
       response.end();
     } finally {
       held.resize(0);
-      unread.resize(0);
     }
   }
 }
@@ -181,23 +172,6 @@ function answerPart(response: HttpResponse, texts: readonly string[]): void {
   if (response.destroyed) return;
   if (!response.headersSent) response.writeHead(200, headers);
   if (texts.length > 0) response.write(texts.map((text) => `{"result":${text}}\n`).join(''));
-}
-
-/** Resolves when the connection has room again, the response has left, or the connection is closed. */
-async function drained(response: HttpResponse, hasTimeLimit: boolean): Promise<void> {
-  // In HTTP/1.1, a response that waits behind another does not hear that the connection has closed. In HTTP/2 it does,
-  // and its stream has a time limit of its own.
-  const socket = response.req.httpVersionMajor === 1 ? response.req.socket : null;
-  if (response.destroyed || socket?.destroyed === true) return;
-  const { promise, resolve } = Promise.withResolvers<void>();
-  response.once('drain', resolve).once('close', resolve);
-  // The HTTP server closes a connection at its timeout.
-  if (hasTimeLimit) socket?.setTimeout(unreadMaxMs);
-  socket?.once('close', resolve);
-  await promise;
-  response.off('drain', resolve).off('close', resolve);
-  if (hasTimeLimit) socket?.setTimeout(0);
-  socket?.off('close', resolve);
 }
 
 const headers = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' };

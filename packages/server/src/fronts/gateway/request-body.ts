@@ -19,9 +19,11 @@ export async function readBody(
     reservation,
     clock,
     timeoutMs,
-  }: BodyLimits & { readonly clock: Clock; readonly timeoutMs: number },
-): Promise<string> {
-  const { promise, resolve, reject } = Promise.withResolvers<string>();
+    tooLarge = () =>
+      new ApiError('resource-exhausted', `the request is larger than ${maxBytes} bytes`, 'none'),
+  }: BodyLimits & { readonly clock: Clock; readonly timeoutMs: number; readonly tooLarge?: () => ApiError },
+): Promise<Buffer> {
+  const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
   const body = new ByteQueue();
   const timer = clock.setTimer(timeoutMs, () => {
     reject(new ApiError('deadline-exceeded', `the request was not complete after ${timeoutMs} ms`, 'none'));
@@ -30,16 +32,14 @@ export async function readBody(
     try {
       body.add(chunk);
       reservation.resize(body.roomBytes);
-      if (body.bytes.length > maxBytes) {
-        throw new ApiError('resource-exhausted', `the request is larger than ${maxBytes} bytes`, 'none');
-      }
+      if (body.bytes.length > maxBytes) throw tooLarge();
     } catch (error) {
       reject(error);
     }
   };
   const breakOff = (): void => reject(new ApiError('cancelled', 'the client has gone', 'none'));
   request.on('data', receive);
-  request.once('end', () => resolve(body.bytes.toString('utf8')));
+  request.once('end', () => resolve(body.bytes));
   request.once('error', breakOff);
   request.once('close', breakOff);
   try {

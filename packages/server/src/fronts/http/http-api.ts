@@ -1,6 +1,8 @@
 import { etcdVersion } from '@quorate/api/internal';
 import type { Gateway } from '../gateway/gateway.ts';
 import type { Front, FrontContext } from '../front.ts';
+import type { PlainApi } from '../plain/plain-api.ts';
+import { keysPath } from '../plain/plain-request.ts';
 import { type Answer, json } from './answer.ts';
 import { ConsolePages } from './console-pages.ts';
 import { HttpServer } from './http-server.ts';
@@ -18,8 +20,8 @@ const notGrpc = json(415, {
   code: 12,
 });
 
-/** Serves HTTP like etcd: the JSON gateway, and all that `openProbes` serves. Browsers also get the console. */
-export function openHttp(context: FrontContext, gateway: Gateway): HttpServer {
+/** Serves keys as plain HTTP, etcd's JSON gateway, and all that `openProbes` serves. Browsers also get the console. */
+export function openHttp(context: FrontContext, gateway: Gateway, plain: PlainApi): HttpServer {
   const { cors, hostWhitelist, console: hasConsole } = context.configuration;
   const webAccess = new WebAccess({ allowedOrigins: cors, allowedHosts: hostWhitelist }, () =>
     hasConsole ? memberOrigins(context.member).map(({ origin }) => origin) : [],
@@ -27,9 +29,11 @@ export function openHttp(context: FrontContext, gateway: Gateway): HttpServer {
   const pages = hasConsole ? new ConsolePages(context.member) : null;
   return new HttpServer(async (request, response) => {
     const [path] = targetOf(request);
+    const isKey = path.startsWith(keysPath);
     // No preflight allows a page to make a gRPC call, for which the browser's certificate would be a login.
-    const instead = context.api.methods.has(path) ? notGrpc : webAccess.check(request, response);
+    const instead = context.api.methods.has(path) ? notGrpc : webAccess.check(request, response, isKey);
     if (instead !== null) send(response, instead);
+    else if (isKey) await plain.handle(request, response);
     else if (gateway.serves(path)) await gateway.handle(request, response, path);
     else send(response, (await pages?.answer(request, path)) ?? (await answer(request, context)));
   }, context);

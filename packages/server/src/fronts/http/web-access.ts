@@ -10,10 +10,12 @@ export type WebAccessOptions = {
   readonly allowedHosts: readonly string[];
 };
 
-/** The headers are etcd's. */
+/** etcd's headers, and those of conditions and of server-sent events. */
 const corsHeaders = {
   'access-control-allow-methods': 'POST, GET, OPTIONS, PUT, DELETE',
-  'access-control-allow-headers': 'accept, content-type, authorization',
+  'access-control-allow-headers':
+    'accept, content-type, authorization, if-match, if-none-match, last-event-id',
+  'access-control-expose-headers': 'etag, quorate-outcome',
 };
 
 /**
@@ -36,18 +38,24 @@ export class WebAccess {
 
   /**
    * Returns the response to a refused or preflight request, or null if the request may be handled. Adds the headers
-   * that let a page of an allowed origin read the response.
+   * that let a page of an allowed origin read the response. At the path of a key, every method reaches data, not only POST.
    */
-  check(request: HttpRequest, response: HttpResponse): Answer | null {
+  check(request: HttpRequest, response: HttpResponse, isKey = false): Answer | null {
     const host = hostName(request.headers.host ?? '');
     // With TLS, a browser has checked the name against the certificate.
     if (!('encrypted' in request.socket) && !isAllowed(this.#options.allowedHosts, host)) {
       return refusal(421, `this member is not called ${host}; allow the name with --host-whitelist`);
     }
     const origin = originOf(request);
+    if (isKey && origin === null && this.#mayBeForeignName(request, host)) {
+      return refusal(
+        403,
+        `browsers may not read keys under the name ${host}; allow it with --host-whitelist`,
+      );
+    }
     if (origin === null || this.#isOwnPage(request, host)) return null;
     if (!isAllowed(this.#options.allowedOrigins, origin) && !this.#isPageOfMember(request, origin, host)) {
-      if (request.method !== 'POST') return null;
+      if (request.method !== 'POST' && !isKey) return null;
       return refusal(403, `pages of the origin ${origin} may not call this member; allow them with --cors`);
     }
     for (const [name, value] of Object.entries(corsHeaders)) response.setHeader(name, value);
@@ -69,6 +77,16 @@ export class WebAccess {
     const isSameHost = /^https?:\/\/(.*)$/.exec(headers.origin ?? '')?.[1] === headers.host?.toLowerCase();
     // No name leads elsewhere if it is an address, or if the operator has stated it.
     return isSameHost && (isIP(host) !== 0 || this.#options.allowedHosts.includes(host));
+  }
+
+  /**
+   * A page whose name has come to lead to this member sends its GET without an origin and without `Sec-Fetch-Mode`. It
+   * cannot remove `Accept-Language`, which other clients do not send, except for the `fetch` of Node.js, which has both.
+   */
+  #mayBeForeignName({ headers, socket }: HttpRequest, host: string): boolean {
+    if ('encrypted' in socket || headers['sec-fetch-mode'] !== undefined) return false;
+    if (isIP(host) !== 0 || isLocal(host) || this.#options.allowedHosts.includes(host)) return false;
+    return headers['accept-language'] !== undefined || (headers['user-agent'] ?? '').includes('Gecko');
   }
 
   /** Whether the page is the console of a member of this cluster, which goes on here when that member fails. */

@@ -1,0 +1,46 @@
+import { noRoomForAnswer, type Reservation } from '@quorate/api/internal';
+import type { HttpResponse } from '../http-messages.ts';
+
+/** Such answers take no memory of the pool. A larger one takes twice its size: as protobuf, and as text. */
+const smallAnswerBytes = 16 * 1024;
+/** The time in which a client must read something of a large answer, in milliseconds. */
+const unreadMaxMs = 60_000;
+
+/**
+ * Reserves memory for an answer of about `bytes`, calls `send`, and waits until the client has room for more. Rejects with
+ * an ApiError if there is no memory.
+ */
+export async function writeAnswer(
+  response: HttpResponse,
+  unread: Reservation,
+  bytes: number,
+  send: () => Promise<void> | void,
+): Promise<void> {
+  const isLarge = bytes > smallAnswerBytes;
+  if (isLarge && !unread.tryResize(2 * bytes)) throw noRoomForAnswer();
+  response.isReserved = isLarge;
+  try {
+    await send();
+    if (response.writableNeedDrain || (isLarge && response.writableEnded)) await drained(response, isLarge);
+  } finally {
+    response.isReserved = false;
+    unread.resize(0);
+  }
+}
+
+/** Resolves when the connection has room again, the response has left, or the connection is closed. */
+async function drained(response: HttpResponse, hasTimeLimit: boolean): Promise<void> {
+  // In HTTP/1.1, a response that waits behind another does not hear that the connection has closed. In HTTP/2 it does,
+  // and its stream has a time limit of its own.
+  const socket = response.req.httpVersionMajor === 1 ? response.req.socket : null;
+  if (response.destroyed || socket?.destroyed === true) return;
+  const { promise, resolve } = Promise.withResolvers<void>();
+  response.once('drain', resolve).once('close', resolve);
+  // The HTTP server closes a connection at its timeout.
+  if (hasTimeLimit) socket?.setTimeout(unreadMaxMs);
+  socket?.once('close', resolve);
+  await promise;
+  response.off('drain', resolve).off('close', resolve);
+  if (hasTimeLimit) socket?.setTimeout(0);
+  socket?.off('close', resolve);
+}

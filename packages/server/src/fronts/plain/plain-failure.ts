@@ -1,0 +1,35 @@
+import { ApiError, authErrors, replicaErrors, storeErrors } from '@quorate/api/internal';
+import { failureOf } from '../gateway/http-failure.ts';
+
+/** A request without effect, for which HTTP has a more exact status than gRPC. */
+export class Refusal extends ApiError {
+  readonly httpStatus: number;
+
+  constructor(httpStatus: number, message: string) {
+    super('invalid-argument', message, 'none');
+    this.httpStatus = httpStatus;
+  }
+}
+
+const startAgain = 'read the keys again, and go on from there';
+
+/** By the messages of the API, which never change, because etcd's clients compare them. */
+const translations = new Map<string, readonly [status: number, message?: string]>([
+  [authErrors['not-logged-in'].message, [401, 'log in with a user and a password, or send a bearer token']],
+  [authErrors['authentication-failed'].message, [401]],
+  [storeErrors['auth-revision-old'].message, [401, 'the login has ended; log in again']],
+  [storeErrors['not-a-number'].message, [409]],
+  [storeErrors.overflow.message, [409]],
+  [storeErrors.compacted.message, [410, `the revision has been compacted; ${startAgain}`]],
+  [storeErrors['future-revision'].message, [410, `this cluster has no such revision; ${startAgain}`]],
+  [replicaErrors['request-too-large'].message, [413]],
+  [replicaErrors.learner.message, [503]],
+  [storeErrors['no-space'].message, [507]],
+]);
+
+/** The status and the JSON with which a failure is answered. */
+export function plainFailureOf(error: ApiError): { readonly status: number; readonly json: string } {
+  const usual = (error instanceof Refusal ? error : failureOf(error)).httpStatus;
+  const [status, message = error.message] = translations.get(error.message) ?? [usual];
+  return { status, json: JSON.stringify({ error: message }) };
+}
