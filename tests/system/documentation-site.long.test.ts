@@ -47,6 +47,7 @@ test('the documentation is a site whose links lead somewhere, and which needs no
   await context.test('the search finds the right page first', { skip: noBrowser }, async () => {
     const expected = {
       delete: '/below/api/quorate/classes/QuorateClient.html#delete',
+      curl: '/below/guides/any-language.html#curl',
       retry: '/below/getting-started/concepts.html#retry',
       compaction: '/below/getting-started/concepts.html#history-and-compaction',
       TTL: '/below/getting-started/concepts.html#ttl-and-leases',
