@@ -46,6 +46,10 @@ export class StreamContext {
     return this.#incoming.sendsParts === true;
   }
 
+  get login(): Author | undefined {
+    return this.#incoming.login;
+  }
+
   metadata(name: string): string | null {
     return this.#incoming.metadata(name);
   }
