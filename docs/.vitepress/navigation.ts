@@ -23,6 +23,7 @@ const sections: readonly Section[] = [
   {
     text: 'Application guides',
     pages: [
+      'docs/guides/any-language.md',
       'docs/guides/nodejs.md',
       'packages/client/README.md',
       'docs/guides/watches.md',
@@ -30,6 +31,7 @@ const sections: readonly Section[] = [
       'docs/guides/locks.md',
       'docs/guides/jobs.md',
       'packages/adapters/README.md',
+      'docs/guides/recipes.md',
       'docs/guides/embedded-deployment.md',
       'docs/guides/embedded-operations.md',
       'docs/guides/testing-your-code.md',
