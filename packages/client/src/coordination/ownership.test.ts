@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { grpcStatus } from '@quorate/grpc/client';
+import { systemClock } from '../clock.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { FakeCluster, type Fault, toPut } from '../testing/index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
@@ -42,6 +43,31 @@ test('a wait for a lock continues after an outage', async () => {
   assert.deepEqual(
     member.calls.filter((call) => call === 'Txn' || call === 'Range'),
     ['Txn', 'Txn', 'Txn', 'Txn', 'Range'],
+  );
+});
+
+test('a lock backs off while its requests have an unknown outcome', async () => {
+  await using cluster = await FakeCluster.start(1);
+  const delaysMs: number[] = [];
+  const setTimer = (delayMs: number, callback: () => void) => {
+    delaysMs.push(delayMs);
+    return systemClock.setTimer(delayMs, callback);
+  };
+  await using client = new QuorateClient({
+    endpoints: cluster.endpoints,
+    timeoutMs: 600_000,
+    retry: { retriesMax: 0, baseMs: 14, maxMs: 100 },
+    clock: { ...systemClock, setTimer },
+    random: () => 0,
+  });
+  const lost: Fault = { kind: 'status', code: grpcStatus.internal, details: 'lost', outcome: 'unknown' };
+  cluster.member(0).faults.push(lost, lost, lost);
+  await using lock = await client.lock('job', { ttlSeconds: 3_600 });
+  assert.ok(lock.fencingToken > 0);
+  const backoffsMs = [7, 14, 28];
+  assert.deepEqual(
+    delaysMs.filter((delayMs) => backoffsMs.includes(delayMs)),
+    backoffsMs,
   );
 });
 

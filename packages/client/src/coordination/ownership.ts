@@ -325,7 +325,7 @@ export class Ownership {
 
   /** Creates the key, if it is free. After an unknown outcome it tries again, because the condition prevents a second creation. */
   async #enter(value: Bytes, signal: AbortSignal): Promise<void> {
-    for (;;) {
+    for (let retry = 1; ; retry += 1) {
       try {
         const { succeeded, revision, results } = await this.#client
           .transaction()
@@ -347,6 +347,7 @@ export class Ownership {
         }
         if (!(error instanceof QuorateError && error.code === 'unknown-outcome')) throw error;
       }
+      await this.#caller.sender.pauses.before(retry, signal);
     }
   }
 
