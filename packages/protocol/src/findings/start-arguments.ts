@@ -86,5 +86,7 @@ export function clientUrlOf(peer: URL): string {
 export function parseMemberUrl(text: string): URL | null {
   const url = URL.canParse(text) ? new URL(text) : null;
   const isComplete = url !== null && /^https?:$/.test(url.protocol) && url.port !== '';
-  return isComplete && url.origin === text.replace(/\/$/, '') ? url : null;
+  return isComplete && url.origin === text.replace(/\/$/, '').replace(/\[[^\]]*\]/, url.hostname)
+    ? url
+    : null;
 }
