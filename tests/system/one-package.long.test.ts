@@ -168,9 +168,7 @@ test('npm install -g of a git URL gives the command', async () => {
   );
 });
 
-const skipYarn = process.env['QUORATE_TEST_SHORT'] !== undefined && 'it builds a third clone';
-
-test('Yarn 1 installs a git URL', { skip: skipYarn }, async () => {
+test('Yarn 1 installs a git URL', async () => {
   const tool = await installInto(at('yarn'), ['--ignore-scripts', 'yarn@1.22.22']);
   const project = at('with-yarn');
   await mkdir(project);
