@@ -67,6 +67,7 @@ export class LockHolder {
         this.#records.turns.push({ client: name, token, askedUs, toldUs: kernel.nowUs });
         this.#mayStall();
         await process.sleep(random.integer(this.#plan.holdMaxMs));
+        this.#sendOutside(token, 0);
         return { client: name, token, endedUs: kernel.nowUs };
       },
       options,
@@ -122,8 +123,7 @@ export class LockHolder {
     for (let acts = random.between(1, actsMax); acts > 0; acts -= 1) {
       this.#mayStall();
       await process.sleep(random.integer(holdMaxMs));
-      // The message may be late, and arrive when another client holds the lock.
-      kernel.schedule(random.integer(200_000), () => this.#outside.act(name, token));
+      this.#sendOutside(token, random.integer(200_000));
       if ('proclaim' in holder && random.chance(0.5))
         await this.#proclaim(holder, `${name}.${token}.${acts}`);
       else await this.#write(holder, guardedValue(toText(holder.key), token, acts));
@@ -131,6 +131,14 @@ export class LockHolder {
     if (random.chance(0.3)) return 'kept';
     await ('proclaim' in holder ? holder.resign() : holder.release());
     return 'released';
+  }
+
+  /** A duplicate of the message arrives when the lease could have expired, so often after one of a later holder. */
+  #sendOutside(token: number, delayUs: number): void {
+    const { name, kernel } = this.#program;
+    const arrive = (): void => this.#outside.act(name, token);
+    kernel.schedule(delayUs, arrive);
+    kernel.schedule(delayUs + this.#plan.ttlSeconds * 2_000_000, arrive);
   }
 
   #mayStall(): void {
