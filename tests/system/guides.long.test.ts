@@ -63,7 +63,7 @@ test('ten minutes with Quorate', async () => {
   assert.match(await guide.succeeds(together), /only one of these runs/);
   assert.equal(await guide.succeeds('quorate get color'), 'red');
   assert.match(await guide.succeeds(care), /backup\.snapshot/);
-  assert.match(await guide.succeeds(curl), /"kvs"/);
+  assert.equal(await guide.succeeds(curl), 'red');
 });
 
 test('ten minutes with Quorate: keep others out', async () => {

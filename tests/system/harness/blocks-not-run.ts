@@ -6,7 +6,6 @@ export const blocksNotRun = [
   ['README.md', 'npm install', 'one-package.long.test.ts takes the same steps with its own paths and ports'],
   ['deploy/kubernetes/README.md', 'kubectl exec', 'needs a node with a kubelet'],
   ['docs/operating/containers.md', 'compose down', needsDocker],
-  ['docs/operating/containers.md', 'compose kill', needsDocker],
   ['docs/operating/containers.md', '--profile five', needsDocker],
   ['docs/getting-started/install.md', 'apt install', needsRoot],
   [

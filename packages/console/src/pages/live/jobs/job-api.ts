@@ -3,7 +3,7 @@ import type { Api } from '../../../api/api.ts';
 import { base64OfText, bytesOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
 
-/** A job that processes have scheduled. docs/guides/jobs.md explains its keys. */
+/** A job that processes have scheduled. docs/internals/jobs.md explains its keys. */
 export type Job = {
   readonly name: string;
   readonly expression: string;
