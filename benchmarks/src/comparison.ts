@@ -1,75 +1,46 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { Cluster, type System } from '@quorate/bench';
-import { buildCheckout } from './comparison/built-checkout.ts';
-import { comparisonUsage, parseComparisonOptions } from './comparison/comparison-options.ts';
-import { formatComparison, formatComparisonJson } from './comparison/comparison-report.ts';
-import { runComparison } from './comparison/comparison-run.ts';
-import { buildLoad, installEtcd } from './comparison/go-programs.ts';
-import { UsageError } from './options.ts';
-import { Progress } from './progress.ts';
-import { chooseSystems } from './systems.ts';
+import { describeMachine, type System } from '@quorate/bench';
+import { buildQuorate, thisCheckout } from './comparison/built-quorate.ts';
+import { reportFailure, withRun } from './comparison/command.ts';
+import {
+  type ComparisonOptions,
+  comparisonUsage,
+  parseComparisonOptions,
+} from './comparison/comparison-options.ts';
+import { formatSettings, formatStore } from './comparison/comparison-report.ts';
+import { type RowResult, runComparison } from './comparison/comparison-run.ts';
+import type { Run } from './comparison/deployment.ts';
+import { buildEtcd } from './comparison/go-programs.ts';
 
-/** The space quota of both systems, so that long runs end before they reach it. */
-const quotaBytes = 8 * 2 ** 30;
-
-async function main(): Promise<void> {
-  const options = parseComparisonOptions(process.argv.slice(2));
-  if (options === null) {
-    console.log(comparisonUsage);
-    return;
+async function buildSystems(run: Run, { backup, against, etcd }: ComparisonOptions): Promise<System[]> {
+  const quorate = await buildQuorate(run, thisCheckout);
+  if (backup !== undefined) {
+    return [
+      { ...(await buildQuorate(run, thisCheckout, [`--backup-url=${backup}`])), name: 'quorate, backup' },
+      quorate,
+    ];
   }
-  const program = await buildLoad();
-  if (options.etcd) await installEtcd();
-  const interrupt = new AbortController();
-  const stop = (): void => interrupt.abort(new Error('interrupted'));
-  process.once('SIGINT', stop);
-  process.once('SIGTERM', stop);
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
-  const progress = new Progress(process.stderr);
-  const clusters = new Map<System, Cluster>();
-  try {
-    progress.show('building');
-    const [own, against] = await Promise.all([
-      buildCheckout(join(import.meta.dirname, '../..'), join(directory, 'own')),
-      options.against === undefined ? null : buildCheckout(options.against, join(directory, 'against')),
-    ]);
-    const systems = chooseSystems({ ...options, own, ...(against !== null && { against }) }, [
-      `--quota-backend-bytes=${quotaBytes}`,
-    ]);
-    for (const system of systems) {
-      const { members } = options;
-      const { name } = system;
-      clusters.set(system, await Cluster.start({ directory: join(directory, name), members, system }));
-    }
-    const comparison = await runComparison({
-      options,
-      clusters,
-      directory,
-      program,
-      progress,
-      signal: interrupt.signal,
-    });
-    progress.clear();
-    console.log((options.json ? formatComparisonJson : formatComparison)(options, comparison));
-  } catch (error) {
-    interrupt.signal.throwIfAborted();
-    for (const cluster of clusters.values()) cluster.assertRunning(); // A member that ended explains more.
-    throw error;
-  } finally {
-    progress.clear();
-    await Promise.all([...clusters.values()].map((cluster) => cluster[Symbol.asyncDispose]()));
-    await rm(directory, { recursive: true, force: true });
-  }
+  if (against !== undefined) return [quorate, await buildQuorate(run, against)];
+  return etcd ? [quorate, await buildEtcd()] : [quorate];
 }
 
-main().catch((error: unknown) => {
-  if (error instanceof UsageError) {
-    console.error(`${error.message}\nTry npm run bench -- --help`);
-    process.exitCode = 2;
+async function compare(run: Run, options: ComparisonOptions): Promise<void> {
+  const built = await buildSystems(run, options);
+  const systems = built.map(({ name }) => name);
+  const stores = runComparison(run, built);
+  if (options.json) {
+    const rows: RowResult[] = [];
+    for await (const ofStore of stores) rows.push(...ofStore);
+    console.log(JSON.stringify({ machine: describeMachine(), options, systems, rows }, null, 2));
     return;
   }
-  console.error(error instanceof Error ? `benchmark: ${error.message}` : error);
-  process.exitCode = 1;
-});
+  console.log(formatSettings(options));
+  for await (const rows of stores) console.log(formatStore(systems, rows));
+}
+
+try {
+  const options = parseComparisonOptions(process.argv.slice(2));
+  if (options === null) console.log(comparisonUsage);
+  else await withRun(options, (run) => compare(run, options));
+} catch (error) {
+  reportFailure('bench', error);
+}

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openMember } from 'quorate';
 import { Cluster, describeMachine, keyName, valueOf } from '@quorate/bench';
+import { awaitLeader } from '@quorate/bench/internal';
 import { QuorateClient } from '@quorate/client';
-import { findLeader } from './recovery/member-waits.ts';
 import { measureSpeed, median, type Speed } from './speed.ts';
 import { chooseSystems } from './systems.ts';
 import { table } from './table.ts';
@@ -59,7 +59,7 @@ async function main(): Promise<void> {
   if (system === undefined) throw new Error('there is no system to measure');
   try {
     await using cluster = await Cluster.start({ directory, members: 1, system });
-    await findLeader(cluster.plans);
+    await awaitLeader(cluster, new AbortController().signal);
     await using network = new QuorateClient({ endpoints: cluster.endpoints });
     await using member = await openMember({ dataDir: join(directory, 'embedded') });
     const rows = await compare(member.client, network, cluster.pids[0]);

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rowNames } from '../../benchmarks/src/comparison/loads.ts';
+import { describeFailures } from '../../benchmarks/src/comparison/comparison-report.ts';
+import type { RowResult } from '../../benchmarks/src/comparison/comparison-run.ts';
+import { rowNames } from '../../benchmarks/src/comparison/rows.ts';
 import { missingCommand, runCommand } from './harness/command.ts';
 
 /** Go builds etcd at the first run, which takes a slow machine very long. */
@@ -9,7 +11,7 @@ const timeoutMs = 1_800_000;
 const rows = rowNames.filter((row) => row !== 'idle');
 
 test('npm run bench compares with etcd', { skip: missingCommand('go', 'golang') }, async () => {
-  const options = '--duration=1 --rounds=1 --connections=4 --in-flight=8 --keys=10 --members=1 --json';
+  const options = '--duration=1 --rounds=1 --connections=4 --in-flight=8 --keys=2000 --json';
   const { code, stdout, stderr } = await runCommand(
     process.execPath,
     [
@@ -21,8 +23,13 @@ test('npm run bench compares with etcd', { skip: missingCommand('go', 'golang') 
     { timeoutMs },
   );
   assert.equal(code, 0, stderr);
-  const { systems, figures }: { systems: string[]; figures: { values: (number | null)[] }[] } =
-    JSON.parse(stdout);
+  const { systems, rows: results }: { systems: string[]; rows: RowResult[] } = JSON.parse(stdout);
+  assert.deepEqual(
+    results.map(({ name }) => name),
+    rows,
+  );
+  for (const result of results) assert.equal(describeFailures(result, 0), null, result.name);
+  const figures = results.flatMap((result) => result.figures);
   assert.match(systems.join(), /^quorate pipelined,etcd 3\./);
   assert(figures.length > 0);
   for (const figure of figures) {

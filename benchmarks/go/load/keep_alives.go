@@ -38,7 +38,7 @@ func openKeepAlives(ctx context.Context, client *clientv3.Client, leases int) (k
 }
 
 // sendUntil ends at the first error, because a stream does not survive one.
-func (k keepAlives) sendUntil(_ context.Context, end time.Time, measurement *Measurement) {
+func (k keepAlives) sendUntil(sending context.Context, measurement *Measurement) {
 	sent := make(map[int64]time.Time, len(k.leases))
 	for _, lease := range k.leases {
 		sent[lease] = time.Now()
@@ -54,7 +54,7 @@ func (k keepAlives) sendUntil(_ context.Context, end time.Time, measurement *Mea
 			return
 		}
 		delete(sent, lease)
-		if now := time.Now(); now.Before(end) {
+		if now := time.Now(); sending.Err() == nil {
 			sent[lease] = now
 			if err := k.stream.Send(&pb.LeaseKeepAliveRequest{ID: lease}); err != nil {
 				measurement.record(now, err)

@@ -8,17 +8,17 @@ import (
 
 // A pacer begins a request at each interval, whether or not the earlier ones are answered.
 type pacer struct {
-	request  func(ctx context.Context) error
+	request  request
 	interval time.Duration
 }
 
-func (p pacer) sendUntil(ctx context.Context, end time.Time, measurement *Measurement) {
+func (p pacer) sendUntil(sending context.Context, measurement *Measurement) {
 	var running sync.WaitGroup
 	var recording sync.Mutex
-	for due := time.Now(); ctx.Err() == nil && due.Before(end); due = due.Add(p.interval) {
+	for due := time.Now(); sending.Err() == nil; due = due.Add(p.interval) {
 		time.Sleep(time.Until(due))
 		running.Go(func() {
-			withTimeout, cancel := context.WithTimeout(ctx, requestTimeout)
+			withTimeout, cancel := context.WithTimeout(context.Background(), requestTimeout)
 			defer cancel()
 			sent := time.Now()
 			err := p.request(withTimeout)

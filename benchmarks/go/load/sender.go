@@ -2,55 +2,66 @@ package main
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"sync"
+	random "math/rand/v2"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.uber.org/zap"
 )
 
-// A sender keeps requests in flight until a point in time, and then waits for the last answers.
+// A sender keeps requests in flight until `sending` ends, and then waits for the last answers.
 type sender interface {
-	sendUntil(ctx context.Context, end time.Time, measurement *Measurement)
+	sendUntil(sending context.Context, measurement *Measurement)
 }
 
-// connect opens all connections at the same time.
-func connect(ctx context.Context, options Options) ([]sender, error) {
-	senders := make([][]sender, options.Connections)
-	failures := make([]error, options.Connections)
-	var opening sync.WaitGroup
-	for index := range options.Connections {
-		opening.Go(func() {
-			senders[index], failures[index] = openConnection(ctx, options, index)
-		})
+// newSenders prepares the operation, and spreads its senders over the connections.
+func newSenders(ctx context.Context, clients []*clientv3.Client, options Options) (senders []sender, err error) {
+	var watched []watchedKey
+	var scattered []int
+	switch options.Operation {
+	case "keep-alive":
+		for _, client := range clients {
+			stream, err := openKeepAlives(ctx, client, max(options.InFlight/len(clients), 1))
+			if err != nil {
+				return nil, err
+			}
+			senders = append(senders, stream)
+		}
+		return senders, nil
+	case "watch":
+		if watched, err = openWatchers(ctx, clients, options); err != nil {
+			return nil, err
+		}
+	case "fill":
+		scattered = random.Perm(options.Keys)
 	}
-	opening.Wait()
-	return slices.Concat(senders...), errors.Join(failures...)
-}
-
-// openConnection connects to one of the members, and returns the senders that share the connection.
-func openConnection(ctx context.Context, options Options, index int) ([]sender, error) {
-	endpoint := options.Endpoints[index%len(options.Endpoints)]
-	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, Logger: zap.NewNop()})
-	if err != nil {
-		return nil, err
+	for index := range options.InFlight {
+		client := clients[index%len(clients)]
+		// The keys of this sender, where senders must not share any.
+		from, to := index*options.Keys/options.InFlight, (index+1)*options.Keys/options.InFlight
+		var next request
+		switch options.Operation {
+		case "put":
+			next = newPut(client, options)
+		case "get":
+			next = newGet(client, options)
+		case "get-serializable":
+			next = newGet(client, options, clientv3.WithSerializable())
+		case "range":
+			next = newRange(client, options)
+		case "list":
+			next = newList(client, options)
+		case "update":
+			next = newUpdate(client, options)
+		case "watch":
+			next = newWatchedPut(client, options, watched[from:to])
+		case "fill":
+			next = newFill(client, options, scattered[from:to])
+		}
+		if options.Rate > 0 {
+			senders = append(senders, pacer{next, time.Duration(options.InFlight) * time.Second / time.Duration(options.Rate)})
+		} else {
+			senders = append(senders, caller{next})
+		}
 	}
-	firstRequest, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	if _, err := client.Get(firstRequest, keyName(0)); err != nil { // A client connects when it is used.
-		return nil, fmt.Errorf("%s does not answer: %w", endpoint, err)
-	}
-	inFlight := (index+1)*options.InFlight/options.Connections - index*options.InFlight/options.Connections
-	if options.Operation == "keep-alive" {
-		stream, err := openKeepAlives(ctx, client, inFlight)
-		return []sender{stream}, err
-	}
-	request := newRequest(client, options)
-	if options.Rate > 0 {
-		return []sender{pacer{request, time.Duration(options.Connections) * time.Second / time.Duration(options.Rate)}}, nil
-	}
-	return slices.Repeat([]sender{caller{request}}, inFlight), nil
+	return senders, nil
 }

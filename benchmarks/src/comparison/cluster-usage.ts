@@ -1,45 +1,36 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Cluster } from '@quorate/bench';
 import { readProcessUsage, totalCpuMs } from '../process-usage.ts';
-import { compare, type Figure } from './figures.ts';
+import type { Deployment } from './deployment.ts';
+import type { Sample } from './sample.ts';
 
 /** A runtime gives back what it needed for the start only after some seconds. */
 const settledAfterMs = 15_000;
 
-/**
- * Measures clusters that have had no load, all at the same time. `startedMs` is the `performance.now()` of their start.
- * Linux counts CPU time in steps of 10 ms, so there is one long round.
- */
-export async function measureIdle(
-  clusters: readonly Cluster[],
-  startedMs: number,
-  seconds: number,
-  signal: AbortSignal,
-): Promise<Figure[]> {
+/** Measures a cluster that has had no load. Linux counts CPU time in steps of 10 ms, so there is one long turn. */
+export async function measureIdle(deployment: Deployment): Promise<Sample> {
+  const { cluster, startedMs } = deployment;
+  const { settings, signal } = deployment.run;
+  const seconds = settings.rounds * settings.durationSeconds;
   await sleep(Math.max(0, startedMs + settledAfterMs - performance.now()), undefined, { signal });
-  const before = clusters.map(totalCpuMs);
+  const before = totalCpuMs(cluster);
   await sleep(seconds * 1000, undefined, { signal });
-  const cpu = clusters.map(
-    (cluster, index) => (totalCpuMs(cluster) - (before[index] ?? Number.NaN)) / seconds,
-  );
-  return [
-    compare('no requests', 'CPU ms/s', [cpu.map(knownOrNull)]),
-    compareMemory('no requests', 'residentBytes', clusters),
-  ];
+  return {
+    values: {
+      'CPU ms/s': (totalCpuMs(cluster) - before) / seconds,
+      MiB: largestMiB(deployment, 'residentBytes'),
+    },
+  };
 }
 
-/** The memory of the largest member of each cluster. */
-export function compareMemory(
-  subject: string,
-  kind: 'residentBytes' | 'residentPeakBytes',
-  clusters: readonly Cluster[],
-): Figure {
-  const largest = clusters.map(({ pids }) =>
-    Math.max(...pids.map((pid) => readProcessUsage(pid)?.[kind] ?? Number.NaN)),
-  );
-  return compare(subject, 'MiB of a member', [largest.map((bytes) => knownOrNull(bytes / 2 ** 20))]);
+export function measureMemory(deployment: Deployment): Sample {
+  return {
+    values: {
+      MiB: largestMiB(deployment, 'residentBytes'),
+      'highest MiB': largestMiB(deployment, 'residentPeakBytes'),
+    },
+  };
 }
 
-function knownOrNull(value: number): number | null {
-  return Number.isNaN(value) ? null : value;
+function largestMiB({ cluster }: Deployment, kind: 'residentBytes' | 'residentPeakBytes'): number {
+  return Math.max(...cluster.pids.map((pid) => readProcessUsage(pid)?.[kind] ?? Number.NaN)) / 2 ** 20;
 }

@@ -1,40 +1,48 @@
 import { describeMachine } from '@quorate/bench';
-import { table } from '../table.ts';
-import type { ComparisonOptions } from './comparison-options.ts';
-import type { Figure } from './figures.ts';
-import type { Measurement } from './measurement.ts';
+import { markdownTable } from '../table.ts';
+import type { Settings } from './settings.ts';
+import type { RowResult } from './comparison-run.ts';
 
-/** The result of a run. */
-export type Comparison = {
-  /** The names of the systems, Quorate first. Everything else is in the same order. */
-  readonly systems: readonly string[];
-  readonly figures: readonly Figure[];
-  /** What each system has shown in each round, by load. */
-  readonly rounds: Readonly<Record<string, readonly (readonly Measurement[])[]>>;
-};
-
-export function formatComparisonJson(options: ComparisonOptions, comparison: Comparison): string {
-  return JSON.stringify({ machine: describeMachine(), options, ...comparison }, null, 2);
+export function formatSettings(settings: Settings): string {
+  const { cores, cpu, node } = describeMachine();
+  const { members, connections, inFlight, durationSeconds, rounds, plaintext } = settings;
+  return [
+    `${cores} x ${cpu}, Node.js ${node}. The load and ${members} members of each system run on this machine,`,
+    `${plaintext ? 'in plaintext and without logins' : 'with mutual TLS and a user with a role'}. Loads show the median of ${rounds} x ${durationSeconds} s.`,
+    `Puts and gets have ${inFlight} requests in flight on ${connections} connections, unless the row says otherwise.`,
+  ].join('\n');
 }
 
-/** One table, with a line for each figure. */
-export function formatComparison(options: ComparisonOptions, comparison: Comparison): string {
-  const { cores, cpu, node } = describeMachine();
-  const { members, connections, inFlight, valueSizeBytes, durationSeconds, rounds } = options;
-  const rows = comparison.figures.map(({ subject, unit, values, ratio, ratioRange }, index) => [
-    subject === comparison.figures[index - 1]?.subject ? '' : subject,
-    unit,
-    ...values.map(formatValue),
-    ...(values.length < 2 ? [] : [formatRatio(ratio), ratioRange?.map(formatRatio).join(' - ') ?? '']),
-  ]);
-  const ratioHeader = comparison.systems.length < 2 ? [] : ['ratio', 'in the rounds'];
-  return [
-    `${cores} x ${cpu}, Node.js ${node}; the load and ${members} members of each system on this machine`,
-    `${inFlight} requests in flight on ${connections} connections, values of ${valueSizeBytes} bytes, median of ${rounds} x ${durationSeconds} s`,
+/** A Markdown table of the rows of one store, with a line for each figure, and the failed requests below it. */
+export function formatStore(systems: readonly string[], rows: readonly RowResult[]): string {
+  const lines = rows.flatMap(({ title, figures }) =>
+    figures.map(({ unit, values, ratio, ratioRange }, index) => [
+      index === 0 ? title : '',
+      unit,
+      ...values.map(formatValue),
+      ...(values.length < 2 ? [] : [formatRatio(ratio), ratioRange?.map(formatRatio).join(' to ') ?? '']),
+    ]),
+  );
+  const header = [
+    rows[0]?.store ?? '',
     '',
-    table(['load', 'figure', ...comparison.systems, ...ratioHeader], rows),
-    ...failures(comparison),
-  ].join('\n');
+    ...systems,
+    ...(systems.length < 2 ? [] : ['ratio', 'in the rounds']),
+  ];
+  const failures = rows.flatMap((row) =>
+    systems.flatMap((system, index) => {
+      const failure = describeFailures(row, index);
+      return failure === null ? [] : [`${system}, ${row.name}: ${failure}`];
+    }),
+  );
+  return `\n${[markdownTable(header, lines), ...failures].join('\n\n')}`;
+}
+
+/** Null if all requests to the system with this index have succeeded. */
+export function describeFailures({ rounds }: Pick<RowResult, 'rounds'>, system: number): string | null {
+  const failed = rounds.flatMap((round) => round[system]?.loads ?? []).filter(({ errors }) => errors > 0);
+  const count = failed.reduce((sum, { errors }) => sum + errors, 0);
+  return count === 0 ? null : `${count} requests failed, such as: ${failed[0]?.error}`;
 }
 
 function formatValue(value: number | null): string {
@@ -44,19 +52,4 @@ function formatValue(value: number | null): string {
 
 function formatRatio(ratio: number | null): string {
   return ratio === null ? '' : ratio.toFixed(2);
-}
-
-/** A line for each system and load with failed requests. */
-function failures({ systems, rounds }: Comparison): string[] {
-  return Object.entries(rounds).flatMap(([load, measured]) =>
-    systems.flatMap((system, index) => {
-      const failed = measured
-        .map((round) => round[index])
-        .filter((each) => each !== undefined && each.errors > 0);
-      const count = failed.reduce((sum, each) => sum + (each?.errors ?? 0), 0);
-      return count === 0
-        ? []
-        : [`${system}, ${load}: ${count} requests failed, such as: ${failed[0]?.error}`];
-    }),
-  );
 }

@@ -1,118 +1,107 @@
-import { join } from 'node:path';
-import { Cluster, type System, writeAllKeys } from '@quorate/bench';
-import type { Progress } from '../progress.ts';
-import { findLeader } from '../recovery/member-waits.ts';
-import { compareMemory, measureIdle } from './cluster-usage.ts';
-import type { ComparisonOptions } from './comparison-options.ts';
-import type { Comparison } from './comparison-report.ts';
-import { compareLoad } from './figures.ts';
-import { type Load, planLoads, startLoad } from './loads.ts';
-import { type Measurement, measureLoad } from './measurement.ts';
-import { measureOwnClient } from './own-client.ts';
+import type { System } from '@quorate/bench';
+import { Progress } from '../progress.ts';
+import { Deployment, type Run } from './deployment.ts';
+import { compare, type Figure } from './figures.ts';
+import { fill } from './load.ts';
+import { switchProfiles } from './profiles.ts';
+import { type Row, type Store, stores } from './rows.ts';
+import type { Sample } from './sample.ts';
 
-type Plan = {
-  readonly options: ComparisonOptions;
-  /** A running cluster of each system. */
-  readonly clusters: ReadonlyMap<System, Cluster>;
-  /** Where more clusters can have their data. */
-  readonly directory: string;
-  /** The program that makes the load. */
-  readonly program: string;
-  readonly progress: Progress;
-  readonly signal: AbortSignal;
+/** The result of a row. Everything is in the order of the systems. */
+export type RowResult = {
+  readonly name: string;
+  readonly title: string;
+  /** Describes the data of the clusters. */
+  readonly store: string;
+  readonly figures: readonly Figure[];
+  /** What each system has shown in each round. */
+  readonly rounds: readonly (readonly Sample[])[];
 };
 
-/** What each system has shown in each round. */
-type Measured = { readonly load: Load; readonly rounds: Measurement[][] };
+/** The space quota of all systems, so that long runs end before they reach it. */
+const quotaBytes = 16 * 2 ** 30;
+const progress = new Progress(process.stderr);
 
-/** Measures all systems in turn, so that a change of the machine's speed meets them alike. */
-export async function runComparison(plan: Plan): Promise<Comparison> {
-  const { options, progress, signal } = plan;
-  const clusters = [...plan.clusters.values()];
-  progress.show('waiting for leaders');
-  for (const { plans } of clusters) await findLeader(plans);
-  const startedMs = performance.now();
-  const started = options.only.includes('start') ? [await measureStarts(plan)] : [];
-  progress.show('no requests');
-  const idle = options.only.includes('idle')
-    ? await measureIdle(clusters, startedMs, options.rounds * options.durationSeconds, signal)
-    : [];
-  const warm = await measureWarm(plan);
-  const measured = [...started, ...warm];
-  return {
-    systems: [...plan.clusters.keys()].map(({ name }) => name),
-    figures: [
-      ...idle,
-      ...measured.flatMap(({ load, rounds }) => compareLoad(load, rounds)),
-      ...(warm.length === 0
-        ? []
-        : [compareMemory('highest under these loads', 'residentPeakBytes', clusters)]),
-    ],
-    rounds: Object.fromEntries(measured.map(({ load, rounds }) => [load.name, rounds])),
-  };
+/**
+ * Measures the chosen rows, and yields the results of one store at a time. The systems take turns, so that a change of the
+ * machine's speed meets them alike.
+ */
+export async function* runComparison(run: Run, systems: readonly System[]): AsyncGenerator<RowResult[]> {
+  for (const store of stores) {
+    const rows = store.rows.filter(({ name }) => run.settings.only.includes(name));
+    if (rows.length > 0) yield await measureStore(run, systems, { ...store, rows });
+  }
 }
 
-/** Each round has new clusters. */
-async function measureStarts(plan: Plan): Promise<Measured> {
-  const { members } = plan.options;
-  const rounds: Measurement[][] = [];
-  for (let round = 1; round <= plan.options.rounds; round += 1) {
-    rounds.push(
-      await inTurns(round, startLoad, plan, async (system) => {
-        const directory = join(plan.directory, `${system.name} ${round}`);
-        await using cluster = await Cluster.start({ directory, members, system });
-        return await measure(startLoad, system, cluster, plan);
-      }),
+async function measureStore(run: Run, systems: readonly System[], store: Store): Promise<RowResult[]> {
+  const { keys = run.settings.keys, valueSizeBytes = run.settings.valueSizeBytes, versions } = store;
+  const described =
+    versions === 0
+      ? 'No keys'
+      : `${keys.toLocaleString('en')} keys of ${valueSizeBytes.toLocaleString('en')} bytes`;
+  const flags = [`--quota-backend-bytes=${quotaBytes}`, ...(store.flags ?? [])];
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => progress.clear());
+  const deployments: Deployment[] = [];
+  for (const system of systems) {
+    progress.show(`${described}: preparing ${system.name}`);
+    const deployment = stack.use(
+      await Deployment.start(run, withFlags(system, flags), { keys, valueSizeBytes }),
     );
+    for (let version = 0; version < versions; version += 1) await fill(deployment);
+    deployments.push(deployment);
   }
-  return { load: startLoad, rounds };
-}
-
-async function measureWarm(plan: Plan): Promise<Measured[]> {
-  const { options, clusters, signal } = plan;
-  const loads = planLoads(options).filter(({ row }) => options.only.includes(row));
-  if (loads.length === 0) return [];
-  for (const { endpoints } of clusters.values()) {
-    const { keys, valueSizeBytes } = options;
-    await writeAllKeys({ endpoints, keys, valueSizeBytes }, () => undefined, signal);
-  }
-  const measured = loads.map((load): Measured => ({ load, rounds: [] }));
-  for (let round = 0; round <= options.rounds; round += 1) {
-    for (const { load, rounds } of measured) {
-      const systems = await inTurns(round, load, plan, (system, cluster) =>
-        measure(load, system, cluster, plan),
-      );
-      if (round > 0) rounds.push(systems); // The first one warms up.
-    }
-  }
-  return measured;
-}
-
-/** Resolves to what each system has shown. Every other round begins with the last system. */
-async function inTurns(
-  round: number,
-  load: Load,
-  { options, clusters, progress }: Plan,
-  turn: (system: System, cluster: Cluster) => Promise<Measurement>,
-): Promise<Measurement[]> {
-  const inOrder = [...[...clusters].entries()];
-  const title = round === 0 ? 'warming up' : `round ${round} of ${options.rounds}`;
-  const results: Measurement[] = [];
-  for (const [index, [system, cluster]] of round % 2 === 0 ? inOrder : inOrder.toReversed()) {
-    progress.show(`${title}: ${load.name}, ${system.name}`);
-    results[index] = await turn(system, cluster);
+  const results: RowResult[] = [];
+  for (const row of store.rows) {
+    const rounds = await measureRow(run, row, deployments);
+    const figures = Object.keys(rounds[0]?.[0]?.values ?? {}).map((unit) =>
+      compare(
+        unit,
+        rounds.map((round) => round.map(({ values }) => finiteOrNull(values[unit]))),
+      ),
+    );
+    results.push({ name: row.name, title: row.title, store: described, figures, rounds });
   }
   return results;
 }
 
-async function measure(load: Load, system: System, cluster: Cluster, plan: Plan): Promise<Measurement> {
-  const { options, program, signal } = plan;
-  const leader = await findLeader(cluster.plans);
-  const endpoints = load.to === 'all' ? cluster.endpoints : cluster.endpoints.slice(leader, leader + 1);
-  const measurement =
-    load.isOwnClient === true && system.name.startsWith('quorate')
-      ? await measureOwnClient(cluster, options)
-      : await measureLoad(program, load, cluster, endpoints, options, signal);
-  cluster.assertRunning();
-  return measurement;
+async function measureRow(
+  { settings }: Run,
+  row: Row,
+  deployments: readonly Deployment[],
+): Promise<Sample[][]> {
+  if (row.isSingle !== true) await measureRound(0, row, deployments);
+  await switchProfiles(deployments, row.name);
+  const rounds: Sample[][] = [];
+  const count = row.isSingle === true ? settings.singleRounds : settings.rounds;
+  for (let round = 1; round <= count; round += 1) rounds.push(await measureRound(round, row, deployments));
+  await switchProfiles(deployments, null);
+  return rounds;
+}
+
+/** Round 0 warms up. Every other round begins with the last system. */
+async function measureRound(round: number, row: Row, deployments: readonly Deployment[]): Promise<Sample[]> {
+  const inOrder = [...deployments.entries()];
+  const samples: Sample[] = [];
+  for (const [index, deployment] of round % 2 === 0 ? inOrder : inOrder.toReversed()) {
+    progress.show(`${row.name}, ${round === 0 ? 'warming up' : `round ${round}`}: ${deployment.system.name}`);
+    if (round === 0 || row.isSingle === true) await Promise.all(deployments.map((each) => each.awaitQuiet()));
+    samples[index] = await row.measure(deployment);
+    deployment.cluster.assertRunning();
+  }
+  return samples;
+}
+
+function withFlags(system: System, flags: readonly string[]): System {
+  return {
+    ...system,
+    command: (member, all) => {
+      const { file, args } = system.command(member, all);
+      return { file, args: [...args, ...flags] };
+    },
+  };
+}
+
+function finiteOrNull(value = Number.NaN): number | null {
+  return Number.isFinite(value) ? value : null;
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { compare } from './figures.ts';
 
 test('a figure has the median of the rounds, and the range of their ratios', () => {
-  const { values, ratio, ratioRange } = compare('puts', 'requests/s', [
+  const { values, ratio, ratioRange } = compare('requests/s', [
     [10, 20],
     [40, 10],
     [30, 15],
@@ -14,16 +14,16 @@ test('a figure has the median of the rounds, and the range of their ratios', () 
 });
 
 test('the median of two rounds lies between them', () => {
-  assert.deepEqual(compare('puts', 'requests/s', [[10], [20]]).values, [15]);
+  assert.deepEqual(compare('requests/s', [[10], [20]]).values, [15]);
 });
 
 test('a figure of one system has no ratio', () => {
-  const { ratio, ratioRange } = compare('puts', 'requests/s', [[10], [20]]);
+  const { ratio, ratioRange } = compare('requests/s', [[10], [20]]);
   assert.deepEqual([ratio, ratioRange], [null, null]);
 });
 
 test('an unknown value makes median and ratio unknown', () => {
-  const { values, ratio } = compare('puts', 'CPU us/request', [
+  const { values, ratio } = compare('CPU us/request', [
     [10, 20],
     [null, 20],
   ]);

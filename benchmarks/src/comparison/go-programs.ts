@@ -1,4 +1,5 @@
 import { delimiter, dirname, join } from 'node:path';
+import { findEtcd, type System } from '@quorate/bench';
 import { buildGoProgram } from '../go-program.ts';
 
 const module = join(import.meta.dirname, '../../go');
@@ -8,11 +9,11 @@ export async function buildLoad(): Promise<string> {
   return await buildGoProgram('load', './load', module);
 }
 
-/**
- * Builds the version of etcd that benchmarks/go/go.mod names, and puts it first on the PATH of this process, where
- * `chooseSystems` finds it. Rejects if there is no Go.
- */
-export async function installEtcd(): Promise<void> {
+/** Builds the version of etcd that benchmarks/go/go.mod names, and puts it first on the PATH. Rejects if there is no Go. */
+export async function buildEtcd(): Promise<System> {
   const file = await buildGoProgram('etcd', 'go.etcd.io/etcd/server/v3', module);
   process.env['PATH'] = [dirname(file), process.env['PATH']].join(delimiter);
+  const etcd = findEtcd();
+  if (etcd === null) throw new Error(`${file} does not run`);
+  return etcd;
 }

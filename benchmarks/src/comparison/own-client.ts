@@ -1,9 +1,9 @@
 import { createHistogram } from 'node:perf_hooks';
-import { type Cluster, keyName, recordLatency, summarizeLatencies, valueOf } from '@quorate/bench';
+import { keyName, recordLatency, summarizeLatencies, valueOf } from '@quorate/bench';
 import { QuorateClient } from '@quorate/client';
 import { totalCpuMs } from '../process-usage.ts';
-import type { ComparisonOptions } from './comparison-options.ts';
-import type { Measurement } from './measurement.ts';
+import type { Deployment } from './deployment.ts';
+import type { LoadResult } from './load.ts';
 
 const warmUpMs = 500;
 
@@ -11,19 +11,25 @@ const warmUpMs = 500;
  * Measures puts through `@quorate/client`: one client, with `inFlight` calls under way. It does what benchmarks/go/load does
  * with etcd's client. It runs in this thread, so that its code stays compiled from round to round.
  */
-export async function measureOwnClient(cluster: Cluster, options: ComparisonOptions): Promise<Measurement> {
-  const { endpoints } = cluster;
-  await using client = new QuorateClient({ endpoints, timeoutMs: 30_000, callsMax: options.inFlight });
-  await putFor(warmUpMs, client, cluster, options);
-  return await putFor(options.durationSeconds * 1000, client, cluster, options);
+export async function sendOwnPuts(deployment: Deployment): Promise<LoadResult> {
+  const { endpoints, credentials } = deployment;
+  const { inFlight, durationSeconds } = deployment.run.settings;
+  await using client = new QuorateClient({
+    endpoints,
+    timeoutMs: 30_000,
+    callsMax: inFlight,
+    ...credentials?.accessOf('user'),
+  });
+  await putFor(warmUpMs, client, deployment);
+  return await putFor(durationSeconds * 1000, client, deployment);
 }
 
 async function putFor(
   durationMs: number,
   client: QuorateClient,
-  cluster: Cluster,
-  { inFlight, keys, valueSizeBytes }: ComparisonOptions,
-): Promise<Measurement> {
+  { cluster, contents, run }: Deployment,
+): Promise<LoadResult> {
+  const { keys, valueSizeBytes } = contents;
   const value = valueOf(valueSizeBytes);
   const latencies = createHistogram();
   const failures = { errors: 0, error: '' };
@@ -40,17 +46,9 @@ async function putFor(
       }
     }
   };
-  await Promise.all(Array.from({ length: inFlight }, putAgainAndAgain));
+  await Promise.all(Array.from({ length: run.settings.inFlight }, putAgainAndAgain));
   const seconds = (performance.now() - startMs) / 1000;
   const usedMs = totalCpuMs(cluster) - cpuMs;
-  const { count, p50, p99, p999, max } = summarizeLatencies(latencies);
-  return {
-    requestsPerSecond: count / seconds,
-    p50Us: p50,
-    p99Us: p99,
-    p999Us: p999,
-    maxUs: max,
-    ...failures,
-    cpuUsPerRequest: Number.isNaN(usedMs) || count === 0 ? null : (usedMs * 1000) / count,
-  };
+  const { count, p50, p99 } = summarizeLatencies(latencies);
+  return { seconds, requests: count, p50Us: p50, p99Us: p99, ...failures, cpuMs: usedMs };
 }

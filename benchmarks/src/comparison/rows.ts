@@ -1,0 +1,163 @@
+import { measureIdle, measureMemory } from './cluster-usage.ts';
+import { Deployment } from './deployment.ts';
+import { type Load, sendLoad, sendLoadDuring, steadyPuts } from './load.ts';
+import { measureCompaction, measureNewMember, measureRestart, measureSnapshot } from './maintenance.ts';
+import { sendOwnPuts } from './own-client.ts';
+import { latency, type Sample, throughput } from './sample.ts';
+
+/** One thing that is measured at each system. */
+export type Row = {
+  /** For `--only`. */
+  readonly name: string;
+  readonly title: string;
+  /** Whether it has a single turn without a warm-up, because it takes long or cannot change. */
+  readonly isSingle?: boolean;
+  readonly measure: (deployment: Deployment) => Sample | Promise<Sample>;
+};
+
+/** Rows that share a new cluster of each system. They are measured in this order. */
+export type Store = {
+  /** For `--only`. */
+  readonly name: string;
+  /** Default: that of the settings, as for `valueSizeBytes`. */
+  readonly keys?: number;
+  readonly valueSizeBytes?: number;
+  /** How often every key is written before the first row. */
+  readonly versions: number;
+  /** For the members of all systems. */
+  readonly flags?: readonly string[];
+  readonly rows: readonly Row[];
+};
+
+const clients = (count: number): Pick<Load, 'connections' | 'inFlight'> => ({
+  connections: count,
+  inFlight: count,
+});
+const watch = { operation: 'watch', connections: 10, watchers: 1000 } as const;
+const ranges: Load = { operation: 'range', ...clients(3) };
+
+export const stores: readonly Store[] = [
+  {
+    name: 'empty',
+    keys: 1000,
+    versions: 0,
+    rows: [
+      { name: 'start', title: '200 puts a second at a new cluster', measure: measureFirstPuts },
+      singleRow('idle', 'no requests', measureIdle),
+    ],
+  },
+  {
+    name: 'small',
+    keys: 1000,
+    versions: 1,
+    rows: [
+      loadRow('puts', 'puts at the leader', { operation: 'put', atLeader: true }),
+      loadRow('spread-puts', 'puts at all members', { operation: 'put' }),
+      { name: 'own-client', title: "puts, each through its system's client", measure: measureOwnClient },
+      loadRow('gets', 'linearizable gets', { operation: 'get' }),
+      loadRow('serializable-gets', 'serializable gets', { operation: 'get-serializable' }),
+      loadRow('lone', 'puts of one client', { operation: 'put', atLeader: true, ...clients(1) }),
+      { name: 'steady', title: '200 puts a second', measure: measureSteadyPuts },
+      loadRow(
+        'watch',
+        '1,000 watchers of one key',
+        { ...watch, keys: 1, inFlight: 1 },
+        'event',
+        watch.watchers,
+      ),
+      loadRow('spread-watch', '1,000 watchers of a key each', { ...watch, inFlight: 64 }, 'event'),
+      loadRow('keep-alives', 'keep-alives on 8 streams', {
+        operation: 'keep-alive',
+        atLeader: true,
+        connections: 8,
+      }),
+      singleRow('memory', 'memory after these loads', measureMemory),
+    ],
+  },
+  {
+    name: 'kubernetes',
+    keys: 5000,
+    valueSizeBytes: 4096,
+    versions: 4,
+    rows: [
+      loadRow(
+        'lists',
+        "Kubernetes' lists in pages of 500, 4 clients",
+        { operation: 'list', ...clients(4) },
+        'page',
+      ),
+      loadRow(
+        'updates',
+        'read, then compare and write, 64 clients',
+        { operation: 'update', ...clients(64) },
+        'update',
+      ),
+    ],
+  },
+  {
+    name: 'large',
+    versions: 1,
+    // Transactions fill the store with few entries. A new member must still get a snapshot, as after single puts.
+    flags: ['--snapshot-count=10000'],
+    rows: [
+      loadRow('ranges', 'ranges of 500 keys, 3 clients', ranges, 'range'),
+      {
+        name: 'puts-beside-ranges',
+        title: '200 puts a second beside these ranges',
+        measure: measurePutsBesideRanges,
+      },
+      singleRow('large-memory', 'memory of the large store', measureMemory),
+      singleRow('snapshot', '200 puts a second while a snapshot is saved', measureSnapshot),
+      singleRow('crash', 'a follower serves after a kill', (deployment) =>
+        measureRestart(deployment, 'SIGKILL'),
+      ),
+      singleRow('restart', 'a follower serves after a stop', (deployment) =>
+        measureRestart(deployment, 'SIGTERM'),
+      ),
+      singleRow('new-member', 'a new member serves', measureNewMember),
+      singleRow(
+        'compaction',
+        '200 puts a second while a version of every key is compacted',
+        measureCompaction,
+      ),
+    ],
+  },
+];
+
+export const rowNames: readonly string[] = stores.flatMap(({ rows }) => rows.map(({ name }) => name));
+
+function loadRow(name: string, title: string, load: Load, what?: string, each?: number): Row {
+  return {
+    name,
+    title,
+    measure: async (deployment) => throughput(await sendLoad(deployment, load), what, each),
+  };
+}
+
+function singleRow(name: string, title: string, measure: Row['measure']): Row {
+  return { name, title, measure, isSingle: true };
+}
+
+async function measureSteadyPuts(deployment: Deployment): Promise<Sample> {
+  return latency(await sendLoad(deployment, steadyPuts));
+}
+
+async function measureFirstPuts({ run, system, contents }: Deployment): Promise<Sample> {
+  await using fresh = await Deployment.start(run, system, contents);
+  return await measureSteadyPuts(fresh);
+}
+
+async function measureOwnClient(deployment: Deployment): Promise<Sample> {
+  if (deployment.isQuorate) return throughput(await sendOwnPuts(deployment));
+  return throughput(await sendLoad(deployment, { operation: 'put', atLeader: true }));
+}
+
+/** The ranges are shown too, because a store could favour the puts by starving them. Their CPU time includes the puts'. */
+async function measurePutsBesideRanges(deployment: Deployment): Promise<Sample> {
+  const [read, puts] = await sendLoadDuring(deployment, ranges, () => sendLoad(deployment, steadyPuts));
+  const values = {
+    'ranges/s': read.requests / read.seconds,
+    'CPU µs/range': (read.cpuMs * 1000) / read.requests,
+  };
+  return latency(puts, { values, loads: [read] });
+}
