@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { toMemberId } from '@quorate/raft';
 import { seededRandom } from '@quorate/raft/testing';
-import { DataDirectory } from './data-directory.ts';
+import { DataDirectory, setAsideMember } from './data-directory.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 import { SnapshotDirectory } from './snapshot-directory.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
@@ -23,17 +23,41 @@ test('of many damaged states, the first, the latest two and renamed ones keep th
     segmentMaxBytes: 4096,
   });
   await mkdir(join(path, 'state.damaged-20260101'));
-  await writeFile(join(path, 'state.damaged-20260101/data'), '');
+  await writeFile(join(path, 'state.damaged-20260101/store.sqlite'), '');
   for (let repair = 1; repair <= 12; repair += 1) {
     await mkdir(join(directory.stateDirectory, 'folder'), { recursive: true });
-    await writeFile(join(directory.stateDirectory, 'data'), '');
+    await writeFile(join(directory.stateDirectory, 'store.sqlite'), '');
     await directory.setAsideState();
   }
   await directory.close();
   assert.deepEqual(
-    (await readdir(path, { recursive: true })).filter((name) => name.endsWith('data')).sort(),
-    ['-11', '-12', '-20260101', ''].map((suffix) => join(`state.damaged${suffix}`, 'data')),
+    (await readdir(path, { recursive: true })).filter((name) => name.endsWith('store.sqlite')).sort(),
+    ['-11', '-12', '-20260101', ''].map((suffix) => join(`state.damaged${suffix}`, 'store.sqlite')),
   );
+});
+
+test('files and copies that an operator has made are never removed', async (context) => {
+  const path = await mkdtemp(join(tmpdir(), 'quorate-damaged-'));
+  context.after(() => rm(path, { recursive: true }));
+  const number = '1'.padStart(16, '0');
+  const own = {
+    log: `${number}.wal`,
+    snapshot: `${number}-${number}.snapshot`,
+    state: 'store.sqlite',
+    durability: `${number}.wal`,
+  };
+  for (const [part, file] of Object.entries(own)) {
+    for (const suffix of ['', '.damaged', '.damaged-1', '.damaged-02', '.damaged-2', '.damaged-3']) {
+      await mkdir(join(path, part + suffix));
+      for (const name of [file, `${file}.gz`]) await writeFile(join(path, part + suffix, name), '');
+    }
+  }
+  await setAsideMember(new NodeFileSystem(), path);
+  for (const [part, file] of Object.entries(own)) {
+    const filesOf = async (copy: string) => (await readdir(join(path, `${part}.damaged-${copy}`))).sort();
+    assert.deepEqual(await filesOf('2'), [`${file}.gz`]);
+    for (const copy of ['1', '02']) assert.deepEqual(await filesOf(copy), [file, `${file}.gz`]);
+  }
 });
 
 test('of many damaged snapshots, the first and the latest two stay', async () => {

@@ -12,7 +12,7 @@ export function nextCopyName(names: readonly string[], base: string): string {
 
 /** 0 for a name that `nextCopyName` does not make, such as that of a copy that an operator has renamed. */
 export function copyNumber(name: string, base: string): number {
-  const match = name.startsWith(base) ? /^(?:-(\d{1,6}))?$/.exec(name.slice(base.length)) : null;
+  const match = name.startsWith(base) ? /^(?:-([2-9]|[1-9]\d{1,5}))?$/.exec(name.slice(base.length)) : null;
   return match === null ? 0 : Number(match[1] ?? 1);
 }
 
@@ -23,14 +23,14 @@ export function surplusCopies(copies: readonly string[]): readonly string[] {
   return oldestFirst.slice(1, 1 - latestKept);
 }
 
-/** Removes the files in a directory. Folders and protected files stay, so that they cannot stop a repair. */
-export async function emptyCopy(fileSystem: FileSystem, directory: string): Promise<void> {
+/** Removes the files with `ownNames`. Folders and protected files stay, so that they cannot stop a repair. */
+export async function emptyCopy(fileSystem: FileSystem, directory: string, ownNames: RegExp): Promise<void> {
   const skipForeign = (error: unknown): readonly string[] => {
     if (['ENOENT', 'ENOTDIR', 'EISDIR', 'EPERM', 'EACCES'].some((code) => code === diskErrorCode(error)))
       return [];
     throw error;
   };
   for (const name of await fileSystem.list(directory).catch(skipForeign)) {
-    await fileSystem.remove(`${directory}/${name}`).catch(skipForeign);
+    if (ownNames.test(name)) await fileSystem.remove(`${directory}/${name}`).catch(skipForeign);
   }
 }

@@ -199,10 +199,10 @@ export class DataDirectory {
   /** @deprecated Call it without options. This form can set the snapshots aside too, and resolves to all new paths. */
   setAsideState(options: { readonly snapshots: boolean }): Promise<readonly string[]>;
   async setAsideState(options?: { readonly snapshots: boolean }): Promise<string | null | readonly string[]> {
-    const state = await setAside(this.#fileSystem, this.path, this.stateDirectory);
+    const state = await setAside(this.#fileSystem, this.path, 'state');
     if (options === undefined) return state;
     const snapshots = options.snapshots
-      ? await setAside(this.#fileSystem, this.path, this.snapshotDirectory)
+      ? await setAside(this.#fileSystem, this.path, 'snapshot')
       : null;
     return [state, snapshots].filter((path) => path !== null);
   }
@@ -255,12 +255,12 @@ export async function setAsideMember(fileSystem: FileSystem, dataDir: string): P
   const path = withoutLastSlashes(dataDir);
   const lock = await takeLock(fileSystem, path);
   try {
-    const parts = partsOf(path);
+    const parts: Part[] = ['log', 'snapshot', 'state', 'durability'];
     // What marks the directory as damaged must last: an identity without a log, or a log without an identity.
     if (!(await listIfPresent(fileSystem, path)).includes('identity.json')) parts.reverse();
     const moved: (string | null)[] = [];
     for (const part of parts) {
-      if ((await listIfPresent(fileSystem, part)).length > 0)
+      if ((await listIfPresent(fileSystem, `${path}/${part}`)).length > 0)
         moved.push(await setAside(fileSystem, path, part));
     }
     await markDiscarded(fileSystem, path);
@@ -271,14 +271,14 @@ export async function setAsideMember(fileSystem: FileSystem, dataDir: string): P
   }
 }
 
-async function setAside(fileSystem: FileSystem, path: string, directory: string): Promise<string | null> {
+async function setAside(fileSystem: FileSystem, path: string, part: Part): Promise<string | null> {
+  const directory = `${path}/${part}`;
   try {
     const names = await fileSystem.list(path);
-    const name = directory.slice(path.length + 1);
-    if (!names.includes(name)) return null;
-    const base = `${name}.damaged`;
+    if (!names.includes(part)) return null;
+    const base = `${part}.damaged`;
     for (const copy of surplusCopies(names.filter((other) => copyNumber(other, base) > 0))) {
-      await emptyCopy(fileSystem, `${path}/${copy}`);
+      await emptyCopy(fileSystem, `${path}/${copy}`, ownFiles[part]);
     }
     const aside = nextCopyName(names, base);
     await fileSystem.rename(directory, `${path}/${aside}`);
@@ -290,10 +290,6 @@ async function setAside(fileSystem: FileSystem, path: string, directory: string)
   } catch (error) {
     throw toStorageError(error, 'setting aside damaged data in', path);
   }
-}
-
-function partsOf(path: string): string[] {
-  return [logDirectory(path), snapshotDirectory(path), stateDirectory(path), durabilityDirectory(path)];
 }
 
 function newFile(identity: Identity): IdentityFile {
@@ -315,11 +311,6 @@ function snapshotDirectory(path: string): string {
 
 function stateDirectory(path: string): string {
   return `${path}/state`;
-}
-
-/** Fast writes that have no place in the log yet. Only members that have run in the mode `nilext` have it. */
-function durabilityDirectory(path: string): string {
-  return `${path}/durability`;
 }
 
 function discardMark(path: string): string {
@@ -344,10 +335,12 @@ const logFiles = /^(\d{16}\.wal|spare\.tmp)$/;
 /** The data in each part. Other files are an operator's, or temporary ones that the next start removes. */
 const ownFiles = {
   log: logFiles,
-  snapshot: /^\d{16}-\d{16}[-.]/,
+  snapshot: /^\d{16}-\d{16}(\.snapshot|\.tmp|\.damaged(-\d{1,6})?|-\w+\.incoming)$/,
   state: /^(store\.sqlite(-wal|-shm|-journal)?|(data|lock)\.mdb|index(\.new)?)$/,
   durability: logFiles,
 };
+
+type Part = keyof typeof ownFiles;
 
 async function removeMatching(
   fileSystem: FileSystem,
