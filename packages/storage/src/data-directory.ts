@@ -201,9 +201,7 @@ export class DataDirectory {
   async setAsideState(options?: { readonly snapshots: boolean }): Promise<string | null | readonly string[]> {
     const state = await setAside(this.#fileSystem, this.path, 'state');
     if (options === undefined) return state;
-    const snapshots = options.snapshots
-      ? await setAside(this.#fileSystem, this.path, 'snapshot')
-      : null;
+    const snapshots = options.snapshots ? await setAside(this.#fileSystem, this.path, 'snapshot') : null;
     return [state, snapshots].filter((path) => path !== null);
   }
 

@@ -118,3 +118,20 @@ test('events resume after an id, which never skips the rest of a revision', asyn
   await front.etcd('compaction', { revision: 4 });
   for (const after of [2, 5]) assert.match(await front.ask(`GET a?watch&after=${after}`), /^410/);
 });
+
+test('the events of a reader that stops reading wait in the store, not in memory', async () => {
+  await using front = await open();
+  const stalled = await front.send('GET a?watch');
+  const writes = 64;
+  for (let count = 0; count < writes; count += 1) await front.ask('PUT a', 'x'.repeat(1_000_000));
+  // Only what was buffered survives this.
+  await front.etcd('compaction', { revision: writes + 1 });
+  const text = await stalled.text();
+  const ids = Array.from(text.matchAll(/^id: (\d+)/gm), ([, id]) => Number(id));
+  assert(ids.length < writes / 2, `${ids.length} events were buffered`);
+  assert.deepEqual(
+    ids,
+    Array.from(ids.keys(), (at) => at + 1),
+  );
+  assert.match(text.slice(-200), /event: error\ndata: .*compacted/);
+});
