@@ -35,7 +35,8 @@ const sparesMax = 2;
 
 /** Messages that are longer than `sharedBytes` are written here, and copied when their length is known. */
 let scratchBuffer: Memory | null = null;
-const scratchMaxBytes = 2 * 1024 * 1024;
+/** A page of one of Kubernetes' lists fits. Beyond this, growing leaves up to three times the message as garbage. */
+const scratchMaxBytes = 8 * 1024 * 1024;
 
 /**
  * The bytes that the length of the last nested message took, by depth. The next one is probably similar, and is not moved

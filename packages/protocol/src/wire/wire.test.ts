@@ -159,3 +159,18 @@ test('the length of a nested message is right, however long the one before it wa
     }
   }
 });
+
+test('a page of 500 objects of 4 KiB needs no memory but its own, after the first', (t) => {
+  const value = new Uint8Array(4200);
+  const encode = () => {
+    const writer = new BinaryWriter();
+    for (let count = 0; count < 500; count += 1) writer.bytes(value);
+    return writer.finish();
+  };
+  encode();
+  const { mock } = t.mock.method(globalThis, 'ArrayBuffer');
+  const page = encode();
+  const grownBytes = mock.calls.reduce((sum, call) => sum + call.arguments[0], 0);
+  assert.equal(page.buffer.byteLength, 500 * 4202);
+  assert(grownBytes <= 64 * 1024, `${grownBytes} bytes were left as garbage`);
+});
