@@ -14,6 +14,7 @@ const replacements: Readonly<Record<string, (path: string) => Promise<string> | 
   'packages/kv/src/engine/start-thread.ts': (path) =>
     threads(path, {
       'engine/sqlite-checkpoint-worker': 'packages/kv/src/engine/sqlite-checkpoint-worker.ts',
+      'engine/sqlite-read-worker': 'packages/kv/src/engine/sqlite-read-worker.ts',
       'snapshot/record-worker': 'packages/kv/src/snapshot/record-worker.ts',
     }),
   'packages/server/src/authentication/start-thread.ts': (path) =>

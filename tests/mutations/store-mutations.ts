@@ -90,7 +90,7 @@ export const storeMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/mvcc/list-cache.ts`,
-        find: 'if (start < this.#firstStart) return undefined;',
+        find: ' && (this.#starts[slot] as number) >= this.#firstStart',
         replace: '',
       },
     ],

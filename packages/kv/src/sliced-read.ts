@@ -1,6 +1,9 @@
 /** A read that pauses after each slice of about a millisecond. Call `return` to cancel it. */
 export type SlicedRead<Result> = Generator<undefined, Result, undefined>;
 
+/** Before a pause, a read may say here that it waits for the disk. If it is continued earlier, it reads by itself. */
+export type DiskWait = { until: Promise<void> | null };
+
 /** How many items are looked at in one slice. */
 const sliceItems = 2_000;
 

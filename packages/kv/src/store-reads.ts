@@ -22,7 +22,7 @@ import type { CommandBody } from './commands/command.ts';
 import { executeRange, type RangePart, readPart } from './reads/range.ts';
 import { Reader, type ReadLimits } from './reads/reader.ts';
 import { measureUsage, type RestOfStore, type WriteWindow } from './reads/usage.ts';
-import type { SlicedRead } from './sliced-read.ts';
+import type { DiskWait, SlicedRead } from './sliced-read.ts';
 import { readTransaction } from './apply/transaction.ts';
 import {
   isReadOnlyTransaction,
@@ -85,16 +85,18 @@ export class StoreReads {
     };
   }
 
-  /** Reads keys. */
-  range(request: RangeRequest, author?: Author): SlicedRead<RangeResponse> {
+  /** Reads keys. With `wait`, the engine may fetch their records in the background. */
+  range(request: RangeRequest, author?: Author, wait?: DiskWait): SlicedRead<RangeResponse> {
     validateRange(request);
-    return this.#readRange(request, author, (reader) => executeRange(reader, request, reader.map.counted));
+    return this.#readRange(request, author, (reader) =>
+      executeRange(reader, request, reader.map.counted, wait),
+    );
   }
 
   /** Reads the first keys of a range, up to `maxBytes`: see `readPart`. */
-  part(request: RangeRequest, maxBytes: number, author?: Author): SlicedRead<RangePart> {
+  part(request: RangeRequest, maxBytes: number, author?: Author, wait?: DiskWait): SlicedRead<RangePart> {
     validateRange(request);
-    return this.#readRange(request, author, (reader) => readPart(reader, request, maxBytes));
+    return this.#readRange(request, author, (reader) => readPart(reader, request, maxBytes, wait));
   }
 
   /** Lists keys as folders, like the next two for people who look around: see browse.proto. */

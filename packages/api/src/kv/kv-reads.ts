@@ -21,9 +21,14 @@ export async function readRange(
     // A single key is read at once, unless this turn has made large answers. A range takes turns with other reads.
     request.rangeEnd.length === 0
       ? answers.run(() => member.store.range(request, call.author), valueBytes)
-      : member.readTurns.run(member.store.reads.range(request, call.author), call),
+      : readInTurns(member, request, call),
   );
   return completeHeader(member, response);
+}
+
+function readInTurns(member: Member, request: RangeRequest, call: Call): Promise<RangeResponse> {
+  const wait = { until: null };
+  return member.readTurns.run(member.store.reads.range(request, call.author, wait), call, wait);
 }
 
 function valueBytes({ kvs }: RangeResponse): number {

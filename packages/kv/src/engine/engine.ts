@@ -64,6 +64,12 @@ export interface Engine {
   /** Returns the first records at or after a position, in order and at most `maxRecords`. The caller may keep them. */
   readFrom(position: number, maxRecords: number): readonly PositionedRecord[];
 
+  /**
+   * Fetches records from the disk in the background, so that it is quick to read or remove them. Resolves with any of them,
+   * up to `maxBytes`, and never rejects. Null if that is not worth it. Some engines never do it.
+   */
+  readAhead?(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null;
+
   /** Opens a view of all committed data, which later commits do not change. Close it after use. */
   openView(): EngineView;
 

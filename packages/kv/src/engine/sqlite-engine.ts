@@ -17,6 +17,7 @@ import type { IndexFile } from './index-file.ts';
 import type { RecordThread } from './record-thread.ts';
 import { defaultLongLogPages, mayCheckpointInThread, SqliteCheckpointer } from './sqlite-checkpointer.ts';
 import { sqliteError } from './sqlite-error.ts';
+import { SqliteReadThread } from './sqlite-read-thread.ts';
 import { asArrays, SqliteView } from './sqlite-view.ts';
 
 export type SqliteEngineOptions = {
@@ -55,6 +56,9 @@ const neighboursMax = 16;
 const neighboursPerPage = 8;
 /** One statement for so many records takes a third less time than one for each. */
 const recordsPerStatement = 32;
+/** Fewer records are not worth the way to another thread, and a smaller file is not worth the thread's memory. */
+const readAheadMinRecords = 32;
+const readAheadMinFileBytes = 16 * 1024 * 1024;
 /** The number of pages that one call of `shrink` returns to the file system, in 1 to 2 ms. */
 const shrinkPages = 32;
 /** Free space up to this part of the file is kept for new records. */
@@ -86,6 +90,7 @@ export class SqliteEngine implements Engine {
   /** Null if commits make the WAL checkpoints from the start. */
   #checkpointer: SqliteCheckpointer | null = null;
   #warn = (warning: Error): void => process.emitWarning(warning);
+  readonly #readThread: SqliteReadThread;
   /** Those that read the file for a snapshot. */
   readonly #threads = new Set<RecordThread>();
   /**
@@ -109,6 +114,7 @@ export class SqliteEngine implements Engine {
   private constructor(file: string, connection: Connection, options: SqliteEngineOptions) {
     this.#file = file;
     this.#options = options;
+    this.#readThread = new SqliteReadThread(file, (warning) => this.#warn(warning));
     this.indexFile = new DiskIndexFile(path.dirname(file));
     [this.#database, this.#statements, this.#canShrink] = connection;
     this.#defragmenter = new Defragmenter<SqliteEngine>(this, {
@@ -148,7 +154,7 @@ export class SqliteEngine implements Engine {
       this.#beginWriting();
       let bytes = this.#insert(batch.records);
       let lastRemoved = -Infinity;
-      for (const removed of batch.removedPositions) {
+      for (const removed of batch.removedPositions.toSorted((one, other) => one - other)) {
         remove.run(removed);
         bytes += Math.abs(removed - lastRemoved) > neighboursMax ? pageBytes : pageBytes / neighboursPerPage;
         lastRemoved = removed;
@@ -230,6 +236,11 @@ export class SqliteEngine implements Engine {
     }
   }
 
+  readAhead(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null {
+    if (positions.length < readAheadMinRecords || this.size().inUseBytes < readAheadMinFileBytes) return null;
+    return this.#readThread.read(positions, maxBytes);
+  }
+
   openView(): EngineView {
     const view = SqliteView.open(this.#file, this.#threads);
     view.released = this.#defragmenter.hold();
@@ -281,6 +292,7 @@ export class SqliteEngine implements Engine {
     if (this.#threads.size > 0) await Promise.all([...this.#threads].map(async (thread) => thread.close()));
     // Await only if the thread runs. Otherwise the file can be opened again as soon as this returns.
     if (this.#checkpointer?.isRunning === true) await this.#checkpointer.close();
+    while (this.#readThread.isRunning) await this.#readThread.end();
     if (this.#database.isOpen) this.#database.close();
     this.indexFile.close();
   }
@@ -288,8 +300,9 @@ export class SqliteEngine implements Engine {
   async #withoutThreads(work: () => void): Promise<void> {
     if (this.upkeep !== 'done' || this.#threads.size > 0) return;
     await this.#checkpointer?.close();
+    await this.#readThread.end();
     try {
-      if (this.#threads.size === 0) work();
+      if (this.#threads.size === 0 && !this.#readThread.isRunning) work();
     } finally {
       if (this.#database.isOpen) this.#startCheckpoints();
     }

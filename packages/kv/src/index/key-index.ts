@@ -45,6 +45,11 @@ export class KeyIndex {
     return row === noRow ? undefined : this.#histories.at(row);
   }
 
+  /** The same for a row, from 0 to before `size`. A key keeps its row until any key is removed. */
+  atRow(row: number): KeyHistory {
+    return this.#histories.at(row);
+  }
+
   /** Adds a new key with its first version. */
   insert(key: Key, first: KeyVersion): void {
     const row = this.#keys.add(key);
@@ -115,6 +120,21 @@ export class KeyIndex {
       }
     }
     return { count, cost, next: null };
+  }
+
+  /** The positions of the records at a revision, for the first `maxKeys` keys of a range. `next` is the key after these. */
+  positionsIn(range: KeyRange, revision: number, maxKeys: number): { positions: number[]; next: Key | null } {
+    const positions: number[] = [];
+    let keys = 0;
+    for (const rows of this.#order.within(range, revision)) {
+      for (const row of rows) {
+        if (keys === maxKeys) return { positions, next: this.#keys.keyOf(row) };
+        keys += 1;
+        const version = this.#histories.at(row).at(revision);
+        if (version !== null) positions.push(version.position);
+      }
+    }
+    return { positions, next: null };
   }
 
   /** The number of keys that exist in a range. It stops counting soon after `max`. */

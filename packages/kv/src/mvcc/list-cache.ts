@@ -8,6 +8,9 @@ const recordMaxBytes = 16 * 1024;
 const lengthsBytes = 4;
 /** The number of slots for records. */
 const slotsCount = 2 ** 18;
+/** V8 takes these numbers for fractions, whose remainders are slow. */
+const slotMask = slotsCount - 1;
+const offsetMask = bufferBytes - 1;
 
 /**
  * The records that long answers were made of, by position. Kubernetes lists the same objects again and again.
@@ -28,13 +31,20 @@ export class ListCache {
     this.#buffers = new Array<Uint8Array<ArrayBuffer>>(Math.floor(maxBytes / bufferBytes));
   }
 
+  get maxBytes(): number {
+    return this.#buffers.length * bufferBytes;
+  }
+
+  has(position: number): boolean {
+    const slot = position & slotMask;
+    return this.#positions[slot] === position && (this.#starts[slot] as number) >= this.#firstStart;
+  }
+
   get(position: number): StoredRecord | undefined {
-    const slot = position % slotsCount;
-    if (this.#positions[slot] !== position) return undefined;
-    const start = this.#starts[slot] as number;
-    if (start < this.#firstStart) return undefined;
+    if (!this.has(position)) return undefined;
+    const start = this.#starts[position & slotMask] as number;
     const memory = this.#bufferOf(start);
-    const at = start % bufferBytes;
+    const at = start & offsetMask;
     const header = at + lengthsBytes;
     const value = header + readLength(memory, at);
     return {
@@ -48,12 +58,12 @@ export class ListCache {
     const bytes = lengthsBytes + header.length + value.length;
     if (bytes > recordMaxBytes || this.#buffers.length === 0) return;
     const memory = this.#reserve(bytes);
-    const at = this.#end % bufferBytes;
+    const at = this.#end & offsetMask;
     writeLength(memory, at, header.length);
     writeLength(memory, at + 2, value.length);
     memory.set(header, at + lengthsBytes);
     memory.set(value, at + lengthsBytes + header.length);
-    const slot = position % slotsCount;
+    const slot = position & slotMask;
     this.#positions[slot] = position;
     this.#starts[slot] = this.#end;
     this.#end += bytes;
@@ -82,7 +92,7 @@ export class ListCache {
       this.#positions = new Float64Array(slotsCount).fill(-1);
       this.#starts = new Float64Array(slotsCount);
     }
-    const used = this.#end % bufferBytes;
+    const used = this.#end & offsetMask;
     if (used > 0 && used + bytes <= bufferBytes) return this.#bufferOf(this.#end);
     this.#end = Math.ceil(this.#end / bufferBytes) * bufferBytes;
     const memory = new Uint8Array(bufferBytes);

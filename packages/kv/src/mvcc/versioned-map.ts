@@ -22,6 +22,9 @@ const copiedKeyMaxBytes = 64;
 /** The memory for records that were read lately. */
 const cacheMaxBytes = 4 * 1024 * 1024;
 
+/** One list may fill this part of its cache ahead, so that lists do not displace each other's records before their use. */
+const readAheadPart = 1 / 16;
+
 /** So many keys are deleted and written to an engine in about five milliseconds. */
 export const defaultSliceKeys = 2048;
 
@@ -176,6 +179,17 @@ export class VersionedMap {
       value: record.value,
       lease: leaseOf(record.header),
     };
+  }
+
+  /** Lets the engine bring records into the cache for lists, in the background. Null if there is nothing to wait for. */
+  readAhead(positions: readonly number[]): Promise<void> | null {
+    const missing = positions.filter((each) => each < this.#pendingPosition && !this.listed.has(each));
+    if (missing.length === 0) return null;
+    const keep = (records: readonly PositionedRecord[]): void => {
+      for (const record of records)
+        if (!this.listed.has(record.position)) this.listed.add(record.position, record);
+    };
+    return this.#engine.readAhead?.(missing, this.listed.maxBytes * readAheadPart)?.then(keep) ?? null;
   }
 
   /** Ends a step, whose revision becomes the current one. */

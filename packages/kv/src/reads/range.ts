@@ -5,7 +5,7 @@ import { isSingleKey, type Key, toBytes, toKey, toKeyRange } from '../key-range.
 import { isKeyAscending, isUnbounded, isWithinBounds, limitOf } from './range-request.ts';
 import type { Reader } from './reader.ts';
 import { responseHeader } from '../response-header.ts';
-import type { SlicedRead } from '../sliced-read.ts';
+import type { DiskWait, SlicedRead } from '../sliced-read.ts';
 import { readSorted } from './sorted-range.ts';
 
 /** `count` keys exist, `matches` of them are within the request's bounds, and `kvs` are in the answer. */
@@ -22,6 +22,7 @@ export function* executeRange(
   reader: Reader,
   request: RangeRequest,
   counted: CountCache | null = null,
+  wait?: DiskWait,
 ): SlicedRead<RangeResponse> {
   reader.map.operations.ranges += 1;
   // Clients start to watch at the next revision, so this must be the revision that is read, not a later one.
@@ -29,7 +30,7 @@ export function* executeRange(
   const revision = reader.resolveRevision(request.revision);
   const { kvs, matches, count } =
     request.countOnly || isKeyAscending(request)
-      ? yield* readInOrder(reader, request, revision, counted)
+      ? yield* readInOrder(reader, request, revision, counted, wait)
       : yield* readSorted(reader, request, revision);
   return { header, kvs, more: !request.countOnly && matches > kvs.length, count };
 }
@@ -39,6 +40,7 @@ function* readInOrder(
   request: RangeRequest,
   revision: number,
   counted: CountCache | null,
+  wait: DiskWait | undefined,
 ): SlicedRead<Findings> {
   const kvsMax = request.countOnly ? 0 : limitOf(request);
   const kvs: KeyValue[] = [];
@@ -59,7 +61,8 @@ function* readInOrder(
   } else {
     const range = toKeyRange(request.key, request.rangeEnd);
     const isRestCounted = isUnbounded(request);
-    const start = yield* reader.walk(range, revision, (key, version) => {
+    const loadedMax = isRestCounted && !request.keysOnly ? kvsMax : 0;
+    const start = yield* reader.walkLoading(range, revision, loadedMax, wait, (key, version) => {
       return isRestCounted && kvs.length === kvsMax ? false : visit(key, version);
     });
     if (start !== null) {
@@ -79,10 +82,17 @@ export type RangePart = { readonly kvs: readonly KeyValue[]; readonly next: Uint
  * Reads the first keys of a range in order, up to the request's limit, and until they take `maxBytes`. It returns at
  * least one, and does not visit the keys after them. Throws as `executeRange` does.
  */
-export function* readPart(reader: Reader, request: RangeRequest, maxBytes: number): SlicedRead<RangePart> {
+export function* readPart(
+  reader: Reader,
+  request: RangeRequest,
+  maxBytes: number,
+  wait?: DiskWait,
+): SlicedRead<RangePart> {
   const revision = reader.resolveRevision(request.revision);
   const kvs: KeyValue[] = [];
-  const next = yield* reader.walk(toKeyRange(request.key, request.rangeEnd), revision, (key, version) => {
+  const range = toKeyRange(request.key, request.rangeEnd);
+  const loadedMax = request.keysOnly ? 0 : limitOf(request);
+  const next = yield* reader.walkLoading(range, revision, loadedMax, wait, (key, version) => {
     if (kvs.length === limitOf(request) || reader.heldBytes >= maxBytes) return false;
     kvs.push(reader.answer(key, version, request.keysOnly));
     return true;

@@ -4,7 +4,7 @@ import type { KeyHistory, KeyVersion } from '../index/key-history.ts';
 import { type Key, type KeyRange, toBytes } from '../key-range.ts';
 import type { ListCache } from '../mvcc/list-cache.ts';
 import type { RecordCache } from '../mvcc/record-cache.ts';
-import type { SlicedRead } from '../sliced-read.ts';
+import type { DiskWait, SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
 
@@ -27,6 +27,10 @@ export type ReadLimits = {
 
 /** An answer that has become longer than this is a list. */
 const listMinBytes = 16 * 1024;
+/** So is one that will have this many keys. */
+const listMinKeys = 32;
+/** The records of so many keys are read ahead at a time. */
+const readAheadKeys = 512;
 
 const noBytes = new Uint8Array(0);
 /** The memory for an entry of an answer without its key and value. */
@@ -43,6 +47,7 @@ export class Reader {
   readonly #pinnedRevision: number | null;
   readonly #memory: AnswerMemory | null;
   readonly #limits: ReadLimits;
+  #isList = false;
   #heldBytes = 0;
   #totalCost = 0;
   #sliceEndCost = sliceMaxCost;
@@ -124,7 +129,7 @@ export class Reader {
 
   /** A long list must not displace what is read often. */
   get #cache(): RecordCache | ListCache | null {
-    if (this.#heldBytes < listMinBytes) return this.map.latest;
+    if (!this.#isList && this.#heldBytes < listMinBytes) return this.map.latest;
     // The answer to a command may be kept for long, and with each part of it a whole buffer of the cache for lists.
     return this.#pinnedRevision === null ? null : this.map.listed;
   }
@@ -150,7 +155,32 @@ export class Reader {
     });
   }
 
-  /** The same with all versions, for at least the keys that have existed at any time from a revision on. */
+  /** The same for a `visit` that loads the first `loadedMax` keys. With `wait`, their records are read ahead. */
+  *walkLoading(
+    { start, end }: KeyRange,
+    revision: number,
+    loadedMax: number,
+    wait: DiskWait | undefined,
+    visit: (key: Key, version: KeyVersion) => boolean,
+  ): SlicedRead<Key | null> {
+    let rest = { start, end };
+    for (let left = loadedMax; wait !== undefined && left > 1; ) {
+      const keysMax = Math.min(Math.max(left, listMinKeys), readAheadKeys);
+      const { positions, next } = this.map.index.positionsIn(rest, revision, keysMax);
+      const wanted = positions.slice(0, left);
+      left -= wanted.length;
+      wait.until = this.map.readAhead(wanted);
+      this.#isList ||= wait.until !== null || wanted.length >= listMinKeys;
+      if (wait.until !== null) yield;
+      const stoppedAt = yield* this.walk({ start: rest.start, end: next ?? end }, revision, visit);
+      if (stoppedAt !== null || next === null) return stoppedAt;
+      rest = { start: next, end };
+      yield* this.pause();
+    }
+    return yield* this.walk(rest, revision, visit);
+  }
+
+  /** Like `walk`, with all versions, for at least the keys that have existed at any time from a revision on. */
   *walkHistories(
     range: KeyRange,
     revision: number,

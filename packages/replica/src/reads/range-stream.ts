@@ -43,11 +43,13 @@ export async function* streamRange(
   }
   let { key } = request;
   let sent = 0;
+  const wait = { until: null };
   for (;;) {
     const limit = request.limit > 0 ? request.limit - sent : 0;
     const { kvs, next } = await readTurns.run(
-      store.reads.part({ ...pinned, key, limit }, partMaxBytes, call.author),
+      store.reads.part({ ...pinned, key, limit }, partMaxBytes, call.author, wait),
       call,
+      wait,
     );
     sent += kvs.length;
     if (next === null || sent === request.limit) {

@@ -90,3 +90,35 @@ describe('reads take turns', () => {
     await readers.clock.settling(Promise.all(reads));
   });
 });
+
+describe('a read that waits for the disk', () => {
+  async function waiting() {
+    const readers = new Readers();
+    const disk = Promise.withResolvers<void>();
+    const call = { deadlineMs: readers.clock.monotonicMs() + 1_000 };
+    const result = readers.turns
+      .run(readers.read('a', 1), call, { until: disk.promise })
+      .catch(({ code }) => code);
+    await readers.run('b', 3, {});
+    assert.deepEqual(readers.slices, ['a', 'b', 'b', 'b', 'b']);
+    return { readers, disk, result };
+  }
+
+  test('lets others pass, and goes on when its records have come', async () => {
+    const { disk, result } = await waiting();
+    disk.resolve();
+    assert.equal(await result, 'all of a');
+  });
+
+  test('ends at its deadline', async () => {
+    const { readers, result } = await waiting();
+    await readers.clock.advance(1_000);
+    assert.equal(await result, 'timed-out');
+  });
+
+  test('ends when the member stops', async () => {
+    const { readers, result } = await waiting();
+    readers.turns.stop();
+    assert.equal(await result, 'stopped');
+  });
+});

@@ -1,4 +1,5 @@
 import type { SlicedRead } from '@quorate/kv';
+import type { DiskWait } from '@quorate/kv/internal';
 import type { Call } from '../call.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
@@ -12,6 +13,9 @@ const arrivalsMaxMs = 1;
  */
 const defaultWaitingMax = 65_536;
 
+/** After so long, a read goes on without the records that it has waited for. */
+const diskWaitMaxMs = 60_000;
+
 /** Continues a read. */
 type Wake = () => void;
 
@@ -24,6 +28,7 @@ export class ReadTurns {
   readonly #waitingMax: number;
   readonly #arrived = new Rotation<Wake>();
   readonly #long = new Rotation<Wake>();
+  readonly #atDisk = new Set<Wake>();
   #arrivalsMs = 0;
   #isTurnDue = false;
   #isStopped = false;
@@ -35,9 +40,10 @@ export class ReadTurns {
 
   /**
    * Resolves with the result of the read. A short read usually runs at once. Rejects with the error of the read, or
-   * with a ReplicaError `overloaded`, `timed-out`, `cancelled` or `stopped`.
+   * with a ReplicaError `overloaded`, `timed-out`, `cancelled` or `stopped`. A read that has `wait` gets no turn while
+   * it waits for the disk.
    */
-  async run<Result>(read: SlicedRead<Result>, call: Call): Promise<Result> {
+  async run<Result>(read: SlicedRead<Result>, call: Call, wait?: DiskWait): Promise<Result> {
     const caller = call.caller ?? read;
     try {
       if (this.#isStopped || this.#arrived.size > 0 || this.#arrivalsMs >= arrivalsMaxMs) {
@@ -48,6 +54,11 @@ export class ReadTurns {
       if (step.done === true) return step.value;
       await this.#turn((wake) => this.#long.add(caller, wake));
       for (;;) {
+        if (wait !== undefined && wait.until !== null) {
+          await this.#disk(wait.until, call);
+          wait.until = null;
+          await this.#turn((wake) => this.#long.addAgain(caller, wake));
+        }
         this.#check(call);
         step = read.next();
         if (step.done === true) return step.value;
@@ -61,6 +72,7 @@ export class ReadTurns {
   /** Ends all reads, because the member stops. */
   stop(): void {
     this.#isStopped = true;
+    for (const wake of this.#atDisk) wake();
     for (const waiting of [this.#arrived, this.#long]) {
       while (waiting.size > 0) waiting.take()?.();
     }
@@ -73,6 +85,17 @@ export class ReadTurns {
     if (this.#arrivalsMs < arrivalsMaxMs) this.#arrived.take()?.();
     this.#scheduleTurn();
     return step;
+  }
+
+  async #disk(until: Promise<void>, call: Call): Promise<void> {
+    this.#check(call);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const leftMs = call.deadlineMs - this.#clock.monotonicMs();
+    const timer = this.#clock.setTimer(Math.min(leftMs, diskWaitMaxMs), resolve);
+    this.#atDisk.add(resolve);
+    await Promise.race([until, promise]);
+    this.#atDisk.delete(resolve);
+    timer.cancel();
   }
 
   /** Waits for the next turn. `wait` adds the read to a queue. */

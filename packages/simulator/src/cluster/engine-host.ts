@@ -17,6 +17,8 @@ import type { Life } from '../host/life.ts';
 /** The one file in an engine's directory that represents all its files. */
 const engineFile = 'engine';
 const threadChunksBound = 8;
+/** With null, the engine declines. */
+const readAheadDelaysUs = [null, null, 100, 2_000, 20_000];
 
 /** The engine of a host, and how it behaves when a process ends. */
 export type EngineMedium = {
@@ -220,6 +222,23 @@ class HostedEngine implements Engine {
   readFrom(position: number, maxRecords: number): readonly PositionedRecord[] {
     this.#host.check();
     return this.#inner.readFrom(position, maxRecords);
+  }
+
+  /** Reads whatever the engine has a while later. The positions decide when, so that no random number is used. */
+  readAhead(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null {
+    const sum = positions.reduce((total, position) => total + position, 0);
+    const delayUs = readAheadDelaysUs[sum % readAheadDelaysUs.length] ?? null;
+    if (delayUs === null) return null;
+    const read = (): PositionedRecord[] => {
+      let bytes = 0;
+      return positions.flatMap((position) => {
+        const record = this.#inner.read(position);
+        if (record === null) return [];
+        bytes += record.header.length + record.value.length;
+        return bytes <= maxBytes ? [{ ...record, position }] : [];
+      });
+    };
+    return new Promise((resolve) => this.#life.after(delayUs, () => resolve(read())));
   }
 
   /** The thread for a snapshot dies after a few chunks. The entry decides when, so that no random number is used. */

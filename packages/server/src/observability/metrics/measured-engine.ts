@@ -38,6 +38,10 @@ export class MeasuredEngine implements Engine {
     return this.#inner.readFrom(position, maxRecords);
   }
 
+  readAhead(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null {
+    return this.#inner.readAhead?.(positions, maxBytes) ?? null;
+  }
+
   openView(): EngineView {
     return this.#inner.openView();
   }

@@ -1,0 +1,46 @@
+// A worker thread that reads records by position, so that the event loop does not wait for pages that are on the disk. It
+// answers each request except `close`, in order.
+import assert from 'node:assert/strict';
+import { DatabaseSync } from 'node:sqlite';
+import { parentPort, workerData } from 'node:worker_threads';
+
+export type ReadRequest = { readonly positions: readonly number[]; readonly maxBytes: number } | 'close';
+
+/** Records in one buffer. `numbers` has the position of each, and the lengths of its header and its value. */
+export type JoinedRecords = { readonly numbers: string; readonly bytes: Uint8Array<ArrayBuffer> };
+
+/** Each statement is a transaction, which keeps SQLite's log from starting again while it lasts. */
+const recordsPerStatement = 128;
+/** Of longer records only the first page is read. */
+const recordMaxBytes = 16 * 1024;
+
+assert(parentPort !== null && typeof workerData === 'string', 'this file is the script of a worker');
+const port = parentPort;
+const database = new DatabaseSync(workerData, { readOnly: true, timeout: 5000 });
+// One row for all, because a buffer costs V8 more than SQLite needs for the record in it.
+const join = database.prepare(`
+  SELECT group_concat(concat_ws(',', position, length(header), length(record.value))) AS numbers,
+    CAST(group_concat(header || record.value, '') AS BLOB) AS bytes
+  FROM json_each(?) CROSS JOIN record ON position = atom
+  WHERE length(header) + length(record.value) BETWEEN 1 AND ${recordMaxBytes}`);
+
+port.on('message', (request: ReadRequest) => {
+  if (request === 'close') {
+    database.close();
+    port.close();
+    return;
+  }
+  const answer: JoinedRecords[] = [];
+  let readBytes = 0;
+  for (let at = 0; at < request.positions.length; at += recordsPerStatement) {
+    const positions = JSON.stringify(request.positions.slice(at, at + recordsPerStatement));
+    const row = join.get(positions) as JoinedRecords | { readonly bytes: null };
+    if (row.bytes === null) continue;
+    readBytes += row.bytes.length;
+    if (readBytes <= request.maxBytes) answer.push(row);
+  }
+  port.postMessage(
+    answer,
+    answer.map(({ bytes }) => bytes.buffer),
+  );
+});
