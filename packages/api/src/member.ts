@@ -33,6 +33,7 @@ export type Member = Pick<
     | 'range'
     | 'validate'
     | 'reads'
+    | 'prepareRemoval'
     | 'removeCompacted'
     | 'memberAttributes'
     | 'alarms'

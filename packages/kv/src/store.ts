@@ -336,6 +336,11 @@ export class Store {
     });
   }
 
+  /** Lets the engine read ahead for `removeCompacted`. Returns false if that would have to wait for the disk now. */
+  prepareRemoval(): boolean {
+    return this.#guard.change(() => this.#compactor.readAhead(this.#engine));
+  }
+
   /** See `Engine.defragment`. The store stays in use, also after a rejection. */
   async defragment(pause: () => Promise<void>): Promise<void> {
     this.#guard.check();
@@ -360,6 +365,7 @@ export class Store {
   tidy(): boolean {
     if (this.#guard.failure !== null) throw this.#guard.failure;
     if (this.#guard.phase !== 'serving' || this.isWithinEntry) return false;
+    if (!this.prepareRemoval()) return false;
     // Ended sessions and leases free their space with a commit, and under NOSPACE no write brings one about.
     const mayEndAlarm = this.#uncommittedEntries > 0 && this.alarms().length > 0;
     if (this.#mayShrink || this.isRemoving || mayEndAlarm) this.removeCompacted(tidyMaxRecords);

@@ -18,7 +18,8 @@ const removalRestMs = 10;
 export async function removeCompacted(member: Member, context: CallContext): Promise<void> {
   const { clock, store } = member;
   const pace = new Pace(clock, { restMinMs: removalRestMs });
-  for (let startedMs = clock.monotonicMs(); !store.removeCompacted(removalMaxRecords); ) {
+  const removeSome = (): boolean => store.prepareRemoval() && store.removeCompacted(removalMaxRecords);
+  for (let startedMs = clock.monotonicMs(); !removeSome(); ) {
     // The compaction itself is complete, and only its space is not free yet. So the client's deadline applies.
     const isGivenUp = context.signal.aborted || clock.monotonicMs() >= context.clientDeadlineMs;
     if (isGivenUp) throw replicaFailure('unknown-outcome');

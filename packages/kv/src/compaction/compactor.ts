@@ -1,15 +1,22 @@
+import assert from 'node:assert/strict';
+import type { Engine } from '../engine/engine.ts';
+import type { CompactionOutcome, KeyHistory } from '../index/key-history.ts';
 import type { Key } from '../key-range.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
+import { RemovalQueue } from './removal-queue.ts';
 import type { RevisionFilter } from './revision-filter.ts';
 
 /** The records and the keys of one step of `skipRemoved`. */
 const skipStepSize = 256;
+/** To collect so many rows or versions takes about as long as to visit a key. */
+const itemsPerKey = 8;
 
 /**
  * Removes the records that no readable revision needs after a compaction, a few at a time. Readers do not notice its
  * progress, because old revisions are refused at once.
  *
- * It walks over the index in the order of the keys. If there is another compaction during a walk, another walk follows.
+ * A walk first removes replaced versions in the order of their records, and then all the rest in the order of the keys. If
+ * there is another compaction during a walk, another walk follows.
  */
 export class Compactor {
   /** Those of open snapshots. The walk tells them what it removes. */
@@ -17,6 +24,8 @@ export class Compactor {
   readonly #map: VersionedMap;
   /** The revision for which the current walk removes records; null between walks. */
   #target: number | null = null;
+  /** Null except in the first part of a walk. */
+  #queue: RemovalQueue | null = null;
   /** The last key that the walk has finished. */
   #cursor: Key | null = null;
   #removed: number;
@@ -51,7 +60,14 @@ export class Compactor {
     if (this.isDone) {
       return positions;
     }
-    this.#target ??= this.#map.compactedRevision;
+    if (this.#target === null) {
+      this.#target = this.#map.compactedRevision;
+      this.#queue = new RemovalQueue(this.#map.index, this.#target);
+    }
+    if (this.#queue?.collect(maxKeys * itemsPerKey) === true) {
+      this.#removeQueued(this.#queue, this.#target, Math.min(maxRecords, maxKeys), positions);
+    }
+    if (this.#queue !== null) return positions;
     const gone: Key[] = [];
     const outcome = this.#walk(this.#target, maxRecords, maxKeys, positions, gone);
     for (const key of gone) {
@@ -79,6 +95,35 @@ export class Compactor {
     return [];
   }
 
+  /** See `RemovalQueue.readAhead`. */
+  readAhead(engine: Engine): boolean {
+    return this.#queue?.readAhead(engine) ?? true;
+  }
+
+  #removeQueued(queue: RemovalQueue, target: number, maxRecords: number, positions: number[]): void {
+    while (positions.length < maxRecords) {
+      const row = queue.take();
+      if (row === null) {
+        this.#queue = queue.following();
+        return;
+      }
+      const outcome = this.#compact(this.#map.index.atRow(row), target, 1, positions);
+      assert(outcome !== 'gone', 'the queue has only replaced versions');
+    }
+  }
+
+  #compact(history: KeyHistory, target: number, max: number, positions: number[]): CompactionOutcome {
+    for (const filter of this.filters) {
+      const isAtRisk = target > filter.revision && history.modRevision > filter.revision;
+      const version = isAtRisk ? history.at(filter.revision) : null;
+      if (version !== null) filter.keep(version.position);
+    }
+    return history.compact(target, max, (position, isDeletion) => {
+      positions.push(position);
+      if (isDeletion) this.#lastRemovedDeletion = Math.max(this.#lastRemovedDeletion, position);
+    });
+  }
+
   #walk(
     target: number,
     maxRecords: number,
@@ -92,15 +137,7 @@ export class Compactor {
         return 'paused';
       }
       keys += 1;
-      for (const filter of this.filters) {
-        const isAtRisk = target > filter.revision && history.modRevision > filter.revision;
-        const version = isAtRisk ? history.at(filter.revision) : null;
-        if (version !== null) filter.keep(version.position);
-      }
-      const outcome = history.compact(target, maxRecords - positions.length, (position, isDeletion) => {
-        positions.push(position);
-        if (isDeletion) this.#lastRemovedDeletion = Math.max(this.#lastRemovedDeletion, position);
-      });
+      const outcome = this.#compact(history, target, maxRecords - positions.length, positions);
       if (outcome === 'unfinished') {
         return 'paused';
       }

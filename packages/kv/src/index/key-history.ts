@@ -235,6 +235,15 @@ export class KeyHistory implements KeyVersion {
     return 'gone';
   }
 
+  /** Calls `visit` with the positions of the replaced versions that `compact` would remove. */
+  visitUnneeded(compactedRevision: number, max: number, visit: (position: number) => void): void {
+    const start = this.#start;
+    const end = Math.min(this.#end, start + max * width);
+    for (let at = start; at < end && !this.#isOlderNeeded(at, compactedRevision); at += width) {
+      visit(this.#older[at + 3] as number);
+    }
+  }
+
   #olderAt(start: number): KeyVersion {
     const older = this.#older;
     return {
