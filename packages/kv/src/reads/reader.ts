@@ -164,7 +164,8 @@ export class Reader {
     visit: (key: Key, version: KeyVersion) => boolean,
   ): SlicedRead<Key | null> {
     let rest = { start, end };
-    for (let left = loadedMax; wait !== undefined && left > 1; ) {
+    if (wait === undefined) return yield* this.walk(rest, revision, visit);
+    for (let left = loadedMax; left > 1; ) {
       const keysMax = Math.min(Math.max(left, listMinKeys), readAheadKeys);
       const { positions, next } = this.map.index.positionsIn(rest, revision, keysMax);
       const wanted = positions.slice(0, left);

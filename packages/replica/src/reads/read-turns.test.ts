@@ -98,7 +98,7 @@ describe('a read that waits for the disk', () => {
     const call = { deadlineMs: readers.clock.monotonicMs() + 1_000 };
     const result = readers.turns
       .run(readers.read('a', 1), call, { until: disk.promise })
-      .catch(({ code }) => code);
+      .catch((error: unknown) => (error as { code: string }).code);
     await readers.run('b', 3, {});
     assert.deepEqual(readers.slices, ['a', 'b', 'b', 'b', 'b']);
     return { readers, disk, result };
