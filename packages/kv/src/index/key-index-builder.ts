@@ -4,21 +4,21 @@ import { KeyIndex } from './key-index.ts';
 import { KeyOrder } from './key-order.ts';
 import type { Key } from '../key-range.ts';
 import { KeyTable, noRow } from './key-table.ts';
-import { SortedRuns } from './sorted-runs.ts';
+import { sortRows } from './sort-rows.ts';
+
+/** The number of sorted rows that one step adds to the order. */
+const sliceRows = 4096;
 
 /** Builds an index from many versions. Sorting the keys first makes it several times as fast. */
 export class KeyIndexBuilder {
   readonly #keys = new KeyTable();
   readonly #histories = new HistoryTable();
-  readonly #runs = new SortedRuns(this.#keys);
 
   /** Adds a version. Returns false and does nothing if the key has a version as new as this one. */
   add(key: Key, added: KeyVersion): boolean {
     const found = this.#keys.find(key);
     if (found === noRow) {
-      const row = this.#keys.add(key);
-      this.#histories.begin(row, added);
-      this.#runs.add(key, row);
+      this.#histories.begin(this.#keys.add(key), added);
       return true;
     }
     const history = this.#histories.at(found);
@@ -36,8 +36,11 @@ export class KeyIndexBuilder {
   /** Builds the index in steps of a few milliseconds, and yields after each one. */
   *buildInSteps(): SlicedRead<KeyIndex> {
     const order = new KeyOrder(this.#keys, this.#histories);
-    for (const rows of this.#runs.slices()) {
-      order.append(rows);
+    const rows = yield* sortRows(this.#keys);
+    for (let at = 0; at < rows.length; at += sliceRows) {
+      const slice: number[] = [];
+      for (const row of rows.subarray(at, at + sliceRows)) slice.push(row); // Spreading is far slower.
+      order.append(slice);
       yield;
     }
     return new KeyIndex(this.#keys, this.#histories, order);

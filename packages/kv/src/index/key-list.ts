@@ -32,6 +32,30 @@ export class KeyList {
     return Math.sign(length - key.length) * (common + 1);
   }
 
+  /** A byte of a row's key, or -1 after its end. */
+  byteOf(row: number, index: number): number {
+    const part = this.#partOf(row);
+    const slot = row & slotMask;
+    const at = part.startOf(slot) + index;
+    return at < part.endOf(slot) ? (part.itemsOf(slot)[at] as number) : -1;
+  }
+
+  /** The number of bytes with which the keys of two rows begin, up to `maxBytes`. There must be `equalBytes` at least. */
+  commonBytes(row: number, other: number, equalBytes: number, maxBytes: number): number {
+    const part = this.#partOf(row);
+    const otherPart = this.#partOf(other);
+    const slot = row & slotMask;
+    const otherSlot = other & slotMask;
+    const bytes = part.itemsOf(slot);
+    const otherBytes = otherPart.itemsOf(otherSlot);
+    const start = part.startOf(slot);
+    const otherStart = otherPart.startOf(otherSlot);
+    const end = Math.min(maxBytes, part.endOf(slot) - start, otherPart.endOf(otherSlot) - otherStart);
+    let index = equalBytes;
+    while (index < end && bytes[start + index] === otherBytes[otherStart + index]) index++;
+    return index;
+  }
+
   equals(row: number, key: Key | Uint8Array): boolean {
     if (typeof key === 'string') return this.compare(row, key) === 0;
     const part = this.#partOf(row);

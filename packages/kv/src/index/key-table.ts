@@ -60,6 +60,16 @@ export class KeyTable {
     return this.#keys.compare(row, key, equalBytes);
   }
 
+  /** See `KeyList.byteOf`. */
+  byteOf(row: number, index: number): number {
+    return this.#keys.byteOf(row, index);
+  }
+
+  /** See `KeyList.commonBytes`. */
+  commonBytes(row: number, other: number, equalBytes: number, maxBytes: number): number {
+    return this.#keys.commonBytes(row, other, equalBytes, maxBytes);
+  }
+
   /** Adds a key that is not in the table, and returns its row. */
   add(key: Key): number {
     if (this.#shards.length === 1 && this.size === singleShardMaxKeys) this.#divide();
