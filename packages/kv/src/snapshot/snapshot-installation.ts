@@ -17,6 +17,12 @@ const markerName = 'installing';
 const removalMaxRecords = 500;
 /** The number of positions that are read at a time. */
 const positionsMax = 2000;
+/**
+ * Records wait for a commit until there are so many bytes or records, because each commit writes the inner pages of the
+ * engine's tree again. The first commits are smaller, so that slices are short while the code is not optimized yet.
+ */
+const commitBytes = 512 * 1024;
+const commitRecords = 1500;
 
 /** The part of an engine's content that a store has in memory. */
 export type EngineContent = {
@@ -54,7 +60,7 @@ function* emptyEngine(engine: Engine): Generator<void, void> {
  * Replaces an engine's content by that of a snapshot. It calls `begun` before the first change; an earlier failure
  * changes nothing. It awaits `pause` between slices of a few milliseconds.
  *
- * Each slice is a commit, and the last one completes the content. If a crash or a power failure loses the last commits,
+ * A slice has at most one commit, and the last completes the content. If a crash or a power failure loses the last commits,
  * the engine has the marker of a partial installation, or still the old content.
  */
 export async function installContent(
@@ -67,8 +73,10 @@ export async function installContent(
   const builder = new KeyIndexBuilder();
   const leases = new LeaseTable();
   const facts: Fact[] = [];
+  const writer = new RecordWriter(engine);
   for await (const chunk of source) {
-    const part = decoder.decode(chunk);
+    // The source may reuse the chunk's memory before its records are committed.
+    const part = decoder.decode(new Uint8Array(chunk));
     switch (part.kind) {
       case 'start':
         begun();
@@ -82,9 +90,10 @@ export async function installContent(
       }
       case 'records':
         for (const record of part.records) addRecord(builder, leases, record);
-        engine.commit({ records: part.records, removedPositions: [], facts: [], removedFacts: [] });
+        writer.add(part.records, chunk.length);
         break;
       case 'end':
+        writer.commit();
         break;
     }
     await pause();
@@ -95,6 +104,33 @@ export async function installContent(
   const index = await drain(builder.buildInSteps(), pause);
   engine.commit({ records: [], removedPositions: [], facts, removedFacts: [markerName] });
   return { facts, leases, index, checkpoint: null };
+}
+
+/** Joins the records of several chunks in one commit. */
+class RecordWriter {
+  readonly #engine: Engine;
+  #waiting: PositionedRecord[] = [];
+  #waitingBytes = 0;
+  #committedBytes = 0;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  add(records: readonly PositionedRecord[], bytes: number): void {
+    for (const record of records) this.#waiting.push(record);
+    this.#waitingBytes += bytes;
+    const isFull = this.#waitingBytes >= Math.min(commitBytes, this.#committedBytes / 4);
+    if (isFull || this.#waiting.length >= commitRecords) this.commit();
+  }
+
+  commit(): void {
+    if (this.#waiting.length === 0) return;
+    this.#engine.commit({ records: this.#waiting, removedPositions: [], facts: [], removedFacts: [] });
+    this.#committedBytes += this.#waitingBytes;
+    this.#waiting = [];
+    this.#waitingBytes = 0;
+  }
 }
 
 /** Runs all steps, and returns the result. */

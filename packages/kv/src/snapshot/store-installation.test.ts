@@ -55,7 +55,7 @@ class RecordingEngine implements Engine {
 
   commit(batch: EngineBatch): void {
     if (this.failing) throw new EngineError('disk-full', 'no room');
-    const records = batch.records.map((record) => structuredClone(record));
+    const records = structuredClone(batch.records);
     this.commits.push({ ...batch, records });
     this.#inner.commit(batch);
   }
@@ -146,6 +146,30 @@ describe('installing a snapshot', () => {
     });
     assert.ok(pauses >= chunks.length);
   });
+
+  for (const { valueBytes, keys, commitsMax } of [
+    { valueBytes: 4096, keys: 2500, commitsMax: 35 },
+    { valueBytes: 100, keys: 30_000, commitsMax: 28 },
+  ]) {
+    test(`joins chunks with values of ${valueBytes} bytes in bounded commits, although their memory is reused`, async () => {
+      const driver = new StoreDriver();
+      for (let key = 0; key < keys; key++) driver.put(`key${key}`, String(key).padEnd(valueBytes));
+      const chunks = chunksOf(driver.store.openSnapshot());
+      async function* overwritten(): AsyncIterable<Uint8Array> {
+        for (const chunk of chunks) {
+          yield chunk;
+          chunk.fill(0);
+        }
+      }
+      const engine = new RecordingEngine();
+      const store = Store.open(engine);
+      await store.install(overwritten(), noPause);
+      const sizes = engine.commits.map(({ records }) => records.length).filter((size) => size > 0);
+      assert.ok(sizes.length <= commitsMax && chunks.length > 2 * commitsMax, `${sizes.length} commits`);
+      assert.ok(Math.max(...sizes) <= Math.min(2100, (600 * 1024) / valueBytes));
+      assert.equal(store.digest(), driver.store.digest());
+    });
+  }
 
   test('refuses all other requests meanwhile', async () => {
     const { chunks } = source();
