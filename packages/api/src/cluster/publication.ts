@@ -25,8 +25,10 @@ export type PublicationOptions = {
   readonly failed?: () => void;
 };
 
-/** The pause between attempts in milliseconds. It is seldom needed, because an attempt itself waits for a leader. */
+/** The least time between the starts of two attempts. An attempt itself waits for a leader, or for a snapshot. */
 const retryMs = 500;
+/** How often a member that has caught up checks whether it has its vote. Its clients wait meanwhile. */
+const promotionPollMs = 25;
 
 /**
  * Publishes this member's name and client URLs through the log, so that every member answers MemberList alike. Retries
@@ -57,7 +59,9 @@ export class Publication {
   }
 
   async #run(): Promise<void> {
+    const { clock } = this.#options;
     while (!this.#stopping.signal.aborted) {
+      const nextAttemptMs = clock.monotonicMs() + retryMs;
       try {
         await this.#attempt();
         await this.#promoted();
@@ -74,7 +78,7 @@ export class Publication {
           return;
         }
         this.#options.logger.debug({ err: error }, 'could not publish the attributes of this member yet');
-        await this.#pause();
+        await this.#pause(Math.max(0, nextAttemptMs - clock.monotonicMs()));
       }
     }
   }
@@ -98,7 +102,7 @@ export class Publication {
   async #promoted(): Promise<void> {
     while (this.#isBecomingVoter()) {
       if (this.#stopping.signal.aborted) return;
-      await this.#pause();
+      await this.#pause(promotionPollMs);
     }
   }
 
@@ -114,11 +118,11 @@ export class Publication {
     return published?.name === name && published.clientUrls.join(',') === clientUrls.join(',');
   }
 
-  async #pause(): Promise<void> {
+  async #pause(ms: number): Promise<void> {
     if (this.#stopping.signal.aborted) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#wake = resolve;
-    this.#timer = this.#options.clock.setTimer(retryMs, resolve);
+    this.#timer = this.#options.clock.setTimer(ms, resolve);
     await promise;
   }
 }

@@ -53,6 +53,24 @@ test('it repeats until it succeeds', async () => {
   assert.equal(clock.pendingTimers, 0);
 });
 
+test('an attempt that has waited long is repeated without a pause', async () => {
+  const clock = new ManualClock();
+  const member = new SoloMember(clock);
+  const gate = Promise.withResolvers<void>();
+  member.gate = gate.promise;
+  const logger = new RecordingLogger();
+  const publication = publish(member, clock, logger);
+  await until('it tries', () => member.proposals.length === 1);
+  await clock.advance(600);
+  member.failure = new ReplicaError('no-leader', 'nobody leads');
+  gate.resolve();
+  await until('it has failed', () => logger.count('could not publish') === 1);
+  member.failure = null;
+  await clock.advance(1);
+  await until('it is applied', () => member.store.memberAttributes().size === 1);
+  await publication.stop();
+});
+
 test('only changed attributes are published again', async () => {
   const clock = new ManualClock();
   const member = new SoloMember(clock);
@@ -124,7 +142,7 @@ test('a member that was added as a voter is ready when it has its vote, and a le
     await until('it waits, or does not', () => clock.pendingTimers === 1 || ready > 0);
     assert.equal(ready, 0);
     if (look === 2) member.votes = true;
-    await clock.advance(500);
+    await clock.advance(25);
   }
   await until('it is ready', () => ready === 1);
   await publication.stop();
