@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	random "math/rand/v2"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
@@ -107,8 +108,19 @@ func newFill(client *clientv3.Client, options Options, numbers []int) request {
 			puts[index] = clientv3.OpPut(keyName(numbers[index]), randomValue(options))
 		}
 		numbers = numbers[len(puts):]
-		_, err := client.Txn(ctx).Then(puts...).Commit()
-		return err
+		// The client retries no write, but an election on a busy machine should not end a long run.
+		for {
+			_, err := client.Txn(ctx).Then(puts...).Commit()
+			if err == nil {
+				return nil
+			}
+			select {
+			case <-time.After(time.Second):
+			case <-ctx.Done():
+				numbers = nil
+				return err
+			}
+		}
 	}
 }
 
