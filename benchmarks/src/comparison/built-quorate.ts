@@ -34,6 +34,11 @@ export async function buildQuorate(
 async function buildCheckout(checkout: string, run: Run): Promise<string> {
   const { signal } = run;
   const builder = join(checkout, 'tests/runner/built-command.ts');
+  if (!existsSync(builder)) {
+    // Release 0.1.0 has a build for each package.
+    await execute('npm', ['run', 'build'], { cwd: checkout, signal });
+    return join(checkout, 'packages/cli/dist/main.js');
+  }
   const directory = await mkdtemp(join(run.directory, 'build-'));
   const script = 'import(process.argv[1]).then(({ buildCommand }) => buildCommand(process.argv[2]))';
   await execute(process.execPath, ['--eval', script, pathToFileURL(builder).href, directory], { signal });

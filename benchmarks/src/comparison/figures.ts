@@ -27,7 +27,7 @@ function quotient([first = null, second = null]: readonly (number | null)[]): nu
 }
 
 /** Null if one of the values is. */
-function median(values: readonly (number | null)[]): number | null {
+export function median(values: readonly (number | null)[]): number | null {
   const sorted = values.filter((value) => value !== null).sort((a, b) => a - b);
   if (sorted.length < values.length) return null;
   const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];
