@@ -47,7 +47,7 @@ test('with a secret, the same options found a cluster, replace a member, and add
   for (const name of ['b', 'c']) await running.get(name)?.close();
   await damageLog(join(directory, 'c'));
   const damaged = await open('c');
-  await assert.rejects(damaged.client.get('kept', { timeoutMs: 200 }), /is no member yet/);
+  await assert.rejects(damaged.client.get('kept', { timeoutMs: 200 }), /has not joined yet/);
   assert.ok(!(await readdir(join(directory, 'c'))).includes('log.damaged'));
   await open('b');
   await damaged.ready;

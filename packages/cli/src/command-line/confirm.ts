@@ -8,7 +8,7 @@ const question = 'Type "yes" to continue: ';
 export async function confirm({ stdin, stderr, ask }: Context): Promise<boolean> {
   if (ask !== undefined) return (await ask(question))?.trim() === 'yes';
   if (stdin.isTTY !== true) {
-    throw usageError('standard input is no terminal, so the command cannot ask: confirm with --yes');
+    throw usageError('standard input is not a terminal, so the command cannot ask: confirm with --yes');
   }
   const reader = new LineReader({ input: stdin, output: stderr });
   reader.onInterrupt(() => reader.close());

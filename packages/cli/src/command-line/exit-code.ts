@@ -4,7 +4,7 @@ import type { QuorateError } from '@quorate/client';
 export const exitCodes = {
   ok: { code: 0, meaning: 'the command succeeded' },
   error: { code: 1, meaning: 'the cluster refused the request, or another error occurred' },
-  usage: { code: 2, meaning: 'the command line or the standard input has a mistake' },
+  usage: { code: 2, meaning: 'the command line or standard input is invalid' },
   notFound: { code: 3, meaning: 'get: the key does not exist' },
   unavailable: {
     code: 4,

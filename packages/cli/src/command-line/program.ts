@@ -70,6 +70,6 @@ Environment:
   QUORATE_CLUSTER_SECRET_FILE
                      the certificates and the user of client commands, unless options give them
   QUORATE_NO_NODE_DOWNLOAD
-                     if set, the command fails on an old Node.js instead of taking another from npm
+                     if set, the command fails on an old Node.js instead of downloading a newer one from npm
   QUORATE_*          the options of a member, for "quorate serve"
   NO_COLOR           if set, nothing is coloured`;

@@ -53,7 +53,7 @@ export async function restoreDirectory(member: OpenMemberOptions, backup: Restor
     const { etcd, revision } = await restore(source, configuration, { bumpRevision, warn });
     if (etcd === undefined) {
       warn(
-        `if the old cluster or an earlier restore went beyond revision ${revision}, restore with a larger bumpRevision, or fencing tokens are given out again`,
+        `if the old cluster or an earlier restore went beyond revision ${revision}, restore with a larger bumpRevision, or fencing tokens are reused`,
       );
     }
     for (const warning of etcd === undefined ? [] : [...fileWarnings(etcd), ...limitWarnings(etcd)])
@@ -78,7 +78,7 @@ function valueProblem(backup: Partial<RestoreOptions> | undefined): string | nul
   if (!existsSync(backup.file)) return `there is no backup ${backup.file}`;
   const { bumpRevision = 0 } = backup;
   if (Number.isSafeInteger(bumpRevision) && bumpRevision >= 0) return null;
-  return `bumpRevision must be a whole number from 0 on, got ${bumpRevision}`;
+  return `bumpRevision must be a non-negative integer, got ${bumpRevision}`;
 }
 
 export function toServerError(error: unknown): unknown {

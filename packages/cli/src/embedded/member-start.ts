@@ -69,7 +69,7 @@ export class MemberStart {
 
   get waiting(): Trouble | null {
     if (this.#wait?.methods !== this.methods) return null;
-    return { cause: `is no member yet: ${this.#wait.reason}`, hint: waitingHint };
+    return { cause: `has not joined yet: ${this.#wait.reason}`, hint: waitingHint };
   }
 
   async close(): Promise<void> {

@@ -69,8 +69,8 @@ function findMisplacement(server: Server, addresses: Addresses): Trouble | null 
   const [url = ''] = addresses.initialAdvertisePeerUrls;
   if (known.map(canonicalUrl).includes(url)) return null;
   return {
-    cause: `the cluster knows it as ${known.join(', ')}, but members makes it ${url}, and a change of members alone moves nobody`,
-    hint: `Let a running member call client.updateMember(0x${memberId.toString(16)}n, ['${url}']). If all have moved, see "Change addresses" in the guide for Node.js.`,
+    cause: `the cluster knows it as ${known.join(', ')}, but members makes it ${url}, and changing members does not update a stored address`,
+    hint: `Let a running member call client.updateMember(0x${memberId.toString(16)}n, ['${url}']). If all have moved, see "Recover from a lost majority" in docs/guides/embedded-operations.md.`,
   };
 }
 

@@ -80,7 +80,7 @@ test('says that it is not where the others call it', async (context) => {
   const { members, elsewhere, open } = await setUp(context);
   await (await open('a', { members })).close();
   const moved = await open('a', { members: { ...members, a: elsewhere } });
-  const { hint } = await failureOf(moved.client, /a change of members alone moves nobody/);
+  const { hint } = await failureOf(moved.client, /changing members does not update a stored address/);
   assert.match(hint ?? '', /client\.updateMember\(0x\w+n, /);
   await moved.close();
   await failureOf((await open('a')).client, /without the option members it does not listen/);

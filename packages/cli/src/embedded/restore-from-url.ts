@@ -45,7 +45,7 @@ export async function restoreFromUrl(
     const { revision } = await restore(source, configuration, { bumpRevision, warn: warnerFor(options) });
     if (bumpRevision === 0 && moment.point.index === moment.chain.spans.at(-1)?.end.index) {
       warnerFor(options)(
-        `the backup ends at revision ${revision}. If the cluster took writes later, restore with a bumpRevision, or their fencing tokens are given out again`,
+        `the backup ends at revision ${revision}. If the cluster took writes later, restore with a bumpRevision, or their fencing tokens are reused`,
       );
     }
     const place = moment.rest === null ? { index: moment.point.index } : { revision: moment.rest.revision };
@@ -88,7 +88,7 @@ function valueProblem(backup: Partial<WantedMoment> | undefined): string | null 
   }
   for (const [name, value = 0] of Object.entries({ revision, index, bumpRevision })) {
     if (!Number.isSafeInteger(value) || value < 0)
-      return `${name} must be a whole number from 0 on, got ${value}`;
+      return `${name} must be a non-negative integer, got ${value}`;
   }
   return null;
 }

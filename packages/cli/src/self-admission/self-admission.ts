@@ -81,7 +81,10 @@ export class SelfAdmission {
       } catch (error) {
         const { message } = toError(error);
         if (count === questionsMax) {
-          logger.warn({}, `stopping as a member that comes back, because nobody says otherwise: ${message}`);
+          logger.warn(
+            {},
+            `stopping without leaving the cluster, because a scale-down could not be confirmed: ${message}`,
+          );
           return false;
         }
       }

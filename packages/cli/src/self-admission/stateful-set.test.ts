@@ -62,7 +62,7 @@ describe('the StatefulSet of a pod', () => {
     answer = { status: 403, body: {} };
     await assert.rejects(quorate().isScaledDownPast(3), /the API of Kubernetes answered 403/);
     const nowhere = new StatefulSet('quorate', { environment: {} });
-    await assert.rejects(nowhere.isScaledDownPast(3), /this is no pod/);
+    await assert.rejects(nowhere.isScaledDownPast(3), /not running in a pod/);
   });
 
   test('knows its pods by their names', () => {

@@ -53,7 +53,7 @@ export class StatefulSet {
   async #read(): Promise<StatefulSetResource | null> {
     const { environment, credentialsDirectory: directory = credentialsDirectory } = this.#options;
     const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = environment;
-    if (host === undefined) throw new Error('this is no pod: KUBERNETES_SERVICE_HOST is not set');
+    if (host === undefined) throw new Error('not running in a pod: KUBERNETES_SERVICE_HOST is not set');
     const [token, ca, namespace] = await Promise.all(
       ['token', 'ca.crt', 'namespace'].map(async (file) => readFile(join(directory, file), 'utf8')),
     );

@@ -44,13 +44,13 @@ export function upgradeStage(version: number, members: readonly Announcement[], 
     return {
       stage: 'held',
       text: `${version}; ${next} is held back by ${names(holding)}`,
-      advice: `When you no longer need the way back to the earlier release, run ${raise}, or restart ${names(holding)} without --hold-cluster-version.`,
+      advice: `When you no longer need to roll back, run ${raise}, or restart ${names(holding)} without --hold-cluster-version.`,
     };
   }
   return {
     stage: 'pending',
     text: `${version}; it rises to ${next} about ${delay} after the last restart of a member`,
-    advice: `Earlier releases cannot run afterwards. To raise it now, run ${raise}. To keep the way back open, restart a member with --hold-cluster-version.`,
+    advice: `Earlier releases cannot run afterwards. To raise it now, run ${raise}. To keep rollback possible, restart a member with --hold-cluster-version.`,
   };
 }
 

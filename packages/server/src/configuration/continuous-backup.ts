@@ -22,9 +22,9 @@ export const continuousBackupOptions = {
     name: 'backup-url',
     type: bucketUrl,
     derivedDefault: 'none: there is no continuous backup',
-    summary: 'Backs up every change to this folder or S3 bucket, within seconds.',
+    summary: 'Continuously backs up all changes to this folder or S3 bucket.',
     reason:
-      'Give all members the same backup options, because whichever leads writes [the backup](../operating/backup.md). So a folder must be one that all of them share.',
+      'Give all members the same backup options, because the current leader writes [the backup](../operating/backup.md). All members must therefore share a folder.',
   }),
   backupKeyFile: derivedOption({
     name: 'backup-key-file',
@@ -43,7 +43,7 @@ export const continuousBackupOptions = {
       format: (ms) => (ms % dayMs === 0 ? `${ms / dayMs}d` : formatDuration(ms)),
     }),
     derivedDefault: '`7d`',
-    summary: 'Keeps every moment of this last period restorable from `backup-url`.',
+    summary: 'Sets how far back a point-in-time restore from `backup-url` can go.',
     reason: 'Older objects are removed. The newest state is kept whatever its age.',
   }),
   backupUploadInterval: derivedOption({

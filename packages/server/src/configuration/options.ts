@@ -35,7 +35,7 @@ const frontUrlOptions = {
     default: ['http://127.0.0.1:2379'],
     summary: 'The member listens here for clients, with gRPC and HTTP on the same port.',
     reason:
-      'By default only this machine can connect. Other addresses need `https://` URLs, and a certificate in cert-file.',
+      'By default only this machine can connect. For other addresses, use `https://` URLs with cluster-secret-file or cert-file.',
   }),
   listenClientHttpUrls: derivedOption({
     name: 'listen-client-http-urls',
@@ -58,7 +58,7 @@ const frontUrlOptions = {
     derivedDefault: 'none',
     summary: "The member serves memcached's protocol here, such as `memcached://127.0.0.1:11211`.",
     reason:
-      'Any client of memcached then has a [cache that survives machines](../guides/memcached.md). Other hosts need a `memcacheds://` URL, which has the certificate in cert-file. State auto-compaction-retention as well, because replaced values take space until then.',
+      'This gives memcached clients a [replicated cache](../guides/memcached.md). For other hosts, use a `memcacheds://` URL, which shares the TLS settings of the client port. Also set auto-compaction-retention, because replaced values take space until they are compacted.',
   }),
 } as const;
 
@@ -73,13 +73,13 @@ export const options = {
     default: 'default',
     summary: 'Names this member in logs and listings.',
     reason:
-      'The name must stand in initial-cluster. It never changes, because the id of the member is derived from it.',
+      'The name must appear in initial-cluster. It never changes, because the id of the member is derived from it.',
   }),
   dataDir: derivedOption({
     name: 'data-dir',
     type: text('DIR'),
     derivedDefault: '`NAME.quorate` in the working directory',
-    summary: 'Holds everything that this member must not lose.',
+    summary: 'Sets the directory for the log and data of this member.',
     reason: 'Use a local disk that flushes quickly: every write waits for a flush.',
   }),
   ...frontUrlOptions,
@@ -87,7 +87,7 @@ export const options = {
     name: 'advertise-client-urls',
     type: advertiseUrls,
     derivedDefault: 'where it listens for clients, but no Unix sockets if there is anything else',
-    summary: 'Clients learn these URLs for this member.',
+    summary: 'Advertises these URLs to clients.',
     reason: 'Set it if clients reach the member by another address than the one it listens on.',
   }),
   memcachedPrefix: option({
@@ -109,7 +109,7 @@ export const options = {
     name: 'host-whitelist',
     type: hostNameList,
     default: ['*'],
-    summary: 'Clients may call this member over HTTP without TLS by these host names only. gRPC takes any.',
+    summary: 'Restricts the host names accepted in plaintext HTTP requests. It does not apply to gRPC.',
     reason:
       'This stops a web page from reading metrics and health through a DNS name of its own that points here. Such a page cannot read data in any case.',
   }),
@@ -119,7 +119,7 @@ export const options = {
     default: true,
     summary: 'Serves the console for browsers at `/console/`, where clients connect.',
     reason:
-      'It shows and changes what its visitor may see and change with any other client, and asks for a login if users are on.',
+      'It has the same permissions as any other client, and asks for a login if authentication is enabled.',
   }),
   listenPeerUrls: option({
     name: 'listen-peer-urls',
@@ -127,13 +127,13 @@ export const options = {
     default: ['http://127.0.0.1:2380'],
     summary: 'The member listens here for the other members.',
     reason:
-      'By default only this machine can connect. Other addresses need `https://` URLs, and a certificate in peer-cert-file.',
+      'By default only this machine can connect. For other addresses, use `https://` URLs with cluster-secret-file or peer-cert-file.',
   }),
   initialAdvertisePeerUrls: derivedOption({
     name: 'initial-advertise-peer-urls',
     type: advertiseUrls,
     derivedDefault: 'where it listens for the other members',
-    summary: 'The other members reach this one at this URL when the cluster is founded.',
+    summary: 'The other members reach this one at this URL when the cluster is bootstrapped.',
     reason:
       'It must be the address of this member in initial-cluster. Set it if the member listens on another address.',
   }),
@@ -141,17 +141,17 @@ export const options = {
     name: 'initial-cluster',
     type: foundingMembers,
     derivedDefault: 'this member alone',
-    summary: 'Lists all members that found the cluster, this one included.',
+    summary: 'Lists the initial members of the cluster, including this one.',
     reason:
-      'Every founding member needs the same list, because the ids of the cluster and of its members are derived from it.',
+      'Every initial member needs the same list, because the ids of the cluster and of its members are derived from it.',
   }),
   discoverySrv: derivedOption({
     name: 'discovery-srv',
     type: dnsName(/^[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*\.?$/i, 'DOMAIN', 'example.com'),
     derivedDefault: 'none',
-    summary: 'Takes the founding members from the SRV records of this domain, instead of initial-cluster.',
+    summary: 'Takes the initial members from the SRV records of this domain, instead of initial-cluster.',
     reason:
-      'A member with an empty data directory looks up `_etcd-server-ssl._tcp.DOMAIN` once, or `_etcd-server._tcp.DOMAIN` if its own peer URL begins with `http://`. One record must match initial-advertise-peer-urls. All founding members must see the same records, because their ids are derived from host and port in them.',
+      'A member with an empty data directory looks up `_etcd-server-ssl._tcp.DOMAIN` once, or `_etcd-server._tcp.DOMAIN` if its own peer URL begins with `http://`. One record must match initial-advertise-peer-urls. All initial members must see the same records, because their ids are derived from host and port in them.',
   }),
   discoverySrvName: derivedOption({
     name: 'discovery-srv-name',
@@ -166,23 +166,23 @@ export const options = {
     type: choice(['new', 'existing', 'auto']),
     default: 'new',
     summary:
-      'Says whether a member with an empty data directory founds a cluster (`new`), joins one (`existing`), or finds out (`auto`).',
+      'Sets whether an empty member bootstraps a cluster (`new`), joins one (`existing`), or detects which (`auto`, the default with a cluster secret).',
     reason:
-      'Add a member with `quorate member add` before it joins as `existing`. With `auto`, initial-cluster is the same on all members and names the founding ones. They found the cluster when all of them run. Any other member, and one that was removed or has lost its data, asks the members in QUORATE_ENDPOINTS to add it: use it where members come and go by themselves, as on Kubernetes.',
+      'Add a member with `quorate member add` before it joins as `existing`. With `auto`, the members in initial-cluster bootstrap the cluster once all of them are running. A new member, or one that has lost its data, then joins automatically. Without a cluster secret it does so through QUORATE_ENDPOINTS, and a removed member rejoins too.',
   }),
   forceNewCluster: option({
     name: 'force-new-cluster',
     type: trueOrFalse,
     default: false,
-    summary: 'Makes this member the only one of a new cluster, with the data that it has.',
+    summary: 'Turns this member and its data into a new single-member cluster.',
     reason:
-      'Use it when the majority is lost for good; `quorate recover` does the same and asks first. Writes that only the other members had are lost, and those members must never run with their data again. Set it for one start only: each start with it drops the members that have joined since.',
+      'Use it when the majority is lost for good; `quorate recover` does the same and asks first. Writes that only the other members had are lost, and those members must never run with their data again. It acts once, and again only after a start without it.',
   }),
   initialClusterToken: option({
     name: 'initial-cluster-token',
     type: text('TOKEN'),
     default: 'quorate-cluster',
-    summary: 'Goes into the ids of the cluster and of its members.',
+    summary: 'Makes the cluster and member ids unique.',
     reason: 'Give each cluster its own token, so that two clusters with the same addresses never mix.',
   }),
   engine: option({
@@ -291,13 +291,13 @@ export const options = {
     derivedDefault: 'half of what the container or the machine has beyond 320 MiB',
     summary: 'Limits the memory for requests, answers, queues and caches.',
     reason:
-      'Beyond it, clients get "too many requests". The keys and Node.js itself take memory [besides](../operating/sizing.md#memory-budget). State it where the member shares its machine and has no container.',
+      'Beyond it, clients get "too many requests". The keys and Node.js itself take memory [besides](../operating/sizing.md#memory-budget). Set it if the member shares its machine without a container limit.',
   }),
   quotaBackendBytes: option({
     name: 'quota-backend-bytes',
     type: zeroForDefault(byteSize({ min: 0, max: quotaMaxBytes }), quotaDefaultBytes),
     default: quotaDefaultBytes,
-    summary: 'Limits the space that the state machine may use.',
+    summary: 'Limits the space for keys, values and history.',
     reason:
       'When live data fills it, the alarm NOSPACE is raised, and every member refuses writes that take space. The alarm clears itself when enough keys have been deleted. Above 8 GiB the member warns, because all keys are in memory and a new member copies everything.',
   }),
@@ -322,7 +322,7 @@ export const options = {
     name: 'hold-cluster-version',
     type: trueOrFalse,
     default: false,
-    summary: 'Keeps the cluster version from rising by itself after an upgrade.',
+    summary: 'Prevents the automatic raise of the cluster version after an upgrade.',
     reason:
       'Members can go back to the earlier release until `quorate cluster-version raise`. One member with this option is enough. A new cluster with it starts at version 1, without users and client sessions.',
   }),
@@ -346,7 +346,7 @@ export const options = {
     type: retention,
     default: { kind: 'number', number: 0 },
     derivedDefault: '24 hours, and at least 250,000 replaced versions; `0` for an upgraded or restored store',
-    summary: 'Keeps this much of the past readable; 0 keeps as much as the quota allows.',
+    summary: 'Keeps this much history; 0 keeps as much as the quota allows.',
     reason:
       'With `periodic`, give a time such as `30m` or a number of hours; with `revision`, a number of revisions. A shorter history takes less memory and disk. If it does not fit into the quota, quota-compaction keeps less.',
   }),
@@ -371,7 +371,7 @@ export const options = {
     name: 'backup-dir',
     type: text('DIR'),
     derivedDefault: 'none: no periodic snapshots are saved',
-    summary: 'The member saves regular backups to this directory.',
+    summary: 'Saves periodic snapshots to this directory.',
     reason:
       'Use another disk: a backup beside the data is lost with it. One member of a cluster is enough; a second one covers its absence.',
   }),
@@ -379,14 +379,14 @@ export const options = {
     name: 'backup-interval',
     type: duration({ minMs: 10_000, maxMs: 30 * 24 * 60 * 60 * 1000 }),
     default: 60 * 60 * 1000,
-    summary: 'Sets how often a backup is saved to `backup-dir`.',
+    summary: 'Sets how often a snapshot is saved to `backup-dir`.',
     reason: 'If the cluster is lost, so are the writes since the last backup.',
   }),
   backupKeep: option({
     name: 'backup-keep',
     type: wholeNumber({ min: 1, max: 10_000, unit: 'backups', placeholder: 'N' }),
     default: 24,
-    summary: 'Keeps this many of the newest backups in `backup-dir`.',
+    summary: 'Keeps this many of the newest snapshots in `backup-dir`.',
     reason: 'Each is as large as the data. The member removes only its own files.',
   }),
   clientSnapshotFormat: derivedOption({
@@ -417,7 +417,7 @@ export const options = {
     name: 'password-hash',
     type: choice(['scrypt', 'bcrypt']),
     default: 'scrypt',
-    summary: 'Chooses how the passwords are hashed that are set at this member.',
+    summary: 'Chooses the hash algorithm for passwords set through this member.',
     reason:
       'scrypt resists guessing better, but only passwords with `bcrypt` can move to etcd. These have at most 72 bytes, and need cluster version 3. Every member checks both kinds. Use the same value for all members.',
   }),
@@ -426,13 +426,13 @@ export const options = {
     type: wholeNumber({ min: 4, max: bcryptCostMax, unit: 'doublings', placeholder: 'N' }),
     default: defaultBcryptCost,
     summary: 'Sets the cost of new hashes with `password-hash: bcrypt`.',
-    reason: 'Each step doubles the time of a login, which is about a tenth of a second at 10.',
+    reason: 'Each step doubles the time of a login.',
   }),
   auditLog: derivedOption({
     name: 'audit-log',
     type: text('FILE'),
     derivedDefault: 'none',
-    summary: 'The member appends to this file who called what from where, one JSON object a line.',
+    summary: 'Writes an audit log to this file, as JSON Lines.',
     reason:
       'It has keys and names, but no values and no passwords. The file can be renamed or emptied at any time. If it cannot be written, the member goes on serving and reports what is lost. Use `/dev/stdout` in a container.',
   }),

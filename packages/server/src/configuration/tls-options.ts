@@ -5,7 +5,7 @@ import { derivedOption, option } from './option.ts';
 import { choice, text, textual, trueOrFalse, wholeNumber } from './value-type.ts';
 
 const none = 'none';
-const reloaded = 'A new file is noticed while the member runs.';
+const reloaded = 'The file is reloaded when it changes.';
 
 const secretPath = textual({
   ...text('FILE'),
@@ -21,7 +21,7 @@ export const tlsOptions = {
     name: 'cluster-secret-file',
     type: secretPath,
     derivedDefault: none,
-    summary: 'Has the secret from `quorate secret create`, which gives the member mutual TLS on both ports.',
+    summary: 'Enables mutual TLS on both ports with this file from `quorate secret create`.',
     reason: `The member then [derives its name and URLs](../operating/cluster-secret.md#derived-options), and joins by itself. ${reloaded}`,
   }),
   allowPlaintext: option({
@@ -31,143 +31,144 @@ export const tlsOptions = {
     summary:
       'Allows `http://` URLs that other hosts can reach, with a warning. With TLS or token options, the default is `false`.',
     reason:
-      'Anyone on the way can then read and change everything, so use it only in a network that you trust completely. Set it to `false` to make sure that the member never starts like that.',
+      'Anyone on the network can then read and change everything, so use it only in a network that you trust completely. Set it to `false` to make sure that the member never starts like that.',
   }),
   certFile: derivedOption({
     name: 'cert-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary: 'Has the certificate that clients see at `https://` URLs, and those that lead to its CA.',
+    summary: 'Sets the certificate chain for `https://` client URLs.',
     reason: `The file is in PEM format, as all files for TLS. ${reloaded}`,
   }),
   keyFile: derivedOption({
     name: 'key-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary: 'Has the private key for `cert-file`.',
+    summary: 'Sets the private key for `cert-file`.',
     reason: `Only the user of the member should be able to read it. ${reloaded}`,
   }),
   trustedCaFile: derivedOption({
     name: 'trusted-ca-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary: 'Has the certificates of the CAs for clients. Only clients with a certificate may connect.',
+    summary: 'Requires clients to present a certificate from one of these CAs.',
     reason: `It must have a root certificate, and can have several while a CA is replaced. ${reloaded}`,
   }),
   clientCertAuth: option({
     name: 'client-cert-auth',
     type: trueOrFalse,
     default: false,
-    summary:
-      'Takes the common name of the certificate of a gRPC or memcached client as the name of its user.',
-    reason: 'It needs trusted-ca-file, which demands certificates also without this option.',
+    summary: 'Logs gRPC and memcached clients in by the common name of their certificate.',
+    reason: 'It needs trusted-ca-file, which requires certificates even without this option.',
   }),
   clientCertAllowedCn: derivedOption({
     name: 'client-cert-allowed-cn',
     type: commonNameList,
     derivedDefault: 'all',
-    summary: 'Only clients may connect whose certificate has one of these common names.',
-    reason: 'Use it if the CA also makes certificates for others.',
+    summary: 'Accepts only client certificates with one of these common names.',
+    reason: 'Use it if the CA also issues certificates for others.',
   }),
   clientCertAllowedHostname: option({
     name: 'client-cert-allowed-hostname',
     type: hostNameList,
     default: ['*'],
-    summary: 'Only clients may connect whose certificate is for one of these hosts.',
-    reason: 'Use it if the CA also makes certificates for others.',
+    summary: 'Accepts only client certificates for one of these hosts.',
+    reason: 'Use it if the CA also issues certificates for others.',
   }),
   clientCrlFile: derivedOption({
     name: 'client-crl-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary: 'Lists the certificates of clients that were revoked.',
+    summary: 'Sets the revocation list for client certificates.',
     reason: `Clients with such a certificate are refused, and disconnected if they are connected. ${reloaded}`,
   }),
   autoTls: option({
     name: 'auto-tls',
     type: trueOrFalse,
     default: false,
-    summary: 'Makes a certificate for clients at each start, if there is no cert-file.',
-    reason: 'Nobody can read what is sent, but clients cannot check to whom they talk.',
+    summary:
+      'Generates a self-signed certificate for the client port at each start, if there is no cert-file.',
+    reason: 'Traffic is encrypted, but clients cannot verify the server.',
   }),
   peerCertFile: derivedOption({
     name: 'peer-cert-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary: 'Has the certificate by which other members recognise this one.',
+    summary: 'Sets the certificate that identifies this member to its peers.',
     reason: `It must name the peer URL of this member, or its host. ${reloaded}`,
   }),
   peerKeyFile: derivedOption({
     name: 'peer-key-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary: 'Has the private key for `peer-cert-file`.',
+    summary: 'Sets the private key for `peer-cert-file`.',
     reason: `Whoever has it can act as this member. ${reloaded}`,
   }),
   peerClientCertFile: derivedOption({
     name: 'peer-client-cert-file',
     type: text('FILE'),
     derivedDefault: 'peer-cert-file',
-    summary: 'Has another certificate for connections that this member opens to others.',
-    reason: 'Use it if your CA does not make certificates for both purposes.',
+    summary: 'Sets a separate certificate for outgoing peer connections.',
+    reason: 'Use it if your CA does not issue certificates for both server and client use.',
   }),
   peerClientKeyFile: derivedOption({
     name: 'peer-client-key-file',
     type: text('FILE'),
     derivedDefault: 'peer-key-file',
-    summary: 'Has the private key for `peer-client-cert-file`.',
+    summary: 'Sets the private key for `peer-client-cert-file`.',
     reason: `Whoever has it can act as this member. ${reloaded}`,
   }),
   peerTrustedCaFile: derivedOption({
     name: 'peer-trusted-ca-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary: 'Has the certificates of the CAs for members. Only members with a certificate may connect.',
+    summary: 'Requires peers to present a certificate from one of these CAs.',
     reason: `It must have a root certificate. Each certificate lets its owner act as the member that it names, and as no other. ${reloaded}`,
   }),
   peerClientCertAuth: option({
     name: 'peer-client-cert-auth',
     type: trueOrFalse,
     default: false,
-    summary: 'Demands certificates from other members.',
-    reason: 'It needs peer-trusted-ca-file, which demands them also without this option.',
+    summary: 'Requires certificates from other members.',
+    reason: 'It needs peer-trusted-ca-file, which requires them even without this option.',
   }),
   peerCertAllowedCn: derivedOption({
     name: 'peer-cert-allowed-cn',
     type: commonNameList,
     derivedDefault: 'all',
-    summary: 'Only members may connect whose certificate has one of these common names.',
+    summary: 'Accepts only peer certificates with one of these common names.',
     reason: 'It restricts further who can act as a member.',
   }),
   peerCertAllowedHostname: option({
     name: 'peer-cert-allowed-hostname',
     type: hostNameList,
     default: ['*'],
-    summary: 'Only members may connect whose certificate is for one of these hosts.',
+    summary: 'Accepts only peer certificates for one of these hosts.',
     reason: 'It restricts further who can act as a member.',
   }),
   peerSkipClientSanVerification: option({
     name: 'peer-skip-client-san-verification',
     type: trueOrFalse,
     default: false,
-    summary: 'Does not compare the certificate of a member that connects with its peer URL.',
+    summary: 'Skips checking the certificate of a connecting member against its peer URL.',
     reason:
-      'The member is then called back at its URL, so it is still recognised. Use it if the certificates for connecting have no names of hosts.',
+      'The member is then called back at its URL, so it is still recognised. Use it if peer client certificates have no host names.',
   }),
   peerCrlFile: derivedOption({
     name: 'peer-crl-file',
     type: text('FILE'),
     derivedDefault: none,
-    summary: 'Lists the certificates of members that were revoked.',
+    summary: 'Sets the revocation list for peer certificates.',
     reason: `Put the certificate of a removed member there. ${reloaded}`,
   }),
   peerAutoTls: option({
     name: 'peer-auto-tls',
     type: trueOrFalse,
     default: false,
-    summary: 'Makes a certificate for other members at each start, if there is no peer-cert-file.',
+    summary:
+      'Generates a self-signed certificate for the peer port at each start, if there is no peer-cert-file.',
     reason:
-      'Nobody can read what members send, but somebody who controls the network can act as a member. Use it for all members or for none.',
+      'Traffic is encrypted, but anyone who controls the network can impersonate a member. Use it for all members or for none.',
   }),
   selfSignedCertValidity: option({
     name: 'self-signed-cert-validity',
@@ -181,14 +182,14 @@ export const tlsOptions = {
     type: cipherSuiteList,
     derivedDefault: 'those of Node.js',
     summary: 'Allows only these cipher suites for TLS 1.2.',
-    reason: 'Those of TLS 1.3 are all good, and cannot be chosen.',
+    reason: 'TLS 1.3 suites are not configurable.',
   }),
   tlsMinVersion: option({
     name: 'tls-min-version',
     type: choice(['TLS1.2', 'TLS1.3']),
     default: 'TLS1.2',
     summary: 'Sets the oldest version of TLS that is accepted.',
-    reason: 'All current clients know TLS 1.3.',
+    reason: 'All current clients support TLS 1.3.',
   }),
   tlsMaxVersion: derivedOption({
     name: 'tls-max-version',

@@ -8,7 +8,7 @@ export type BackupOptions = {
 
 export function withBackupOptions(command: Command): Command {
   command.option('--config-file <file>', 'the configuration file of a member');
-  command.option('--backup-key-file <file>', 'the key with which the cluster has encrypted the backup');
+  command.option('--backup-key-file <file>', 'the encryption key of the backup');
   for (const { name, type, summary, derivedDefault } of Object.values(bucketOptions)) {
     const text = `${summary.charAt(0).toLowerCase()}${summary.slice(1, -1)} (default: ${derivedDefault})`;
     const option = new Option(`--${name} <${type.placeholder.toLowerCase()}>`, text.replaceAll('`', ''));

@@ -15,8 +15,7 @@ import {
 /** The present, and the IANA zone of a time that names none. Default: that of this host. */
 export type Present = { readonly nowMs: number; readonly zone?: string | undefined };
 
-const examples =
-  'Write for example "2026-12-26 14:05", "2026-12-26T13:05:30Z", "yesterday 14:05" or "10m ago".';
+const examples = 'For example: "2026-12-26 14:05", "2026-12-26T13:05:30Z", "yesterday 14:05" or "10m ago".';
 
 const units: readonly (readonly [RegExp, number])[] = [
   [/^(?:sec|second)s?$/, 1_000],

@@ -27,7 +27,7 @@ describe('quorate bench refuses', () => {
   });
 
   test('options that contradict each other', async () => {
-    assert.match(await refusal('--rate', '100', '--clients', '3'), /exclude each other/);
+    assert.match(await refusal('--rate', '100', '--clients', '3'), /cannot be combined/);
     assert.match(await refusal('put', '--writes', '10%'), /only with the workloads mixed and recent/);
     const running = ['--endpoints', '127.0.0.1:1'];
     assert.match(await refusal(...running, '--fault', 'kill'), /--fault works only with a local cluster/);

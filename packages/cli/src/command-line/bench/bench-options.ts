@@ -140,7 +140,7 @@ function toRoundTrip(text: string): number {
   if (milliseconds >= 0 && milliseconds <= roundTripMaxMs) return milliseconds;
   throw usageError(
     `--round-trip takes times up to 10s, not ${JSON.stringify(text)}`,
-    'Write for example 0,1ms,10ms.',
+    'For example: 0,1ms,10ms.',
   );
 }
 
@@ -152,7 +152,7 @@ function toPaces({ clients, rate }: BenchOptions, defaultClients: string): reado
     }));
   }
   if (clients !== undefined) {
-    throw usageError('--rate and --clients exclude each other', 'A rate does not depend on clients.');
+    throw usageError('--rate and --clients cannot be combined', 'A rate does not depend on clients.');
   }
   return list(rate).map((text) => ({ kind: 'rate', perSecond: count('--rate', text, 1, 1_000_000) }));
 }
@@ -184,10 +184,7 @@ function toMix(name: string, { writes, recent, distribution }: BenchOptions): Mi
 function toShare(option: string, text: string): number {
   const share = text.endsWith('%') ? Number(text.slice(0, -1)) / 100 : Number(text);
   if (/^\d*\.?\d+%?$/.test(text) && share <= 1) return share;
-  throw usageError(
-    `${option} must be a share from 0 to 1, not ${JSON.stringify(text)}`,
-    'Write for example 20%.',
-  );
+  throw usageError(`${option} must be a share from 0 to 1, not ${JSON.stringify(text)}`, 'For example: 20%.');
 }
 
 function list(text: string): readonly string[] {

@@ -5,27 +5,27 @@ import { withConnection } from '../connection/connection.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { addAccessChange } from './access-change.ts';
 
-const enableDescription = `Makes users log in from now on. Their roles then decide what they may read and write.
+const enableDescription = `Enables authentication. Users must then log in, and their roles decide what they may read and write.
 
-There must be a user root, for whom nothing is forbidden: add it with "quorate user add root". The command gives that user the role root, if it is missing.`;
+The superuser root must exist: add it with "quorate user add root". The command gives that user the role root, if it is missing.`;
 
 /** `quorate auth` */
 export function addAuth(program: Command, cli: Invocation): void {
   const auth = program
     .command('auth')
-    .summary('make users log in, or not')
-    .description('Switches on and off whether users must log in.');
+    .summary('enable or disable authentication')
+    .description('Enables or disables authentication.');
   addAccessChange(auth, cli, {
     usage: 'enable',
-    summary: 'make users log in',
+    summary: 'enable authentication',
     description: enableDescription,
     apply: (client, _args, call) => enableLogins(client, call),
     done: () => 'users must log in now',
   });
   addAccessChange(auth, cli, {
     usage: 'disable',
-    summary: 'let everybody do everything',
-    description: 'Lets everybody do everything without a login. Users and roles are kept.',
+    summary: 'disable authentication',
+    description: 'Disables authentication, which gives every client full access. Users and roles are kept.',
     apply: (client, _args, call) => client.authentication.disable(call),
     done: () => 'everybody may do everything now',
   });
@@ -35,8 +35,8 @@ export function addAuth(program: Command, cli: Invocation): void {
 function addStatus(auth: Command, cli: Invocation): void {
   const command = auth
     .command('status')
-    .summary('tell whether users must log in')
-    .description('Tells whether users must log in. Nobody has to log in for this.')
+    .summary('show whether authentication is enabled')
+    .description('Shows whether authentication is enabled. This needs no login.')
     .option('--json', 'print JSON');
   withConnection(command).action(async (options: RequestOptions) => {
     const { isEnabled, revision } = await cli.request(options, (client, call) =>

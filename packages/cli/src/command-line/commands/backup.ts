@@ -4,17 +4,17 @@ import { withBackupOptions } from '../backup/backup-options.ts';
 import type { Invocation } from '../invocation.ts';
 import { declareRestore } from './snapshot.ts';
 
-const listDescription = `Shows which moments a continuous backup can restore: every one from FROM to TO of each line.
+const listDescription = `Lists what a continuous backup can restore: any point in time between FROM and TO on each line.
 
 A chain is one history of a cluster. The cluster begins a new one when it cannot continue the last. An idle cluster uploads nothing, so TO is about the time of its last write. The command reads only the names of the objects, and needs no key.`;
 
-const restoreDescription = `Creates the data directory of a member of a new cluster, with the keys, leases, users and revisions of one moment. Without --at, --revision or --index that is the newest one. The command says which moment it took.
+const restoreDescription = `Creates the data directory of a member of a new cluster, with the keys, leases, users and revisions from a point in time. Without --at, --revision or --index it restores the newest state. It prints the point that it chose.
 
 TIME is for example "2026-12-26 14:05", "2026-12-26T13:05:30Z", "14:05 Europe/Berlin", "yesterday 14:05" or "10m ago". Without a zone it is this host's local time. It is compared with the clock of the member that led at that time.
 
 The command reads the configuration as "quorate serve" does: --config-file, variables, and any of its flags after the URL.
 
-For a cluster of several members the command prints the options that name the moment exactly. Restore every other member with those, and with the same --initial-cluster, --initial-cluster-token and --bump-revision. Then start each with "quorate serve". The new cluster has a new id. "quorate snapshot restore --help" says when --bump-revision is needed.
+For a cluster of several members the command prints the options that select exactly this point. Restore every other member with those, and with the same --initial-cluster, --initial-cluster-token and --bump-revision. Then start each with "quorate serve". The new cluster has a new id. "quorate snapshot restore --help" says when --bump-revision is needed.
 
 The state is built in the temporary directory (TMPDIR), which needs room for it. If a needed object is missing or damaged, the command writes nothing, and says what can still be restored.`;
 
@@ -41,7 +41,7 @@ export function addBackup(program: Command, cli: Invocation): void {
   withBackupOptions(declare('list', 'show what can be restored', listDescription))
     .option('--json', 'print JSON')
     .action(async (url: string, options: ReadOptions) => (await load()).listBackup(url, options, cli));
-  declareRestore(declare('restore', 'create a new cluster from one moment', restoreDescription), cli);
+  declareRestore(declare('restore', 'restore a point in time as a new cluster', restoreDescription), cli);
   withBackupOptions(declare('verify', 'test a restore and compare hashes', verifyDescription))
     .option('--json', 'print JSON')
     .action(async (url: string, options: ReadOptions) => (await load()).verifyBackup(url, options, cli));

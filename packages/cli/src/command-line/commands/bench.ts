@@ -5,7 +5,7 @@ import type { BenchOptions } from '../bench/bench-options.ts';
 import { withAccess, withSecret } from '../connection/connection.ts';
 import type { Invocation } from '../invocation.ts';
 
-const description = `Measures how fast a cluster answers, or how long it stands still when a member fails.
+const description = `Measures how fast a cluster answers, or how long it is unavailable when a member fails.
 
 Without --endpoints, the command starts a cluster on this machine and removes it afterwards. Load and members then share the processors. The members read environment variables such as QUORATE_ELECTION_TIMEOUT. With --endpoints, it puts load on a running cluster, and afterwards removes its keys, which begin with "quorate-bench/". It ignores the variable QUORATE_ENDPOINTS, so that no cluster gets load by mistake.
 
@@ -46,27 +46,23 @@ export function addBench(program: Command, { context }: Invocation): void {
       '--clients <list>',
       'clients that send one request after the other (default: 1,64; 16 with --fault)',
     )
-    .option('--rate <n>', 'begin so many requests a second instead, however fast the answers come')
+    .option('--rate <n>', 'send this many requests a second instead, regardless of latency')
     .option('--writes <share>', 'the share of writes: 20%')
     .option('--recent <share>', 'the share of reads that read a key that was just written')
     .option('--distribution <name>', `how keys are chosen: ${distributions.join(', ')}`)
     .option('--keys <n>', 'the number of keys', '10000')
     .option('--value-size <bytes>', 'the size of each value', '256')
     .option('--duration <duration>', 'how long each measurement takes', '5s')
-    .option('--warm-up <duration>', 'load before each measurement', '2s')
+    .option('--warm-up <duration>', 'warm-up time before each measurement', '2s')
     .option('--connections <n>', 'connections that the clients share', '8')
-    .option('--threads <n>', 'threads that make the load', '1')
-    .option('--seed <n>', 'draws keys and operations', '1')
+    .option('--threads <n>', 'threads that generate the load', '1')
+    .option('--seed <n>', 'the random seed for keys and operations', '1')
     .option('--members <list>', 'sizes of local clusters', '3')
     .option('--replication <mode>', modes.join(' or '), serverOptions.replication.default)
     .option('--compare <list>', `compare local clusters: ${[...modes, 'etcd'].join(', ')}, or all`)
     .option('--engine <engine>', engines.join(', '), serverOptions.engine.default)
-    .option(
-      '--round-trip <list>',
-      'the time for a message and its answer between local members: 0,1ms,10ms',
-      '0',
-    )
-    .option('--fault <list>', 'measure outages of a local cluster by these faults')
+    .option('--round-trip <list>', 'the simulated round-trip time between local members: 0,1ms,10ms', '0')
+    .option('--fault <list>', 'inject these faults into a local cluster, and measure the outage')
     .option('--fault-target <member>', 'leader or follower', 'leader')
     .option('--repeat <n>', 'how often each fault happens', '3')
     .option('--json', 'print JSON')

@@ -53,7 +53,7 @@ test('"certs renew" extends the certificates of members and clients, and the aut
 test('mistakes in "certs create" are reported in one line', async (context) => {
   const run = await runIn(context);
   const mistakes: [string[], number, RegExp][] = [
-    [['create'], 2, /no certificate is asked for/],
+    [['create'], 2, /no member or client given/],
     [['create', '--member', 'n1'], 2, /--member must be NAME=URL, not "n1"/],
     [['create', '--member', 'n1=http://a:1'], 1, /not an https URL with a port: "http:\/\/a:1"/],
     [['renew', 'ca', '--days', '4000000'], 2, /--days must be a whole number from 1 to 36500/],

@@ -28,7 +28,7 @@ type CreateOptions = DirectoryOptions & {
 };
 type RenewOptions = DirectoryOptions & { readonly days?: string };
 
-const createDescription = `Makes keys and certificates for members and clients. If the directory has no certificate authority yet, the command makes one there first. Run it again to add members and clients later.
+const createDescription = `Creates keys and certificates for members and clients. If the directory has no certificate authority yet, the command creates one first. Run it again to add members and clients later.
 
   quorate certs create --member n1=https://10.0.0.1:2380 --member n2=https://10.0.0.2:2380 --client root
 
@@ -38,11 +38,11 @@ Only making and renewing certificates needs ca.key. Whoever has it can become an
 
 With --cluster-secret-file, the secret signs instead of ca.key. Only clients need files then, and they do not expire unless --days says so.`;
 
-const revokeDescription = `Adds all certificates that these names have had to revoked.crl in the directory. Copy that file to every member, and name it in --client-crl-file and --peer-crl-file. Members read it again within ten seconds, and disconnect the owners.
+const revokeDescription = `Adds every certificate issued for these names to revoked.crl in the directory. Copy that file to every member, and name it in --client-crl-file and --peer-crl-file. Members reload it within ten seconds, and disconnect the owners.
 
 Without names, it only writes the list. Start members with an empty list, so that a revocation needs no restart.`;
 
-const renewDescription = `Extends certificates from now on. Their keys and names stay the same, so copy only the .crt files. Members and clients read them again by themselves.
+const renewDescription = `Extends certificates from now on. Their keys and names stay the same, so copy only the .crt files. Members and clients reload them automatically.
 
 Without names, it renews the certificates of all members and clients. The CA is named "ca", and lasts for ten years: its new certificate must reach everybody before the old one expires.`;
 
@@ -50,28 +50,28 @@ Without names, it renews the certificates of all members and clients. The CA is 
 export function addCerts(program: Command, cli: Invocation): void {
   const certs = program
     .command('certs')
-    .summary('make, renew, revoke and list certificates for TLS')
-    .description('Makes certificates for TLS, for those who have no certificate authority of their own.');
+    .summary('create, renew, revoke and list TLS certificates')
+    .description('Manages TLS certificates, if you have no certificate authority of your own.');
   withAuthority(certs.command('create'))
-    .summary('make certificates for members and clients')
+    .summary('create certificates for members and clients')
     .description(createDescription)
     .option(
       '--member <name=url>',
-      'a member and its peer URL, and after commas other host names and addresses of it; may be repeated',
+      'a member, its peer URL, and any other host names or addresses, separated by commas; may be repeated',
       collect,
     )
-    .option('--client <name>', 'a client: the name is that of its user; may be repeated', collect)
+    .option('--client <name>', 'the user name of a client; may be repeated', collect)
     .option('--days <n>', 'how long the certificates are valid (default: 365)')
-    .option('--overwrite', 'replace the keys and certificates that these names have')
+    .option('--overwrite', 'replace existing keys and certificates')
     .action(async (options: CreateOptions) => create(options, cli));
   withAuthority(certs.command('renew'))
-    .summary('extend certificates')
+    .summary('renew certificates')
     .description(renewDescription)
     .argument('[name...]', 'the members and clients')
     .option('--days <n>', 'how long the certificates are valid (default: 365, and 3650 for the CA)')
     .action(async (names: readonly string[], options: RenewOptions) => renew(names, options, cli));
   withAuthority(certs.command('revoke'))
-    .summary('put certificates on the revocation list')
+    .summary('revoke certificates')
     .description(revokeDescription)
     .argument('[name...]', 'the members and clients')
     .action(async (names: readonly string[], options: DirectoryOptions) => revoke(names, options, cli));
@@ -106,7 +106,7 @@ async function create(options: CreateOptions, cli: Invocation): Promise<void> {
     ...clients.map((name) => ({ kind: 'client', name }) as const),
   ];
   if (requests.length === 0) {
-    throw usageError('no certificate is asked for', 'Give --member NAME=URL or --client NAME.');
+    throw usageError('no member or client given', 'Give --member NAME=URL or --client NAME.');
   }
   const hasSecret = signingSecret(options, cli) !== undefined;
   if (hasSecret && members.length > 0) {
@@ -124,7 +124,7 @@ function parseMember(text: string): CertificateRequest {
   if (name === undefined || peerUrl === undefined) {
     throw usageError(
       `--member must be NAME=URL, not ${JSON.stringify(text)}`,
-      'Write for example n1=https://10.0.0.1:2380.',
+      'For example: n1=https://10.0.0.1:2380.',
     );
   }
   return { kind: 'member', name, peerUrl, hosts: others?.split(',') ?? [] };

@@ -31,7 +31,7 @@ test('a held cluster version is shown, and raised by the command', async (contex
   assert.match(stdout, /^cluster version: .*"quorate cluster-version raise"/m);
   await assert.rejects(member.client.roles.add('readers'), { code: 'cluster-version-too-low' });
 
-  assert.match(await run('cluster-version', 'raise'), /from 1 to 4\nThe way back is closed/);
+  assert.match(await run('cluster-version', 'raise'), /from 1 to 4\nYou can no longer roll back/);
   assert.deepEqual(JSON.parse(await run('cluster-version', 'raise', '--json')), { version: 4, previous: 4 });
   assert.equal((await member.client.clusterVersion()).version, 4);
   assert.match(await run('cluster-version'), /^cluster version 4, the highest/m);

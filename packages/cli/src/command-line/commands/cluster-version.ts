@@ -9,15 +9,15 @@ import type { Invocation, RequestOptions } from '../invocation.ts';
 
 const description = `Shows or raises the cluster version, which says what the members may write to their log and their disks.
 
-After an upgrade the cluster keeps its version, so that members can go back to the earlier release. The version rises by itself when all members have run the new release for --cluster-version-delay, unless one has --hold-cluster-version.`;
+After an upgrade the cluster keeps its version, so that you can roll back. The version is raised automatically when all members have run the new release for --cluster-version-delay, unless one has --hold-cluster-version.`;
 
 const showDescription = `Prints the cluster version, and for each member its release, the highest version that it understands, and whether it holds the version back.
 
-With --json, "stage" is complete, mixed (some members run an earlier release), waiting (some do not answer), held or pending (the version will rise by itself).`;
+With --json, "stage" is complete, mixed (some members run an earlier release), waiting (some do not answer), held or pending (the version will be raised automatically).`;
 
 const raiseDescription = `Raises the cluster version to the highest that all members understand, even if some have --hold-cluster-version.
 
-This closes the way back: earlier releases refuse the data directories and all later backups. Take a backup first. The command fails if a member runs an earlier release or does not answer.`;
+You cannot roll back afterwards: earlier releases refuse the data directories and all later backups. Take a backup first. The command fails if a member runs an earlier release or does not answer.`;
 
 /** `quorate cluster-version` */
 export function addClusterVersion(program: Command, cli: Invocation): void {
@@ -37,7 +37,7 @@ export function addClusterVersion(program: Command, cli: Invocation): void {
   });
   const raise = parent
     .command('raise')
-    .summary('raise the cluster version, which closes the way back')
+    .summary('raise the cluster version, which ends rollback')
     .description(raiseDescription)
     .option('--json', 'print JSON');
   withConnection(raise).action(async (options: RequestOptions) => {
@@ -48,7 +48,7 @@ export function addClusterVersion(program: Command, cli: Invocation): void {
     const text =
       version === previous
         ? `the cluster version is ${version} already\n`
-        : `raised the cluster version from ${previous} to ${version}\nThe way back is closed: earlier releases refuse the data directories and new backups.\n`;
+        : `raised the cluster version from ${previous} to ${version}\nYou can no longer roll back: earlier releases refuse the data directories and new backups.\n`;
     await cli.print(options, { version, previous }, text);
   });
 }

@@ -7,7 +7,7 @@ type CompactOptions = RequestOptions & { readonly physical?: boolean };
 
 const description = `Removes values that were overwritten or deleted up to a revision, to free their space.
 
-Each key keeps the value that it had at REVISION, and all later values. Afterwards, reads at older revisions fail, and so do watches that start there. "quorate status" shows the current revision. Members compact automatically if they are started with --auto-compaction-retention.`;
+Each key keeps the value that it had at REVISION, and all later values. Afterwards, reads at older revisions fail, and so do watches that start there. "quorate status" shows the current revision. Members also compact automatically: see --auto-compaction-retention and --quota-compaction in "quorate serve --help".`;
 
 /** `quorate compact` */
 export function addCompact(program: Command, cli: Invocation): void {

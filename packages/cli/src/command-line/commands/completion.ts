@@ -17,7 +17,7 @@ Then open another shell. To try it in the current shell: source <(quorate comple
 export function addCompletion(program: Command, { context }: Invocation): void {
   program
     .command('completion')
-    .summary('complete words in bash, zsh or fish')
+    .summary('print a completion script for bash, zsh or fish')
     .description(description)
     .argument('<shell>', 'bash, zsh or fish')
     .action(async (shell: string) => {

@@ -16,11 +16,11 @@ export function addDel(program: Command, cli: Invocation): void {
     .command('del')
     .summary('delete keys')
     .description(
-      'Deletes one key or a range of keys at once. It is no error if a key does not exist. Two arguments are a range, not two keys: at a terminal, the command counts its keys and asks.',
+      'Deletes one key or a range of keys at once. A missing key is not an error. Two arguments are a range, not two keys: at a terminal, the command counts its keys and asks.',
     );
   withKeyRange(command)
     .option('--prev', 'also print the entries that were deleted')
-    .option('--yes', 'do not ask')
+    .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print JSON');
   withConnection(command).action(
     async (key: string | undefined, end: string | undefined, options: DelOptions) => {

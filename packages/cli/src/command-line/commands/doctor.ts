@@ -16,13 +16,13 @@ import { readClusterVersion } from '../connection/read-cluster-version.ts';
 
 const description = `Checks a cluster and prints how to repair what is wrong.
 
-The command asks every endpoint and every member. It checks that they are one cluster with the same settings, and the leader, the quorum, the releases, the alarms and the backup. Each member examines its disk, peers, clock and certificates, and reports what it keeps warning about and what would raise an alert. The exit code is 1 if a check has failed, and 0 if there are only warnings.`;
+The command asks every endpoint and every member. It checks that they are one cluster with the same settings, and the leader, the quorum, the releases, the alarms and the backup. Each member examines its disk, peers, clock and certificates, and reports recurring warnings and alert conditions. The exit code is 1 if a check has failed, and 0 if there are only warnings.`;
 
 /** `quorate doctor` */
 export function addDoctor(program: Command, cli: Invocation): void {
   const command = program
     .command('doctor')
-    .summary('find out what is wrong with a cluster')
+    .summary('diagnose a cluster and suggest fixes')
     .description(description)
     .option('--json', 'print JSON');
   withConnection(command).action(async (options: RequestOptions) => {

@@ -20,7 +20,7 @@ It writes in several transactions. If it is interrupted, run it again.`;
 export function addExport(program: Command, cli: Invocation): void {
   const command = program
     .command('export')
-    .summary('print keys as lines of JSON')
+    .summary('export keys as JSON Lines')
     .description(exportDescription);
   withConnection(withKeyRange(command)).action(
     async (key: string | undefined, end: string | undefined, options: RequestOptions & KeyRangeOptions) => {
@@ -45,10 +45,10 @@ export function addImport(program: Command, cli: Invocation): void {
   const { context } = cli;
   const command = program
     .command('import')
-    .summary('write the keys of an export')
+    .summary('import keys from an export')
     .description(importDescription)
     .argument('[file]', 'the file; if it is - or missing, standard input is read')
-    .option('--yes', 'do not ask')
+    .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print JSON');
   withConnection(command).action(
     async (file: string | undefined, options: RequestOptions & { readonly yes?: boolean }) => {

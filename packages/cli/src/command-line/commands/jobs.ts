@@ -70,7 +70,7 @@ function addRun(jobs: Command, cli: Invocation): void {
     .command('run')
     .summary('run a job now')
     .description(
-      'Has one of the processes that schedule the job run it once, after the present run if there is one. It does not wait for the end of the run. It fails if no process takes the job.',
+      'Runs the job once in one of the processes that schedule it, after any current run. The command does not wait for it to finish. It fails if no process takes the job.',
     )
     .argument('<name>', 'the name of the job')
     .option('--wait <duration>', 'how long to wait for a process to take the job', '5s')

@@ -17,7 +17,7 @@ const keepAliveDescription =
 
 /** `quorate lease` */
 export function addLease(program: Command, cli: Invocation): void {
-  const lease = program.command('lease').summary('grant, keep alive and end leases').description(description);
+  const lease = program.command('lease').summary('grant, renew and revoke leases').description(description);
   addGrant(lease, cli);
   addRevoke(lease, cli);
   addKeepAlive(lease, cli);
@@ -48,8 +48,8 @@ function addGrant(lease: Command, cli: Invocation): void {
 function addRevoke(lease: Command, cli: Invocation): void {
   const command = lease
     .command('revoke')
-    .summary('end a lease and delete its keys')
-    .description('Ends a lease and deletes the keys that are attached to it.')
+    .summary('revoke a lease and delete its keys')
+    .description('Revokes a lease and deletes the keys that are attached to it.')
     .argument('<id>', 'the id of the lease');
   withConnection(command).action(async (text: string, options: RequestOptions) => {
     const id = parseLeaseId(text);

@@ -91,7 +91,7 @@ function addRemove(member: Command, cli: Invocation): void {
     .command('remove')
     .summary('remove a member')
     .description(
-      'Removes a member from the cluster for good. Its process then stops. A leader first transfers its leadership.',
+      'Permanently removes a member from the cluster. Its process then stops. A leader first transfers its leadership.',
     )
     .argument('<member>', 'the name or id of the member')
     .option('--json', 'print JSON, with ids in hexadecimal');
@@ -128,8 +128,8 @@ function addUpdate(member: Command, cli: Invocation): void {
 function addPromote(member: Command, cli: Invocation): void {
   const command = member
     .command('promote')
-    .summary('make a learner a voter')
-    .description('Makes a learner that has caught up a voter.')
+    .summary('promote a learner to voter')
+    .description('Promotes a learner to voter. It must have caught up.')
     .argument('<member>', 'the name or id of the member')
     .option('--json', 'print JSON, with ids in hexadecimal');
   withConnection(command).action(async (which: string, options: RequestOptions) => {

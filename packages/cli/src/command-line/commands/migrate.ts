@@ -5,7 +5,7 @@ import type { MigrateOptions } from '../migrate/migrate-options.ts';
 
 const description = `Moves the data of a running etcd 3.4 to 3.7 to a new cluster of Quorate. It only reads from etcd.
 
-It checks what does not fit, saves a snapshot, compares its HashKV with that of etcd, creates a data directory for each new member, and prints the commands that start them. Stop the programs that write before you run it. The output directory appears only when it is complete.
+It checks compatibility, saves a snapshot, compares its HashKV with that of etcd, creates a data directory for each new member, and prints the commands that start them. Stop the programs that write before you run it. The output directory appears only when it is complete.
 
 Flags after -- are for the new members: those that etcd has now, or --config-file FILE. They are checked, and become part of the commands.
 
@@ -19,13 +19,16 @@ const ofTheMove = ['dryRun', 'outputDir', 'portOffset', 'initialCluster', 'clien
 export function addMigrate(program: Command, cli: Invocation): void {
   const command = program
     .command('migrate')
-    .summary('move the data of etcd to a new cluster')
+    .summary('migrate from etcd to a new cluster')
     .description(description)
     .argument('[flags...]', 'after --: flags of "quorate serve" for the new members')
     .requiredOption('--from <list>', 'the members of etcd: host:port or URLs, separated by commas')
     .option('--dry-run', 'only check, and print the commands')
     .option('--output-dir <dir>', 'the directory to create; must not exist (default: quorate-migration)')
-    .option('--initial-cluster <list>', 'other members than those of etcd: n1=http://10.0.0.1:2380,...')
+    .option(
+      '--initial-cluster <list>',
+      'the new members, if they differ from those of etcd: n1=http://10.0.0.1:2380,...',
+    )
     .option('--client-urls <list>', 'the URLs for clients of the new members: n1=http://10.0.0.1:2379,...')
     .option('--port-offset <n>', 'add this to the ports taken from etcd, so that both can run side by side')
     .option('--json', 'print JSON')

@@ -29,7 +29,7 @@ Without COMMAND it prints the key of the lock, and holds the lock until it is in
 
 COMMAND gets the key in QUORATE_LOCK_KEY and the fencing token in QUORATE_LOCK_REVISION (also in ETCD_LOCK_KEY and ETCD_LOCK_REV). Its exit code becomes the exit code of quorate. If the lock is lost or quorate is interrupted, COMMAND receives SIGTERM. Write -- before COMMAND if it has options.
 
-A lock alone cannot prevent that two processes act at the same time. The resource that COMMAND changes should check the fencing token: see docs/guides/locks.md.`;
+A lock alone cannot stop two processes from acting at the same time. The resource that COMMAND changes should check the fencing token: see docs/guides/locks.md.`;
 
 const electDescription = `Takes part in an election, and leads until it is interrupted.
 

@@ -15,7 +15,7 @@ type RecoverOptions = {
   readonly json?: boolean;
 };
 
-const description = `Makes one member of a cluster that has lost its majority for good the only member of a new cluster.
+const description = `Recovers from the permanent loss of the majority, by turning one surviving member into a new single-member cluster.
 
 This is the last resort. If a majority of the members can be started again, start them. If there is a recent backup, restoring it may lose less.
 
@@ -27,10 +27,10 @@ Stop the member first. The command changes its data directory, and asks before i
 export function addRecover(program: Command, cli: Invocation): void {
   program
     .command('recover')
-    .summary('start a new cluster from one member, if the majority is lost for good')
+    .summary('recover from a lost majority, using one surviving member')
     .description(description)
-    .requiredOption('--force-new-cluster', 'confirm that a new cluster is to be made')
-    .requiredOption('--data-dir <dir>', 'the data directory of the member that remains')
+    .requiredOption('--force-new-cluster', 'confirm that you want a new cluster')
+    .requiredOption('--data-dir <dir>', 'the data directory of the surviving member')
     .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print JSON')
     .action(async (options: RecoverOptions) => recover(options, cli));

@@ -29,7 +29,7 @@ export function addRole(program: Command, cli: Invocation): void {
   addAccessChange(role, cli, {
     usage: 'delete <role>',
     summary: 'delete a role',
-    description: 'Deletes a role, and takes it from all users.',
+    description: 'Deletes a role, and revokes it from all users.',
     apply: (client, [name = ''], call) => client.roles.remove(name, call),
     done: ([name]) => `the role ${name} is deleted`,
   });
@@ -55,7 +55,7 @@ function addGet(role: Command, cli: Invocation): void {
 function addGrant(role: Command, cli: Invocation): void {
   const command = role
     .command('grant-permission')
-    .summary('permit access to keys')
+    .summary('grant access to keys')
     .description('Lets a role read or write a key, or the keys of a range.')
     .argument('<role>', 'the name of the role')
     .argument('<access>', 'read, write or readwrite');
@@ -78,10 +78,8 @@ function addGrant(role: Command, cli: Invocation): void {
 function addRevoke(role: Command, cli: Invocation): void {
   const command = role
     .command('revoke-permission')
-    .summary('take back a permission')
-    .description(
-      'Takes back a permission. Give the same keys as when it was granted: "role get" prints them.',
-    )
+    .summary('revoke a permission')
+    .description('Revokes a permission. Give the same keys as when it was granted: "role get" prints them.')
     .argument('<role>', 'the name of the role');
   withConnection(withKeyRange(command)).action(
     async (name: string, key: string | undefined, end: string | undefined, options: RangeOptions) => {

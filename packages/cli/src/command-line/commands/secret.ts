@@ -25,8 +25,8 @@ const nextSteps: Readonly<Record<RotationStep, string>> = {
 export function addSecret(program: Command, cli: Invocation): void {
   const secret = program
     .command('secret')
-    .summary('make and rotate the secret of a cluster')
-    .description('Makes the file from which members derive their certificates for mutual TLS.');
+    .summary('create and rotate a cluster secret')
+    .description('Manages the file from which members derive their certificates for mutual TLS.');
   const print = async (
     options: Options,
     file: string,
@@ -43,9 +43,9 @@ export function addSecret(program: Command, cli: Invocation): void {
   };
   secret
     .command('create')
-    .summary('make the secret of a new cluster')
+    .summary('create a cluster secret')
     .description(createDescription)
-    .argument('<file>', 'the file to make')
+    .argument('<file>', 'the file to create')
     .option('--json', 'print JSON')
     .action(async (file: string, options: Options) => {
       const { createSecretFile } = await import('@quorate/certificates/internal');
@@ -54,7 +54,7 @@ export function addSecret(program: Command, cli: Invocation): void {
     });
   secret
     .command('rotate')
-    .summary('replace the secret without a stop')
+    .summary('rotate the secret without downtime')
     .description(rotateDescription)
     .addArgument(new Argument('<step>', 'the step of the rotation').choices(Object.keys(nextSteps)))
     .argument('<file>', 'the file to change')

@@ -63,7 +63,7 @@ export function addServe(program: Command, cli: Invocation): void {
       `${statefulSetFlag} <name>`,
       'on Kubernetes: leave the cluster when this StatefulSet is scaled down past this pod',
     )
-    .addOption(new Option('--supervised', 'end with the process that started this one').hideHelp())
+    .addOption(new Option('--supervised', 'exit when the parent process exits').hideHelp())
     .addHelpText('after', () => `\nMember options:\n${configurationHelp(helpWidth(cli.context))}`)
     // The server reports unknown options itself.
     .allowUnknownOption()
@@ -119,7 +119,7 @@ async function serve(flags: readonly string[], given: ServeOptions, cli: Invocat
     const isAuto = configuration.initialClusterState === 'auto';
     if (isAuto && configuration.forceNewCluster) {
       throw usageError(
-        'force-new-cluster cannot be combined with initial-cluster-state auto, the default with a cluster secret, because members with the same configuration would found a cluster each',
+        'force-new-cluster cannot be combined with initial-cluster-state auto, the default with a cluster secret, because members with the same configuration would each bootstrap a cluster',
         'Stop the members, and run "quorate recover --force-new-cluster" on the data directory of one of them.',
       );
     }
@@ -154,7 +154,7 @@ async function runSelfAdmitted(
       hasSecret
         ? `${statefulSetFlag} needs members that can remove this one`
         : 'initial-cluster-state auto needs members that can add this one',
-      `Set ${clientVariables.endpoints} to the client addresses of the founding members.`,
+      `Set ${clientVariables.endpoints} to the client addresses of the initial members.`,
     );
   }
   const stopping = new AbortController();
@@ -180,11 +180,11 @@ function statefulSetOf(
   if (typeof name !== 'string') return null;
   const statefulSet = new StatefulSet(name, { environment });
   if (initialClusterState !== 'auto') {
-    throw usageError(`${statefulSetFlag} means nothing without --initial-cluster-state=auto`);
+    throw usageError(`${statefulSetFlag} requires --initial-cluster-state=auto`);
   }
   if (statefulSet.ordinalOf(member) === null) {
     throw usageError(
-      `${member} is no pod of the StatefulSet ${name}`,
+      `${member} is not a pod of the StatefulSet ${name}`,
       `Set --name to the name of the pod, such as ${name}-0.`,
     );
   }

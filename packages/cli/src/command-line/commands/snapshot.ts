@@ -44,7 +44,7 @@ export function addSnapshot(program: Command, cli: Invocation): void {
     .description('Saves, checks, restores and converts backups.');
   const saving = snapshot
     .command('save')
-    .summary('save the data of a member')
+    .summary('save a snapshot of a member')
     .description(saveDescription)
     .argument('<file>', 'the file to write; replaced if it exists')
     .addOption(formatOption('the format of the file (default: quorate)'))

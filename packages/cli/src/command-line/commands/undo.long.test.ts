@@ -84,12 +84,12 @@ describe('undo', () => {
     const to = await fill('b/', 'x');
     await client.delete('b/x');
     for (const [code, message, result] of [
-      [2, /no terminal.*--yes/, await undo('b/', to, '', { stdin: 'yes\n' })],
+      [2, /not a terminal.*--yes/, await undo('b/', to, '', { stdin: 'yes\n' })],
       [1, /nothing was changed/, await undo('b/', to, '', { isTerminal: true, stdin: 'n\n' })],
       [0, /^$/, await undo('b/', to, '--dry-run --yes')],
       [2, /the prefix is empty.*--all/, await undo('', to, '--yes')],
       [2, /at least 1/, await undo('b/', 0, '--yes')],
-      [1, /does not exist yet.*Digits alone are a revision/, await undo('b/', 20261226, '--yes')],
+      [1, /does not exist yet.*A bare number is a revision/, await undo('b/', 20261226, '--yes')],
       [1, /no member knows the revision of that time/, await undo('b/', '2001-01-01 10:00', '--yes')],
     ] as const) {
       assert.equal(result.code, code, result.stderr);
@@ -128,7 +128,7 @@ describe('undo', () => {
     await client.deleteRange({ prefix: 'd/' });
     const expire = confirming(() => client.revokeLease(ended.id));
     assert.match((await undo('d/', revision, '', expire)).stderr, /d\/lock \(its lease ended\)/);
-    assert.match((await undo('d/', revision, '--yes')).stdout, /^! d\/lock.*Not brought back/ms);
+    assert.match((await undo('d/', revision, '--yes')).stdout, /^! d\/lock.*Not restored/ms);
     assert.deepEqual([await state('d/'), (await client.get('d/live'))?.lease], ['live=1', live.id]);
     await undo('d/', revision, '--yes --make-permanent');
     assert.equal((await client.get('d/lock'))?.lease, 0n);
@@ -142,7 +142,7 @@ describe('undo', () => {
     await client.deleteRange({ prefix: 'ttl/' });
     await client.put('ttl/b', 'wrong', { ttlSeconds: 3_600 });
     assert.match((await undo('ttl/a', revision, '--yes')).stdout, /nothing was brought back: add --ttl/);
-    assert.match((await undo('ttl/', revision, '--yes --ttl 10m')).stdout, /Back with a new TTL.*2 keys/);
+    assert.match((await undo('ttl/', revision, '--yes --ttl 10m')).stdout, /Restored with a new TTL.*2 keys/);
     for (const [key, ...expected] of [
       ['ttl/a', '1', true],
       ['ttl/b', '2', true],

@@ -6,39 +6,39 @@ import type { Invocation } from '../invocation.ts';
 import type { UndoOptions } from '../undo/undo-options.ts';
 import { toBytes, withEscapes } from './key-range.ts';
 
-const description = `Puts the keys with a prefix back as they were at a time or a revision, in the running cluster. It reads the cluster's own history, or the backup if that is compacted.
+const description = `Reverts the keys under a prefix to an earlier time or revision, in the running cluster. It reads the cluster's own history, or the backup if that is compacted.
 
 It shows the difference and asks first. The changes are new revisions, which watchers see. If a key that it would write has changed since the preview, it names the key and fails. Keys whose lease has ended come back only with --ttl or --make-permanent. That includes a deleted or overwritten key that had a TTL.
 
-What fits into one transaction is atomic. More takes several, and the old values are kept in --state-dir until the last. If the command stops between them, a second run completes it, and leaves what others have written meanwhile. It prints the revision that undoes the undo.`;
+An undo that fits into one transaction is atomic. A larger one takes several, and keeps the old values in --state-dir until it finishes. If it is interrupted, run it again: it skips keys that others have changed meanwhile. It prints the revision that undoes the undo.`;
 
 /** `quorate undo` */
 export function addUndo(program: Command, cli: Invocation): void {
   const command = program
     .command('undo')
-    .summary('put keys back as they were at an earlier time')
+    .summary('revert keys to an earlier time or revision')
     .description(description)
     .option('--prefix <prefix>', 'every key that starts with this')
     .addOption(new Option('--all', 'every key').conflicts('prefix'))
-    .requiredOption('--to <time|revision>', '"10m ago", "2026-12-26 14:05", or a revision: digits alone')
+    .requiredOption('--to <time|revision>', '"10m ago", "2026-12-26 14:05", or a revision number')
     .option('--dry-run', 'only show the difference')
     .option('--yes', 'do not ask for confirmation')
-    .option('--limit <n>', 'show so many keys of each kind of change (default: 20)')
+    .option('--limit <n>', 'show this many keys of each kind of change (default: 20)')
     .addOption(
       new Option(
         '--ttl <duration>',
-        'bring back keys whose lease has ended, for this time: 60s or 1h',
+        'restore keys whose lease has ended, with this TTL: 60s or 1h',
       ).conflicts('makePermanent'),
     )
-    .option('--make-permanent', 'bring back keys whose lease has ended, without a lease')
-    .option('--skip-changed', 'leave keys that have changed since the preview, and write the others')
-    .option('--include-jobs', 'put back the keys of scheduled jobs too, which may repeat finished runs')
+    .option('--make-permanent', 'restore keys whose lease has ended, without a lease')
+    .option('--skip-changed', 'skip keys that have changed since the preview, and write the others')
+    .option('--include-jobs', 'also revert scheduled jobs, which may repeat finished runs')
     .option(
       '--state-dir <dir>',
       'where an unfinished undo is kept (default: quorate-undo in $XDG_STATE_HOME or ~/.local/state)',
     )
     .addOption(
-      new Option('--discard', 'give up the unfinished undo to this revision').conflicts(['dryRun', 'json']),
+      new Option('--discard', 'abandon the unfinished undo to this revision').conflicts(['dryRun', 'json']),
     )
     .option('--json', 'print JSON');
   withEscapes(command)
@@ -49,10 +49,7 @@ export function addUndo(program: Command, cli: Invocation): void {
         'read the revision from a snapshot, the newest in a folder, or data of etcd',
       ).conflicts(['backupUrl', 'chain']),
     )
-    .option(
-      '--backup-url <url>',
-      'the backup, for what the cluster does not know any more (default: $QUORATE_BACKUP_URL)',
-    );
+    .option('--backup-url <url>', 'the backup to read compacted history from (default: $QUORATE_BACKUP_URL)');
   withBackupOptions(command);
   withConnection(command).action(async (options: UndoOptions) => {
     const { runUndo } = await import('../undo/run-undo.ts');

@@ -14,7 +14,7 @@ type UsageOptions = RequestOptions &
   EscapeOptions &
   Readonly<Record<'separator' | 'depth' | 'limit', string>>;
 
-const description = `Prints what fills the store, by prefix and the largest first.
+const description = `Shows space usage by prefix, largest first.
 
 LIVE has the bytes of present keys and values, and HISTORY those of replaced versions and deletions that are not compacted. WRITES/S counts puts and deletions in the last minute, or since the member's start or the last compaction. Only keys that you may read are counted. For the whole store, a last line has what else counts toward the quota.
 
@@ -24,15 +24,15 @@ The member reads every version below PREFIX while it serves other requests, so t
 export function addUsage(program: Command, cli: Invocation): void {
   const command = program
     .command('usage')
-    .summary('print what fills the store, by prefix')
+    .summary('show space usage by prefix')
     .description(description)
     .argument('[prefix]', 'count only the keys that begin with this')
     .option('--depth <levels>', 'how many levels below the prefix a row has', '1')
-    .option('--separator <text>', 'what separates the levels of keys', '/')
-    .option('--limit <rows>', 'the most rows; the others are summed', '20')
+    .option('--separator <text>', 'the separator between the levels of a key', '/')
+    .option('--limit <rows>', 'the maximum number of rows; the rest are summed', '20')
     .option('--json', 'print JSON, with prefixes escaped as in the table, and in full');
   withConnection(withEscapes(command)).action(async (prefix: string | undefined, options: UsageOptions) => {
-    if (options.separator === '') throw usageError('--separator is empty', 'Write for example / or :.');
+    if (options.separator === '') throw usageError('--separator is empty', 'For example: / or :.');
     const settings = {
       separator: toBytes(options.separator, options),
       depth: parseCount('--depth', options.depth, 1, 1_000),

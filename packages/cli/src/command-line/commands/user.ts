@@ -32,13 +32,13 @@ export function addUser(program: Command, cli: Invocation): void {
   addGet(user, cli);
   addAccessChange(user, cli, {
     usage: 'grant-role <name> <role>',
-    summary: 'give a role to a user',
+    summary: 'grant a role to a user',
     apply: (client, [name = '', role = ''], call) => client.users.grantRole(name, role, call),
     done: ([name, role]) => `${name} has the role ${role}`,
   });
   addAccessChange(user, cli, {
     usage: 'revoke-role <name> <role>',
-    summary: 'take a role from a user',
+    summary: 'revoke a role from a user',
     apply: (client, [name = '', role = ''], call) => client.users.revokeRole(name, role, call),
     done: ([name, role]) => `${name} no longer has the role ${role}`,
   });
@@ -48,7 +48,7 @@ function addAdd(user: Command, cli: Invocation): void {
   const command = user
     .command('add')
     .summary('add a user')
-    .description(`Adds a user, who may do nothing without a role. ${passwordSources}`)
+    .description(`Adds a user, who has no permissions until granted a role. ${passwordSources}`)
     .argument('<name>', 'the name of the user')
     .option('--no-password', 'let the user log in only by a certificate for this name')
     .option('--new-password-file <file>', 'the file with the password of the new user');

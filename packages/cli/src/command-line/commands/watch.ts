@@ -42,8 +42,8 @@ export function addWatch(program: Command, cli: Invocation): void {
     .option('--rev <revision>', 'start with this revision, in the past or in the future')
     .option('--prev, --prev-kv', 'also print the values before the changes')
     .option('--only <kind>', 'print only puts, or only deletions')
-    .option('--progress', 'also print from time to time the revision up to which all changes were printed')
-    .option('--count <n>', 'end after this many changes')
+    .option('--progress', 'periodically print the revision up to which all changes were printed')
+    .option('--count <n>', 'exit after this many changes')
     .option('--json', 'print JSON, with keys and values in base64 and as text');
   withConnection(command).action(async () => {
     const options = command.opts<WatchCommandOptions>();

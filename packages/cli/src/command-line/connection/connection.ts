@@ -80,10 +80,13 @@ export function withAccess(command: Command): Command {
   return command
     .optionsGroup('Connection:')
     .option('--cacert <file>', 'use TLS, and trust members with a certificate from this CA')
-    .option('--cert <file>', 'the certificate of the client, if the members want one')
+    .option('--cert <file>', 'the client certificate, if the members require one')
     .option('--key <file>', 'the key of that certificate')
     .option('--server-name <name>', 'the name in the certificates of members (default: the host)')
-    .option('--insecure-skip-tls-verify', 'accept every certificate: others may read and change everything')
+    .option(
+      '--insecure-skip-tls-verify',
+      'skip certificate verification, which lets others intercept the connection',
+    )
     .option('--user <name>', userHelp)
     .option('--password-file <file>', 'the file with the password of the user');
 }

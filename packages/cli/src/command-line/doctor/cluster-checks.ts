@@ -79,7 +79,7 @@ function checkQuorum(members: readonly ExaminedMember[]): Finding {
   }
   if (voters.length % 2 === 0) {
     const advice =
-      'An even number of voters survives no more losses than one voter less: add or remove a voter.';
+      'An even number of voters tolerates no more failures than the odd number below it: add or remove a voter.';
     return check.found('warning', text, advice);
   }
   return check.ok(`${text}: ${counted(spare, 'more member')} may be lost`);

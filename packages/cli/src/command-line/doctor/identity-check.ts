@@ -19,7 +19,7 @@ export function checkIdentity(
       new Check('endpoints').found(
         'warning',
         `no member advertises ${name}, and it does not answer: ${problem}`,
-        'Start what should answer there, or take it out of the endpoints of your clients.',
+        'Start the member at that address, or remove it from the endpoints of your clients.',
       ),
     ),
   ];
@@ -46,7 +46,7 @@ function checkOneCluster(answers: readonly Answer[]): Finding {
       splitAdvice,
     );
   }
-  const advice = 'A member has missed a change of the membership. If that lasts, read its log.';
+  const advice = 'A member has missed a membership change. If that persists, read its log.';
   return check.found('warning', `the lists of members differ (${lists.text})`, advice);
 }
 

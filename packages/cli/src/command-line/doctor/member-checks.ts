@@ -109,7 +109,7 @@ function checkPeers(
   if (unreached.length > 0) {
     return unreached.map(({ memberId, problem }) => {
       const text = `does not reach ${nameOf(memberId)}: ${problem}`;
-      const advice = `Start ${nameOf(memberId)}, or let the firewall pass connections to its peer URL.`;
+      const advice = `Start ${nameOf(memberId)}, or open the firewall for its peer URL.`;
       return new Check('peers', name).found('failure', text, advice);
     });
   }

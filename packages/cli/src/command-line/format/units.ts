@@ -5,17 +5,14 @@ import { usageError } from '../cli-error.ts';
 export function parseDuration(text: string): number {
   const milliseconds = readDuration(text, 's');
   if (milliseconds >= 1 && milliseconds <= 86_400_000) return milliseconds;
-  throw usageError(`${JSON.stringify(text)} is not a duration`, 'Write for example 500ms, 5s or 1m.');
+  throw usageError(`${JSON.stringify(text)} is not a duration`, 'For example: 500ms, 5s or 1m.');
 }
 
 /** Parses the TTL of a lease, written as a duration, to seconds, rounded up. `what` names it in the error. */
 export function parseTtl(what: string, text: string): number {
   const seconds = Math.ceil(readDuration(text, 's') / 1_000);
   if (Number.isSafeInteger(seconds) && seconds >= 1) return seconds;
-  throw usageError(
-    `${what} must be a duration, not ${JSON.stringify(text)}`,
-    'Write for example 30s or 10m.',
-  );
+  throw usageError(`${what} must be a duration, not ${JSON.stringify(text)}`, 'For example: 30s or 10m.');
 }
 
 /** Parses a whole number of at least `min`. `what` names it in the error. */

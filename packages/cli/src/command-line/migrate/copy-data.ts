@@ -47,7 +47,7 @@ function describe(snapshot: EtcdSummary): readonly Finding[] {
   const warnings = fileWarnings(snapshot);
   return [
     check.ok(`revision ${revision}, ${counted(keys, 'key')}, ${counted(leases, 'lease')}, ${logins}`),
-    ...warnings.map((text) => check.found('warning', text, 'See to this before you switch.')),
+    ...warnings.map((text) => check.found('warning', text, 'Fix this before you switch.')),
   ];
 }
 

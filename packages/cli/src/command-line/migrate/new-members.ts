@@ -84,7 +84,7 @@ export function planMembers(
     }
   });
   if (members.some(({ configuration }) => configuration.forceNewCluster)) {
-    findings.push(check.found('failure', 'force-new-cluster would part the members', 'Leave it out.'));
+    findings.push(check.found('failure', 'force-new-cluster would split the cluster', 'Leave it out.'));
   }
   const fine = given.length === 0 ? "none given: add etcd's flags after -- to check them" : 'they fit';
   return { members, findings: [...findings, ...(notes.size === 0 ? [check.ok(fine)] : notes.values())] };
@@ -112,7 +112,7 @@ function chooseAddresses(
       : urlsByName('--initial-cluster', options.initialCluster);
   const clients = options.clientUrls === undefined ? null : urlsByName('--client-urls', options.clientUrls);
   const unknown = [...(clients?.keys() ?? [])].find((name) => !peers.has(name));
-  if (unknown !== undefined) throw usageError(`--client-urls names ${unknown}, which is no new member`);
+  if (unknown !== undefined) throw usageError(`--client-urls names ${unknown}, which is not a new member`);
   const check = new Check('members');
   if (options.initialCluster === undefined) {
     for (const { id, name } of existing.filter((member) => !voters.includes(member))) {

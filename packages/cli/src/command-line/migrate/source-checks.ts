@@ -46,8 +46,7 @@ function checkUse(facts: SourceFacts): readonly Finding[] {
   const check = new Check('use');
   const { status, text } = facts.metrics;
   if (status !== 200) {
-    const advice =
-      'See yourself whether your programs need something that docs/reference/compatibility.md lists.';
+    const advice = 'Check your programs against docs/reference/compatibility.md.';
     return [check.found('warning', `not checked: /metrics answers ${status || text}`, advice)];
   }
   const differences = {
@@ -98,7 +97,7 @@ export function checkProtection(
     return [check.found('warning', 'the source uses TLS, and the new members do not', advice)];
   }
   if (hasCertificate && (clientSecurity?.authorities ?? null) === null) {
-    const advice = 'If etcd demands one, add --client-cert-auth and --trusted-ca-file after --.';
+    const advice = 'If etcd requires one, add --client-cert-auth and --trusted-ca-file after --.';
     return [check.found('warning', 'the new members ask clients for no certificate', advice)];
   }
   return [check.ok('the new members serve clients by TLS')];

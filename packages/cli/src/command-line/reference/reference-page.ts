@@ -34,11 +34,11 @@ every member: if one is down, the command asks the next. Without either, it uses
 |---|---|---|
 | use TLS, as root of a cluster with a secret | \`--cluster-secret-file FILE\` | \`QUORATE_CLUSTER_SECRET_FILE\` |
 | use TLS, and trust members with a certificate from this CA | \`--cacert FILE\` | \`QUORATE_CACERT\` |
-| show a certificate | \`--cert FILE --key FILE\` | \`QUORATE_CERT\`, \`QUORATE_KEY\` |
+| present a client certificate | \`--cert FILE --key FILE\` | \`QUORATE_CERT\`, \`QUORATE_KEY\` |
 | log in | \`--user NAME\` | \`QUORATE_USER\` |
-| be not asked for the password | \`--password-file FILE\` | \`QUORATE_PASSWORD\` |
+| skip the password prompt | \`--password-file FILE\` | \`QUORATE_PASSWORD\` |
 
-Transactions, scripts of the shell, passwords and certificates may be UTF-8 or UTF-16, with a byte order mark and any line
+Transactions, shell scripts, passwords and certificates may be UTF-8 or UTF-16, with a byte order mark and any line
 ends. Line ends after a password are not part of it. A value from \`put --file\` or a pipe is stored byte for byte.
 `;
 

@@ -59,15 +59,15 @@ export async function restoreSnapshot(
     if (raisedBump !== undefined)
       lines.push(`The revision rose by ${raisedBump}, to stay above those of earlier restores.`);
     if (bumpRevision === 0 && facts.isNewest)
-      lines.push('Without --bump-revision, their revisions and fencing tokens are given out again.');
-    const rest = `Restore every other member before you start any of them, and name the moment exactly so: ${facts.sameMoment}\n`;
+      lines.push('Without --bump-revision, their revisions and fencing tokens are reused.');
+    const rest = `Restore every other member before you start any of them, and select the same point with: ${facts.sameMoment}\n`;
     await cli.print(options, { ...json, ...facts }, [done, ...lines, isAlone ? '' : rest].join('\n'));
     return;
   }
   if (etcd !== undefined) warnAbout(etcd, context);
   else
     context.stderr.write(
-      `If the old cluster or an earlier restore went beyond revision ${revision}, restore with a larger --bump-revision, or fencing tokens are given out again.\n`,
+      `If the old cluster or an earlier restore went beyond revision ${revision}, restore with a larger --bump-revision, or fencing tokens are reused.\n`,
     );
   const rest = isAlone ? '' : ' Restore the same file for every other member before you start any of them.';
   const text = `${done}${rest}\n${etcd === undefined ? '' : describeEtcdData(etcd)}`;

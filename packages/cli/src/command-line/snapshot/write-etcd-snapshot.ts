@@ -49,7 +49,8 @@ function notesOn(exported: ExportedFile, disableAuth: boolean): readonly string[
     leftOut.clientSessions > 0 &&
       `Left out: ${counted(leftOut.clientSessions, 'client session')}. etcd has none, so a write that is retried there may take effect twice.`,
     leftOut.hasAlarms && 'Left out: the alarms.',
-    leases > 0 && `Left out: the remaining time of ${counted(leases, 'lease')}. Each begins its TTL anew.`,
+    leases > 0 &&
+      `Left out: the remaining time of ${counted(leases, 'lease')}. Each restarts with its full TTL.`,
     users > 0 && 'Left out: the tokens of users, who must log in again.',
     sizeBytes > 0.8 * defaultQuotaBytes &&
       "The file is near or above etcd's default quota of 2 GiB: start etcd with a larger --quota-backend-bytes.",

@@ -25,7 +25,7 @@ export type Located = Extract<Source, { kind: 'moment' }>;
 /** So many keys of the whole store are compared with the backup, because the prefix may have none left. */
 const witnessesMax = 200;
 const otherHistory =
-  'It is from another history, as after a cluster was founded again. Choose another with --chain, or restore it as a cluster of its own with "quorate backup restore".';
+  'It is from another history, for example because the cluster was bootstrapped again. Choose another with --chain, or restore it as a cluster of its own with "quorate backup restore".';
 
 /** The backup of the cluster that is put back. */
 export class ClusterBackup {

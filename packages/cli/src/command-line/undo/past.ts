@@ -59,7 +59,7 @@ export class Pasts implements PastSource, AsyncDisposable {
       return (await this.#openScratch()).fromFile(options.snapshot, this.#cli.context);
     const backup = await this.#backup();
     if (backup === null)
-      throw usageError(`only a backup has the past of ${origin}`, 'Give it with --backup-url.');
+      throw usageError(`only a backup has the history of ${origin}`, 'Give it with --backup-url.');
     if ('revision' in to) {
       return backup.restore(await backup.locate({ kind: 'revision', ...to }), {
         ...to,
@@ -87,7 +87,7 @@ export class Pasts implements PastSource, AsyncDisposable {
     const other = otherReading(answers, askedMs);
     if (other !== null) {
       const by = `${Math.round(Math.abs(other.aheadMs) / 1_000)} s ${other.aheadMs > 0 ? 'ahead of' : 'behind'}`;
-      const earlier = moment === null ? 'before the first mark of time' : `--to ${moment.revision}`;
+      const earlier = moment === null ? 'before the first recorded timestamp' : `--to ${moment.revision}`;
       const [ours, theirs] =
         other.aheadMs > 0 ? [`--to ${other.revision}`, earlier] : [earlier, `--to ${other.revision}`];
       throw new CliError(`the cluster's clock is ${by} this machine's, so the time is ambiguous`, {
@@ -156,7 +156,7 @@ export class Pasts implements PastSource, AsyncDisposable {
       if (!hasCode(cause, 'future-revision')) throw cause;
       const present = await revisionOf(this.#cluster, prefix);
       throw new CliError(`revision ${revision} does not exist yet: the cluster is at ${present}`, {
-        hint: 'Digits alone are a revision. Write a time as "14:05", "2026-12-26 14:05" or "10m ago".',
+        hint: 'A bare number is a revision. Write a time as "14:05", "2026-12-26 14:05" or "10m ago".',
         cause,
       });
     }
@@ -165,9 +165,12 @@ export class Pasts implements PastSource, AsyncDisposable {
 
 function notKept(moment: PastMoment | null): CliError {
   if (moment === null) {
-    return new CliError('no member knows the revision of that time: it is before the first mark of time', {
-      hint: 'Give a revision, or the backup with --backup-url.',
-    });
+    return new CliError(
+      'no member knows the revision of that time: it is before the first recorded timestamp',
+      {
+        hint: 'Give a revision, or the backup with --backup-url.',
+      },
+    );
   }
   return new CliError(`revision ${moment.revision} is compacted`, {
     hint: 'Give the backup with --backup-url or --snapshot, or a later moment.',

@@ -23,7 +23,7 @@ export function defaultStateDirectory({ environment, directory, stderr }: Contex
   // An undo of one transaction needs neither directory, and a larger one reports the error.
   if (unlessRefused(() => makePrivate(temporary)) !== true) return lasting;
   stderr.write(
-    `warning: ${lasting} cannot be written, so plans are kept in ${temporary}, which a reboot may empty; --state-dir names a lasting directory\n`,
+    `warning: ${lasting} cannot be written, so plans are kept in ${temporary}, which a reboot may empty; --state-dir names a persistent directory\n`,
   );
   return temporary;
 }

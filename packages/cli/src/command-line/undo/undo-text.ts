@@ -62,16 +62,16 @@ function differenceText({ counts, leases, jobs, shown }: Difference): string {
   const notes = [
     [
       counts.skip,
-      'Not brought back (!), because the lease has ended, as a TTL does with its key. --ttl does it with a new TTL, --make-permanent without one',
+      'Not restored (!), because the lease or TTL has ended. --ttl restores them with a new TTL, --make-permanent without one',
     ],
     [leases.dropped, 'Permanent from now on, because the lease has ended'],
     [
       leases.replaced,
-      'Back with a new TTL, even if the old one has passed. A lock among them is taken for that long',
+      'Restored with a new TTL, even if the old one has expired. Any lock among them is held for that long',
     ],
-    [leases.kept, 'Back with a lease that still lives. A lock among them is taken again'],
+    [leases.kept, 'Restored with a live lease. Any lock among them is held again'],
     [leases.disturbed, 'Overwritten or deleted in spite of a live lease. A lock among them is lost'],
-    [jobs.written, 'Of scheduled jobs. Runs that have finished since may be repeated'],
+    [jobs.written, 'Keys of scheduled jobs. Runs that have finished since may be repeated'],
   ] as const;
   return [
     ...shown.map(lineOf),
@@ -147,7 +147,7 @@ export function toCliError({ problem, cause }: UndoError): CliError {
     case 'journal':
       return error(
         `cannot use ${problem.path} for the plan of the undo: ${messageOf(cause)}`,
-        '--state-dir must be a lasting directory with room for the old values. --discard gives up a damaged plan.',
+        '--state-dir must be a persistent directory with room for the old values. --discard gives up a damaged plan.',
       );
     case 'other-time':
     case 'other-options':

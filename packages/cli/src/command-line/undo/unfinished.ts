@@ -31,7 +31,7 @@ export async function warnOfUnfinished(
     if (path === resumedPath) continue;
     const keys = isInScope ? 'of these keys' : 'with another prefix or source';
     stderr.write(
-      `warning: an undo ${keys} to revision ${revision} is unfinished, and kept in ${path}. Its command completes it, or gives it up with --discard\n`,
+      `warning: an undo ${keys} to revision ${revision} is unfinished, and kept in ${path}. Rerun its command to complete it, or add --discard to abandon it\n`,
     );
   }
 }

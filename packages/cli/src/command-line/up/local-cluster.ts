@@ -46,7 +46,7 @@ export class LocalCluster {
     this.#options = options;
   }
 
-  /** Runs the cluster until a signal stops it. Rejects if a member cannot start, or when all members have ended. */
+  /** Runs the cluster until a signal stops it. Rejects if a member cannot start, or when all members have exited. */
   async run(): Promise<void> {
     const { signals, directory, context } = this.#options;
     using _note = noteCluster(this.#note(), directory, context);
@@ -60,7 +60,7 @@ export class LocalCluster {
       this.#announceReady(outcome);
       const end = await Promise.race([stopped, this.#allGone.promise.then(() => 'gone' as const)]);
       if (end === 'gone')
-        throw new CliError('all members have ended', { hint: `See ${this.#path('m1.log')}.` });
+        throw new CliError('all members have exited', { hint: `See ${this.#path('m1.log')}.` });
     } finally {
       await this.#stop();
     }
@@ -110,7 +110,7 @@ export class LocalCluster {
     if (this.#phase === 'starting') {
       const why = this.#failures.get(plan.id) ?? reason;
       const hint = `See ${this.#path(`${plan.name}.log`)}.`;
-      this.#startFailed.resolve(new CliError(`${plan.name} ended during its start: ${why}`, { hint }));
+      this.#startFailed.resolve(new CliError(`${plan.name} exited during startup: ${why}`, { hint }));
     }
     if (this.#phase === 'running') this.#printLoss(plan, reason);
     if (this.#members.every((member) => member.isGone)) this.#allGone.resolve();
