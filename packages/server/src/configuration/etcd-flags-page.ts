@@ -22,7 +22,7 @@ They change nothing. If one has another value than etcd's default, the member st
 `;
 }
 
-const introduction = `# Start a member with etcd's flags
+const introduction = `# Start a member with etcd flags
 
 \`quorate serve\` understands every flag of etcd 3.4 to 3.7, with one dash or two, and its environment variable, such as
 \`ETCD_NAME\`. So it can replace \`etcd\` in scripts, units and images. If something insists on a command called \`etcd\`,

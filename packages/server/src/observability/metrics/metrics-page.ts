@@ -10,7 +10,7 @@ export function metricsPage(): string {
 Every member serves these metrics at \`GET /metrics\`, in the format of Prometheus. [Monitoring](../operating/monitoring.md) has the alerts
 and the dashboard that use them.
 
-## Quorate's own
+## Specific to Quorate
 
 ${tableOf((name) => name.startsWith('quorate_'))}
 ## Named as in etcd
