@@ -36,18 +36,19 @@ test('a large file is read ahead, also while it is defragmented, and a small one
     assert.deepEqual(readdirSync(directory), ['store.sqlite'], 'no connection is left');
   }));
 
-test('the thread takes a limited number of requests, ends when idle, and starts again', () =>
+test('the thread takes a limited number of requests, and starts again after its end', () =>
   withDirectory(async (directory) => {
     const engine = SqliteEngine.open({ directory });
     engine.commit(batchOf(1, 0, { records }));
-    const thread = new SqliteReadThread(path.join(directory, 'store.sqlite'), assert.ifError, 1);
+    const thread = new SqliteReadThread(path.join(directory, 'store.sqlite'), assert.ifError);
     for (let time = 0; time < 2; time += 1) {
       const answers = await Promise.all(positions.map(async (position) => thread.read([position], Infinity)));
       assert.deepEqual(
         answers,
         records.map((record, at) => (at < 32 ? [record] : null)),
       );
-      while (thread.isRunning) await setTimeout(5);
+      await thread.end();
+      assert.equal(thread.isRunning, false);
     }
     await engine.close();
   }));

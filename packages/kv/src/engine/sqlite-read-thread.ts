@@ -1,4 +1,3 @@
-import { clearTimeout, setTimeout } from 'node:timers';
 import type { Worker } from 'node:worker_threads';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import type { PositionedRecord } from './engine.ts';
@@ -7,55 +6,46 @@ import { startThread } from './start-thread.ts';
 
 /** Beyond so many waiting requests, callers read by themselves. */
 const requestsMax = 32;
-/** A thread ends so long after its last request, which frees its memory. */
-const defaultIdleMs = 60_000;
 /** After so many threads in a row have failed without an answer, no other is started. */
 const failuresMax = 3;
 
-/** Does `Engine.readAhead` in a thread, which runs only while it is needed. */
+/** Does `Engine.readAhead` in a thread, which starts when it is first needed. */
 export class SqliteReadThread {
   readonly #file: string;
   readonly #warn: (warning: Error) => void;
-  readonly #idleMs: number;
   readonly #waiting: ((records: readonly PositionedRecord[]) => void)[] = [];
-  #thread: { readonly worker: Worker; readonly idleTimer: NodeJS.Timeout } | null = null;
+  #worker: Worker | null = null;
   #ending: Promise<void> | null = null;
   #failures = 0;
 
-  constructor(file: string, warn: (warning: Error) => void, idleMs = defaultIdleMs) {
+  constructor(file: string, warn: (warning: Error) => void) {
     this.#file = file;
     this.#warn = warn;
-    this.#idleMs = idleMs;
   }
 
   /** Whether a thread may have the file open. */
   get isRunning(): boolean {
-    return this.#thread !== null;
+    return this.#worker !== null;
   }
 
   read(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null {
     if (this.#ending !== null || this.#failures >= failuresMax || this.#waiting.length >= requestsMax)
       return null;
     try {
-      this.#thread ??= {
-        worker: this.#start(),
-        idleTimer: setTimeout(() => void this.end(), this.#idleMs).unref(),
-      };
+      this.#worker ??= this.#start();
     } catch (error) {
       this.#failed(error);
       return null;
     }
-    const { worker, idleTimer } = this.#thread;
-    idleTimer.refresh();
-    worker.ref();
-    worker.postMessage({ positions, maxBytes } satisfies ReadRequest);
+    this.#worker.ref();
+    this.#worker.postMessage({ positions, maxBytes } satisfies ReadRequest);
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
   /** Ends the thread after the waiting requests. A later `read` starts another one. */
   async end(): Promise<void> {
-    if (this.#thread === null) return;
-    const { worker } = this.#thread;
+    const worker = this.#worker;
+    if (worker === null) return;
     this.#ending ??= new Promise((resolve) => {
       worker.once('exit', () => resolve());
       worker.ref();
@@ -73,8 +63,7 @@ export class SqliteReadThread {
     });
     worker.on('error', (error: unknown) => this.#failed(error));
     worker.once('exit', () => {
-      clearTimeout(this.#thread?.idleTimer);
-      this.#thread = null;
+      this.#worker = null;
       this.#ending = null;
       for (const resolve of this.#waiting.splice(0)) resolve([]);
     });

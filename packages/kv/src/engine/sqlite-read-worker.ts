@@ -23,6 +23,7 @@ const join = database.prepare(`
     CAST(group_concat(header || record.value, '') AS BLOB) AS bytes
   FROM json_each(?) CROSS JOIN record ON position = atom
   WHERE length(header) + length(record.value) BETWEEN 1 AND ${recordMaxBytes}`);
+const touch = database.prepare('SELECT count(*) FROM json_each(?) CROSS JOIN record ON position = atom');
 
 port.on('message', (request: ReadRequest) => {
   if (request === 'close') {
@@ -34,6 +35,10 @@ port.on('message', (request: ReadRequest) => {
   let readBytes = 0;
   for (let at = 0; at < request.positions.length; at += recordsPerStatement) {
     const positions = JSON.stringify(request.positions.slice(at, at + recordsPerStatement));
+    if (readBytes >= request.maxBytes) {
+      touch.get(positions);
+      continue;
+    }
     const row = join.get(positions) as JoinedRecords | { readonly bytes: null };
     if (row.bytes === null) continue;
     readBytes += row.bytes.length;
