@@ -11,18 +11,20 @@ const syncRowName = 'synced';
 const threadMinRecords = 50_000;
 
 /** `records` reads so many at a time. Those that are longer than `joinedMaxBytes` it reads one by one. */
-const joinedRecords = 32;
+const joinedRecords = 128;
 const joinedMaxBytes = 8192;
 /**
  * Reads several records as one row: their positions and lengths, and the bytes of all that are short. A buffer costs V8
  * more than SQLite needs for the record in it.
  */
 const joinRecords = `
-  SELECT group_concat(numbers, ' '), CAST(group_concat(bytes, '') AS BLOB)
+  SELECT json_group_array(position), json_group_array(headerBytes), json_group_array(valueBytes),
+    CAST(group_concat(bytes, '') AS BLOB)
   FROM (
-    SELECT position || ' ' || length(header) || ' ' || length(value) AS numbers,
+    SELECT position, length(header) AS headerBytes, length(value) AS valueBytes,
       iif(length(header) + length(value) <= ${joinedMaxBytes}, header || value, '') AS bytes
     FROM record WHERE position >= ? AND position < ? ORDER BY position LIMIT ${joinedRecords})`;
+type JoinedRecords = [positions: string, headerBytes: string, valueBytes: string, bytes: Uint8Array | null];
 
 /** A separate connection whose read transaction sees one state of the database. */
 export class SqliteView implements EngineView {
@@ -86,13 +88,17 @@ export class SqliteView implements EngineView {
     const read = asArrays(this.#prepare('SELECT header, value FROM record WHERE position = ?'));
     let next = firstPosition;
     for (;;) {
-      const row = this.#guard(() => join.get(next, endPosition)) as unknown as [string | null, Uint8Array];
-      const [numbers, bytes] = row;
-      if (numbers === null) return;
-      const list = numbers.split(' ').map(Number);
+      const row = this.#guard(() => join.get(next, endPosition)) as unknown as JoinedRecords;
+      const bytes = row[3] ?? new Uint8Array(0);
+      const positions = JSON.parse(row[0]) as number[];
+      const headerLengths = JSON.parse(row[1]) as number[];
+      const valueLengths = JSON.parse(row[2]) as number[];
+      if (positions.length === 0) return;
       let at = 0;
-      for (let index = 0; index < list.length; index += 3) {
-        const [position, headerBytes, valueBytes] = list.slice(index, index + 3) as [number, number, number];
+      for (let index = 0; index < positions.length; index++) {
+        const position = positions[index] as number;
+        const headerBytes = headerLengths[index] as number;
+        const valueBytes = valueLengths[index] as number;
         next = position + 1;
         if (headerBytes + valueBytes > joinedMaxBytes) {
           const [header, value] = this.#guard(() => read.get(position)) as unknown as [
