@@ -21,7 +21,7 @@ export {
 } from './snapshot/snapshot-restoration.ts';
 export type { RangePart } from './reads/range.ts';
 export { type DigestRange, RecordDigest } from './checksums/record-digest.ts';
-export { firstOf, readAtOnce, type SlicedRead } from './sliced-read.ts';
+export { firstOf, readAtOnce, type DiskWait, type SlicedRead } from './sliced-read.ts';
 export { batchedWritesOf } from './commands/batched-writes.ts';
 export { sessionWritesOf } from './sessions/session-writes.ts';
 export * from './store.ts';

@@ -20,4 +20,3 @@ export { SnapshotDecoder } from './snapshot/snapshot-decoder.ts';
 export { decodeState } from './store-state.ts';
 export { ownOperationsOf, ownOperationsVersion } from './commands/own-operations.ts';
 export { marksMax, Timeline } from './time/timeline.ts';
-export type { DiskWait } from './sliced-read.ts';

@@ -2,7 +2,11 @@
 export type SlicedRead<Result> = Generator<undefined, Result, undefined>;
 
 /** Before a pause, a read may say here that it waits for the disk. If it is continued earlier, it reads by itself. */
-export type DiskWait = { until: Promise<void> | null };
+export type DiskWait = {
+  until: Promise<void> | null;
+  /** The positions of the last wait. The next part of a stream does not ask for them again. */
+  asked?: ReadonlySet<number>;
+};
 
 /** How many items are looked at in one slice. */
 const sliceItems = 2_000;

@@ -365,14 +365,16 @@ export class Store {
   tidy(): boolean {
     if (this.#guard.failure !== null) throw this.#guard.failure;
     if (this.#guard.phase !== 'serving' || this.isWithinEntry) return false;
-    if (!this.prepareRemoval()) return false;
+    const mayRemove = this.prepareRemoval();
     // Ended sessions and leases free their space with a commit, and under NOSPACE no write brings one about.
     const mayEndAlarm = this.#uncommittedEntries > 0 && this.alarms().length > 0;
-    if (this.#mayShrink || this.isRemoving || mayEndAlarm) this.removeCompacted(tidyMaxRecords);
+    if (this.#mayShrink || (mayRemove && this.isRemoving) || mayEndAlarm) {
+      this.removeCompacted(mayRemove ? tidyMaxRecords : 0);
+    }
     if (this.#engine.upkeep !== 'done') return false;
     const isDue = this.#checkpointer.look(this.#map);
     const isWriting = isDue && this.#guard.change(() => !this.#stepIndexCheckpoint());
-    return isWriting || this.isRemoving || this.#mayShrink;
+    return isWriting || (mayRemove && this.isRemoving) || this.#mayShrink;
   }
 
   /**

@@ -84,3 +84,14 @@ test('a store that is killed after each step does not repeat the same steps for 
   for (let run = 0; run < 2; run++) Store.open(engine).tidy();
   assert.equal(engine.readFrom(1, Infinity).length, 4501);
 });
+
+test('a start reaches deleted keys at the end of the index, although there are replaced versions', () => {
+  const map = twoVersions(3000);
+  readAtOnce(map.delete({ start: '002990', end: null }, () => undefined));
+  map.endStep();
+  map.put(bytes('000000'), bytes(''), 0n);
+  map.endStep();
+  map.compact(map.revision);
+  assert.equal(new Compactor(map, 0).skipRemoved().length, 3000 + 2 * 10 + 1);
+  assert.equal(map.index.size, 2990);
+});

@@ -3,6 +3,7 @@ import type { Engine } from '../engine/engine.ts';
 import type { CompactionOutcome, KeyHistory } from '../index/key-history.ts';
 import type { Key } from '../key-range.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
+import { closeMaxRecords } from './pace.ts';
 import { RemovalQueue } from './removal-queue.ts';
 import type { RevisionFilter } from './revision-filter.ts';
 
@@ -87,12 +88,13 @@ export class Compactor {
    * start. Returns the first records that still exist, like `step`.
    */
   skipRemoved(): number[] {
-    while (!this.isDone) {
+    const existing: number[] = [];
+    // A few new versions in the first part of each walk must not keep it from the second.
+    while (!this.isDone && existing.length < closeMaxRecords) {
       const found = this.step(skipStepSize, skipStepSize);
-      const existing = found.filter((position) => this.#map.recordAt(position) !== null);
-      if (existing.length > 0) return existing;
+      existing.push(...found.filter((position) => this.#map.recordAt(position) !== null));
     }
-    return [];
+    return existing;
   }
 
   /** See `RemovalQueue.readAhead`. */

@@ -237,6 +237,8 @@ export class SqliteEngine implements Engine {
   }
 
   readAhead(positions: readonly number[], maxBytes: number): Promise<readonly PositionedRecord[]> | null {
+    // Commits that make the checkpoints would repeat them for as long as a reader keeps the log from starting again.
+    if (this.#checkpointer === null) return null;
     if (positions.length < readAheadMinRecords || this.size().inUseBytes < readAheadMinFileBytes) return null;
     return this.#readThread.read(positions, maxBytes);
   }

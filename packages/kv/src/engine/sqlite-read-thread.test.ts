@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { batchOf } from '../testing/engine-batches.ts';
 import { withDirectory } from '../testing/engine-contract.ts';
+import { mayCheckpointInThread } from './sqlite-checkpointer.ts';
 import { SqliteEngine } from './sqlite-engine.ts';
 import { SqliteReadThread } from './sqlite-read-thread.ts';
 
@@ -14,9 +15,10 @@ const records = Array.from({ length: 300 }, (_, length) => ({
   header: Uint8Array.of(0, 255, length),
   value: Uint8Array.from({ length }, (_, at) => length + at),
 }));
+const withThread = { skip: !mayCheckpointInThread(process.versions['sqlite'] ?? '') };
 const positions = records.map(({ position }) => position);
 
-test('a large file is read ahead, also while it is defragmented, and a small one is not', () =>
+test('a large file is read ahead, also while it is defragmented, and a small one is not', withThread, () =>
   withDirectory(async (directory) => {
     const engine = SqliteEngine.open({ directory });
     engine.commit(batchOf(1, 0, { records }));
@@ -34,7 +36,8 @@ test('a large file is read ahead, also while it is defragmented, and a small one
     await engine.close();
     assert.deepEqual(await last, records.slice(0, 5));
     assert.deepEqual(readdirSync(directory), ['store.sqlite'], 'no connection is left');
-  }));
+  }),
+);
 
 test('the thread takes a limited number of requests, and starts again after its end', () =>
   withDirectory(async (directory) => {

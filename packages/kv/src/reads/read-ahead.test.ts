@@ -92,3 +92,14 @@ test('compaction removes neighbouring records together, after the engine has fet
   assert.equal(cold, 0);
   assert(pages < removed / 10, `${removed} removals changed ${pages} pages of 25 records`);
 });
+
+test('the parts of a stream ask for each record once, even if the engine returns none', async (t) => {
+  const { store, readsAhead } = await scatteredStore(t);
+  readsAhead.mockImplementation(async () => []);
+  const wait = { until: null };
+  const request = rangeRequest(keyOf(0), '\0');
+  for (let { key } = request; key !== null; ) {
+    key = readAtOnce(store.reads.part({ ...request, key }, 10_000, undefined, wait)).next;
+  }
+  assert.equal(readsAhead.calls.flatMap((call) => call.arguments[0]).length, keys);
+});

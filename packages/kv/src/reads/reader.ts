@@ -170,9 +170,12 @@ export class Reader {
       const { positions, next } = this.map.index.positionsIn(rest, revision, keysMax);
       const wanted = positions.slice(0, left);
       left -= wanted.length;
-      wait.until = this.map.readAhead(wanted);
+      wait.until = this.map.readAhead(wanted.filter((position) => wait.asked?.has(position) !== true));
       this.#isList ||= wait.until !== null || wanted.length >= listMinKeys;
-      if (wait.until !== null) yield;
+      if (wait.until !== null) {
+        wait.asked = new Set(wanted);
+        yield;
+      }
       const stoppedAt = yield* this.walk({ start: rest.start, end: next ?? end }, revision, visit);
       if (stoppedAt !== null || next === null) return stoppedAt;
       rest = { start: next, end };

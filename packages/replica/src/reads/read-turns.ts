@@ -1,5 +1,4 @@
-import type { SlicedRead } from '@quorate/kv';
-import type { DiskWait } from '@quorate/kv/internal';
+import type { DiskWait, SlicedRead } from '@quorate/kv';
 import type { Call } from '../call.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
