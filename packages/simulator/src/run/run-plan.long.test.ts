@@ -48,7 +48,7 @@ test('the scenarios violate nothing with other seeds', async () => {
 
 describe('clients of a lock', () => {
   test('stall until their leases have expired, so that only tokens prevent two holders', async () => {
-    const sum = { turns: 0, accepted: 0, refused: 0, overtaken: 0, sightings: 0 };
+    const sum = { turns: 0, accepted: 0, overtaken: 0, sightings: 0 };
     for (let seed = firstSeed + 40; seed < firstSeed + 60; seed += 1) {
       const plan = drawPlan(seed, {});
       if (plan.locks.clients === 0) continue;
@@ -56,13 +56,21 @@ describe('clients of a lock', () => {
       assert.equal(violation, null, `seed ${seed}: ${violation?.property}: ${violation?.explanation}`);
       sum.turns += figures.locks.turns;
       sum.accepted += figures.locks.accepted;
-      sum.refused += figures.locks.refused;
       sum.overtaken += figures.locks.overtaken;
       sum.sightings += figures.locks.sightings;
     }
-    assert(sum.turns > 20 && sum.accepted > 20, `too little goes on: ${JSON.stringify(sum)}`);
-    assert(sum.refused > 0, 'the store refused nobody, as if nobody had stalled beyond its lease');
+    assert(sum.turns > 20 && sum.accepted > 40, `too little goes on: ${JSON.stringify(sum)}`);
     assert(sum.overtaken > 0, 'nobody came late to the resource outside');
     assert(sum.sightings > 20, 'hardly anybody saw who leads');
+  });
+
+  // Most drawn runs have too few turns for this. Without faults, only a stall can be the cause.
+  test('are refused by the store after a stall', async () => {
+    const others = { operationsMax: 60, watchersMax: 0, usersMax: 0, workersMax: 0, lessorsMax: 0 };
+    const plan = drawPlan(firstSeed, { ...others, members: 3, faults: [], durationMs: 60_000 });
+    const locks = { clients: 4, ttlSeconds: 1, holdMaxMs: 50, actsMax: 4, stallChance: 0.4 };
+    const { violation, figures } = await runPlan({ ...plan, locks }, 'off');
+    assert.equal(violation, null, violation?.explanation);
+    assert(figures.locks.refused > 0, 'the store refused nobody, as if nobody had stalled beyond its lease');
   });
 });
