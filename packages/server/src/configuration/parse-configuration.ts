@@ -44,6 +44,8 @@ export type ConfigurationSources = {
   readonly hasData?: (dataDir: string) => boolean;
   /** Whether the caller needs only what all members share, so that this host need not be one. Default: no. */
   readonly isForAnyMember?: boolean;
+  /** Whether the caller only restores data, so that the listen URLs may be given later, at the start. Default: no. */
+  readonly isForRestore?: boolean;
 };
 
 export type ParsedConfiguration = {
@@ -121,7 +123,9 @@ export function readConfiguration(sources: ConfigurationSources): {
   // With flags or variables, etcd demands advertise-client-urls too.
   if (findValue(options.listenClientUrls.name, given)?.kind === 'file') used = withClientUrls(used, notes);
   const configuration = { ...namingOrigins(origins, () => completeConfiguration(used)), origins };
-  const risks = [...notes, ...riskyValues(configuration, used)].map((risk) => withOrigins(risk, origins));
+  const risks = [...notes, ...riskyValues(configuration, used, sources)].map((risk) =>
+    withOrigins(risk, origins),
+  );
   return { configuration, warnings: [...findings.warnings, ...risks], overrides };
 }
 

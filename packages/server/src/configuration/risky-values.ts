@@ -6,7 +6,11 @@ import type { ServerConfiguration } from './server-configuration.ts';
 import { checksOfCallers, clientSide, peerSide } from './transport-security.ts';
 
 /** Warnings about values that are allowed, but probably mistakes. */
-export function riskyValues(configuration: ServerConfiguration, stated: StatedOptions): readonly Wording[] {
+export function riskyValues(
+  configuration: ServerConfiguration,
+  stated: StatedOptions,
+  { isForRestore = false }: { readonly isForRestore?: boolean },
+): readonly Wording[] {
   const { listenClientUrls, listenPeerUrls, memcachedUrl } = configuration;
   const memberUrls = configuration.initialCluster.map(({ peerUrl }) => peerUrl);
   const secret = stated.clusterSecretFile === undefined ? null : 'clusterSecretFile';
@@ -39,17 +43,24 @@ export function riskyValues(configuration: ServerConfiguration, stated: StatedOp
   if (configuration.peerSecurity !== null && ![...listenPeerUrls, ...memberUrls].some(isSecure)) {
     warnings.push(unused(secret ?? 'peerCertFile', 'listenPeerUrls'));
   }
+  // A restore opens no port, so the default URLs do not tell where the member will listen.
+  const known = (option: 'listenClientUrls' | 'listenPeerUrls'): readonly string[] =>
+    isForRestore && stated[option] === undefined ? [] : configuration[option];
   return [
     ...warnings,
     ...riskyBackup(stated, configuration.dataDir),
     ...uncheckedCallers(checksOfCallers(clientSide, stated), 'listenClientUrls', listenClientUrls),
     ...uncheckedCallers(checksOfCallers(peerSide, stated), 'listenPeerUrls', listenPeerUrls),
     ...unusedPeerUrls(configuration, stated),
-    ...advertisedInVain('advertiseClientUrls', configuration.advertiseClientUrls ?? [], listenClientUrls),
+    ...advertisedInVain(
+      'advertiseClientUrls',
+      configuration.advertiseClientUrls ?? [],
+      known('listenClientUrls'),
+    ),
     ...advertisedInVain(
       'initialAdvertisePeerUrls',
       configuration.initialAdvertisePeerUrls,
-      configuration.listenPeerUrls,
+      known('listenPeerUrls'),
     ),
   ];
 }

@@ -138,6 +138,24 @@ describe('backups', () => {
     await succeeds('snapshot', 'restore', 'i.db', '--data-dir=again');
   });
 
+  test('a restore compares https:// URLs only with listen URLs that were given', async () => {
+    await succeeds('snapshot', 'save', 's.snapshot');
+    const restore = ['snapshot', 'restore', 's.snapshot', '--json', '--name=n1'];
+    const urls = [
+      '--initial-cluster=n1=https://127.0.0.1:23180',
+      '--advertise-client-urls=https://127.0.0.1:23179',
+    ];
+    const omitted = await succeeds(...restore, ...urls, '--data-dir=omitted');
+    assert.deepEqual(JSON.parse(omitted).warnings, []);
+    const given = await succeeds(
+      ...restore,
+      ...urls,
+      '--data-dir=given',
+      '--listen-peer-urls=http://127.0.0.1:23180',
+    );
+    assert.match(given, /but the member listens at http:\/\/127\.0\.0\.1:23180/);
+  });
+
   test('a restore that the disk refuses does not advise a member', async (t) => {
     await succeeds('snapshot', 'save', 'f.snapshot');
     for (const [code, message] of [

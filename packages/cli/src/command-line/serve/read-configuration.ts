@@ -8,10 +8,11 @@ import type { Context } from '../context.ts';
 export function readConfiguration(
   flags: readonly string[],
   context: Context,
-  { isForAnyMember = false } = {},
+  { isForAnyMember = false, isForRestore = false } = {},
 ): ParsedConfiguration {
   return parseConfiguration({
     isForAnyMember,
+    isForRestore,
     flags,
     environment: memberEnvironment(context),
     readFile: (path) => readFileSync(resolve(context.directory, path)),

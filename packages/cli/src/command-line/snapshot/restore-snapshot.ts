@@ -91,7 +91,7 @@ function configure(
     'initialAdvertisePeerUrls',
   ]);
   const others = isUrl(name) ? backupFlags(name, options) : flagsOf(options, ['configFile']);
-  return readConfiguration([...own, ...others, ...flags], context);
+  return readConfiguration([...own, ...others, ...flags], context, { isForRestore: true });
 }
 
 type MomentReport = {
