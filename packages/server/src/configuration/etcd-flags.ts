@@ -226,8 +226,8 @@ export const etcdFlags: readonly EtcdFlag[] = [
   idle('log-package-levels', '', 'use `log-level`'),
   // Flags of older releases, and of previews. etcd ignores them in files and variables.
   { ...idle('log-output', 'default', 'the log goes to standard error'), synonyms: ['stderr'] },
-  idle('ca-file', '', 'etcd ignores it too; state trusted-ca-file to demand certificates'),
-  idle('peer-ca-file', '', 'etcd ignores it too; state peer-trusted-ca-file to demand certificates'),
+  idle('ca-file', '', 'etcd ignores it too; set trusted-ca-file to demand certificates'),
+  idle('peer-ca-file', '', 'etcd ignores it too; set peer-trusted-ca-file to demand certificates'),
   idle('wait-cluster-ready-timeout', '5s', 'a member waits for its cluster as long as it takes'),
   idle('set-member-localaddr', 'false', 'the system chooses the address from which a member calls'),
   // etcd takes these as switches, and ignores them. It has `config` too, which is more likely a misspelt `config-file`.

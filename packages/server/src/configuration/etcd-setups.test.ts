@@ -86,9 +86,9 @@ test('a file that listens on all interfaces advertises an address of the host', 
   assert.match(url, /^https:\/\/[\w.]+:7$/);
   assert.deepEqual([isWildcard(parseUrl(url)), others], [false, []]);
   assert.deepEqual(warnings, [
-    `clients are told to connect to ${url}, which is a guess; state advertise-client-urls`,
+    `clients are told to connect to ${url}, which is a guess; set advertise-client-urls`,
   ]);
-  assert.throws(() => parse({ file: file.replaceAll(':7', ':0') }), /state advertise-client-urls/);
+  assert.throws(() => parse({ file: file.replaceAll(':7', ':0') }), /set advertise-client-urls/);
 });
 
 test('initial-cluster need not fit a member that has data', () => {

@@ -203,7 +203,7 @@ peer-transport-security: { ca-file: , peer-cert-file: ${value}, peer-key-file: ,
   assert.deepEqual(parseFile(file('')).warnings, []);
   assert.deepEqual(parseFile(file('a')).warnings, [
     'f, line 4, peer-cert-file changes nothing: etcd ignores it too; write cert-file',
-    'f, line 3, ca-file changes nothing: etcd ignores it too; state trusted-ca-file to demand certificates',
+    'f, line 3, ca-file changes nothing: etcd ignores it too; set trusted-ca-file to demand certificates',
   ]);
   assert.equal(
     parseFile('experimental-snapshot-catch-up-entries: 7').configuration.snapshotCatchupEntries,

@@ -37,8 +37,8 @@ export function findOwnName(
   if (name !== undefined && others.length === 0) return name;
   const message =
     name === undefined
-      ? advice`no member in ${setting('initial-cluster')} has the name or an address of this host (${[hostName, ...addresses].join(', ')}); add this host to the list, or state ${setting('name')}`
-      : advice`this host fits several members in ${setting('initial-cluster')}: ${[name, ...others].join(', ')}; state ${setting('name')}`;
+      ? advice`no member in ${setting('initial-cluster')} has the name or an address of this host (${[hostName, ...addresses].join(', ')}); add this host to the list, or set ${setting('name')}`
+      : advice`this host fits several members in ${setting('initial-cluster')}: ${[name, ...others].join(', ')}; set ${setting('name')}`;
   throw new ConfigurationError([{ source: null, message }]);
 }
 

@@ -30,7 +30,7 @@ export function ownPeerUrl(
   if (advertised === undefined) {
     if (listed.length > 1) {
       report(
-        advice`${setting('initial-cluster')} names the member ${name} twice; give each member a name of its own, or state all its URLs in ${setting('initial-advertise-peer-urls')}`,
+        advice`${setting('initial-cluster')} names the member ${name} twice; give each member a name of its own, or list all its URLs in ${setting('initial-advertise-peer-urls')}`,
       );
     }
     return { url, alias: null };
@@ -61,7 +61,7 @@ function listening([url = '']: readonly string[], report: (message: Wording) => 
   const address = parseUrl(url);
   if ('path' in address) return url;
   if (address.port === 0)
-    report(advice`${url} cannot be connected to; state ${setting('initial-advertise-peer-urls')}`);
+    report(advice`${url} cannot be connected to; set ${setting('initial-advertise-peer-urls')}`);
   // Like etcd, a single member that listens on all interfaces advertises localhost.
   return isWildcard(address) ? formatUrl({ ...address, host: 'localhost' }) : url;
 }

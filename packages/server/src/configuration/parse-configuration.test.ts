@@ -164,12 +164,12 @@ const badInput: readonly [string, Given, string][] = [
   [
     'a URL with TLS, and no certificate',
     { flags: ['--listen-client-urls', 'https://127.0.0.1:2379'] },
-    'listen-client-urls has https://127.0.0.1:2379; state cert-file and key-file as well',
+    'listen-client-urls has https://127.0.0.1:2379; set cert-file and key-file as well',
   ],
   [
     'a member with TLS, and no certificate',
     { flags: ['--listen-peer-urls', 'https://127.0.0.1:2380'] },
-    'listen-peer-urls has https://127.0.0.1:2380; state peer-cert-file and peer-key-file as well',
+    'listen-peer-urls has https://127.0.0.1:2380; set peer-cert-file and peer-key-file as well',
   ],
   [
     'a URL without TLS that other hosts reach, where that is forbidden',
@@ -184,7 +184,7 @@ const badInput: readonly [string, Given, string][] = [
   [
     'a demand for certificates that nobody can check',
     { flags: ['--client-cert-auth', '--auto-tls', '--listen-client-urls=https://127.0.0.1:1'] },
-    'client-cert-auth needs certificates of callers; state trusted-ca-file as well',
+    'client-cert-auth needs certificates of callers; set trusted-ca-file as well',
   ],
   [
     'certificates between members that nobody can check',
@@ -209,17 +209,17 @@ const badInput: readonly [string, Given, string][] = [
   [
     'a wildcard without an advertised address',
     { flags: ['--allow-plaintext', '--listen-client-urls', 'http://0.0.0.0:2379'] },
-    'clients cannot connect to http://0.0.0.0:2379; state advertise-client-urls',
+    'clients cannot connect to http://0.0.0.0:2379; set advertise-client-urls',
   ],
   [
     'a peer port that is found at the start, without an advertised address',
     { flags: ['--allow-plaintext', '--listen-peer-urls', 'http://[::]:0'] },
-    'http://[::]:0 cannot be connected to; state initial-advertise-peer-urls',
+    'http://[::]:0 cannot be connected to; set initial-advertise-peer-urls',
   ],
   [
     'two members with one name',
     { flags: ['--name=n1', '--initial-cluster', 'n1=http://127.0.0.1:1,n1=http://127.0.0.1:2'] },
-    'initial-cluster names the member n1 twice; give each member a name of its own, or state all its URLs in initial-advertise-peer-urls',
+    'initial-cluster names the member n1 twice; give each member a name of its own, or list all its URLs in initial-advertise-peer-urls',
   ],
   [
     'two members with one URL',
@@ -239,7 +239,7 @@ const badInput: readonly [string, Given, string][] = [
   [
     'a newcomer with the address of a founding member',
     { flags: ['--name=n9', '--initial-cluster', cluster, '--initial-cluster-state=auto'] },
-    'initial-cluster gives the URL of n9, http://127.0.0.1:2380, to n1; state initial-advertise-peer-urls',
+    'initial-cluster gives the URL of n9, http://127.0.0.1:2380, to n1; set initial-advertise-peer-urls',
   ],
   [
     'founding members by DNS for a member that finds out how to start',
@@ -333,7 +333,7 @@ const badInput: readonly [string, Given, string][] = [
       flags: ['--auto-tls', '--listen-client-urls=https://127.0.0.1:1'],
       file: 'client-transport-security: { allowed-cn: [a] }\n',
     },
-    'client-cert-allowed-cn needs certificates of callers; state trusted-ca-file as well (client-cert-allowed-cn is from quorate.yaml, line 1, allowed-cn)',
+    'client-cert-allowed-cn needs certificates of callers; set trusted-ca-file as well (client-cert-allowed-cn is from quorate.yaml, line 1, allowed-cn)',
   ],
   [
     'a conflict between a variable and a file',

@@ -149,7 +149,7 @@ function withClientUrls(stated: StatedOptions, warnings: Wording[]): StatedOptio
   const advertiseClientUrls = guessedClientUrls(stated.listenClientUrls ?? []);
   if (advertiseClientUrls === null) return stated;
   warnings.push(
-    advice`clients are told to connect to ${advertiseClientUrls.join(', ')}, which is a guess; state ${setting('advertise-client-urls')}`,
+    advice`clients are told to connect to ${advertiseClientUrls.join(', ')}, which is a guess; set ${setting('advertise-client-urls')}`,
   );
   return { ...stated, advertiseClientUrls };
 }

@@ -35,7 +35,7 @@ export function riskyValues(
     );
   }
   if (memcachedUrl.length > 0 && configuration.autoCompaction === null) {
-    const remedy = advice`state ${nameOf('autoCompactionRetention')}, such as 5m`;
+    const remedy = advice`set ${nameOf('autoCompactionRetention')}, such as 5m`;
     warnings.push(
       advice`${nameOf('memcachedUrl')} serves a cache, but every value that it replaces is kept for a day or longer; ${remedy}`,
     );

@@ -77,7 +77,7 @@ function checkProtection(stated: StatedOptions, peerUrls: readonly string[]): vo
   }
   if (stated.peerCertFile !== undefined && stated.peerTrustedCaFile === undefined) {
     refuse(
-      advice`members with ${secret} would refuse the certificate in ${setting('peer-cert-file')}; leave it out, or state ${setting('peer-trusted-ca-file')}`,
+      advice`members with ${secret} would refuse the certificate in ${setting('peer-cert-file')}; leave it out, or set ${setting('peer-trusted-ca-file')}`,
     );
   }
 }
@@ -92,7 +92,7 @@ function clientUrls(
   const neighbour = initialCluster.find(({ peerUrl }) => peerUrl === formatUrl(address));
   if (neighbour !== undefined) {
     refuse(
-      advice`clients would connect at ${neighbour.peerUrl}, which is the peer URL of ${neighbour.name}; state ${setting('listen-client-urls')}`,
+      advice`clients would connect at ${neighbour.peerUrl}, which is the peer URL of ${neighbour.name}; set ${setting('listen-client-urls')}`,
     );
   }
   const bound = binding(address, machine);

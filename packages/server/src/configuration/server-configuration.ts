@@ -210,7 +210,7 @@ function discoveryOf(
   if (initialClusterState === 'auto') {
     problems.push(
       conflict(
-        advice`${key('initialClusterState')} auto needs the names of the founding members: state ${key('initialCluster')} instead of ${key('discoverySrv')}`,
+        advice`${key('initialClusterState')} auto needs the names of the founding members: set ${key('initialCluster')} instead of ${key('discoverySrv')}`,
       ),
     );
   }
@@ -289,7 +289,7 @@ function withNewcomer(
   if (other !== undefined) {
     problems.push(
       conflict(
-        advice`${key('initialCluster')} gives the URL of ${own.name}, ${own.peerUrl}, to ${other.name}; state ${key('initialAdvertisePeerUrls')}`,
+        advice`${key('initialCluster')} gives the URL of ${own.name}, ${own.peerUrl}, to ${other.name}; set ${key('initialAdvertisePeerUrls')}`,
       ),
     );
   }
@@ -314,7 +314,7 @@ function checkReachable(
 ): void {
   const wildcard = listenClientUrls.find((url) => isWildcard(parseUrl(url)));
   if (wildcard === undefined || advertiseClientUrls !== null) return;
-  problems.push(conflict(advice`clients cannot connect to ${wildcard}; state ${key('advertiseClientUrls')}`));
+  problems.push(conflict(advice`clients cannot connect to ${wildcard}; set ${key('advertiseClientUrls')}`));
 }
 
 /**

@@ -115,7 +115,7 @@ export function transportSecurity(
   const [secure] = everyUrl(urls).filter(([, url]) => parseUrl(url).isSecure);
   if (secure !== undefined && !hasCertificate) {
     const [option, url] = secure;
-    report(advice`${nameOf(option)} has ${url}; state ${nameOf(certificate)} and ${nameOf(key)} as well`);
+    report(advice`${nameOf(option)} has ${url}; set ${nameOf(certificate)} and ${nameOf(key)} as well`);
   }
   const [exposed] = exposedUrls(urls);
   const refusal = plaintextRefusal(stated);
@@ -135,7 +135,7 @@ export function transportSecurity(
   if (secure !== undefined && authorities === null) {
     for (const option of checksOfCallers(side, stated)) {
       report(
-        advice`${nameOf(option)} needs certificates of callers; state ${nameOf(side.authorities)} as well`,
+        advice`${nameOf(option)} needs certificates of callers; set ${nameOf(side.authorities)} as well`,
       );
     }
   }

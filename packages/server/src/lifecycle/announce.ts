@@ -56,7 +56,7 @@ export function announce(
   for (const { urls, security, option } of demands) {
     for (const url of urls.filter((each) => !isLocal(parseUrl(each)))) {
       if (parseUrl(url).isSecure && security?.authorities === null) {
-        const remedy = advice`state ${setting(option)} to admit only those with a certificate`;
+        const remedy = advice`set ${setting(option)} to admit only those with a certificate`;
         logger.warn(
           ...logged(
             { url, standing: url },

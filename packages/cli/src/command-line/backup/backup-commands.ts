@@ -95,7 +95,7 @@ export async function verifyBackup(url: string, options: ReadOptions, cli: Invoc
   const text = results.flatMap(({ chain, objects, matchingSnapshots, restored, problems }) => [
     `chain ${chain.chain} of cluster ${formatId(chain.clusterId)}: ${problems.length === 0 ? 'ok' : counted(problems.length, 'problem')}`,
     `  read ${counted(objects, 'object')}, and restored ${restored.length === 0 ? 'nothing' : `the revisions ${restored.map(({ from, to }) => `${from}-${to}`).join(', ')}`}`,
-    `  the changes lead to the hash of ${counted(matchingSnapshots, 'later snapshot')}`,
+    `  ${counted(matchingSnapshots, 'later snapshot')} checked against the replayed changes`,
     ...problems.map((problem) => `  ${problem}`),
   ]);
   const chains = results.map(({ chain, ...result }) => ({

@@ -31,7 +31,7 @@ const textType = 'text/plain; charset=utf-8';
 const pageMaxBytes = 1024 * 1024;
 
 const missing = (): Refusal => new Refusal(404, 'there is no such key; to list keys, use GET with ?prefix');
-const unmet = (): Refusal => new Refusal(412, 'the key is not as If-Match or If-None-Match demands');
+const unmet = (): Refusal => new Refusal(412, 'the If-Match or If-None-Match condition failed');
 
 export function jsonAnswer(status: number, json: string): PlainAnswer {
   return { status, content: { type: 'application/json', bytes: Buffer.from(`${json}\n`) } };

@@ -51,7 +51,7 @@ export class PlainLinks implements PeerLinks {
     const address = parseUrl(url);
     if (address.isSecure)
       return failed(
-        advice`${url} needs TLS; state ${setting('peer-cert-file')} and ${setting('peer-key-file')}`,
+        advice`${url} needs TLS; set ${setting('peer-cert-file')} and ${setting('peer-key-file')}`,
       );
     if (isExposed(address) && !this.#allowsExposed) {
       return failed(
