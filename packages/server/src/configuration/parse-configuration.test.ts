@@ -179,7 +179,7 @@ const badInput: readonly [string, Given, string][] = [
   [
     'a certificate without its key',
     { flags: ['--cert-file=/etc/n1.crt'] },
-    'cert-file and key-file belong together; state both',
+    'cert-file and key-file belong together; set both',
   ],
   [
     'a demand for certificates that nobody can check',
@@ -244,7 +244,7 @@ const badInput: readonly [string, Given, string][] = [
   [
     'founding members by DNS for a member that finds out how to start',
     { flags: ['--discovery-srv=example.com', '--initial-cluster-state=auto'] },
-    'initial-cluster-state auto needs the names of the founding members: state initial-cluster instead of discovery-srv',
+    'initial-cluster-state auto needs the names of the founding members: set initial-cluster instead of discovery-srv',
   ],
   [
     'a peer URL that the cluster does not know',
@@ -265,7 +265,7 @@ const badInput: readonly [string, Given, string][] = [
     {
       flags: ['--name=n1', '--initial-cluster', cluster, '--discovery-srv=example.com'],
     },
-    'discovery-srv and initial-cluster both name the members; state one of them',
+    'discovery-srv and initial-cluster both name the members; set one of them',
   ],
   [
     'a suffix for nothing',

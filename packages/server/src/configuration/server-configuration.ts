@@ -217,7 +217,7 @@ function discoveryOf(
   if (initialCluster !== undefined) {
     problems.push(
       conflict(
-        advice`${key('discoverySrv')} and ${key('initialCluster')} both name the members; state one of them`,
+        advice`${key('discoverySrv')} and ${key('initialCluster')} both name the members; set one of them`,
       ),
     );
   }

@@ -205,7 +205,7 @@ function pairOf(
     return { certificate: files.certificate, key: files.key };
   }
   if (files.certificate !== undefined || files.key !== undefined) {
-    report(advice`${nameOf(certificate)} and ${nameOf(key)} belong together; state both`);
+    report(advice`${nameOf(certificate)} and ${nameOf(key)} belong together; set both`);
   }
   return null;
 }
