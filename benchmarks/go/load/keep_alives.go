@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -26,15 +28,21 @@ func openKeepAlives(ctx context.Context, client *clientv3.Client, leases int) (k
 	if err != nil {
 		return keepAlives{}, fmt.Errorf("cannot open a stream of keep-alives: %w", err)
 	}
-	k := keepAlives{stream: stream}
-	for range leases {
-		lease, err := client.Grant(ctx, leaseSeconds)
-		if err != nil {
-			return k, fmt.Errorf("cannot grant a lease: %w", err)
-		}
-		k.leases = append(k.leases, int64(lease.ID))
+	k := keepAlives{stream: stream, leases: make([]int64, leases)}
+	failures := make([]error, leases)
+	var granting sync.WaitGroup
+	for index := range leases {
+		granting.Go(func() {
+			lease, err := client.Grant(ctx, leaseSeconds)
+			if err != nil {
+				failures[index] = fmt.Errorf("cannot grant a lease: %w", err)
+				return
+			}
+			k.leases[index] = int64(lease.ID)
+		})
 	}
-	return k, nil
+	granting.Wait()
+	return k, cmp.Or(failures...)
 }
 
 // sendUntil ends at the first error, because a stream does not survive one.
