@@ -19,7 +19,7 @@ export const settingsUsage = `  --only NAMES         measure only these rows or 
   --plaintext          no TLS and no logins
   --connections N      connections of the puts and gets (default 100)
   --in-flight N        requests that they keep under way at a time (default 1000)
-  --duration SECONDS   how long each load is sent, in each round (default 2)
+  --duration SECONDS   how long each load is sent in each round, at least (default 2)
   --rounds N           rounds that count; one more comes first, which warms up (default 3)
   --members 1|3|5      members of each cluster; 1 leaves out new-member (default 3)
   --replication MODE   vanilla or pipelined (default pipelined)

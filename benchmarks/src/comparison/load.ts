@@ -51,12 +51,26 @@ export const steadyPuts = {
   rate: 200,
 } as const;
 
-/** Sends a load for one turn. */
+/** Under a full load, the members should get at least half a core. */
+const cpuShareMin = 0.5;
+const turnStretchMax = 5;
+
+/**
+ * Sends a load for one turn. On a busy machine the turn of a full load lasts longer, until the members have had their CPU
+ * time. Otherwise a few requests to cold code would make the figures.
+ */
 export async function sendLoad(deployment: Deployment, load: Load): Promise<LoadResult> {
   const { settings, signal } = deployment.run;
-  const [result] = await sendLoadDuring(deployment, load, () =>
-    sleep(settings.durationSeconds * 1000, undefined, { signal }),
-  );
+  const durationMs = settings.durationSeconds * 1000;
+  const [result] = await sendLoadDuring(deployment, load, async () => {
+    const enoughCpuMs =
+      totalCpuMs(deployment.cluster) + (load.rate === undefined ? durationMs * cpuShareMin : 0);
+    const deadlineMs = performance.now() + durationMs * turnStretchMax;
+    await sleep(durationMs, undefined, { signal });
+    while (totalCpuMs(deployment.cluster) < enoughCpuMs && performance.now() < deadlineMs) {
+      await sleep(100, undefined, { signal });
+    }
+  });
   return result;
 }
 
