@@ -46,6 +46,7 @@ export class RecordDigest {
   #checksum = 0;
   #tailChecksum = 0;
   #recordCount = 0;
+  #readBytes = 0;
   #position: number;
   #isFinished = false;
 
@@ -73,6 +74,11 @@ export class RecordDigest {
     return this.#recordCount;
   }
 
+  /** The size of the records that were read, included or not. */
+  get readBytes(): number {
+    return this.#readBytes;
+  }
+
   /** All records of the range before this position are included. */
   get nextPosition(): number {
     return this.#position;
@@ -90,6 +96,7 @@ export class RecordDigest {
       const need = this.#needOf(record);
       if (need === 'later') break;
       this.#position = record.position + 1;
+      this.#readBytes += record.header.length + record.value.length;
       if (need === 'needed') this.#add(record);
     }
     const last = records.at(-1);

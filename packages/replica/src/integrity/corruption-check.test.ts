@@ -275,3 +275,32 @@ test('a member of an earlier release gets a checksum only if it would be the sam
   assert.equal(await recordsUpTo(2, false), undefined);
   assert.equal(await recordsUpTo(2, true), 2);
 });
+
+test('a slice of large values is short, and the last of them is compared too', async (t) => {
+  const limits = { ...options.limits, requestMaxBytes: 300_000 };
+  await using cluster = await ReplicaCluster.start({ ...options, limits });
+  const leader = await cluster.awaitLeader();
+  const large = PutRequest.create({ key: Buffer.from('k'), value: Buffer.alloc(256 * 1024) });
+  for (let count = 0; count < 20; count += 1) await write(cluster, leader, [{ $case: 'put', put: large }]);
+  await settle(cluster, [1, 2, 3]);
+  const { mock } = t.mock.method(leader.store, 'openDigest');
+  await cluster.clock.until(() => mock.callCount() > 2);
+  assert.deepEqual(new Set(mock.calls.slice(0, 2).map(({ result }) => result.records)), new Set([16, 4]));
+  const [number = 0] = followersOf(leader);
+  flip(cluster, number, 20);
+  const [alarm] = await alarmsAt(cluster, leader);
+  assert.equal(alarm?.memberID, BigInt(number));
+});
+
+test('a false alarm is cleared although the last slice is full', async () => {
+  await using cluster = await ReplicaCluster.start(options);
+  const leader = await cluster.awaitLeader();
+  await write(
+    cluster,
+    leader,
+    Array.from({ length: sliceMaxRecords }, (_, key) => put(`key ${key}`)),
+  );
+  await write(cluster, leader, accuse(0));
+  await cluster.clock.advance(1_000);
+  assert.deepEqual(leader.store.alarms(), []);
+});

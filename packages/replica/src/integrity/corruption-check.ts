@@ -6,7 +6,7 @@ import type { Driver } from '../driver/driver.ts';
 import type { Feature, PeerAnswers } from '../driver/feature.ts';
 import type { SliceChecksum } from '../peers/peer-call.ts';
 import { type Finding, groupByChecksum } from './checksum-groups.ts';
-import { digestRecords } from './digest-records.ts';
+import { digestInSlices, digestRecords } from './digest-records.ts';
 import type { StateRepair } from './state-repair.ts';
 
 /** A range of records, and the compacted revision at which they can be compared. */
@@ -18,6 +18,8 @@ type Slice = {
 
 /** The number of records in a slice. It takes each member a few milliseconds, in steps of one. */
 export const sliceMaxRecords = 1024;
+/** A slice of large values ends earlier, so that an idle member does not read its whole store every second. */
+const sliceMaxBytes = 4 * 1024 * 1024;
 /** The time limit for comparing one slice, in milliseconds. */
 const roundMs = 5_000;
 
@@ -151,9 +153,13 @@ export class CorruptionCheck implements Feature {
     if (this.#nextPosition >= end) this.#nextPosition = 1;
     const firstPosition = this.#nextPosition;
     const range = { firstPosition, lastPosition: end - 1, throughRevision: Infinity };
-    const digest = await digestRecords(this.#driver, range, sliceMaxRecords, call);
+    const digest = await this.#driver.readTurns.run(
+      digestInSlices(store, range, sliceMaxRecords, sliceMaxBytes),
+      call,
+    );
     const { crc, tailCrc, records, compactedRevision } = digest;
-    const isLast = records < sliceMaxRecords;
+    const isLast =
+      (records < sliceMaxRecords && digest.readBytes < sliceMaxBytes) || digest.nextPosition >= end;
     // The last slice reaches to the end, so that it includes records that only other members have.
     const lastPosition = isLast ? end - 1 : digest.nextPosition - 1;
     return {

@@ -13,6 +13,9 @@ export type DigestParts = { readonly store: Pick<Store, 'openDigest'> } & (
 
 /** About a millisecond of work. */
 const sliceRecords = 128;
+const sliceBytes = 1024 * 1024;
+/** So many are read at a time, because their size is not known before. */
+const stepRecords = 8;
 
 /**
  * Computes a checksum of at most `maxRecords` records, in turns with other work. Starts again if the store is compacted
@@ -28,16 +31,24 @@ export async function digestRecords(
   return readTurns.run(digestInSlices(parts.store, range, maxRecords), call);
 }
 
-function* digestInSlices(
+/** The same as a read. It also ends soon after `maxBytes`. */
+export function* digestInSlices(
   store: DigestParts['store'],
   range: DigestRange,
   maxRecords: number,
+  maxBytes = Infinity,
 ): SlicedRead<RecordDigest> {
   let digest = store.openDigest(range);
   for (;;) {
-    const progress = digest.step(Math.min(sliceRecords, maxRecords));
-    if (progress === 'finished' || digest.records >= maxRecords) return digest;
-    if (progress === 'outdated') digest = store.openDigest(range);
+    const endBytes = digest.readBytes + sliceBytes;
+    for (let read = 0; read < sliceRecords && digest.readBytes < endBytes; read += stepRecords) {
+      const progress = digest.step(Math.min(stepRecords, maxRecords - digest.records));
+      if (progress === 'finished' || digest.records >= maxRecords || digest.readBytes >= maxBytes)
+        return digest;
+      if (progress !== 'outdated') continue;
+      digest = store.openDigest(range);
+      break;
+    }
     yield;
   }
 }
