@@ -85,6 +85,18 @@ export const storeMutations: readonly Mutation[] = [
     detectors: [tests(`${kv}/sessions/session-table.test.ts`)],
   },
   {
+    name: 'compaction-overtakes-applied',
+    fault: 'a member that compacts its log as it stops fails an assertion',
+    edits: [
+      {
+        file: 'packages/replica/src/snapshot/log-compactor.ts',
+        find: "this.#driver.stepNow({ type: 'applied', index: durable });",
+        replace: '',
+      },
+    ],
+    detectors: [tests('packages/replica/src/snapshot/log-compactor.test.ts')],
+  },
+  {
     name: 'list-cache-reads-newer-data',
     fault: 'a list contains bytes of other records, which have taken the place of the wanted one',
     edits: [

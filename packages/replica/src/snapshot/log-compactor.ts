@@ -153,6 +153,8 @@ export class LogCompactor {
   async #compact(durable: LogIndex, through: LogIndex): Promise<void> {
     const { core, persister, log, options, logger } = this.#driver;
     const snapshot = core.describeSnapshot(durable);
+    // The driver's own notice of this may still wait for a write to the log.
+    this.#driver.stepNow({ type: 'applied', index: durable });
     this.#driver.stepNow({ type: 'compact', snapshot, through });
     await persister.exclusive(async () => log.removeThrough(through, snapshot));
     await removeFilesBefore(options.snapshots.directory, durable, logger);
