@@ -28,7 +28,7 @@ export function drawHealth(
  * settings and the load are drawn. The scenarios have tight ones.
  */
 export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
-  const { members, preVote, checkQuorum, versions, network, limits } = plan;
+  const { members, preVote, checkQuorum, versions, network, limits, compaction } = plan;
   // Version 1 has no client sessions, so a put fails with its leader.
   const canMask = members >= 3 && preVote && checkQuorum && versions?.old !== 1;
   if (!random.chance(lastingChance) || !canMask) return plan;
@@ -56,6 +56,16 @@ export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
     limits: { ...limits, uncommittedMaxBytes: 1_048_576, pendingReadsMax: 1024, pendingProposalsMax: 1024 },
     // A new segment for each value would cost several flushes for each write.
     segmentMaxBytes: Math.max(plan.segmentMaxBytes, 40 * plan.workload.valueBytes),
+    // Followers of `vanilla` are no faster than its leader. With less than a second of log they live on snapshots, and propose
+    // their writes again after each, which overloads it. The fault lasts long enough to need a snapshot all the same.
+    compaction:
+      plan.mode === 'vanilla'
+        ? {
+            ...compaction,
+            tailEntries: Math.max(compaction.tailEntries, 100),
+            tailBytes: Math.max(compaction.tailBytes, 100_000),
+          }
+        : compaction,
     quotaBytes: undefined,
     progress: {
       fromMs: onsetMs,
