@@ -70,3 +70,13 @@ test('a chain lasts until the next one begins, unless that date is in doubt', as
   await assert.rejects(continued(9000, 3000, 9500), refusal);
   await assert.rejects(continued(90_000, 90_500, 90_500), refusal);
 });
+
+test('in the older format, a refusal offers the state after all that a restarted member may have found', async () => {
+  const marks = [start.wallMs, 5000, 5010, 8000].map((wallMs, at) => ({
+    index: 6 + at,
+    revision: 6 + at,
+    wallMs,
+  }));
+  const entries = marks.map(({ index }) => ({ index, term: 2, data: null }));
+  await assert.rejects(revisionIn(encodeSegment(chain, 0, { entries, marks }), []), /and revision 8, /);
+});

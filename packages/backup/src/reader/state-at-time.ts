@@ -128,8 +128,12 @@ class TimeSearch {
   /** The entries that an uploader has only found may all be from before the time. */
   async #lastUndatedAfter(before: Mark): Promise<Mark> {
     let last = before;
+    let firstMs: number | undefined;
     for await (const step of this.#stepsAfter(before)) {
-      if (step.earliestMs > 0) break;
+      // In the older format, what an uploader has found at its start looks like a burst of new writes.
+      if (step.earliestMs > 0) firstMs ??= step.wallMs;
+      const mayBeFound = lacksEarliest(step.segment) && step.wallMs - (firstMs ?? 0) < precisionMs;
+      if (step.earliestMs > 0 && !mayBeFound) break;
       last = step;
     }
     return last;
