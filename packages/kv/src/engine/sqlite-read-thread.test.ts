@@ -46,10 +46,8 @@ test('the thread takes a limited number of requests, and starts again after its 
     const thread = new SqliteReadThread(path.join(directory, 'store.sqlite'), assert.ifError);
     for (let time = 0; time < 2; time += 1) {
       const answers = await Promise.all(positions.map(async (position) => thread.read([position], Infinity)));
-      assert.deepEqual(
-        answers,
-        records.map((record, at) => (at < 32 ? [record] : null)),
-      );
+      assert.equal(answers.filter((answer) => answer !== null).length, 32);
+      assert.deepEqual(answers.slice(0, 32).flat(), records.slice(0, 32));
       await thread.end();
       assert.equal(thread.isRunning, false);
     }

@@ -7,6 +7,8 @@ import { Store } from '../store.ts';
 import { rangeRequest, StoreDriver } from '../testing/store-driver.ts';
 
 const keys = 3000;
+/** Each version has another order. */
+const strides = [1853, 1241, 2197, 709];
 const keyOf = (number) => String(number).padStart(5, '0');
 
 /** A store whose keys were written in scattered order, on an engine that reads ahead. */
@@ -21,7 +23,7 @@ async function scatteredStore(t, versions = 1) {
   });
   const driver = new StoreDriver(Store.open(Object.assign(engine, { isPersistent: true, readAhead })));
   for (let count = 0; count < versions * keys; count += 1)
-    driver.put(keyOf((count * 1853) % keys), `v${count}`);
+    driver.put(keyOf((count * strides[Math.floor(count / keys)]) % keys), `v${count}`);
   await driver.store.sync();
   const { mock: reads } = t.mock.method(engine, 'read');
   return { driver, store: driver.store, engine, fetched, reads, readsAhead: readAhead.mock };
