@@ -146,8 +146,8 @@ describe('the npm client etcd3', () => {
     const observer = await election.observe();
     await eventually('the first is seen', () => assert.equal(observer.leader(), 'first'));
     const second = client.election('the election', ownershipSeconds).campaign('second');
-    await first.resign();
-    await second.wait();
+    // `wait` misses an election that is over, and the second can win before the first has its answer.
+    await Promise.all([second.wait(), first.resign()]);
     await eventually('the second is seen', () => assert.equal(observer.leader(), 'second'));
     await second.resign();
     await observer.cancel();
