@@ -30,6 +30,13 @@ const definedServices: ReadonlySet<string> = new Set(
   'Auth Cluster Diagnostics Election Expiring Health KV Lease Lock Maintenance Watch'.split(' '),
 );
 
+/** Fields that are not optional, but that programs for an earlier release leave out. Declare new fields as optional. */
+const lateFields: ReadonlySet<string> = new Set([
+  'DiagnoseResponse.plaintextUrls',
+  'HeartbeatResponse.promiseMs',
+  'MemberState.plaintextUrls',
+]);
+
 /** Returns the path and the text of each module, with the types, codecs and services of one file. */
 export function writeCodecs({ file: files }: DescriptorSet): readonly (readonly [string, string])[] {
   const modules = new Map<string, string>();
@@ -141,7 +148,7 @@ class FileWriter {
       [
         `export const ${type}: MessageCodec<${type}> = {`,
         `  encode(${members.length === 0 ? '_message' : 'message'}, writer = new BinaryWriter()) {`,
-        ...members.flatMap((member) => this.#encoding(member)),
+        ...members.flatMap((member) => this.#encoding(member, lateFields.has(`${type}.${member.property}`))),
         '    return writer;',
         '  },',
         '  decode(input, length) {',
@@ -193,8 +200,9 @@ class FileWriter {
     return [...comment, `  ${member.property}: ${type}${initial === null ? ' | undefined' : ''};`];
   }
 
-  #encoding(member: Member): string[] {
-    const value = `message.${member.property}`;
+  #encoding(member: Member, isLate: boolean): string[] {
+    const given = `message.${member.property}`;
+    const value = isLate ? `(${given} ?? ${this.#initial(member)})` : given;
     if (member.kind === 'oneof') {
       return [
         `    switch (${value}?.$case) {`,

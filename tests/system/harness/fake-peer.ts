@@ -137,11 +137,7 @@ export class FakePeer implements AsyncDisposable {
             started: [],
             incomplete: false,
           };
-          const payload = wire.InquiryReply.encode({
-            ...reply,
-            configuration: undefined,
-            restoredFrom: [],
-          }).finish();
+          const payload = wire.InquiryReply.encode({ ...reply, configuration: undefined }).finish();
           socket.write(encodeFrame('inquiryReply', payload));
         } else if (frame.type === frameTypes.ping) {
           socket.write(encodeFrame('pong', new Uint8Array(0)));

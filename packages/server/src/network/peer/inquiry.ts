@@ -94,8 +94,7 @@ export function encodeDescription(description: ClusterDescription): Uint8Array {
     incomplete: isIncomplete,
     admittedAs: description.admittedAs,
     refusal: description.refusal,
-    restored: description.restoredFrom && true,
-    restoredFrom: [...(description.restoredFrom ?? [])],
+    restored: description.restoredFrom && { sources: [...description.restoredFrom] },
   }).finish();
 }
 
@@ -125,7 +124,7 @@ function decodeDescription(payload: Uint8Array): ClusterDescription {
       started: reply.started.map(toMemberId),
       isOwnGreeting: reply.ownGreeting ?? null,
       isIncomplete: reply.incomplete,
-      ...(reply.restored === true && { restoredFrom: reply.restoredFrom }),
+      ...(reply.restored && { restoredFrom: reply.restored.sources }),
       ...(reply.admittedAs !== undefined && { admittedAs: toMemberId(reply.admittedAs) }),
       ...(reply.refusal !== undefined && { refusal: reply.refusal }),
     };

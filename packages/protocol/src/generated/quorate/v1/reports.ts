@@ -362,7 +362,7 @@ export const MemberState: MessageCodec<MemberState> = {
     if (message.memoryBytes !== 0) writer.uint32(104).uint64(message.memoryBytes);
     for (const each of message.samples) Sample.encode(each, writer.uint32(114).fork()).join();
     if (message.certificatesUntilMs !== 0) writer.uint32(120).uint64(message.certificatesUntilMs);
-    for (const each of message.plaintextUrls) writer.uint32(130).string(each);
+    for (const each of (message.plaintextUrls ?? [])) writer.uint32(130).string(each);
     if (message.diskHungMs !== undefined) writer.uint32(136).uint64(message.diskHungMs);
     if (message.leaderPriority !== undefined) writer.uint32(144).int32(message.leaderPriority);
     if (message.backup !== undefined) BackupState.encode(message.backup, writer.uint32(154).fork()).join();

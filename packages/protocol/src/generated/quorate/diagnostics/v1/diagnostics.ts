@@ -121,7 +121,7 @@ export const DiagnoseResponse: MessageCodec<DiagnoseResponse> = {
     if (message.version !== '') writer.uint32(18).string(message.version);
     if (message.disk !== undefined) Disk.encode(message.disk, writer.uint32(26).fork()).join();
     for (const each of message.peers) Peer.encode(each, writer.uint32(34).fork()).join();
-    for (const each of message.plaintextUrls) writer.uint32(42).string(each);
+    for (const each of (message.plaintextUrls ?? [])) writer.uint32(42).string(each);
     if (message.leaderPriority !== undefined) writer.uint32(48).int32(message.leaderPriority);
     if (message.backup !== undefined) BackupState.encode(message.backup, writer.uint32(58).fork()).join();
     if (message.history !== undefined) History.encode(message.history, writer.uint32(66).fork()).join();

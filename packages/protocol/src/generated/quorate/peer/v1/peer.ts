@@ -238,7 +238,7 @@ export type Inquiry = {
   /** As in the Hello. */
   clusterVersionMax?: number | undefined;
   /** Earlier releases ignore it. */
-  application: Application | undefined;
+  application?: Application | undefined;
 };
 
 export const Inquiry: MessageCodec<Inquiry> = {
@@ -374,9 +374,8 @@ export type InquiryReply = {
   /** After an application: the id of the new member, or why none is known to have been added. */
   admittedAs?: bigint | undefined;
   refusal?: string | undefined;
-  /** Whether the cluster was restored or recovered, and from which clusters, as far as that is known. */
-  restored?: boolean | undefined;
-  restoredFrom: bigint[];
+  /** Present if the cluster was restored or recovered. */
+  restored?: Restoration | undefined;
 };
 
 export const InquiryReply: MessageCodec<InquiryReply> = {
@@ -396,18 +395,13 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
     if (message.requiredVersion !== undefined) writer.uint32(72).uint32(message.requiredVersion);
     if (message.admittedAs !== undefined) writer.uint32(81).fixed64(message.admittedAs);
     if (message.refusal !== undefined) writer.uint32(90).string(message.refusal);
-    if (message.restored !== undefined) writer.uint32(96).bool(message.restored);
-    if (message.restoredFrom.length > 0) {
-      writer.uint32(106).fork();
-      for (const each of message.restoredFrom) writer.fixed64(each);
-      writer.join();
-    }
+    if (message.restored !== undefined) Restoration.encode(message.restored, writer.uint32(98).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: InquiryReply = { protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, configuration: undefined, started: [], ownGreeting: undefined, incomplete: false, requiredVersion: undefined, admittedAs: undefined, refusal: undefined, restored: undefined, restoredFrom: [] };
+    const message: InquiryReply = { protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, configuration: undefined, started: [], ownGreeting: undefined, incomplete: false, requiredVersion: undefined, admittedAs: undefined, refusal: undefined, restored: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -447,14 +441,8 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
         case 90:
           message.refusal = reader.string();
           break;
-        case 96:
-          message.restored = reader.bool();
-          break;
-        case 105:
-          message.restoredFrom.push(reader.fixed64());
-          break;
-        case 106:
-          for (const last = reader.packedEnd(); reader.pos < last; ) message.restoredFrom.push(reader.fixed64());
+        case 98:
+          message.restored = Restoration.decode(reader, reader.uint32());
           break;
         default:
           reader.skip(tag);
@@ -476,11 +464,52 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
       requiredVersion: base.requiredVersion ?? undefined,
       admittedAs: ifPresent(base.admittedAs, BigInt),
       refusal: base.refusal ?? undefined,
-      restored: base.restored ?? undefined,
-      restoredFrom: base.restoredFrom?.map(BigInt) ?? [],
+      restored: ifPresent(base.restored, Restoration.create),
     };
   },
   fromPartial: (base) => InquiryReply.create(base),
+};
+
+export type Restoration = {
+  /** The clusters that the data came from, as far as they are known. */
+  sources: bigint[];
+};
+
+export const Restoration: MessageCodec<Restoration> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.sources.length > 0) {
+      writer.uint32(10).fork();
+      for (const each of message.sources) writer.fixed64(each);
+      writer.join();
+    }
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: Restoration = { sources: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 9:
+          message.sources.push(reader.fixed64());
+          break;
+        case 10:
+          for (const last = reader.packedEnd(); reader.pos < last; ) message.sources.push(reader.fixed64());
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      sources: base.sources?.map(BigInt) ?? [],
+    };
+  },
+  fromPartial: (base) => Restoration.create(base),
 };
 
 /** A request to a peer. The answer to an unknown request is a Refusal. */
@@ -2547,7 +2576,7 @@ export type HeartbeatResponse = {
 export const HeartbeatResponse: MessageCodec<HeartbeatResponse> = {
   encode(message, writer = new BinaryWriter()) {
     if (message.round !== 0) writer.uint32(8).uint64(message.round);
-    if (message.promiseMs !== 0) writer.uint32(16).uint32(message.promiseMs);
+    if ((message.promiseMs ?? 0) !== 0) writer.uint32(16).uint32((message.promiseMs ?? 0));
     return writer;
   },
   decode(input, length) {
