@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -34,6 +34,18 @@ test('of many damaged states, the first, the latest two and renamed ones keep th
     (await readdir(path, { recursive: true })).filter((name) => name.endsWith('store.sqlite')).sort(),
     ['-11', '-12', '-20260101', ''].map((suffix) => join(`state.damaged${suffix}`, 'store.sqlite')),
   );
+});
+
+test('a start after a repair that ended with the rename finds an empty state directory', async (context) => {
+  const path = await mkdtemp(join(tmpdir(), 'quorate-damaged-'));
+  context.after(() => rm(path, { recursive: true }));
+  const identity = { clusterId: 1n, memberId: toMemberId(1n), name: 'alpha' };
+  const options = { fileSystem: new NodeFileSystem(), path, identity, random: seededRandom(1) };
+  await (await DataDirectory.open(options)).close();
+  await rename(join(path, 'state'), join(path, 'state.damaged'));
+  const directory = await DataDirectory.open(options);
+  await directory.close();
+  assert.deepEqual(await readdir(directory.stateDirectory), []);
 });
 
 test('files and copies that an operator has made are never removed', async (context) => {

@@ -88,7 +88,8 @@ export class DataDirectory {
     await createDirectories(fileSystem, path);
     const lock = await takeLock(fileSystem, path);
     try {
-      await finishDiscarding(fileSystem, path);
+      const names = await listIfPresent(fileSystem, path);
+      if (names.includes(discardMark)) await finishDiscarding(fileSystem, path);
       const found = await readIdentity(fileSystem, path);
       const identity =
         typeof options.identity === 'function'
@@ -100,6 +101,8 @@ export class DataDirectory {
       }
       checkIdentity(found.identity, identity, path);
       await checkLogExists(fileSystem, path);
+      // `setAsideState` may have been interrupted after the rename.
+      if (!names.includes('state')) await createDirectories(fileSystem, stateDirectory(path));
       // This release writes files that format 1 does not have.
       const file = { ...found, formatVersion: Math.max(found.formatVersion, commonFormatVersion) };
       if (file.formatVersion !== found.formatVersion) await writeIdentity(fileSystem, path, file);
@@ -311,13 +314,11 @@ function stateDirectory(path: string): string {
   return `${path}/state`;
 }
 
-function discardMark(path: string): string {
-  return `${path}/discarded`;
-}
+const discardMark = 'discarded';
 
 /** From now on no member starts with this data. */
 async function markDiscarded(fileSystem: FileSystem, path: string): Promise<void> {
-  const mark = discardMark(path);
+  const mark = `${path}/${discardMark}`;
   try {
     await removeIfPresent(fileSystem, mark);
     const file = await fileSystem.open(mark, 'create');
@@ -361,13 +362,11 @@ async function removeMatching(
 
 /** Deletes discarded data. The mark goes last, and only when the rest is durably gone. */
 async function finishDiscarding(fileSystem: FileSystem, path: string): Promise<void> {
-  const mark = discardMark(path);
-  if (!(await listIfPresent(fileSystem, path)).includes(mark.slice(path.length + 1))) return;
   for (const [part, names] of Object.entries(ownFiles)) await removeMatching(fileSystem, path, part, names);
   try {
     await removeIfPresent(fileSystem, identityPath(path));
     await fileSystem.syncDirectory(path);
-    await fileSystem.remove(mark);
+    await fileSystem.remove(`${path}/${discardMark}`);
   } catch (error) {
     throw toStorageError(error, 'discarding the data in', path);
   }
