@@ -212,7 +212,7 @@ test('status shows members that are down, and fails if no member leads', async (
   assert.equal(code, 4);
   assert.match(stdout, /^member-1 .* unreachable$/m);
   assert.match(stdout, /^member-1: .* connection refused$/m);
-  assert.match(stderr, /^quorate: no member leads\. .*\n$/);
+  assert.match(stderr, /^quorate: no member leads\. .*a majority may be running.*\n$/);
 });
 
 test('status asks no member without TLS if it was told to use TLS', async (context) => {

@@ -7,6 +7,7 @@ import { exitCodes } from '../exit-code.ts';
 import { formatTable } from '../format/table.ts';
 import { formatBytes, formatId, parseDuration } from '../format/units.ts';
 import { stageOf } from '../format/upgrade.ts';
+import { silentLeader } from '../doctor/cluster-checks.ts';
 import { checkIdentity } from '../doctor/identity-check.ts';
 import { addressOf, Survey, type SurveyedMember } from '../doctor/survey.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
@@ -62,7 +63,7 @@ export function addStatus(program: Command, cli: Invocation): void {
     if (reports.some((report) => report.status?.isLeader === true)) return;
     throw new CliError('no member leads', {
       exitCode: exitCodes.unavailable.code,
-      hint: 'A majority of the members must be up to elect a leader.',
+      hint: silentLeader(members)?.advice ?? 'A majority of the members must be up to elect a leader.',
     });
   });
 }

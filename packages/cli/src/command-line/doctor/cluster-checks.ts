@@ -27,14 +27,29 @@ export function checkCluster(
   ];
 }
 
+const unreachableAdvice =
+  'A member knows a leader, so a majority may be running. Check that this host can reach the client URLs of all members, and run the command again: they may just have started or failed.';
+
+/** Names the leader that an answering member follows, but that has not answered itself. Null if there is none. */
+export function silentLeader(
+  members: readonly Pick<ExaminedMember, 'member' | 'name' | 'status'>[],
+): { readonly text: string; readonly advice: string } | null {
+  const followed = new Set(members.map(({ status }) => status?.leader));
+  const leader = members.find(({ member, status }) => status === null && followed.has(member.id));
+  return leader ? { text: `the leader ${leader.name} does not answer`, advice: unreachableAdvice } : null;
+}
+
 function checkLeader(members: readonly ExaminedMember[]): Finding {
   const check = new Check('leader');
   const leaders = members.filter(({ status }) => status?.isLeader === true);
   const [leader, second] = leaders;
   if (leader === undefined) {
-    const advice =
-      'A majority of the voters must run and reach each other: see the other findings. If a majority is lost for good, see "quorate help recover".';
-    return check.found('failure', 'no member leads', advice);
+    const { text, advice } = silentLeader(members) ?? {
+      text: 'no member leads',
+      advice:
+        'A majority of the voters must run and reach each other: see the other findings. If a majority is lost for good, see "quorate help recover".',
+    };
+    return check.found('failure', text, advice);
   }
   if (second !== undefined) {
     const names = leaders.map(({ name }) => name).join(' and ');
@@ -66,7 +81,9 @@ function checkQuorum(members: readonly ExaminedMember[]): Finding {
   const needed = majority === 1 ? 'is needed' : 'are needed';
   const text = `${up} of ${counted(voters.length, 'voter')} ${answer}, ${majority} ${needed}`;
   if (spare < 0) {
-    const advice = 'Start members until a majority runs. The cluster refuses writes until then.';
+    const advice = members.some(({ status }) => status !== null && status.leader !== 0n)
+      ? unreachableAdvice
+      : 'Start members until a majority runs. The cluster refuses writes until then.';
     return check.found('failure', text, advice);
   }
   if (voters.length === 1) {

@@ -41,6 +41,21 @@ test('the quorum check counts the voters that answer', () => {
   assert.deepEqual(quorum(...three, examined(4), examined(5)), []);
 });
 
+test('members that only this host cannot reach are not taken for a lost majority', () => {
+  const seenBy = (leader: bigint) =>
+    checkCluster(
+      [examined(1, down), examined(2, { status: statusOf(2, { leader }) }), examined(3, down)],
+      [],
+    );
+  const [leader, quorum] = seenBy(1n);
+  assert.deepEqual([leader.severity, leader.text], ['failure', 'the leader n1 does not answer']);
+  for (const { advice } of [leader, quorum]) assert.match(advice, /a majority may be running/);
+  const [none, lost] = seenBy(0n);
+  assert.equal(none.text, 'no member leads');
+  assert.match(none.advice, /quorate help recover/);
+  assert.match(lost.advice, /refuses writes/);
+});
+
 test('the cluster checks cover leaders, versions, cluster ids and alarms', () => {
   const leaderless = three.map((member, index) => ({
     ...member,
