@@ -4,7 +4,7 @@ import { Deployment, type Run } from './deployment.ts';
 import { compare, type Figure } from './figures.ts';
 import { fill } from './load.ts';
 import { switchProfiles } from './profiles.ts';
-import { type Row, type Store, stores } from './rows.ts';
+import { type Row, type Store, storesOf } from './rows.ts';
 import type { Sample } from './sample.ts';
 
 /** The result of a row. Everything is in the order of the systems. */
@@ -27,7 +27,7 @@ const progress = new Progress(process.stderr);
  * machine's speed meets them alike.
  */
 export async function* runComparison(run: Run, systems: readonly System[]): AsyncGenerator<RowResult[]> {
-  for (const store of stores) {
+  for (const store of storesOf(run.settings)) {
     const rows = store.rows.filter(({ name }) => run.settings.only.includes(name));
     if (rows.length > 0) yield await measureStore(run, systems, { ...store, rows });
   }
@@ -70,7 +70,8 @@ async function measureRow(
   row: Row,
   deployments: readonly Deployment[],
 ): Promise<Sample[][]> {
-  if (row.isSingle !== true) await measureRound(0, row, deployments);
+  const warmUps = row.isSingle === true ? 0 : settings.warmUpSeconds / settings.durationSeconds;
+  for (let count = 0; count < warmUps; count += 1) await measureRound(0, row, deployments);
   await switchProfiles(deployments, row.name);
   const rounds: Sample[][] = [];
   const count = row.isSingle === true ? settings.singleRounds : settings.rounds;

@@ -43,13 +43,9 @@ export type LoadResult = {
   readonly cpuMs: number;
 };
 
-export const steadyPuts = {
-  operation: 'put',
-  atLeader: true,
-  connections: 1,
-  inFlight: 1,
-  rate: 200,
-} as const;
+export function steadyPuts({ run }: Deployment, rate = run.settings.rate): Load {
+  return { operation: 'put', atLeader: true, connections: 1, inFlight: 1, rate };
+}
 
 /** Under a full load, the members should get at least half a core. */
 const cpuShareMin = 0.5;

@@ -39,7 +39,7 @@ export async function measureCompaction(deployment: Deployment): Promise<Sample>
 }
 
 async function measurePutsDuring(deployment: Deployment, work: () => Promise<unknown>): Promise<Sample> {
-  const [puts, seconds] = await sendLoadDuring(deployment, steadyPuts, () => secondsOf(work));
+  const [puts, seconds] = await sendLoadDuring(deployment, steadyPuts(deployment), () => secondsOf(work));
   return latency(puts, { values: { seconds, 'CPU s': puts.cpuMs / 1000 } });
 }
 
@@ -60,7 +60,7 @@ export async function measureNewMember(deployment: Deployment): Promise<Sample> 
   const old = (await client.members()).find(({ peerUrls }) => peerUrls.includes(peerUrl));
   assert(old !== undefined, `no member has ${peerUrl}`);
   // In an idle cluster, a member of etcd 3.7 that takes long to load a snapshot never begins to serve.
-  const [puts, { values }] = await sendLoadDuring(deployment, { ...steadyPuts, rate: 10 }, async () => {
+  const [puts, { values }] = await sendLoadDuring(deployment, steadyPuts(deployment, 10), async () => {
     await changeMembers(() => client.removeMember(old.id), run.signal);
     await cluster.stopMember(follower, 'SIGKILL');
     await cluster.wipeMember(follower);

@@ -4,6 +4,7 @@ import { type Load, sendLoad, sendLoadDuring, steadyPuts } from './load.ts';
 import { measureCompaction, measureNewMember, measureRestart, measureSnapshot } from './maintenance.ts';
 import { sendOwnPuts } from './own-client.ts';
 import { latency, type Sample, throughput } from './sample.ts';
+import type { Settings } from './settings.ts';
 
 /** One thing that is measured at each system. */
 export type Row = {
@@ -33,22 +34,21 @@ const clients = (count: number): Pick<Load, 'connections' | 'inFlight'> => ({
   connections: count,
   inFlight: count,
 });
-const watch = { operation: 'watch', connections: 10, watchers: 1000 } as const;
 const ranges: Load = { operation: 'range', ...clients(3) };
 
-export const stores: readonly Store[] = [
+export const storesOf = (settings: Omit<Settings, 'only'>): readonly Store[] => [
   {
     name: 'empty',
-    keys: 1000,
+    keys: settings.smallKeys,
     versions: 0,
     rows: [
-      { name: 'start', title: '200 puts a second at a new cluster', measure: measureFirstPuts },
+      { name: 'start', title: `${settings.rate} puts a second at a new cluster`, measure: measureFirstPuts },
       singleRow('idle', 'no requests', measureIdle),
     ],
   },
   {
     name: 'small',
-    keys: 1000,
+    keys: settings.smallKeys,
     versions: 1,
     rows: [
       loadRow('puts', 'puts at the leader', { operation: 'put', atLeader: true }),
@@ -57,15 +57,8 @@ export const stores: readonly Store[] = [
       loadRow('gets', 'linearizable gets', { operation: 'get' }),
       loadRow('serializable-gets', 'serializable gets', { operation: 'get-serializable' }),
       loadRow('lone', 'puts of one client', { operation: 'put', atLeader: true, ...clients(1) }),
-      { name: 'steady', title: '200 puts a second', measure: measureSteadyPuts },
-      loadRow(
-        'watch',
-        '1,000 watchers of one key',
-        { ...watch, keys: 1, inFlight: 1 },
-        'event',
-        watch.watchers,
-      ),
-      loadRow('spread-watch', '1,000 watchers of a key each', { ...watch, inFlight: 64 }, 'event'),
+      { name: 'steady', title: `${settings.rate} puts a second`, measure: measureSteadyPuts },
+      ...settings.watchedKeys.map((keys) => watchRow(settings, keys)),
       loadRow('keep-alives', 'keep-alives on 8 streams', {
         operation: 'keep-alive',
         atLeader: true,
@@ -98,16 +91,16 @@ export const stores: readonly Store[] = [
     name: 'large',
     versions: 1,
     // Transactions fill the store with few entries. A new member must still get a snapshot, as after single puts.
-    flags: ['--snapshot-count=10000'],
+    flags: [`--snapshot-count=${settings.snapshotCount}`],
     rows: [
       loadRow('ranges', 'ranges of 500 keys, 3 clients', ranges, 'range'),
       {
         name: 'puts-beside-ranges',
-        title: '200 puts a second beside these ranges',
+        title: `${settings.rate} puts a second beside these ranges`,
         measure: measurePutsBesideRanges,
       },
       singleRow('large-memory', 'memory of the large store', measureMemory),
-      singleRow('snapshot', '200 puts a second while a snapshot is saved', measureSnapshot),
+      singleRow('snapshot', `${settings.rate} puts a second while a snapshot is saved`, measureSnapshot),
       singleRow('crash', 'a follower serves after a kill', (deployment) =>
         measureRestart(deployment, 'SIGKILL'),
       ),
@@ -117,14 +110,23 @@ export const stores: readonly Store[] = [
       singleRow('new-member', 'a new member serves', measureNewMember),
       singleRow(
         'compaction',
-        '200 puts a second while a version of every key is compacted',
+        `${settings.rate} puts a second while a version of every key is compacted`,
         measureCompaction,
       ),
     ],
   },
 ];
 
-export const rowNames: readonly string[] = stores.flatMap(({ rows }) => rows.map(({ name }) => name));
+function watchRow({ watchers, streams, watchInFlight }: Omit<Settings, 'only'>, keys: number): Row {
+  const spread = keys === watchers ? 'a key each' : `${keys.toLocaleString('en')} keys`;
+  return loadRow(
+    keys === 1 ? 'watch' : 'spread-watch',
+    `${watchers.toLocaleString('en')} watchers of ${keys === 1 ? 'one key' : spread}`,
+    { operation: 'watch', connections: streams, watchers, keys, inFlight: Math.min(watchInFlight, keys) },
+    'event',
+    watchers / keys,
+  );
+}
 
 function loadRow(name: string, title: string, load: Load, what?: string, each?: number): Row {
   return {
@@ -139,7 +141,7 @@ function singleRow(name: string, title: string, measure: Row['measure']): Row {
 }
 
 async function measureSteadyPuts(deployment: Deployment): Promise<Sample> {
-  return latency(await sendLoad(deployment, steadyPuts));
+  return latency(await sendLoad(deployment, steadyPuts(deployment)));
 }
 
 async function measureFirstPuts({ run, system, contents }: Deployment): Promise<Sample> {
@@ -154,7 +156,9 @@ async function measureOwnClient(deployment: Deployment): Promise<Sample> {
 
 /** The ranges are shown too, because a store could favour the puts by starving them. Their CPU time includes the puts'. */
 async function measurePutsBesideRanges(deployment: Deployment): Promise<Sample> {
-  const [read, puts] = await sendLoadDuring(deployment, ranges, () => sendLoad(deployment, steadyPuts));
+  const [read, puts] = await sendLoadDuring(deployment, ranges, () =>
+    sendLoad(deployment, steadyPuts(deployment)),
+  );
   const values = {
     'ranges/s': read.requests / read.seconds,
     'CPU µs/range': (read.cpuMs * 1000) / read.requests,
