@@ -130,6 +130,13 @@ describe('a plan is refused', () => {
     assert.equal(refusal([add('n11')], view(nine)), 'too-many-members');
   });
 
+  test('above the limit of learners, unless it replaces one', () => {
+    const above = view(configuration([1], [2, 3]));
+    assert.equal(refusal([add('n5', false)], above), 'too-many-learners');
+    assert.equal(refusal([remove(3), add('n5', false), add('n6', false)], above), 'too-many-learners');
+    assert.equal(planChange([remove(3), add('n5', false)], above).configuration.learners.length, 2);
+  });
+
   test('as a whole if one of its changes is', () => {
     assert.equal(refusal([add('n5', false), remove(8)], view(three)), 'member-not-found');
   });

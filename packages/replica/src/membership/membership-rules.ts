@@ -101,7 +101,7 @@ export function duePromotion(view: ClusterView): ChangePlan | null {
 function addMember(
   draft: Draft,
   change: MembershipChange & { readonly kind: 'add' },
-  { limits, newId }: ClusterView,
+  { configuration, limits, newId }: ClusterView,
 ): MemberId {
   const { name, peerUrls, becomesVoter } = change;
   checkUrls(draft, peerUrls, null);
@@ -118,7 +118,10 @@ function addMember(
       `a cluster has at most ${limits.votersMax} voters: remove one first, or add a learner`,
     );
   }
-  if (!becomesVoter && draft.learners.size - waiting >= limits.learnersMax) {
+  // An interrupted removal can leave more learners than the limit. Each of them may still be replaced.
+  const before =
+    configuration.learners.length - configuration.addresses.filter((one) => one.becomesVoter === true).length;
+  if (!becomesVoter && draft.learners.size - waiting >= Math.max(limits.learnersMax, before)) {
     throw new ReplicaError(
       'too-many-learners',
       `the cluster has ${limits.learnersMax} learner${limits.learnersMax === 1 ? '' : 's'} already: promote or remove one first`,
