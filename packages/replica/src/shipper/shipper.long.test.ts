@@ -40,6 +40,22 @@ test('an idle cluster with sessions uploads nothing and is not late, also with a
   assert.deepEqual(await cluster.restored(), [3]);
 });
 
+test('the next process repeats no snapshot that ends with a segment', async () => {
+  await using cluster = await BackedUpCluster.begin({ members: 1, limits: { snapshotAfterSegments: 3 } });
+  const span = async () => (await cluster.chains())[0].spans[0];
+  while ((await span()).snapshots.length < 2) {
+    await write(cluster, 1);
+    await cluster.clock.advance(300);
+  }
+  const { snapshots, segments } = await span();
+  assert.equal(snapshots.at(-1).index, segments.at(-1).index);
+  await cluster.close();
+  await cluster.open(first);
+  await cluster.clock.advance(800);
+  await write(cluster, 1);
+  assert.deepEqual((await span()).snapshots, snapshots);
+});
+
 test('a write without a revision is uploaded, also by the next process', async () => {
   await using cluster = await BackedUpCluster.begin({ members: 1 });
   cluster.bucket.isDown = true;
