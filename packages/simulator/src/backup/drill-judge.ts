@@ -104,7 +104,7 @@ function isJustified(
     const { first, last } = timeline.around(target.wallMs);
     if (last > held.newest && held.isEndStranded) return true;
     const isHeld = held.has(Math.min(first - 1, held.newest), Math.min(last, held.newest));
-    return !isHeld || !timeline.isWitnessed(target.wallMs);
+    return !isHeld || !timeline.isWitnessed(target.wallMs) || timeline.looksHeld(target.wallMs);
   });
 }
 

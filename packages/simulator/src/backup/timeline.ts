@@ -45,6 +45,10 @@ export class Timeline {
   /** The last revision of those with which the backup began under a date that was behind. */
   #backdated: number | null = null;
   #hasOtherDates = false;
+  /** The revisions with which segments end, by their dates. */
+  readonly #segmentEnds = new Map<number, number>();
+  /** The revisions that the older format dates like the end of an earlier segment. */
+  readonly #repeatingDate: number[] = [];
 
   constructor({ clockRates, faults }: RunPlan, parts: RunParts) {
     this.areClocksRight = clockRates.every((rate) => rate === 1) && !faults.some((fault) => 'byMs' in fault);
@@ -87,8 +91,11 @@ export class Timeline {
     for (const mark of marks) {
       this.#hasOtherDates ||= mark.wallMs + unnoticedSkewMs >= (this.#births[mark.revision]?.dateMs ?? 0);
       if (!this.#hasOtherDates) this.#backdated = mark.revision;
+      const repeatsDate = mark.revision > (this.#segmentEnds.get(mark.wallMs) ?? Infinity);
+      if (repeatsDate && mark.earliestMs === undefined) this.#repeatingDate.push(mark.revision);
     }
-    const { revision = 0, earliestMs } = marks.at(-1) ?? {};
+    const { revision = 0, wallMs = 0, earliestMs } = marks.at(-1) ?? {};
+    this.#segmentEnds.set(wallMs, revision);
     for (const birth of this.#births.slice(previous + 1, revision + 1)) {
       const seemsWitnessed = earliestMs === undefined && birth.term === entries.at(-1)?.term;
       birth.uploaders.add(earliestMs !== undefined || seemsWitnessed ? life : null);
@@ -125,6 +132,12 @@ export class Timeline {
       if ((isRecent || seemsToLast) && revision < last) return null;
     }
     return `gave ${this.#describeRevision(revision)}, but ${this.describe(dateMs)}`;
+  }
+
+  /** Whether the writes of a date look like those under a clock that was behind (FORMAT.md of the backup, "Limits"). */
+  looksHeld(dateMs: number): boolean {
+    const { first, last } = this.around(dateMs);
+    return this.#repeatingDate.some((revision) => first <= revision && revision <= last);
   }
 
   describe(dateMs: number): string {
