@@ -223,7 +223,9 @@ function unrivalled(
 
 function expectNothingLater(chains: readonly Chain[], { chain, span: { end } }: ChainSpan): void {
   for (const other of chains) {
-    const later = other.stranded.filter((segment) =>
+    // Retention leaves segments before a snapshot, and they are no gap.
+    const beyond = other.stranded.filter(({ index }) => index > (other.spans[0]?.start.index ?? 0));
+    const later = beyond.filter((segment) =>
       other === chain
         ? segment.index > end.index
         : segment.wallMs > end.wallMs || (other.chain > chain.chain && segment.index > end.index),

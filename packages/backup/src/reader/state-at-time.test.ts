@@ -16,12 +16,14 @@ const logged = { revision: 7, dateMs: 2000 };
 
 /** The revision at 4 s, to a reader at 60 s. */
 async function revisionIn(
-  { object, bytes }: ReturnType<typeof encodeSegment>,
+  stored: ReturnType<typeof encodeSegment> | ReturnType<typeof encodeSegment>[],
   others: BackupObject[],
 ): Promise<number> {
   const [bucket, sealer] = [new MemoryBucket(), createSealer(null)];
-  await bucket.create(objectName(object), sealer.seal(objectName(object), bytes));
-  const names = [start, object, ...others].map(objectName).toSorted();
+  const segments = [stored].flat();
+  for (const { object, bytes } of segments)
+    await bucket.create(objectName(object), sealer.seal(objectName(object), bytes));
+  const names = [start, ...segments.map(({ object }) => object), ...others].map(objectName).toSorted();
   const catalog = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
   const reader = new BackupReader(
     { bucket, sealer, openScratch: () => assert.fail(), nowMs: 60_000 },
@@ -79,4 +81,12 @@ test('in the older format, a refusal offers the state after all that a restarted
   }));
   const entries = marks.map(({ index }) => ({ index, term: 2, data: null }));
   await assert.rejects(revisionIn(encodeSegment(chain, 0, { entries, marks }), []), /and revision 8, /);
+});
+
+test('in the older format, what a restarted member has found may fill several segments', async () => {
+  const entry = (index: number, term: number) => ({ index, term, data: null });
+  const marks = (index: number) => [{ index, revision: index, wallMs: 5000 }];
+  const first = encodeSegment(chain, 0, { entries: [entry(6, 1), entry(7, 2)], marks: marks(7) });
+  const second = encodeSegment(chain, first.object.link, { entries: [entry(8, 2)], marks: marks(8) });
+  await assert.rejects(revisionIn([first, second], []), /sides are revision 5, .* and revision 8, /);
 });

@@ -196,6 +196,7 @@ class TimeSearch {
 
   async *#stepsAfter(from: Mark): AsyncGenerator<Step, void> {
     let { index } = from;
+    let foundMs: number | null = null;
     for (const object of this.#segments.filter((segment) => segment.index > from.index)) {
       const segment = await this.#fetch(object);
       for (const mark of segment.marks) {
@@ -205,7 +206,9 @@ class TimeSearch {
           mark.index + 1 - object.firstIndex,
         );
         // The older format does not say what the uploader has only found in its log. That is from before its own term.
-        const isFound = entries[0]?.term !== segment.entries.at(-1)?.term;
+        if (entries[0]?.term !== segment.entries.at(-1)?.term) foundMs = mark.wallMs;
+        // What it has found at once has one date, also where it fills several segments.
+        const isFound = mark.wallMs === foundMs;
         yield { earliestMs: isFound ? 0 : mark.wallMs, ...mark, entries, segment };
         index = mark.index;
       }
