@@ -177,7 +177,11 @@ export function spansAfter(chains: readonly Chain[], place: ChainSpan): readonly
 
 /** The next state after a span, if writes are missing between them. Throws a BackupError if none after the gap can be restored. */
 export function stateAfterGap(chains: readonly Chain[], place: ChainSpan): Span['start'] | undefined {
-  const next = spansAfter(chains, place)[0]?.start;
+  // A new leader may have continued the chain that this one had replaced.
+  const continued = spansByAge(chains).find(
+    ({ chain, span }) => span.start.index > place.span.end.index && isSameHistory(chain, place.chain, chains),
+  );
+  const next = (spansAfter(chains, place)[0] ?? continued?.span)?.start;
   if (next === undefined) expectNothingLater(chains, place);
   return next !== undefined && next.revision > place.span.end.revision ? next : undefined;
 }
