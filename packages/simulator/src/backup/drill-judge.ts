@@ -88,7 +88,7 @@ function wrongVerdict(
 function isJustified(
   drill: Drill,
   target: Target | null,
-  { code }: BackupError,
+  { code, message }: BackupError,
   timeline: Timeline,
 ): boolean {
   if (code === 'ambiguous') {
@@ -104,7 +104,10 @@ function isJustified(
     const { first, last } = timeline.around(target.wallMs);
     if (last > held.newest && held.isEndStranded) return true;
     const isHeld = held.has(Math.min(first - 1, held.newest), Math.min(last, held.newest));
-    return !isHeld || !timeline.isWitnessed(target.wallMs) || timeline.looksHeld(target.wallMs);
+    const doubtsClocks = message.includes('is not known: the clocks that dated the backup');
+    return (
+      !isHeld || !timeline.isWitnessed(target.wallMs) || (doubtsClocks && timeline.looksHeld(target.wallMs))
+    );
   });
 }
 

@@ -47,8 +47,8 @@ export class Timeline {
   #hasOtherDates = false;
   /** The revisions with which segments end, by their dates. */
   readonly #segmentEnds = new Map<number, number>();
-  /** The revisions that the older format dates like the end of an earlier segment. */
-  readonly #repeatingDate: number[] = [];
+  /** The true dates that a mark in the older format shares with the end of an earlier segment. */
+  readonly #repeatedDates: number[] = [];
 
   constructor({ clockRates, faults }: RunPlan, parts: RunParts) {
     this.areClocksRight = clockRates.every((rate) => rate === 1) && !faults.some((fault) => 'byMs' in fault);
@@ -92,7 +92,8 @@ export class Timeline {
       this.#hasOtherDates ||= mark.wallMs + unnoticedSkewMs >= (this.#births[mark.revision]?.dateMs ?? 0);
       if (!this.#hasOtherDates) this.#backdated = mark.revision;
       const repeatsDate = mark.revision > (this.#segmentEnds.get(mark.wallMs) ?? Infinity);
-      if (repeatsDate && mark.earliestMs === undefined) this.#repeatingDate.push(mark.revision);
+      const isTrue = Math.abs(mark.wallMs - (this.#births[mark.revision]?.dateMs ?? 0)) <= precisionMs;
+      if (repeatsDate && isTrue && mark.earliestMs === undefined) this.#repeatedDates.push(mark.wallMs);
     }
     const { revision = 0, wallMs = 0, earliestMs } = marks.at(-1) ?? {};
     this.#segmentEnds.set(wallMs, revision);
@@ -137,7 +138,9 @@ export class Timeline {
   /** Whether the writes of a date look like those under a clock that was behind (FORMAT.md of the backup, "Limits"). */
   looksHeld(dateMs: number): boolean {
     const { first, last } = this.around(dateMs);
-    return this.#repeatingDate.some((revision) => first <= revision && revision <= last);
+    return this.#repeatedDates
+      .map((one) => this.around(one))
+      .some((one) => first < one.last && one.first < last);
   }
 
   describe(dateMs: number): string {
