@@ -81,9 +81,11 @@ function checkQuorum(members: readonly ExaminedMember[]): Finding {
   const needed = majority === 1 ? 'is needed' : 'are needed';
   const text = `${up} of ${counted(voters.length, 'voter')} ${answer}, ${majority} ${needed}`;
   if (spare < 0) {
-    const advice = members.some(({ status }) => status !== null && status.leader !== 0n)
-      ? unreachableAdvice
-      : 'Start members until a majority runs. The cluster refuses writes until then.';
+    const silent = voters.filter(({ status }) => status === null).length;
+    const advice =
+      spare + silent >= 0 && members.some(({ status }) => status !== null && status.leader !== 0n)
+        ? unreachableAdvice
+        : 'Start members until a majority runs. The cluster refuses writes until then.';
     return check.found('failure', text, advice);
   }
   if (voters.length === 1) {

@@ -54,6 +54,8 @@ test('members that only this host cannot reach are not taken for a lost majority
   assert.equal(none.text, 'no member leads');
   assert.match(none.advice, /quorate help recover/);
   assert.match(lost.advice, /refuses writes/);
+  const hung = [2, 3].map((id) => examined(id, { status: statusOf(id, { errors: ['the disk hangs'] }) }));
+  assert.match(checkCluster([examined(1), ...hung], [])[1].advice, /refuses writes/);
 });
 
 test('the cluster checks cover leaders, versions, cluster ids and alarms', () => {
