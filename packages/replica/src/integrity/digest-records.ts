@@ -41,7 +41,8 @@ export function* digestInSlices(
   let digest = store.openDigest(range);
   for (;;) {
     const endBytes = digest.readBytes + sliceBytes;
-    for (let read = 0; read < sliceRecords && digest.readBytes < endBytes; read += stepRecords) {
+    for (let read = 0; read < sliceRecords; read += stepRecords) {
+      if (digest.readBytes >= endBytes) break;
       const progress = digest.step(Math.min(stepRecords, maxRecords - digest.records));
       if (progress === 'finished' || digest.records >= maxRecords || digest.readBytes >= maxBytes)
         return digest;

@@ -124,7 +124,7 @@ function addMember(
   if (!becomesVoter && draft.learners.size - waiting >= Math.max(limits.learnersMax, before)) {
     throw new ReplicaError(
       'too-many-learners',
-      `the cluster has ${limits.learnersMax} learner${limits.learnersMax === 1 ? '' : 's'} already: promote or remove one first`,
+      `a cluster has at most ${limits.learnersMax} learner${limits.learnersMax === 1 ? '' : 's'}: promote or remove learners first`,
     );
   }
   const id = newId();
