@@ -7,7 +7,7 @@ import { formatSettings, formatStore } from './comparison/comparison-report.ts';
 import { type RowResult, runComparison } from './comparison/comparison-run.ts';
 import type { Run } from './comparison/deployment.ts';
 import { findLosses } from './guard/verdict.ts';
-import { readFlags } from './options.ts';
+import { readFlags, UsageError } from './options.ts';
 import { readProcessUsage } from './process-usage.ts';
 
 const usage = `Usage: npm run bench:guard -- [options]
@@ -57,6 +57,8 @@ try {
   const text = { type: 'string' } as const;
   const flags = readFlags(process.argv.slice(2), { ...settingsFlags, candidate: text, against: text });
   const { candidate = thisCheckout, against = lastRelease() } = flags;
+  // Passes are matched by the names of their rows, and a list gives several rows one name.
+  if (flags.keys?.includes(',') === true) throw new UsageError('--keys takes one number here');
   if (flags.help === true) console.log(usage);
   else await withRun(parseSettings(flags), (run) => guard(run, candidate, against));
 } catch (error) {

@@ -119,7 +119,7 @@ function parseLoads(values: Flags, only: readonly string[]): Omit<Settings, 'onl
   return {
     keys: integer('keys', keys(isLarge, '1000000'), 1, 10_000_000),
     smallKeys: integer('keys', keys(!isLarge && !isWatch, '1000'), 1, 10_000_000),
-    watchedKeys: keys(isWatch, `1,${watchers}`)
+    watchedKeys: keys(isWatch, watchers === 1 ? '1' : `1,${watchers}`)
       .split(',')
       .map((each) => integer('keys', each, 1, watchers)),
     watchers,
