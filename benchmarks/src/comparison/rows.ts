@@ -87,7 +87,11 @@ export const storesOf = (settings: Omit<Settings, 'only'>): readonly Store[] => 
       ),
     ],
   },
-  {
+  largeStore(settings),
+];
+
+function largeStore(settings: Omit<Settings, 'only'>): Store {
+  return {
     name: 'large',
     versions: 1,
     // Transactions fill the store with few entries. A new member must still get a snapshot, as after single puts.
@@ -114,8 +118,8 @@ export const storesOf = (settings: Omit<Settings, 'only'>): readonly Store[] => 
         measureCompaction,
       ),
     ],
-  },
-];
+  };
+}
 
 function watchRow({ watchers, streams, watchInFlight }: Omit<Settings, 'only'>, keys: number): Row {
   const spread = keys === watchers ? 'a key each' : `${keys.toLocaleString('en')} keys`;
