@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { newChainName, objectName } from '@quorate/backup/internal';
 import { openBackupReader } from '@quorate/backup/internal/node';
@@ -31,6 +32,8 @@ test('undo a mistake', async () => {
   await client.put('config/size', '10');
   const values = () => Array.fromAsync(client.range({ prefix: '' }), (entry) => entry.text());
   const isBack = async (): Promise<void> => assert.deepEqual(await values(), ['blue', '10']);
+  // Each run moves the time back by the delay of the member's answer, so the time must not be right after the puts.
+  await sleep(2000);
   let time = '';
   await eventually('the time has the revision', async () => {
     time = new Date().toISOString();
