@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { describeFailures } from '../../benchmarks/src/comparison/comparison-report.ts';
 import type { RowResult } from '../../benchmarks/src/comparison/comparison-run.ts';
-import { rowNames } from '../../benchmarks/src/comparison/rows.ts';
+import { rowNames } from '../../benchmarks/src/comparison/comparison-options.ts';
 import { missingCommand, runCommand } from './harness/command.ts';
 
 /** Go builds etcd at the first run, which takes a slow machine very long. */

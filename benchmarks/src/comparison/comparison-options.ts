@@ -13,7 +13,7 @@ export type ComparisonOptions = Settings & {
 };
 
 const stores = storesOf(parseLoads({}, []));
-const rowNames = stores.flatMap(({ rows }) => rows.map(({ name }) => name));
+export const rowNames: readonly string[] = stores.flatMap(({ rows }) => rows.map(({ name }) => name));
 
 /** The help for the flags of `settingsFlags`. */
 export const settingsUsage = `  --only NAMES         measure only these rows or stores, separated by commas (default all)
