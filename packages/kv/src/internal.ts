@@ -10,6 +10,7 @@ export { bcryptCostOf, bcryptVersion } from './commands/bcrypt-format.ts';
 export {
   clusterVersionMax,
   firstRaisedVersion,
+  historyIdVersion,
   versionOfCommand,
   versionOfKind,
 } from './commands/cluster-version.ts';
@@ -20,3 +21,4 @@ export { SnapshotDecoder } from './snapshot/snapshot-decoder.ts';
 export { decodeState } from './store-state.ts';
 export { ownOperationsOf, ownOperationsVersion } from './commands/own-operations.ts';
 export { marksMax, Timeline } from './time/timeline.ts';
+export { historyStartIn } from './commands/command.ts';

@@ -307,8 +307,8 @@ export class Store {
     return this.#tables.auth;
   }
 
-  /** The cluster version, and the format that follows from it. */
-  get versions(): Pick<VersionTable, 'clusterVersion' | 'formatVersion' | 'isNilext'> {
+  /** The cluster version, the format that follows from it, and the id of the history. */
+  get versions(): Pick<VersionTable, 'clusterVersion' | 'formatVersion' | 'isNilext' | 'historyStart'> {
     return this.#tables.versions;
   }
 

@@ -12,5 +12,14 @@ export {
   findPlace,
   type Found,
   type Joined,
+  type Place,
 } from './membership/find-place.ts';
 export { sourcesOf } from './sources-of.ts';
+export {
+  areOfOtherHistories,
+  claimOf,
+  type HistoryClaim,
+  type StampedMessage,
+  type StampedRequest,
+} from './identity/history-claim.ts';
+export { type HistoryTalk, historyTalkOf } from './identity/history-talk.ts';

@@ -9,6 +9,10 @@ import { Health, type HealthReport } from './health/health.ts';
 import { LeaderSilence } from './health/leader-silence.ts';
 import { HistoryRetention } from './history/history-retention.ts';
 import { RevisionTimes } from './history/revision-times.ts';
+import { HistoryGuard } from './identity/history-guard.ts';
+import { connectWithHistory, type HistoryTalk } from './identity/history-talk.ts';
+import { OwnHistory } from './identity/own-history.ts';
+import { refuseRolledBack, RollbackGuard } from './identity/rollback-guard.ts';
 import { Alarms } from './integrity/alarms.ts';
 import { CorruptionCheck } from './integrity/corruption-check.ts';
 import { LargestPrefixes } from './integrity/largest-prefixes.ts';
@@ -61,6 +65,8 @@ export class Replica {
   /** What explains the alarm NOSPACE. */
   readonly largestPrefixes: Pick<LargestPrefixes, 'read'>;
   readonly #driver: Driver;
+  readonly #history: OwnHistory;
+  readonly #historyGuard: HistoryGuard;
   readonly #membership: Membership;
   readonly #leadership: Leadership;
   readonly #shipper: Shipper | null;
@@ -77,12 +83,20 @@ export class Replica {
   static async open(options: ReplicaOptions): Promise<Replica> {
     let replica: Replica | null = null;
     let durabilityLog: DurabilityLog | null = null;
-    const transport = new SharedTransport(options.connect);
+    const history = new OwnHistory(options);
+    const met: HistoryTalk['met'] = (peer, summary) => {
+      if (replica !== null) replica.#historyGuard.met(peer, summary);
+    };
+    const transport = new SharedTransport((events) =>
+      connectWithHistory(options.connect, events, history, met),
+    );
     const shared: ReplicaOptions = { ...options, connect: (events) => transport.connect(events) };
     try {
+      refuseRolledBack(options.data?.directory);
       const core = await restoreCore(shared);
+      await history.restore(core);
       durabilityLog = await openDurabilityLog(shared);
-      replica = new Replica(shared, core, durabilityLog);
+      replica = new Replica(shared, core, durabilityLog, history);
       replica.#start();
       return replica;
     } catch (error) {
@@ -94,7 +108,12 @@ export class Replica {
     }
   }
 
-  private constructor(options: ReplicaOptions, core: RaftCore, durabilityLog: DurabilityLog | null) {
+  private constructor(
+    options: ReplicaOptions,
+    core: RaftCore,
+    durabilityLog: DurabilityLog | null,
+    history: OwnHistory,
+  ) {
     const driver = new Driver(options, core);
     this.#driver = driver;
     this.store = driver.store;
@@ -113,6 +132,10 @@ export class Replica {
     this.sessions = new SessionService(driver);
     this.fastWrites = new FastWrites(driver, durabilityLog);
     this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0);
+    this.#history = history;
+    this.#historyGuard = new HistoryGuard(driver, history);
+    driver.add(this.#historyGuard);
+    driver.add(new RollbackGuard(driver, history, this.#membership));
     const health = new Health(driver);
     this.health = health;
     driver.add(health);
@@ -214,9 +237,11 @@ export class Replica {
   status(): ReplicaStatus {
     const { core, options, store } = this.#driver;
     const { firstIndex, lastIndex } = core.state.log;
+    const { claim } = this.#history;
     return {
       memberId: options.memberId,
       clusterId: options.clusterId,
+      historyId: claim.isCommitted ? claim.id : undefined,
       role: core.role,
       term: core.term,
       leader: core.leader,

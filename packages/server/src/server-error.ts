@@ -21,6 +21,7 @@ import type { StorageErrorCode } from '@quorate/storage';
  * - `unusable-token-key`: a key that `auth-token` names is missing, or does not fit.
  * - `unusable-backup`: a file or a variable for `backup-url` is missing or wrong. A bucket that fails does not stop a start.
  * - `removed`: the member was removed from its cluster.
+ * - `other-history`: the data directory and the running cluster have two different histories. The data is unchanged.
  * - `start-cancelled`: the start was cancelled.
  *
  * The other codes are those of `StorageError`, for the log or for the engine's files.
@@ -43,6 +44,7 @@ export type ServerErrorCode =
   | 'unusable-token-key'
   | 'unusable-backup'
   | 'removed'
+  | 'other-history'
   | 'start-cancelled'
   | StorageErrorCode;
 

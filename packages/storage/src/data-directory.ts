@@ -208,21 +208,26 @@ export class DataDirectory {
     return [state, snapshots].filter((path) => path !== null);
   }
 
-  /** Replaces the identity. It is durable when the promise resolves. */
-  async changeIdentity(identity: Identity): Promise<void> {
-    return this.#change({ identity });
+  /**
+   * Replaces the identity. A function gets the identity after all earlier changes, so that changes which overlap keep each
+   * other. It is durable when the promise resolves.
+   */
+  async changeIdentity(identity: Identity | ((current: Identity) => Identity)): Promise<void> {
+    return this.#change((file) => ({
+      identity: typeof identity === 'function' ? identity(file.identity) : identity,
+    }));
   }
 
   /** Closes the way back to releases that do not know this format. It is durable when the promise resolves. */
   async raiseFormat(formatVersion: number): Promise<void> {
     assert(formatVersion >= this.formatVersion && formatVersion <= formatVersionMax, 'a format only rises');
-    return this.#change({ formatVersion });
+    return this.#change(() => ({ formatVersion }));
   }
 
   /** Changes take turns, because they share a temporary file, and each must keep those before it. */
-  async #change(change: Partial<IdentityFile>): Promise<void> {
+  async #change(change: (file: IdentityFile) => Partial<IdentityFile>): Promise<void> {
     const written = this.#writing.then(async () => {
-      const file = { ...this.#file, ...change };
+      const file = { ...this.#file, ...change(this.#file) };
       await writeIdentity(this.#fileSystem, this.path, file);
       this.#file = file;
     });

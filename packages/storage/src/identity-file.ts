@@ -27,6 +27,12 @@ export type Identity = {
   readonly restoredFrom?: readonly bigint[];
   /** How the member was last started: with `force-new-cluster`, and with no other member in its list. */
   readonly lastStart?: { readonly wasForced: boolean; readonly wasListedAlone: boolean };
+  /** The id of the history that the data belongs to, and the log index of its start. Absent until the member knows them. */
+  readonly history?: { readonly id: bigint; readonly index: number };
+  /** In place of `token`: a hash of the token of the cluster that this member has joined, if a member has told it. */
+  readonly tokenHash?: bigint;
+  /** Set once a peer has shown that the log had this entry, and has lost it. The member must not run again. */
+  readonly lostIndex?: LogIndex;
 };
 
 type Origin = {
@@ -42,7 +48,7 @@ type Origin = {
 type JoinedPeer = { readonly id: MemberId; readonly urls: readonly string[] };
 
 /** The newest format of a data directory. This release opens it and every earlier one. docs/operating/upgrades.md lists them. */
-export const formatVersionMax = 4;
+export const formatVersionMax = 5;
 
 /** The format of a directory until its cluster's version is raised. Every release reads it. */
 export const commonFormatVersion = 2;
@@ -79,6 +85,9 @@ export async function writeIdentity(
       origin: identity.origin,
       restoredFrom: identity.restoredFrom,
       lastStart: identity.lastStart,
+      history: identity.history,
+      tokenHash: identity.tokenHash,
+      lostIndex: identity.lostIndex,
     },
     (_, value: unknown) => (typeof value === 'bigint' ? value.toString(16) : value),
     2,
@@ -136,6 +145,7 @@ function parseIdentity(text: string, path: string): IdentityFile {
     throw damaged(path, null, 'it has no valid formatVersion');
   }
   const { name, token, joinedAt, joinedPeers, unpublished, origin, restoredFrom } = fields;
+  const { history, tokenHash, lostIndex } = fields;
   if (typeof name !== 'string') throw damaged(path, null, 'it has no name');
   if (token !== undefined && typeof token !== 'string') throw damaged(path, null, 'its token is no string');
   const identity = {
@@ -143,7 +153,7 @@ function parseIdentity(text: string, path: string): IdentityFile {
     memberId: parseId(fields['memberId'], 'memberId', path) as MemberId,
     name,
     ...(token === undefined ? {} : { token }),
-    ...(joinedAt === undefined ? {} : { joinedAt: parseIndex(joinedAt, path) }),
+    ...(joinedAt === undefined ? {} : { joinedAt: parseIndex(joinedAt, 'joinedAt', path) }),
     ...(joinedPeers === undefined ? {} : { joinedPeers: parsePeers(joinedPeers, path) }),
     ...(unpublished === true ? ({ unpublished } as const) : {}),
     ...(origin === undefined ? {} : { origin: parseOrigin(origin, path) }),
@@ -151,6 +161,9 @@ function parseIdentity(text: string, path: string): IdentityFile {
       restoredFrom: restoredFrom.map((id) => parseId(id, 'restoredFrom', path)),
     }),
     ...(fields['lastStart'] === undefined ? {} : { lastStart: parseLastStart(fields['lastStart']) }),
+    ...(history !== undefined && { history: parseHistory(history, path) }),
+    ...(tokenHash !== undefined && { tokenHash: parseId(tokenHash, 'tokenHash', path) }),
+    ...(lostIndex !== undefined && { lostIndex: parseIndex(lostIndex, 'lostIndex', path) }),
   };
   return { identity, formatVersion: version };
 }
@@ -169,9 +182,14 @@ function parseOrigin(value: unknown, path: string): Origin {
   return { sourceId: idOf(sourceId), sourceRevision, startRevision, replaces: replaces.map(idOf) };
 }
 
-function parseIndex(value: unknown, path: string): LogIndex {
+function parseHistory(value: unknown, path: string): NonNullable<Identity['history']> {
+  const { id, index } = (value ?? {}) as Record<string, unknown>;
+  return { id: parseId(id, 'history', path), index: parseIndex(index, 'history', path) };
+}
+
+function parseIndex(value: unknown, field: string, path: string): LogIndex {
   if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) {
-    throw damaged(path, null, 'its joinedAt is no log index');
+    throw damaged(path, null, `its ${field} is no log index`);
   }
   return toLogIndex(value);
 }

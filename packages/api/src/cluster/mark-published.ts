@@ -19,8 +19,9 @@ export async function markPublished(
   member: KnowingMember,
   call: Call,
 ): Promise<void> {
-  const { unpublished, ...identity } = directory.identity;
+  const { unpublished, memberId } = directory.identity;
   if (unpublished !== true) return;
   await member.linearize(call);
-  if (!member.store.memberAttributes().has(identity.memberId)) await directory.changeIdentity(identity);
+  if (member.store.memberAttributes().has(memberId)) return;
+  await directory.changeIdentity(({ unpublished: _, ...identity }) => identity);
 }

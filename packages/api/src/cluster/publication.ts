@@ -88,10 +88,10 @@ export class Publication {
     const { member, name, clientUrls, clock, timeoutMs } = this.#options;
     const { memberId } = member.status();
     const call = { deadlineMs: clock.monotonicMs() + timeoutMs, signal: this.#stopping.signal };
+    await member.clusterVersion.raiseIfNew(call);
     if (this.#isPublished()) {
       await member.linearize(call);
     } else {
-      await member.clusterVersion.raiseIfNew(call);
       await markPublished(member.directory, member, call);
       const publishMember = { memberId, name, clientUrls: [...clientUrls] };
       await member.propose({ $case: 'publishMember', publishMember }, { ...call, author: thisMember });

@@ -88,6 +88,7 @@ cannot-raise-version | failed-precondition | quorate: the words of the cause | n
 learner | failed-precondition | etcdserver: rpc not supported for learner | none
 removed | unavailable | etcdserver: server stopped | none
 data-lost | unavailable | etcdserver: server stopped | none
+other-history | unavailable | etcdserver: server stopped | none
 inconsistent-data | data-loss | etcdserver: corrupt cluster | none
 session-expired | unknown | mutex: session is expired | none
 not-elected | unknown | election: not leader | none

@@ -138,6 +138,7 @@ export const replicaErrors: Readonly<Record<ReplicaErrorCode, WireError>> = {
   learner: refused('failed-precondition', 'etcdserver: rpc not supported for learner'),
   removed: refused('unavailable', 'etcdserver: server stopped'),
   'data-lost': refused('unavailable', 'etcdserver: server stopped'),
+  'other-history': refused('unavailable', 'etcdserver: server stopped'),
   'inconsistent-data': refused('data-loss', 'etcdserver: corrupt cluster'),
 };
 

@@ -1,6 +1,7 @@
-import type { RaiseVersion } from '@quorate/protocol';
+import { HistoryStart, type RaiseVersion } from '@quorate/protocol';
 import { firstRaisedVersion, versionOfCommand } from '../commands/cluster-version.ts';
 import type { DecodedCommand } from '../commands/command.ts';
+import { invalidMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
 import { decodeState, firstFormatVersion } from '../store-state.ts';
 
@@ -10,13 +11,17 @@ const entryOfVersion2 = /^(?:session[/-]|auth(?:$|-)|user\/|role\/)/;
 /** The metadata entry that exists while the cluster takes nilext writes. */
 const nilextFact: Fact = { name: 'nilext', content: Uint8Array.of(1) };
 
-/** The cluster version as the state machine knows it, and the mode that all members must agree on. */
+const historyStartName = 'history-start';
+
+/** What the raises of the cluster version have set: the version, the mode that all members must agree on, and the history id. */
 export class VersionTable {
   #formatVersion = firstFormatVersion;
   /** The version that commands or metadata entries have used without a raise. */
   #usedVersion = 1;
   #isNilext = false;
   #isNilextCommitted = false;
+  #historyStart: HistoryStart | null = null;
+  #isHistoryStartCommitted = true;
 
   get clusterVersion(): number {
     return Math.max(this.#formatVersion, this.#usedVersion);
@@ -32,12 +37,20 @@ export class VersionTable {
     return this.#formatVersion < firstRaisedVersion ? null : this.#isNilext;
   }
 
-  /** Restores the version from an engine's metadata. */
+  /** The latest start of a history. In a restored or recovered cluster it is that of the source at first: see its `clusterId`. */
+  get historyStart(): Readonly<HistoryStart> | null {
+    return this.#historyStart;
+  }
+
+  /** Restores the version from an engine's metadata. Throws an EngineError. */
   restore(facts: readonly Fact[]): void {
     this.#formatVersion = decodeState(facts).formatVersion;
     if (facts.some(({ name }) => entryOfVersion2.test(name))) this.#usedVersion = 2;
     this.#isNilext = facts.some(({ name }) => name === nilextFact.name);
     this.#isNilextCommitted = this.#isNilext;
+    const start = facts.find(({ name }) => name === historyStartName);
+    this.#historyStart = start === undefined ? null : decodeHistoryStart(start.content);
+    this.#isHistoryStartCommitted = true;
   }
 
   /** Called with every command in the log. Releases of version 2 propose theirs without a raise. */
@@ -45,10 +58,14 @@ export class VersionTable {
     if (this.clusterVersion === 1 && versionOfCommand(command.body, command) === 2) this.#usedVersion = 2;
   }
 
-  raise({ version, isNilext }: RaiseVersion): void {
+  raise({ version, isNilext, historyStart }: RaiseVersion): void {
     if (version < firstRaisedVersion) return;
     if (this.#formatVersion < firstRaisedVersion) this.#isNilext = isNilext;
     this.#formatVersion = Math.max(this.#formatVersion, version);
+    // A cluster keeps its first id.
+    if (historyStart === undefined || historyStart.clusterId === this.#historyStart?.clusterId) return;
+    this.#historyStart = historyStart;
+    this.#isHistoryStartCommitted = false;
   }
 
   switchNilext(isOn: boolean): void {
@@ -56,13 +73,27 @@ export class VersionTable {
   }
 
   facts(): readonly Fact[] {
-    return this.#isNilext ? [nilextFact] : [];
+    const start = this.#historyStart;
+    return [
+      ...(this.#isNilext ? [nilextFact] : []),
+      ...(start === null ? [] : [{ name: historyStartName, content: HistoryStart.encode(start).finish() }]),
+    ];
   }
 
   /** What has changed since the last call, for the engine. */
-  takeMetadata(): { readonly facts: readonly Fact[]; readonly removedFacts: readonly string[] } {
-    if (this.#isNilext === this.#isNilextCommitted) return { facts: [], removedFacts: [] };
+  takeMetadata(): MetadataChanges {
+    const isCommitted = this.#isNilext === this.#isNilextCommitted && this.#isHistoryStartCommitted;
+    if (isCommitted) return { facts: [], removedFacts: [] };
+    this.#isHistoryStartCommitted = true;
     this.#isNilextCommitted = this.#isNilext;
     return { facts: this.facts(), removedFacts: this.#isNilext ? [] : [nilextFact.name] };
+  }
+}
+
+function decodeHistoryStart(content: Uint8Array): HistoryStart {
+  try {
+    return HistoryStart.decode(content);
+  } catch (error) {
+    throw invalidMetadata(historyStartName, error);
   }
 }

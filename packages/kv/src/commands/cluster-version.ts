@@ -10,13 +10,16 @@ type CommandBody = NonNullable<Command['body']>;
  * The cluster version says which commands the log may have. docs/operating/upgrades.md lists the versions with their releases. This
  * is the highest one that this release understands.
  */
-export const clusterVersionMax = 4;
+export const clusterVersionMax = 5;
 
 /**
  * The first version that a cluster gets by a command. Releases of lower versions announce nothing, and their clusters have
  * the version that their state uses. From this one on, the cluster version is also the format version of the data.
  */
 export const firstRaisedVersion = 3;
+
+/** The cluster version from which on a history has an id. */
+export const historyIdVersion = 5;
 
 /** The cluster version from which on each kind of command may be proposed. */
 export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
@@ -60,6 +63,7 @@ export function versionOfCommand(body: CommandBody, { session, author, dateMs }:
   const hasSession = session !== undefined && session !== null;
   const hasUser = author !== undefined && author !== null && author !== thisMember;
   if (ownOperationsOf(body).length > 0) return ownOperationsVersion;
+  if (body.$case === 'raiseVersion' && body.raiseVersion.historyStart !== undefined) return historyIdVersion;
   if (body.$case === 'raiseVersion' && body.raiseVersion.hasDefaultRetention === true)
     return versionOfKind.markTimes;
   if (setsBcryptHash(body)) return bcryptVersion;

@@ -78,6 +78,5 @@ export class CommitNotices {
 /** Adds to a follower's acknowledgement that no client waits for the commit index. */
 export function withPatience(message: Message): Message {
   if (message.type !== 'append-response' || message.result.kind !== 'matched') return message;
-  const { type, from, to, term, result } = message;
-  return { type, from, to, term, result, commitMayWait: true };
+  return { ...message, commitMayWait: true };
 }

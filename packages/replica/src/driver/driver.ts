@@ -70,6 +70,8 @@ export class Driver {
     holds: [],
     delays: [],
     settles: [],
+    drops: [],
+    stamps: [],
     stepped: [],
     turn: [],
     applied: [],
@@ -277,6 +279,7 @@ export class Driver {
   step(input: Input): Output {
     const output = this.core.step(input, this.clock.monotonicMs());
     this.options.observer?.stepped(this.core, input, output);
+    for (const feature of this.#with.stamps) feature.stamps?.(input, output);
     for (const message of output.messages) this.#outbox.push(message);
     this.persister.add(output.persist, output.messagesAfterPersist);
     this.applier.add(output.entriesToApply);
@@ -443,10 +446,7 @@ export class Driver {
       this.#delayed = [];
       this.#inputs = [];
       for (const input of inputs) {
-        if (input.type === 'message' && !this.#messageCheck.passes(input.message)) {
-          for (const feature of this.#features) feature.refused?.(input.message);
-          continue;
-        }
+        if (input.type === 'message' && !this.#passes(input.message)) continue;
         if (this.isDelayed(input)) {
           this.#delayed.push(input);
           continue;
@@ -466,6 +466,13 @@ export class Driver {
     } catch (error) {
       this.fail(error);
     }
+  }
+
+  #passes(message: Message): boolean {
+    for (const feature of this.#with.drops) if (feature.drops?.(message) === true) return false;
+    if (this.#messageCheck.passes(message)) return true;
+    for (const feature of this.#features) feature.refused?.(message);
+    return false;
   }
 
   /**

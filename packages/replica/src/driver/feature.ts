@@ -35,6 +35,10 @@ export interface Feature {
    * call's deadline.
    */
   settles?(keys: ReadKeys, call: Call): Promise<void> | null;
+  /** Whether the core must not get this message of a peer. Later features are not asked then. */
+  drops?(message: Message): boolean;
+  /** Called after each step of the core, before any of its output is written or sent. May add fields to its messages. */
+  stamps?(input: Input, output: Output): void;
   /** Called after each step of the core, when its output is being processed. Must not step the core. */
   stepped?(input: Input, output: Output): void;
   /** Called when all inputs of the turn are handled, before messages are sent. May step the core. */

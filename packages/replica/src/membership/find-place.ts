@@ -1,4 +1,4 @@
-import { advice, joinAdvice, sameUrl, setting, type Wording } from '@quorate/protocol/internal';
+import { advice, flags, joinAdvice, sameUrl, setting, type Wording } from '@quorate/protocol/internal';
 import {
   formatMemberId,
   isVoter,
@@ -7,12 +7,16 @@ import {
   type MemberAddress,
   type MemberId,
 } from '@quorate/raft';
+import type { Identity } from '@quorate/storage';
+import { areOfOtherHistories, claimOf, type HistoryClaim } from '../identity/history-claim.ts';
 import type { Peer } from '../peers/peer-transport.ts';
 import type { Admission } from './admission.ts';
 
 /** What a process says about its cluster. One without data has the `clusterId` that it would found. */
 export type Description = {
   readonly clusterId: bigint;
+  /** The member that answers. It may be reached at another URL than that in its configuration. */
+  readonly memberId?: MemberId;
   /** Its last committed configuration, or null if it has none yet. */
   readonly settled: LoggedConfiguration | null;
   /** The members that are known to have run. */
@@ -21,6 +25,14 @@ export type Description = {
   readonly isIncomplete: boolean;
   /** The sources of a restored cluster. New members keep them, so that clients follow the restore there too. */
   readonly restoredFrom?: readonly bigint[] | undefined;
+  /** The revision of the restored state before and after the bump, if this member knows them. */
+  readonly restoredRevisions?:
+    | { readonly sourceRevision: number; readonly startRevision: number }
+    | undefined;
+  /** Absent from earlier releases, and from a process without data. */
+  readonly history?: HistoryClaim | undefined;
+  /** A hash of the token with which the cluster was founded, if this member knows it. */
+  readonly tokenHash?: bigint | undefined;
 };
 
 type Answer = { readonly url: string; readonly description: Description };
@@ -34,8 +46,7 @@ export type Joined = {
   readonly joinedAt: LogIndex;
   /** The other members in the configuration at that index. */
   readonly joinedPeers: readonly Peer[];
-  readonly restoredFrom?: readonly bigint[];
-};
+} & Pick<Identity, 'restoredFrom' | 'origin' | 'unpublished' | 'history' | 'tokenHash'>;
 
 type Ids = { readonly clusterId: bigint; readonly memberId: MemberId };
 
@@ -48,7 +59,16 @@ export type Seeker = {
   /** Its ids as a founding member. Null if it must not found a cluster. */
   readonly founder: Ids | null;
   /** The owner of its unusable data, if that is known. */
-  readonly former: Ids | null;
+  readonly former: (Ids & Pick<Identity, 'history'>) | null;
+  /** The hash of the token that it was given. Default: it was given none, and joins a cluster with any token. */
+  readonly tokenHash?: bigint | undefined;
+  /** Whether it cannot ask to be added, so that somebody else has added it, maybe with its name. Default false. */
+  readonly isAddedByOthers?: boolean;
+  /**
+   * Whether it was told that its cluster is new. It then joins only a restored cluster that it founds, and otherwise founds
+   * one whatever the others answer. If it has run before, they tell it when it connects (docs/decisions/0016). Default false.
+   */
+  readonly isToldNew?: boolean;
   /** The id that its latest admission has returned. */
   readonly admittedAs: MemberId | null;
   /** The log index of the latest configuration with which a running member has greeted it. */
@@ -58,33 +78,48 @@ export type Seeker = {
 };
 
 export type Place =
-  | { readonly kind: 'found' }
+  /** `hasBegun`: other members run this cluster already. `isUnanimous`: all other founding members have answered. */
+  | { readonly kind: 'found'; readonly hasBegun: boolean; readonly isUnanimous: boolean }
   | { readonly kind: 'join'; readonly joined: Joined }
-  /** One of the members at `urls` must admit it first. */
-  | { readonly kind: 'apply'; readonly admission: Admission; readonly urls: readonly string[] }
+  /** One of the members at `urls` must admit it first. `silent` says who has not answered, and may know better. */
+  | {
+      readonly kind: 'apply';
+      readonly admission: Admission;
+      readonly urls: readonly string[];
+      readonly silent: readonly Wording[];
+    }
   | { readonly kind: 'wait'; readonly reason: Wording }
-  | { readonly kind: 'clusters-differ'; readonly reason: Wording };
+  | { readonly kind: 'clusters-differ' | 'other-history' | 'not-added'; readonly reason: Wording };
 
 /** The log index of the configuration with which a cluster is founded. */
 const foundingIndex = 1;
 
 /** Asks the others once, and decides the next step of a process without usable data. docs/decisions/0024 has the rules. */
 export async function findPlace(seeker: Seeker): Promise<Place> {
-  const { name, peerUrl, founder, former } = seeker;
   const asked = await askAround(seeker);
   const running = runningOf(asked);
+  if (seeker.isToldNew !== true) return placeAmong(seeker, asked, running);
+  const restored = joinRestored(seeker, asked, running);
+  if (restored !== null) return restored;
+  const loading = asked.find((each) => 'description' in each && isLoadingRestore(each.description));
+  return loading === undefined ? founding(seeker, asked) : wait(`${loading.url} is loading a restored state`);
+}
+
+function placeAmong(seeker: Seeker, asked: readonly Asked[], running: readonly Running[]): Place {
+  const { name, peerUrl, founder, former } = seeker;
   const [latest] = running;
   const apply = (replaces: MemberId | null, becomesVoter = true): Place => {
     const urls = running.map(({ url }) => url);
-    return { kind: 'apply', admission: { name, peerUrl, replaces, becomesVoter }, urls };
+    const silent = asked.flatMap((each) => ('problem' in each && !each.isUnknown ? [problemOf(each)] : []));
+    return { kind: 'apply', admission: { name, peerUrl, replaces, becomesVoter }, urls, silent };
   };
   if (latest === undefined) {
     return asked.some((each) => 'isUnknown' in each && each.isUnknown)
       ? apply(null)
       : found(seeker, asked, 0);
   }
-  const conflict = findConflict(latest, running, former);
-  if (conflict !== null) return { kind: 'clusters-differ', reason: conflict };
+  const decided = findConflict(latest, running, seeker) ?? joinRestored(seeker, asked, running);
+  if (decided !== null) return decided;
   const { clusterId, settled } = latest;
   const own = findOwn(latest, peerUrl);
   const old = settled.configuration.addresses.find(({ id }) => id === former?.memberId);
@@ -100,13 +135,17 @@ export async function findPlace(seeker: Seeker): Promise<Place> {
   if (!hasRun && id === founder?.memberId && clusterId === founder.clusterId) {
     return found(seeker, asked, settled.index);
   }
-  // Only an admission adds a name. The process that asked for it may have acknowledged entries without being published.
-  const isOfOtherProcess = addedAs !== '' && id !== seeker.admittedAs;
+  // An admission adds a name. The process that asked for it may have acknowledged entries without being published.
+  const isOfOtherProcess = addedAs !== '' && id !== seeker.admittedAs && seeker.isAddedByOthers !== true;
   if (hasRun || own.isVoter || isOfOtherProcess) return apply(id, own.isVoter || becomesVoter);
+  if (addedAs !== '' && addedAs !== name) {
+    const reason = advice`the member at this URL was added as ${addedAs}, and this is ${name}: start it with ${flags({ name: addedAs })}`;
+    return { kind: 'not-added', reason };
+  }
   // A single member may lag behind, and not know that this one has voted and has lost its data since.
   const { voters, addresses } = settled.configuration;
   const confirms = ({ id: voter, peerUrls }: MemberAddress): boolean => {
-    const answer = running.find(({ url }) => hasUrl(peerUrls, url));
+    const answer = running.find(({ url, memberId }) => memberId === voter || hasUrl(peerUrls, url));
     return (
       voters.includes(voter) && answer?.isIncomplete === false && findOwn(answer, peerUrl)?.address.id === id
     );
@@ -114,9 +153,55 @@ export async function findPlace(seeker: Seeker): Promise<Place> {
   if (addresses.filter(confirms).length * 2 <= voters.length) {
     return wait('waiting until a majority of the members says that this one was added and has not run yet');
   }
-  const joined = { clusterId, memberId: id, joinedAt: own.index, joinedPeers: own.peers };
+  return { kind: 'join', joined: joinedAs(own, latest, running) };
+}
+
+/**
+ * A founding member of a restored cluster needs no restore of its own: it takes its id with an empty log, and fetches the state
+ * from the leader. That is as safe as founding, under the same rule. Null if this is no such member.
+ */
+function joinRestored(seeker: Seeker, asked: readonly Asked[], running: readonly Running[]): Place | null {
+  const restored = running.find((each) => each.restoredFrom !== undefined);
+  const own = restored?.settled.index === foundingIndex ? findOwn(restored, seeker.peerUrl) : null;
+  if (restored === undefined || own?.address.name !== seeker.name || seeker.former !== null) return null;
+  const { id } = own.address;
+  const isKnown = running.some(
+    ({ started, settled }) => started.includes(id) || settled.index > foundingIndex,
+  );
+  if (isKnown || findConflict(restored, running, seeker) !== null) return null;
+  const obstacles = asked.flatMap((each) => {
+    if ('problem' in each) return [problemOf(each)];
+    const { isIncomplete, settled, history, clusterId } = each.description;
+    const hasJustJoined = settled === null && history?.id === 0n && clusterId === restored.clusterId;
+    return isIncomplete && !hasJustJoined ? [unread(each.url)] : [];
+  });
+  if (obstacles.length > 0 && seeker.isToldNew !== true) {
+    // A cluster that runs without this member can take it as a new one.
+    if (running.some(({ started }) => started.length > 0)) return null;
+    return wait(
+      advice`waiting for the founding members of the restored cluster: ${joinAdvice(obstacles, '; ')}`,
+    );
+  }
+  const [sourceId, ...replaces] = restored.restoredFrom ?? [];
+  const revisions = running.find((each) => each.restoredRevisions)?.restoredRevisions;
+  const origin = sourceId !== undefined && revisions && { origin: { sourceId, ...revisions, replaces } };
+  return { kind: 'join', joined: { ...joinedAs(own, restored, running), ...origin, unpublished: true } };
+}
+
+function joinedAs(own: Found, { clusterId }: Running, running: readonly Running[]): Joined {
   const restoredFrom = running.find((each) => each.restoredFrom)?.restoredFrom;
-  return { kind: 'join', joined: { ...joined, ...(restoredFrom && { restoredFrom }) } };
+  const tokenHash = running.find((each) => each.tokenHash !== undefined)?.tokenHash;
+  const history = running.find((each) => each.history?.isCommitted)?.history;
+  return {
+    ...{ clusterId, memberId: own.address.id, joinedAt: own.index, joinedPeers: own.peers },
+    ...(restoredFrom && { restoredFrom }),
+    ...(tokenHash !== undefined && { tokenHash }),
+    ...(history && { history: { id: history.id, index: history.index } }),
+  };
+}
+
+function isLoadingRestore({ settled, restoredFrom, history }: Description): boolean {
+  return settled === null && restoredFrom !== undefined && history === undefined;
 }
 
 /** Asks the known members, and then those that they name: the list may be years old. */
@@ -140,20 +225,56 @@ function runningOf(asked: readonly Asked[]): readonly Running[] {
     .toSorted((left, right) => right.settled.index - left.settled.index);
 }
 
-function findConflict(latest: Running, running: readonly Running[], former: Ids | null): Wording | null {
+function findConflict(latest: Running, running: readonly Running[], seeker: Seeker): Place | null {
+  const { former, tokenHash } = seeker;
+  const differ = (reason: Wording): Place => ({ kind: 'clusters-differ', reason });
   const other = running.find(({ clusterId }) => clusterId !== latest.clusterId);
   if (other !== undefined) {
-    return advice`${latest.url} and ${other.url} belong to different clusters: name the members of one cluster in ${setting('initial-cluster')}`;
+    return differ(
+      advice`${latest.url} and ${other.url} belong to different clusters: name the members of one cluster in ${setting('initial-cluster')}`,
+    );
   }
-  if (former === null || former.clusterId === latest.clusterId) return null;
-  return advice`the unusable data in ${setting('data-dir')} is of another cluster than ${latest.url}: move it away to join that one`;
+  if (former !== null && former.clusterId !== latest.clusterId) {
+    return differ(
+      advice`the unusable data in ${setting('data-dir')} is of another cluster than ${latest.url}: move it away to join that one`,
+    );
+  }
+  // A member that has run in the cluster belongs to it, whatever its options say.
+  const stranger = running.find((each) => (each.tokenHash ?? tokenHash) !== tokenHash);
+  if (tokenHash !== undefined && former === null && stranger !== undefined) {
+    return differ(
+      advice`the cluster at ${stranger.url} has another ${setting('initial-cluster-token')} than this member, which therefore does not join it: correct the token, or the addresses in ${setting('initial-cluster')}`,
+    );
+  }
+  return findOtherHistory(running, former?.history);
+}
+
+/** Unusable data is set aside or deleted when its member joins again, so the cluster must show that it has the same history. */
+function findOtherHistory(running: readonly Running[], own: Identity['history']): Place | null {
+  const claims = running.flatMap(({ url, history }) => (history === undefined ? [] : [{ url, history }]));
+  for (const one of claims) {
+    const other = claims.find(({ history }) => areOfOtherHistories(one.history, history));
+    if (other !== undefined)
+      return wait(`${one.url} and ${other.url} have two different histories: see their logs`);
+  }
+  if (own === undefined || claims.some(({ history }) => history.id === own.id)) return null;
+  const id = own.id.toString(16);
+  const other = claims.find(({ history }) => areOfOtherHistories(claimOf(own), history));
+  if (other === undefined)
+    return wait(`waiting for a member of history ${id}, to which the data here belongs`);
+  const theirs = other.history.isCommitted ? `history ${other.history.id.toString(16)}` : 'another one';
+  return {
+    kind: 'other-history',
+    reason: advice`the unusable data in ${setting('data-dir')} is of history ${id}, and ${other.url} has ${theirs}. No data was changed: start the others with their directories of history ${id}, or move this one away to join them`,
+  };
 }
 
 /**
  * Founds only if all other founding members have answered. Of fewer, those that have lost their data could be a majority,
  * and found a second cluster beside the remains of the first.
  */
-function found({ founder, others, heardOf }: Seeker, all: readonly Asked[], latestIndex: number): Place {
+function found(seeker: Seeker, all: readonly Asked[], latestIndex: number): Place {
+  const { founder, others, heardOf } = seeker;
   const states = all
     .filter(({ url }) => others.includes(url))
     .map((each) => ({ url: each.url, obstacle: obstacleOf(each, founder) }));
@@ -163,15 +284,31 @@ function found({ founder, others, heardOf }: Seeker, all: readonly Asked[], late
     const awaited = founder === null ? 'a running cluster' : 'the founding members';
     return wait(advice`waiting for ${awaited}: ${joinAdvice(list, '; ')}`);
   }
-  if (heardOf <= Math.max(foundingIndex, latestIndex)) return { kind: 'found' };
+  if (heardOf <= Math.max(foundingIndex, latestIndex)) return founding(seeker, all);
   return wait(
     'a running member greets this one and has later data than the founding members, so no second cluster is founded: start them with their data, or recover the cluster from that member',
   );
 }
 
+function founding({ founder }: Seeker, asked: readonly Asked[]): Place {
+  const hasBegun = runningOf(asked).some(
+    ({ clusterId, started, history }) =>
+      clusterId === founder?.clusterId && (started.length > 0 || history?.isCommitted === true),
+  );
+  return { kind: 'found', hasBegun, isUnanimous: asked.every((each) => 'description' in each) };
+}
+
+function problemOf({ url, problem }: Exclude<Asked, Answer>): Wording {
+  return advice`${url}: ${problem}`;
+}
+
+function unread(url: string): Wording {
+  return `${url} has data, and has not read all of it yet`;
+}
+
 function obstacleOf(asked: Asked, founder: Ids | null): Wording | null {
-  if ('problem' in asked) return advice`${asked.url}: ${asked.problem}`;
-  if (asked.description.isIncomplete) return `${asked.url} has data, and has not read all of it yet`;
+  if ('problem' in asked) return problemOf(asked);
+  if (asked.description.isIncomplete) return unread(asked.url);
   if (founder === null || asked.description.clusterId === founder.clusterId) return null;
   return advice`${asked.url} has another ${setting('initial-cluster')} or ${setting('initial-cluster-token')}`;
 }

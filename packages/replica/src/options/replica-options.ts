@@ -106,6 +106,11 @@ export type ReplicaLimits = {
 export type ReplicaStatus = {
   readonly memberId: MemberId;
   readonly clusterId: bigint;
+  /**
+   * The random id of the cluster's history. Each bootstrap, restore and forced recovery starts another one, even with the same
+   * cluster id. Absent below the cluster version 5, and until this member knows it.
+   */
+  readonly historyId?: bigint | undefined;
   readonly role: Role;
   readonly term: Term;
   readonly leader: MemberId | null;

@@ -99,7 +99,7 @@ describe('a new cluster', () => {
     await all.finish(
       Promise.all([1, 2].map(async (each) => all.member(each).clusterVersion.raiseIfNew(all.call))),
     );
-    assert.equal(leader.clusterVersion.current, 4);
+    assert.equal(leader.clusterVersion.current, 5);
     assert.equal(leader.status().lastIndex, before + 1);
   });
 
@@ -136,7 +136,7 @@ describe('a cluster with an old member', () => {
   });
 
   test('gets no batch from members that are upgraded with the mode nilext', async () => {
-    const versionPolicy = (member: number) => ({ max: member === 3 ? 1 : 4 });
+    const versionPolicy = (member: number) => ({ max: member === 3 ? 1 : 5 });
     await using cluster = await ReplicaCluster.start({ members: 3, replication: 'nilext', versionPolicy });
     const leader = await cluster.awaitLeader();
     await cluster.clock.finish(leader.propose(put, { deadlineMs: Infinity }));
@@ -192,10 +192,10 @@ describe('an upgraded cluster', () => {
     await all.wait(delayMs - 100);
     assert.deepEqual(all.versions, [1, 1, 1]);
     await all.wait(2 * delayMs);
-    assert.deepEqual(all.versions, [4, 4, 4]);
-    assert.deepEqual(all.formats, [4, 4, 4]);
+    assert.deepEqual(all.versions, [5, 5, 5]);
+    assert.deepEqual(all.formats, [5, 5, 5]);
     await all.run(2, {});
-    assert.equal(all.member(2).directory.formatVersion, 4);
+    assert.equal(all.member(2).directory.formatVersion, 5);
   });
 
   test('of version 3 keeps it until its last member is upgraded', async () => {
@@ -207,7 +207,7 @@ describe('an upgraded cluster', () => {
     assert.deepEqual(all.formats, [3, 3, 3]);
     await all.run(3, {});
     await all.wait(3 * delayMs);
-    assert.deepEqual(all.formats, [4, 4, 4]);
+    assert.deepEqual(all.formats, [5, 5, 5]);
   });
 
   test('forgets the announcement of a member that goes back', async () => {
@@ -224,8 +224,8 @@ describe('an upgraded cluster', () => {
       await using all = await Releases.upgraded(...[0, 1, 2].map((each) => ({ isHeld: each === holder })));
       await all.wait(3 * delayMs);
       assert.deepEqual(all.versions, [1, 1, 1]);
-      assert.equal(await all.raiseAt(1), 4);
-      assert.equal(await all.raiseAt(2), 4);
+      assert.equal(await all.raiseAt(1), 5);
+      assert.equal(await all.raiseAt(2), 5);
     });
   }
 
@@ -266,7 +266,7 @@ describe('an upgraded cluster', () => {
     assert.equal(leader.status().lastIndex, lastIndex + 1);
     events.receive = receive;
     for (const message of late) receive(message);
-    assert.equal(await all.finish(raised), 4);
+    assert.equal(await all.finish(raised), 5);
     assert.equal((await all.finish(added)).added.length, 1);
   });
 

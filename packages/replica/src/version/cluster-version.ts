@@ -77,12 +77,13 @@ export class ClusterVersion implements Feature {
   }
 
   /**
-   * Has the leader raise the version if the cluster is new. Call it before this member publishes itself, which ends that.
+   * Has the leader raise the version if the cluster is new, and give a restored or recovered one its history id. Call it
+   * before this member publishes itself, which ends that.
    * Rejects with a ReplicaError.
    */
   async raiseIfNew(call: Call): Promise<void> {
     const mayBeNew = !this.#raiser.isDone && this.#driver.store.memberAttributes().size === 0;
-    if (mayBeNew) await this.#askLeader(true, call);
+    if (mayBeNew || this.#raiser.lacksHistoryId) await this.#askLeader(true, call);
   }
 
   prepares(body: CommandBody, call: Call): Promise<void> | null {

@@ -1,9 +1,11 @@
 import { encodeCommand, thisMember } from '@quorate/kv';
-import { firstRaisedVersion, versionOfKind } from '@quorate/kv/internal';
+import { firstRaisedVersion, historyIdVersion, versionOfKind } from '@quorate/kv/internal';
 import { type MonotonicMs, type Term, toLogIndex } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
+import { appliedHistory } from '../identity/own-history.ts';
 import type { VersionPolicy } from '../options/version-policy.ts';
+import { randomId } from '../random-id.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { askMemberVersions, type MemberVersion } from './member-versions.ts';
 
@@ -20,7 +22,7 @@ export type RaiseReason = 'request' | 'new-cluster' | 'time';
 /** The longest time between two looks of a leader whose release understands a higher version, in milliseconds. */
 const lookIntervalMaxMs = 10_000;
 
-/** The leader's part: it raises the cluster version when every member understands a higher one. */
+/** The leader's part: it raises the cluster version when every member understands a higher one, and gives the history its id. */
 export class VersionRaiser {
   readonly #driver: Driver;
   readonly #policy: VersionPolicy;
@@ -43,6 +45,14 @@ export class VersionRaiser {
     return this.#next > this.#policy.max;
   }
 
+  /** Whether the cluster has a version with history ids and no id of its own, because it was just restored or recovered. */
+  get lacksHistoryId(): boolean {
+    const { store, options } = this.#driver;
+    return (
+      store.versions.formatVersion >= historyIdVersion && appliedHistory(store, options.clusterId) === null
+    );
+  }
+
   /** Whether the log of this leader may have a raise that it has not applied: its own, or that of an earlier leader. */
   get mayBeUnderway(): boolean {
     if (this.isDone) return false;
@@ -60,6 +70,10 @@ export class VersionRaiser {
     const { term } = core;
     this.#checkLeads(term);
     await this.#driver.linearize(call, () => []);
+    if (this.lacksHistoryId) {
+      this.#checkLeads(term);
+      await this.#append(store.versions.formatVersion, term, false, call);
+    }
     if (this.isDone || (reason === 'new-cluster' && store.memberAttributes().size > 0)) return;
     const configuration = core.configurations.at(-1);
     const asked = await askMemberVersions(this.#driver, call);
@@ -81,15 +95,16 @@ export class VersionRaiser {
     }
     const version = Math.min(...members.map(({ announced }) => announced?.versionMax ?? 1));
     if (reason === 'time' && !this.#hasWaited(term, version)) return;
-    if (this.#proposed?.term !== term || this.#proposed.version < version)
-      this.#propose(version, term, reason);
-    await this.#awaitApplied(version, term, call);
+    // A restored or migrated cluster is new too, but it has a history that its owner may count on.
+    const isFounded = reason === 'new-cluster' && store.revision === 1 && version >= versionOfKind.markTimes;
+    await this.#append(version, term, isFounded, call);
   }
 
   ticked(nowMs: MonotonicMs): void {
     this.progressed();
-    if (this.isDone || this.#policy.isHeld || this.#driver.core.role !== 'leader') return;
-    if (nowMs >= this.#nextLookMs) void this.#look(nowMs);
+    if (this.#driver.core.role !== 'leader' || this.#nextLookMs === Infinity) return;
+    const isDue = !this.isDone && !this.#policy.isHeld && nowMs >= this.#nextLookMs;
+    if (isDue || this.lacksHistoryId) void this.#look(nowMs);
   }
 
   /** Called when entries were applied, and when the member stops. */
@@ -138,21 +153,28 @@ export class VersionRaiser {
     return nowMs - this.#possibleSince.ms >= delayMs;
   }
 
+  async #append(version: number, term: Term, isFounded: boolean, call: Call): Promise<void> {
+    if (this.#proposed?.term !== term || this.#proposed.version < version)
+      this.#propose(version, term, isFounded);
+    await this.#awaitApplied(version, term, call);
+  }
+
   /** Appends the command at once. `Driver.propose` might forward it to a later leader, whose members nobody has asked. */
-  #propose(version: number, term: Term, reason: RaiseReason): void {
-    const { core, options, store } = this.#driver;
-    // A restored or migrated cluster is new too, but it has a history that its owner may count on.
-    const isFounded = reason === 'new-cluster' && store.revision === 1 && version >= versionOfKind.markTimes;
+  #propose(version: number, term: Term, isFounded: boolean): void {
+    const { core, options, store, random } = this.#driver;
+    const { clusterId } = options;
+    const { lastIndex } = core.status();
+    const startsHistory = version >= historyIdVersion && appliedHistory(store, clusterId) === null;
     const body = {
       $case: 'raiseVersion',
       raiseVersion: {
         version,
         isNilext: options.nilext === true,
         ...(isFounded && { hasDefaultRetention: true }),
+        ...(startsHistory && { historyStart: { id: randomId(random), clusterId, index: lastIndex + 1 } }),
       },
     } as const;
     const data = encodeCommand({ requestId: undefined, body, author: thisMember });
-    const { lastIndex } = core.status();
     this.#driver.stepNow({ type: 'propose', proposals: [{ id: this.#driver.nextProposalId(), data }] });
     if (core.status().lastIndex === lastIndex)
       throw new ReplicaError('not-leader', 'the log takes no entry now');
@@ -161,7 +183,7 @@ export class VersionRaiser {
 
   async #awaitApplied(version: number, term: Term, call: Call): Promise<void> {
     const { store, clock } = this.#driver;
-    while (store.versions.formatVersion < version) {
+    while (store.versions.formatVersion < version || this.lacksHistoryId) {
       this.#driver.checkCall(call);
       this.#checkLeads(term);
       if (clock.monotonicMs() >= call.deadlineMs) {

@@ -38,6 +38,11 @@ export function restoredClusterId(clusterId: bigint, digest: string, bumpRevisio
   return identifier(['restored', clusterId.toString(16), digest, String(bumpRevision)]);
 }
 
+/** What members tell a newcomer instead of their token. */
+export function tokenHashOf(token: string): bigint {
+  return identifier(['token', token]);
+}
+
 /**
  * Hashes a list of texts to a 64-bit number other than 0. The length of each text is hashed, too, so that different
  * lists give different input.

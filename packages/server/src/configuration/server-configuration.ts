@@ -94,6 +94,8 @@ export type ServerConfiguration = Required<
   readonly discovery: { readonly domain: string; readonly suffix: string | null } | null;
   /** The advertised peer URL, if `initialCluster` names another host for this member. `discoverMembers` compares both. */
   readonly peerUrlAlias?: string;
+  /** Whether an option has set `initialClusterToken`. The member then joins no cluster with another. Default false. */
+  readonly hasGivenToken?: boolean;
   /** The variables and lines that have set options. */
   readonly origins?: Origins;
   /** Warnings about this configuration, for `quorate doctor`. The member does not log them. */
@@ -132,6 +134,7 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     initialAdvertisePeerUrls: [peerUrl],
     ...(alias !== null && { peerUrlAlias: alias }),
     initialCluster,
+    ...(stated.initialClusterToken !== undefined && { hasGivenToken: true }),
     discovery: discoveryOf(stated, problems),
     autoCompaction: autoCompactionOf(stated),
     usesDefaultRetention: stated.autoCompactionRetention === undefined,

@@ -14,27 +14,30 @@ import {
   type ReplicaLimits,
 } from '@quorate/replica';
 import { defaultVersionPolicy, sourcesOf } from '@quorate/replica/internal';
-import type { FileSystem, Identity } from '@quorate/storage';
-import { foundingConfiguration } from '../configuration/cluster-identity.ts';
+import { DataDirectory, type FileSystem, type Identity } from '@quorate/storage';
+import { foundingConfiguration, tokenHashOf } from '../configuration/cluster-identity.ts';
 import { logSizes } from '../configuration/log-sizes.ts';
 import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import { retentionOf } from '../configuration/retention.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import { openEngine } from './engine.ts';
-import { foundOrJoin, type JoiningHooks } from './joining/found-or-join.ts';
-import { joinCluster } from './joining/join-cluster.ts';
+import { foundOrJoin, type FoundOrJoinOptions, type JoiningHooks } from './joining/found-or-join.ts';
 import { memberIdentity } from './joining/member-identity.ts';
 import { nameTheDifference } from './joining/name-the-difference.ts';
 import { admitCaller } from './joining/peer-admission.ts';
 import { refuseEtcdData } from './joining/refuse-etcd-data.ts';
-import { showsSecret } from './joining/shows-secret.ts';
 import type { Listener } from '../network/listen/listener.ts';
 import { withReplacement } from './log-damage.ts';
 import { MeasuredEngine } from '../observability/metrics/measured-engine.ts';
 import { measuredFileSystem } from '../observability/metrics/measured-file-system.ts';
 import type { MemberRegistry } from '../observability/metrics/member-registry.ts';
+import { NewMemberAnswers } from '../network/peer/new-member-answers.ts';
 import type { PeerLinks } from '../network/peer/peer-links.ts';
-import { memberNames, TcpPeerTransport } from '../network/peer/tcp-peer-transport.ts';
+import {
+  memberNames,
+  TcpPeerTransport,
+  type TcpPeerTransportOptions,
+} from '../network/peer/tcp-peer-transport.ts';
 import { defaultTransportLimits } from '../network/peer/transport-limits.ts';
 
 /** The environment of a member. */
@@ -54,6 +57,7 @@ export type MemberHost = JoiningHooks & {
   /** Undefined: there is no continuous backup. */
   readonly backup: BackupOptions | undefined;
   readonly isEmbedded?: boolean | undefined;
+  readonly objectToFounding?: FoundOrJoinOptions['objectToFounding'];
   /** Cancels the start. */
   readonly signal: AbortSignal | undefined;
 };
@@ -72,6 +76,7 @@ export async function openConfiguredMember(
   const { segmentMaxBytes, engineLogBytes, ...compactionSizes } = logSizes(configuration);
   let replica: Replica | null = null;
   try {
+    using _ = await announceRestore(configuration, host);
     replica = await openMember({
       fileSystem: measuredFileSystem(fileSystem, clock, metrics, 'log'),
       path: configuration.dataDir,
@@ -122,17 +127,40 @@ async function identityOf(
   founders: () => Promise<ServerConfiguration>,
   host: MemberHost,
 ): Promise<Identity> {
-  const { dataDir, name, initialAdvertisePeerUrls } = configuration;
-  const [peerUrl = ''] = initialAdvertisePeerUrls;
-  if (found === null) await refuseEtcdData(host.fileSystem, dataDir);
+  if (found === null) await refuseEtcdData(host.fileSystem, configuration.dataDir);
   const needsDns = found === null || configuration.peerUrlAlias !== undefined;
   const known = needsDns ? await founders() : configuration;
-  const { initialCluster: members } = known;
-  return memberIdentity(known, found, async () =>
-    known.initialClusterState === 'auto' || showsSecret(known)
-      ? foundOrJoin({ ...host, configuration: known })
-      : joinCluster({ ...host, name, peerUrl, members }),
-  );
+  return memberIdentity(known, found, async () => foundOrJoin({ ...host, configuration: known }));
+}
+
+/** A restored state may take minutes to load. Founding members without data must meanwhile hear that it is coming. */
+async function announceRestore(
+  { dataDir }: ServerConfiguration,
+  host: MemberHost,
+): Promise<Disposable | null> {
+  const identity = await DataDirectory.identityOf(host.fileSystem, dataDir);
+  const restoredFrom = identity?.unpublished === true ? sourcesOf(identity) : null;
+  if (identity === null || restoredFrom === null) return null;
+  const answers = new NewMemberAnswers({
+    ...host,
+    clusterId: identity.clusterId,
+    hasData: true,
+    restoredFrom,
+  });
+  host.peerListener.serve((socket) => answers.accept(socket));
+  return answers;
+}
+
+function beginningOf(identity: Identity): NonNullable<TcpPeerTransportOptions['beginning']> {
+  const { origin, token, tokenHash } = identity;
+  return {
+    restoredFrom: sourcesOf(identity) ?? undefined,
+    restoredRevisions: origin && {
+      sourceRevision: origin.sourceRevision,
+      startRevision: origin.startRevision,
+    },
+    tokenHash: token === undefined ? tokenHash : tokenHashOf(token),
+  };
 }
 
 /** The first configuration of an empty log. Null if the member does not found this cluster. */
@@ -200,7 +228,7 @@ function connect(
     logger: logger.child({ component: 'peers' }),
     nameOf: (id) => store.memberAttributes().get(id)?.name ?? founderName(id),
     initialUrls: initialCluster.filter((member) => member.name !== name).map(({ peerUrl }) => peerUrl),
-    restoredFrom: sourcesOf(directory.identity) ?? undefined,
+    beginning: beginningOf(directory.identity),
     startedMembers: () => [...store.memberAttributes().keys()].map(toMemberId),
     admit: async (application) =>
       admitCaller(replica(), application, { links, clock, logger, signal: undefined }),

@@ -11,5 +11,5 @@ export async function recordStart(replica: Replica, configuration: ServerConfigu
     identity.lastStart?.wasListedAlone === true && replica.status().configuration.addresses.length === 1;
   const lastStart = { wasForced, wasListedAlone: isListedAlone || awaitsOthers };
   if (isDeepStrictEqual(lastStart, identity.lastStart)) return;
-  await replica.directory.changeIdentity({ ...identity, lastStart });
+  await replica.directory.changeIdentity((current) => ({ ...current, lastStart }));
 }

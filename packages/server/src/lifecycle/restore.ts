@@ -99,7 +99,7 @@ export async function createDirectory(
   const { dataDir: path, name, memberId, members } = founder;
   const plan = planCluster(source, founder, restoration.bumpRevision);
   const { clusterId, bumpRevision } = plan;
-  const owner = { clusterId, memberId, name, token: founder.initialClusterToken };
+  const owner = { clusterId, memberId, name, token: founder.initialClusterToken, unpublished: true } as const;
   const founding = foundingConfiguration(members);
   let summary: SnapshotSummary | undefined;
   const identity = () => ({ ...owner, ...originOf(source, plan, summary?.revision ?? 0) });

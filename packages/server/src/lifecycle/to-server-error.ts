@@ -7,7 +7,10 @@ import { ServerError, type ServerErrorCode } from '../server-error.ts';
 export function toServerError(error: unknown): unknown {
   if (error instanceof StorageError) return new ServerError(error.code, error.message, error);
   if (error instanceof EngineError) return new ServerError(engineErrors[error.code], error.message, error);
-  if (error instanceof ReplicaError && (error.code === 'inconsistent-data' || error.code === 'removed')) {
+  if (
+    error instanceof ReplicaError &&
+    (error.code === 'inconsistent-data' || error.code === 'removed' || error.code === 'other-history')
+  ) {
     return new ServerError(error.code, error.message, error);
   }
   return error;

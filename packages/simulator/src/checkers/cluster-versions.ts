@@ -36,7 +36,7 @@ const kindsOfVersion2: ReadonlySet<string | undefined> = new Set([
 ]);
 const kindsOfVersion3: ReadonlySet<string | undefined> = new Set(['expireLeases', 'switchNilext']);
 /** The version that ends an upgrade. "The raise" is the one to this version: an earlier release may make its own. */
-export const raisedVersion = 4;
+export const raisedVersion = 5;
 /** The format of a directory whose cluster version was never raised. */
 const commonFormat = 2;
 
@@ -200,6 +200,7 @@ function versionOf(data: Uint8Array): number {
 function versionOfBody(body: Command['body']): number {
   if (body?.$case === 'leaseGrant' && body.leaseGrant.forKeys !== undefined) return 4;
   if (body?.$case === 'raiseVersion') {
+    if (body.raiseVersion.historyStart !== undefined) return 5;
     return Math.max(body.raiseVersion.version, body.raiseVersion.hasDefaultRetention === undefined ? 3 : 4);
   }
   if (body?.$case === 'writeBatch') {
@@ -209,6 +210,7 @@ function versionOfBody(body: Command['body']): number {
     const kinds = new Set(body.txn.success.map(({ request }) => request?.$case));
     if (kinds.has('requestIncrement') || kinds.has('requestPutWithTtl')) return 3;
   }
+  if (body?.$case === 'markTimes') return 4;
   if (kindsOfVersion1.has(body?.$case)) return 1;
   if (kindsOfVersion2.has(body?.$case)) return 2;
   return kindsOfVersion3.has(body?.$case) ? 3 : raisedVersion;

@@ -47,7 +47,6 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'server/src/fronts/http/http-server.ts': [recurs],
   'server/src/fronts/memcached/connection.ts': [recurs],
   'server/src/lifecycle/announce.ts': ['tls'],
-  'server/src/lifecycle/joining/join-cluster.ts': [down],
   'server/src/lifecycle/joining/replace-member.ts': [down, event],
   'server/src/lifecycle/repairing-server.ts': [down, down, down],
   'server/src/network/listen/refusal-log.ts': [recurs],

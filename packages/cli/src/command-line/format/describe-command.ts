@@ -54,8 +54,11 @@ export function describeCommand(command: Command | null): string {
       return `${body.writeBatch.writes.length} writes: ${describeWrites(body.writeBatch.writes)}`;
     case 'putMany':
       return `${body.putMany.keys.length} writes: ${describeWrites(batchedWritesOf(body.putMany))}`;
-    case 'raiseVersion':
-      return `raise the cluster version to ${body.raiseVersion.version}${body.raiseVersion.isNilext ? ', with nilext writes' : ''}`;
+    case 'raiseVersion': {
+      const { version, isNilext, historyStart } = body.raiseVersion;
+      const history = historyStart === undefined ? '' : `, and start history ${historyStart.id.toString(16)}`;
+      return `raise the cluster version to ${version}${isNilext ? ', with nilext writes' : ''}${history}`;
+    }
     case 'markTimes':
       return `mark the times of revisions up to ${body.markTimes.marks.at(-1)?.revision ?? 0}`;
     case 'switchNilext':

@@ -1,10 +1,10 @@
-import { findOwn } from '@quorate/replica/internal';
+import { findOwn, sourcesOf } from '@quorate/replica/internal';
 import { DataDirectory, type FileSystem, inspectLog } from '@quorate/storage';
 import { discardMember } from '@quorate/storage/internal';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
-import { ask, type JoinOptions } from './join-cluster.ts';
+import { ask, type AskOptions } from './ask-member.ts';
 
-export type FalseStartOptions = Pick<JoinOptions, 'links' | 'clock' | 'logger' | 'signal'> & {
+export type FalseStartOptions = Pick<AskOptions, 'links' | 'clock' | 'logger' | 'signal'> & {
   readonly configuration: Pick<
     ServerConfiguration,
     'dataDir' | 'initialCluster' | 'initialClusterState' | 'initialAdvertisePeerUrls'
@@ -19,7 +19,7 @@ const answerTimeoutMs = 2_000;
  * it. When it is then added again and told to join, this deletes that directory.
  *
  * Three conditions make that safe. The directory is unpublished. A committed configuration has another member at this URL
- * that has not run yet, and does not have the directory's member any more. And the directory belongs to that cluster, which
+ * that has not run yet, and does not have the directory's member any more. And the directory belongs to that cluster and history, which
  * has all that it acknowledged, or no leader has written to it: a crash can leave a member unpublished that has served.
  * In every other case, also if nobody answers, the directory stays. Rejects with a StorageError.
  */
@@ -32,10 +32,12 @@ export async function discardFalseStart(options: FalseStartOptions): Promise<voi
   const [peerUrl = ''] = initialAdvertisePeerUrls;
   const others = initialCluster.map((member) => member.peerUrl).filter((url) => url !== peerUrl);
   const answers = await Promise.all(others.map(async (url) => ask(url, options, { answerTimeoutMs })));
-  const isUnused = !(await hasEntriesOfLeader(fileSystem, dataDir));
+  const isUnused = sourcesOf(identity) === null && !(await hasEntriesOfLeader(fileSystem, dataDir));
   const isReplaced = answers.some((answer) => {
     if (!('description' in answer)) return false;
     if (!isUnused && answer.description.clusterId !== identity.clusterId) return false;
+    if (identity.history !== undefined && answer.description.history?.id !== identity.history.id)
+      return false;
     const added = findOwn(answer.description, peerUrl);
     if (added === null || added.isVoter || added.hasStarted) return false;
     return [added.address, ...added.peers].every(({ id }) => id !== identity.memberId);

@@ -97,8 +97,7 @@ function place(
     clock: new SystemClock(),
     logger,
     signal,
-    retryMs: 1,
-    listenMs,
+    limits: { retryMs: 1, listenMs },
   });
 }
 

@@ -1,15 +1,16 @@
-import { advice, adviceOf, logged, setting, type Wording } from '@quorate/protocol/internal';
+import { advice, adviceOf, joinAdvice, logged, setting, type Wording } from '@quorate/protocol/internal';
 import { isError } from '@quorate/protocol/internal/realms';
 import { formatMemberId, type MemberId } from '@quorate/raft';
 import type { Clock, Logger } from '@quorate/replica';
-import { type Admission, findOwn, findPlace, type Joined } from '@quorate/replica/internal';
+import { type Admission, findOwn, findPlace, type Joined, type Place } from '@quorate/replica/internal';
 import type { Identity } from '@quorate/storage';
+import { tokenHashOf } from '../../configuration/cluster-identity.ts';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
 import type { Listener } from '../../network/listen/listener.ts';
 import { NewMemberAnswers } from '../../network/peer/new-member-answers.ts';
 import type { PeerLinks } from '../../network/peer/peer-links.ts';
 import { ServerError } from '../../server-error.ts';
-import { alreadyStarted, type Asked, ask, pause } from './join-cluster.ts';
+import { type Asked, ask, pause } from './ask-member.ts';
 import { applyToPeer } from './peer-admission.ts';
 import { type SecretUse, showsSecret } from './shows-secret.ts';
 
@@ -30,7 +31,7 @@ export type FoundOrJoinOptions = JoiningHooks & {
     'name' | 'clusterId' | 'memberId' | 'initialCluster' | 'initialAdvertisePeerUrls'
   > &
     SecretUse &
-    Partial<Pick<ServerConfiguration, 'initialClusterState'>>;
+    Partial<Pick<ServerConfiguration, 'initialClusterState' | 'initialClusterToken' | 'hasGivenToken'>>;
   /** Set if the directory has data with which the member cannot run. Such a member never founds a cluster. */
   readonly unusable?: { readonly failure: Error; readonly owner: Identity | null };
   /** Other new members ask here. */
@@ -39,72 +40,220 @@ export type FoundOrJoinOptions = JoiningHooks & {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal | undefined;
-  /** The pause between two rounds of questions in milliseconds. Default: 500. */
-  readonly retryMs?: number;
-  /** The time for which the member listens before it founds a cluster, in milliseconds. Default: 3,000. */
-  readonly listenMs?: number;
+  /**
+   * Asked at most once, before the member founds a cluster that no other member runs yet. Resolves within a time limit, with the
+   * error that refuses the start, or null. Default: nothing objects.
+   */
+  readonly objectToFounding?: ((clusterId: bigint) => Promise<ServerError | null>) | undefined;
+  readonly limits?: Partial<JoinLimits>;
 };
 
-const answerTimeoutMs = 2_000;
-/** Running members greet the address of a lost one at least once a second. */
-const defaultListenMs = 3_000;
+/** Times are in milliseconds. */
+type JoinLimits = {
+  readonly answerTimeoutMs: number;
+  /** The pause between two rounds of questions. */
+  readonly retryMs: number;
+  /** For how long the member listens before it founds a cluster. Running members greet a lost one at least once a second. */
+  readonly listenMs: number;
+  /** With the state `new`, for how long it waits for silent founding members. One of them may have been restored. */
+  readonly gatherMs: number;
+  /** With the state `existing`, the rounds after which a member that cannot ask to be added gives up. */
+  readonly roundsMax: number;
+};
+
+const defaultLimits: JoinLimits = {
+  answerTimeoutMs: 2_000,
+  retryMs: 500,
+  listenMs: 3_000,
+  gatherMs: 2_000,
+  roundsMax: 60,
+};
+
+/** A member that refuses to found a cluster answers for so many more rounds, so that the other founders come to refuse too. */
+const refusalRounds = 4;
 /** A member that waits says so again when the reason changes, and after this time, in milliseconds. */
 const reportEveryMs = 60_000;
 
 /**
- * Repeats `findPlace` over the network, without a time limit. Resolves to the member's identity when a running cluster has
- * added it, and to null if it founds one. Members that its list lacks may have data and greet it, so it listens first.
+ * The only way in for a member without usable data: it repeats `findPlace` over the network. Resolves to the member's identity
+ * when it joins a cluster, and to null if it founds one.
  *
- * Rejects with a ServerError: `not-added` or `already-started` if it cannot ask to be added, `clusters-differ`, or
- * `start-cancelled`. Rejects with the failure of unusable data if there is no other member.
+ * Rejects with a ServerError: `not-added`, `already-started` or `cluster-unreachable` if it cannot ask to be added,
+ * `clusters-differ`, `other-history` or `start-cancelled`. Rejects with the objection of `objectToFounding`, or with the failure
+ * of unusable data if there is no other member.
  */
 export async function foundOrJoin(options: FoundOrJoinOptions): Promise<Joined | null> {
   const { configuration, unusable, peerListener, links, clock, signal } = options;
-  const { name, clusterId, initialCluster, initialClusterState, initialAdvertisePeerUrls } = configuration;
-  const [peerUrl = ''] = initialAdvertisePeerUrls;
-  const listed = initialCluster.filter((member) => member.name !== name).map((member) => member.peerUrl);
-  const mayFound = !unusable && initialClusterState !== 'existing' && listed.length < initialCluster.length;
-  const seeker = {
-    name,
-    peerUrl,
-    founder: mayFound ? configuration : null,
-    former: unusable?.owner ?? null,
-    admittedAs: null as MemberId | null,
-    ask: async (url: string) => ask(url, options, { answerTimeoutMs }),
-  };
+  const { clusterId } = configuration;
   using answers = new NewMemberAnswers({ clusterId, hasData: unusable !== undefined, links, clock });
   peerListener.serve((socket) => answers.accept(socket));
-  const listenUntilMs = clock.monotonicMs() + (options.listenMs ?? defaultListenMs);
-  const report = reporter(options);
-  for (let round = 0; ; round += 1) {
-    const hasListened = clock.monotonicMs() >= listenUntilMs;
-    const others = [...new Set([...listed, ...answers.greeters])].filter((url) => url !== peerUrl);
+  const search = new Search(options, answers);
+  for (;;) {
+    const outcome = await search.round();
+    if (outcome !== 'again') return outcome;
+    await pause(clock, search.retryMs, signal);
+  }
+}
+
+/** The rounds of one start, and what they remember. */
+class Search {
+  readonly #options: FoundOrJoinOptions;
+  readonly #answers: NewMemberAnswers;
+  readonly #limits: JoinLimits;
+  readonly #report: (reason: Wording) => void;
+  readonly #startedMs: number;
+  readonly #listed: readonly string[];
+  readonly #mayFound: boolean;
+  /** Without a secret, the states `new` and `existing` are believed. Otherwise the member finds out which holds. */
+  readonly #told: 'new' | 'existing' | null;
+  #round = 0;
+  #admittedAs: MemberId | null = null;
+  /** Undefined until it is asked for. */
+  #objection: ServerError | null | undefined;
+  #refusedInRound = Infinity;
+
+  constructor(options: FoundOrJoinOptions, answers: NewMemberAnswers) {
+    const { configuration, unusable, clock } = options;
+    const { name, initialCluster, initialClusterState: state = 'auto', listenPeerUrls } = configuration;
+    this.#options = options;
+    this.#answers = answers;
+    this.#limits = { ...defaultLimits, ...options.limits };
+    this.#report = reporter(options);
+    this.#startedMs = clock.monotonicMs();
+    // Without a peer URL, a member has nobody to talk to.
+    const isAlone = state !== 'existing' && listenPeerUrls?.length === 0;
+    this.#listed = isAlone
+      ? []
+      : initialCluster.filter((each) => each.name !== name).map((each) => each.peerUrl);
+    this.#mayFound =
+      !unusable && state !== 'existing' && (isAlone || this.#listed.length < initialCluster.length);
+    const told = isAlone ? 'new' : state;
+    this.#told = unusable || showsSecret(configuration) || told === 'auto' ? null : told;
+  }
+
+  /** Founding members that are started together must not lose time. */
+  get retryMs(): number {
+    const { retryMs } = this.#limits;
+    return this.#told === 'new' && !this.#hasWaited('gatherMs') ? retryMs / 10 : retryMs;
+  }
+
+  async round(): Promise<Joined | null | 'again'> {
+    const { configuration, unusable, signal } = this.#options;
+    const [peerUrl = ''] = configuration.initialAdvertisePeerUrls;
+    const hasListened = this.#hasWaited('listenMs');
+    const others = [...new Set([...this.#listed, ...this.#answers.greeters])].filter(
+      (url) => url !== peerUrl,
+    );
+    if (this.#told === 'existing' && others.length === 0) throw nobodyNamed();
     const [own, place] = await Promise.all([
-      seeker.ask(peerUrl),
-      findPlace({ ...seeker, others, heardOf: answers.heardOf }),
+      this.#told === null ? ask(peerUrl, this.#options, this.#limits) : null,
+      this.#findPlace(peerUrl, others),
     ]);
     if (signal?.aborted === true) throw new ServerError('start-cancelled', 'the start was cancelled');
-    if (isTaken(own, answers.id)) {
-      report(`another process runs as this member at ${peerUrl}: stop one of the two`);
-    } else if (unusable !== undefined && others.length === 0) {
-      if (hasListened) throw unusable.failure;
-    } else if (place.kind === 'apply') {
-      const { admission, urls } = place;
-      if (!admitsItself(options)) throw mustBeAdded(admission);
-      try {
-        // The members take turns, because one may be cut off from the leader.
-        seeker.admittedAs = await apply(admission, urls[round % urls.length], answers.id, options);
-      } catch (error) {
-        if (!isError(error)) throw error;
-        report(advice`the cluster cannot add this member yet, will keep trying: ${adviceOf(error)}`);
-      }
-    } else if (place.kind === 'clusters-differ') throw new ServerError(place.kind, place.reason);
-    else if (place.kind === 'wait') report(place.reason);
-    else if (place.kind === 'join' || hasListened) {
-      options.logger.info({ resolved: 'joining' }, `${place.kind}ing the cluster`);
-      return place.kind === 'join' ? place.joined : null;
+    this.#round += 1;
+    if (own !== null && isTaken(own, this.#answers.id)) {
+      return this.#wait(`another process runs as this member at ${peerUrl}: stop one of the two`);
     }
-    await pause(clock, options.retryMs ?? 500, signal);
+    if (unusable !== undefined && others.length === 0) {
+      if (hasListened) throw unusable.failure;
+      return 'again';
+    }
+    switch (place.kind) {
+      case 'join':
+        this.#options.logger.info({ resolved: 'joining' }, 'joining the cluster');
+        return place.joined;
+      case 'found':
+        return this.#found(place, hasListened, others.length === 0);
+      case 'apply':
+        return this.#apply(place);
+      case 'wait':
+        return this.#wait(place.reason);
+      case 'clusters-differ':
+      case 'other-history':
+      case 'not-added':
+        throw new ServerError(place.kind, place.reason);
+    }
+  }
+
+  async #findPlace(peerUrl: string, others: readonly string[]): Promise<Place> {
+    const { configuration, unusable } = this.#options;
+    const { name, hasGivenToken = false, initialClusterToken = '' } = configuration;
+    return findPlace({
+      ...{ name, peerUrl, others, admittedAs: this.#admittedAs, heardOf: this.#answers.heardOf },
+      founder: this.#mayFound ? configuration : null,
+      former: unusable?.owner ?? null,
+      tokenHash: hasGivenToken ? tokenHashOf(initialClusterToken) : undefined,
+      isAddedByOthers: this.#told === 'existing',
+      isToldNew: this.#told === 'new',
+      ask: async (url) => ask(url, this.#options, this.#limits),
+    });
+  }
+
+  async #found(
+    place: Place & { kind: 'found' },
+    hasListened: boolean,
+    isAlone: boolean,
+  ): Promise<null | 'again'> {
+    const { hasBegun, isUnanimous } = place;
+    const isToldNew = this.#told === 'new';
+    if (hasBegun) this.#refusedInRound = Infinity;
+    const objection = hasBegun ? null : await this.#objectionToFounding();
+    if (objection !== null) {
+      if (!isUnanimous) return this.#wait('waiting for the other founding members, which may have data');
+      if (isAlone && (isToldNew || hasListened)) throw objection;
+      if (!isAlone) this.#refusedInRound = Math.min(this.#refusedInRound, this.#round + refusalRounds);
+      if (this.#round >= this.#refusedInRound) throw objection;
+      return 'again';
+    }
+    const mayGoOn = isToldNew ? isUnanimous || hasBegun || this.#hasWaited('gatherMs') : hasListened;
+    if (!mayGoOn) return 'again';
+    if (!isToldNew || this.#hasWaited('gatherMs'))
+      this.#options.logger.info({ resolved: 'joining' }, 'founding the cluster');
+    return null;
+  }
+
+  async #apply({ admission, urls, silent }: Place & { kind: 'apply' }): Promise<'again'> {
+    if (this.#told === 'existing' && admission.replaces === null && silent.length > 0) {
+      return this.#wait(
+        advice`no member that answers knows this one, but another may: ${joinAdvice(silent, '; ')}`,
+      );
+    }
+    if (this.#told !== null || !admitsItself(this.#options)) throw mustBeAdded(admission);
+    try {
+      // The members take turns, because one may be cut off from the leader.
+      const url = urls[(this.#round - 1) % urls.length];
+      this.#admittedAs = await apply(admission, url, this.#answers.id, this.#options);
+    } catch (error) {
+      if (!isError(error)) throw error;
+      this.#report(advice`the cluster cannot add this member yet, will keep trying: ${adviceOf(error)}`);
+    }
+    return 'again';
+  }
+
+  async #wait(reason: Wording): Promise<'again'> {
+    if (this.#told === 'existing' && this.#round >= this.#limits.roundsMax) {
+      throw new ServerError(
+        'cluster-unreachable',
+        advice`no member of the cluster answers, or too few: ${reason}; check the URLs in ${setting('initial-cluster')}, and that the members run`,
+      );
+    }
+    const objection = this.#objection ?? null;
+    if (objection !== null && this.#round >= this.#refusedInRound) throw objection;
+    if (objection !== null) this.#report(advice`${reason}. Otherwise ${adviceOf(objection)}`);
+    else if (this.#told === 'existing') this.#report(advice`cannot join yet, will keep trying: ${reason}`);
+    else this.#report(reason);
+    return 'again';
+  }
+
+  async #objectionToFounding(): Promise<ServerError | null> {
+    const { objectToFounding, configuration } = this.#options;
+    if (this.#objection === undefined)
+      this.#objection = (await objectToFounding?.(configuration.clusterId)) ?? null;
+    return this.#objection;
+  }
+
+  #hasWaited(limit: 'listenMs' | 'gatherMs'): boolean {
+    return this.#options.clock.monotonicMs() - this.#startedMs >= this.#limits[limit];
   }
 }
 
@@ -163,9 +312,22 @@ function isTaken(own: Asked, self: MemberId): boolean {
 }
 
 function mustBeAdded({ name, peerUrl, replaces }: Admission): ServerError {
-  if (replaces !== null) return alreadyStarted(replaces);
+  if (replaces !== null) {
+    const id = formatMemberId(replaces);
+    return new ServerError(
+      'already-started',
+      advice`the member at this URL (${id}) has run before, and its data is not in this data directory: ${{ kind: 'find-data-or-rejoin', id }}`,
+    );
+  }
   return new ServerError(
     'not-added',
-    advice`the cluster runs without ${peerUrl}, or the certificate in ${setting('peer-cert-file')} is not for it: ${{ kind: 'add-member', name, peerUrl }}`,
+    advice`the cluster runs without ${peerUrl}, or the certificate in ${setting('peer-cert-file')} is not for it: ${{ kind: 'add-member', name, peerUrl }} first, or correct ${setting('initial-advertise-peer-urls')}`,
+  );
+}
+
+function nobodyNamed(): ServerError {
+  return new ServerError(
+    'cluster-unreachable',
+    advice`${setting('initial-cluster')} names no other member: to join a cluster, name at least one of its members there`,
   );
 }

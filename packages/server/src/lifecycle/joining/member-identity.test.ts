@@ -19,7 +19,9 @@ function configure(...flags: readonly string[]): ServerConfiguration {
 }
 
 async function identify(configuration: ServerConfiguration, found: Identity | null): Promise<Identity> {
-  return memberIdentity(configuration, found, async () => joined);
+  return memberIdentity(configuration, found, async () =>
+    configuration.initialClusterState === 'new' ? null : joined,
+  );
 }
 
 const three = '--initial-cluster=n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380';

@@ -1,11 +1,10 @@
 import type { Joined } from '@quorate/replica/internal';
 import type { Identity } from '@quorate/storage';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
-import { showsSecret } from './shows-secret.ts';
 
 /**
- * The identity of a member. An existing data directory has it. With a new one, the configuration has it if the member
- * founds a cluster, and `join` returns it if the member joins one. `join` returns null if it founds one after all.
+ * The identity of a member. An existing data directory has it. With a new one, `join` returns it if the member joins a
+ * cluster, and null if it founds one. The configuration has it then.
  *
  * If the directory belongs to another member, this returns the identity from the configuration, and the caller finds
  * the difference. Changes of the cluster since the directory was created do not matter, because the log has them.
@@ -18,10 +17,7 @@ export async function memberIdentity(
   const { name, clusterId, memberId, initialClusterToken: token } = configuration;
   const founded = { clusterId, memberId, name, token };
   if (found === null) {
-    const { initialClusterState: state, listenPeerUrls } = configuration;
-    const founds =
-      state === 'new' ? !showsSecret(configuration) : state === 'auto' && listenPeerUrls.length === 0;
-    const joined = founds ? null : await join();
+    const joined = await join();
     return joined === null ? { ...founded, unpublished: true } : { ...joined, name };
   }
   if (found.name !== name) return founded;

@@ -2,11 +2,11 @@ import { formatMemberId, type MemberId } from '@quorate/raft';
 import { type Replica, ReplicaError } from '@quorate/replica';
 import { admit } from '@quorate/replica/internal';
 import { type Application, inquire, type Verdict } from '../../network/peer/inquiry.ts';
-import { ask, type JoinOptions } from './join-cluster.ts';
+import { ask, type AskOptions } from './ask-member.ts';
 
 // Both sides of an admission at the peer port, which the holders of the cluster secret use.
 
-type Host = Pick<JoinOptions, 'links' | 'clock' | 'logger' | 'signal'>;
+type Host = Pick<AskOptions, 'links' | 'clock' | 'logger' | 'signal'>;
 
 const answerTimeoutMs = 2_000;
 const changeTimeoutMs = 10_000;

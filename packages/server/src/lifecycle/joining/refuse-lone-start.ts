@@ -9,7 +9,7 @@ import { ServerError } from '../../server-error.ts';
 import { wasRecovered } from '../recovery/force-new-cluster.ts';
 import { isForceSpent } from '../recovery/restart-alone.ts';
 import { type FoundOrJoinOptions, reporter } from './found-or-join.ts';
-import { ask, pause } from './join-cluster.ts';
+import { ask, pause } from './ask-member.ts';
 
 type LoneStartOptions = Pick<
   FoundOrJoinOptions,

@@ -27,6 +27,8 @@ export type ForceOptions = {
   readonly fileSystem: FileSystem;
   readonly path: string;
   readonly random: { integer(bound: number): number };
+  /** Where the other members will call this one. Default: where they did. */
+  readonly peerUrls?: readonly string[] | undefined;
   /** The recovery changes nothing unless this resolves to true. */
   readonly confirm: (lost: LostQuorum) => Promise<boolean>;
 };
@@ -49,7 +51,7 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
   try {
     const log = await WriteAheadLog.open({ fileSystem, directory: directory.logDirectory, random });
     try {
-      const configuration = soleMember(log, directory.identity, path);
+      const configuration = soleMember(log, directory.identity, options);
       const snapshots = await SnapshotDirectory.open(fileSystem, directory.snapshotDirectory);
       await expectInstalled(snapshots, log, path);
       const lost = describe(log, directory.identity);
@@ -57,7 +59,8 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
       const clusterId = recoveredClusterId(lost, log.recovered.hardState.term);
       await moveSnapshot(snapshots, clusterId);
       // No peer can have other data of the new cluster, so the directory counts as published.
-      const { unpublished: _, ...identity } = directory.identity;
+      // Its first leader starts another history, in which no entry is lost.
+      const { unpublished: _, history: _history, lostIndex: _lostIndex, ...identity } = directory.identity;
       const origin = { sourceId: identity.clusterId, sourceRevision: 0, startRevision: 0, replaces: [] };
       const lastStart = { wasForced: false, wasListedAlone: false };
       await directory.changeIdentity({ ...identity, clusterId, origin, lastStart });
@@ -102,14 +105,24 @@ function latestConfiguration({ recovered }: WriteAheadLog): Configuration | unde
   return recovered.configurations.at(-1)?.configuration ?? recovered.snapshot?.configuration;
 }
 
-function soleMember(log: WriteAheadLog, { memberId }: Identity, path: string): Configuration {
+function soleMember(
+  log: WriteAheadLog,
+  { memberId }: Identity,
+  { path, peerUrls }: ForceOptions,
+): Configuration {
   const own = latestConfiguration(log)?.addresses.find(({ id }) => id === memberId);
   if (own === undefined) {
     const reason =
       'its log does not name it as a member: it has just joined, or was removed; recover another member';
     throw new StorageError('damaged', `${path}: ${reason}`, { file: path, reason });
   }
-  return { voters: [memberId], outgoingVoters: [], learners: [], learnersNext: [], addresses: [own] };
+  return {
+    voters: [memberId],
+    outgoingVoters: [],
+    learners: [],
+    learnersNext: [],
+    addresses: [{ ...own, peerUrls: peerUrls ?? own.peerUrls }],
+  };
 }
 
 /**

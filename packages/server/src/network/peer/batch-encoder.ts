@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Message } from '@quorate/raft';
+import type { StampedMessage } from '@quorate/replica/internal';
 import { encodeHeader } from './frame.ts';
 import { encodeBatch } from './message-codec.ts';
 
@@ -36,7 +37,7 @@ export class BatchEncoder {
 }
 
 /** Sender and receiver are not encoded, because the connection tells them. */
-function isSameAppend(one: Message, other: Message | undefined): boolean {
+function isSameAppend(one: StampedMessage, other: StampedMessage | undefined): boolean {
   return (
     one.type === 'append-request' &&
     other?.type === 'append-request' &&
@@ -44,6 +45,8 @@ function isSameAppend(one: Message, other: Message | undefined): boolean {
     one.previousIndex === other.previousIndex &&
     one.previousTerm === other.previousTerm &&
     one.commit === other.commit &&
+    one.history === other.history &&
+    one.receiverCommit === other.receiverCommit &&
     one.entries.length === other.entries.length &&
     one.entries.every((entry, at) => entry === other.entries[at])
   );

@@ -7,21 +7,23 @@ import {
   type PeerResponse,
   refuse,
 } from '@quorate/replica';
+import type { StampedRequest } from '@quorate/replica/internal';
 import { decodePayload, MalformedFrame } from './frame.ts';
 import { checkedUrls, configurationFromWire, configurationToWire } from './message-codec.ts';
 
 /** A received call. `request` is null if this release does not know its type. */
-export type ReceivedCall = { readonly id: number; readonly request: PeerRequest | null };
+export type ReceivedCall = { readonly id: number; readonly request: StampedRequest | null };
 
-export function encodeCall(id: number, request: PeerRequest): Uint8Array {
-  return wire.Call.encode({ id, request: requestToWire(request) }).finish();
+export function encodeCall(id: number, request: StampedRequest): Uint8Array {
+  return wire.Call.encode({ id, request: requestToWire(request), history: request.history }).finish();
 }
 
 /** Bytes in what it returns are views of `payload`. Throws `MalformedFrame`. */
 export function decodeCall(payload: Uint8Array): ReceivedCall {
   return decodePayload('call', payload, (bytes) => {
-    const { id, request } = wire.Call.decode(bytes);
-    return { id, request: requestFromWire(request) };
+    const { id, request: encoded, history } = wire.Call.decode(bytes);
+    const request = requestFromWire(encoded);
+    return { id, request: request && history ? { ...request, history } : request };
   });
 }
 

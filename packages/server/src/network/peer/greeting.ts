@@ -3,6 +3,7 @@ import { clusterVersionMax } from '@quorate/kv/internal';
 import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
 import * as wire from '@quorate/protocol/peer';
 import { formatMemberId, type LogIndex, type MemberId, toLogIndex } from '@quorate/raft';
+import { areOfOtherHistories, type HistoryTalk } from '@quorate/replica/internal';
 import { decodePayload } from './frame.ts';
 
 /** The version of the peer protocol. Both sides must have the same one. */
@@ -23,6 +24,8 @@ export type MemberIntroduction = {
   readonly isUnpublished: () => boolean;
   /** The cluster version that a peer must understand. 0 while it was never raised. */
   readonly requiredVersion: () => number;
+  /** Default: histories are not compared. */
+  readonly history?: Pick<HistoryTalk, 'claim' | 'summary'> | undefined;
 };
 
 /** The caller's id and its last configuration, from its Hello. */
@@ -31,6 +34,8 @@ export type Caller = { readonly id: bigint; readonly asOf: LogIndex };
 /** Why a caller was refused. */
 export type Refusal =
   | 'wrong-cluster'
+  /** The caller has the same cluster id, and the data of another history. */
+  | 'other-history'
   | 'wrong-member'
   | 'unsupported-version'
   /** The caller does not understand the cluster version. */
@@ -68,6 +73,7 @@ export function encodeHello(own: MemberIntroduction, to: MemberId, greeting: big
     configurationIndex,
     greeting,
     clusterVersionMax,
+    history: own.history?.claim(),
   }).finish();
 }
 
@@ -96,6 +102,10 @@ export function checkHello(
   }
   if ((hello.clusterVersionMax ?? 0) < own.requiredVersion()) {
     return { accepted: false, refusal: 'too-old', explanation: explainOldPeer(own.requiredVersion()) };
+  }
+  // The members of another history may have other ids, so this comes before all that is said about ids.
+  if (hello.history && own.history && areOfOtherHistories(own.history.claim(), hello.history)) {
+    return { accepted: false, refusal: 'other-history', explanation: 'it has the data of another history' };
   }
   if (hello.to !== own.self) {
     const explanation = advice`it took this member for ${hello.to.toString(16)}, but this is ${formatMemberId(own.self)}; a peer URL in ${setting('initial-cluster')} belongs to the wrong member`;
@@ -132,6 +142,8 @@ export function encodeHelloReply(
     callerHasRun,
     clusterVersionMax,
     requiredVersion,
+    dataSummary: (refusal === 'other-history' ? own.history?.summary() : null) ?? undefined,
+    history: refusal === 'foreign-certificate' ? undefined : own.history?.claim(),
   }).finish();
 }
 
@@ -145,6 +157,8 @@ export type HelloRefusal = {
     | { readonly kind: 'unconfirmed' }
     /** This member is not in the peer's last configuration, which is at this log index. */
     | { readonly kind: 'unknown-member'; readonly asOf: LogIndex }
+    /** The peer has the data of another history, which it describes. */
+    | { readonly kind: 'other-history'; readonly summary: string }
     /** The peer knows that this member has run before, with another data directory. */
     | { readonly kind: 'has-run-before' };
 };
@@ -156,6 +170,18 @@ export function checkHelloReply(
   expected: MemberId,
 ): HelloRefusal | null {
   const reply = decodePayload('hello-reply', payload, (bytes) => wire.HelloReply.decode(bytes));
+  // This member may have learned its id since the Hello. The next attempt then gets the peer's summary.
+  const isOfCluster = reply.clusterId === own.clusterId;
+  if (
+    isOfCluster &&
+    reply.history &&
+    own.history &&
+    areOfOtherHistories(own.history.claim(), reply.history)
+  ) {
+    const summary = reply.dataSummary?.replaceAll(/\p{Cc}/gu, ' ');
+    if (summary === undefined) return { message: explainOtherHistory, reason: { kind: 'unconfirmed' } };
+    return { message: `${explainOtherHistory}: ${summary}`, reason: { kind: 'other-history', summary } };
+  }
   const message = explainReply(reply, own, expected);
   if (message === null) {
     if (!reply.callerHasRun || !own.isUnpublished()) return null;
@@ -163,9 +189,7 @@ export function checkHelloReply(
     return { message: known, reason: { kind: 'has-run-before' } };
   }
   const isUnknown =
-    reply.status === wire.HelloReply_Status.UNKNOWN_SENDER &&
-    reply.clusterId === own.clusterId &&
-    reply.memberId === expected;
+    reply.status === wire.HelloReply_Status.UNKNOWN_SENDER && isOfCluster && reply.memberId === expected;
   if (reply.status === wire.HelloReply_Status.UNCONFIRMED)
     return { message, reason: { kind: 'unconfirmed' } };
   if (!isUnknown) return { message, reason: { kind: 'incompatible' } };
@@ -197,10 +221,14 @@ function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected:
       return advice`it cannot reach this member at its peer URL to confirm the connection; see ${{ kind: 'list-members' }} for the URL`;
     case wire.HelloReply_Status.FOREIGN_CERTIFICATE:
       return explainForeignCertificate;
+    case wire.HelloReply_Status.OTHER_HISTORY:
+      return explainOtherHistory;
     case wire.HelloReply_Status.UNSPECIFIED:
       return 'it refused without a reason';
   }
 }
+
+const explainOtherHistory = 'it has the data of another history';
 
 function explainOldPeer(requiredVersion: number): string {
   return `its release is too old for this cluster, which has version ${requiredVersion}; upgrade it`;
@@ -214,6 +242,7 @@ export const explainForeignCertificate: Advice = advice`it knows no member for w
 
 const statusOfRefusal: Readonly<Record<Refusal, wire.HelloReply_Status>> = {
   'wrong-cluster': wire.HelloReply_Status.WRONG_CLUSTER,
+  'other-history': wire.HelloReply_Status.OTHER_HISTORY,
   'wrong-member': wire.HelloReply_Status.WRONG_MEMBER,
   'unsupported-version': wire.HelloReply_Status.UNSUPPORTED_VERSION,
   'too-old': wire.HelloReply_Status.UNSUPPORTED_VERSION,

@@ -94,7 +94,12 @@ export function encodeDescription(description: ClusterDescription): Uint8Array {
     incomplete: isIncomplete,
     admittedAs: description.admittedAs,
     refusal: description.refusal,
-    restored: description.restoredFrom && { sources: [...description.restoredFrom] },
+    restored: description.restoredFrom && {
+      sources: [...description.restoredFrom],
+      ...description.restoredRevisions,
+    },
+    history: description.history,
+    tokenHash: description.tokenHash,
   }).finish();
 }
 
@@ -109,7 +114,8 @@ function decodeDescription(payload: Uint8Array): ClusterDescription {
         `it speaks version ${reply.protocolVersion} of the peer protocol, this member speaks version ${peerProtocolVersion}; run the same release`,
       );
     }
-    const { clusterId, configuration } = reply;
+    const { clusterId, configuration, history, tokenHash } = reply;
+    const { sourceRevision, startRevision } = reply.restored ?? {};
     const settled =
       configuration === undefined
         ? null
@@ -125,6 +131,10 @@ function decodeDescription(payload: Uint8Array): ClusterDescription {
       isOwnGreeting: reply.ownGreeting ?? null,
       isIncomplete: reply.incomplete,
       ...(reply.restored && { restoredFrom: reply.restored.sources }),
+      ...(sourceRevision !== undefined &&
+        startRevision !== undefined && { restoredRevisions: { sourceRevision, startRevision } }),
+      ...(history && { history }),
+      ...(tokenHash !== undefined && { tokenHash }),
       ...(reply.admittedAs !== undefined && { admittedAs: toMemberId(reply.admittedAs) }),
       ...(reply.refusal !== undefined && { refusal: reply.refusal }),
     };

@@ -10,6 +10,7 @@ import {
   toMemberId,
   toTerm,
 } from '@quorate/raft';
+import type { StampedMessage } from '@quorate/replica/internal';
 import { MalformedValue } from '../../configuration/configuration-error.ts';
 import { parseUrl } from '../../configuration/network-address.ts';
 import { decodePayload, MalformedFrame } from './frame.ts';
@@ -22,12 +23,18 @@ export function encodeBatch(messages: readonly Message[]): Uint8Array {
 /** Decodes a batch. The data of entries and proposals are views of `payload`. Throws `MalformedFrame`. */
 export function decodeBatch(payload: Uint8Array, from: MemberId, to: MemberId): readonly Message[] {
   return decodePayload('batch', payload, (bytes) => {
-    return wire.Batch.decode(bytes).messages.map((message) => fromWire(message, from, to));
+    return wire.Batch.decode(bytes).messages.map((encoded) => {
+      const message: StampedMessage = fromWire(encoded, from, to);
+      if (encoded.history !== undefined) message.history = encoded.history;
+      if (encoded.receiverCommit !== undefined) message.receiverCommit = encoded.receiverCommit;
+      return message;
+    });
   });
 }
 
-function toWire(message: Message): wire.Message {
-  return { term: message.term, body: bodyToWire(message) };
+function toWire(message: StampedMessage): wire.Message {
+  const { term, history, receiverCommit } = message;
+  return { term, body: bodyToWire(message), history, receiverCommit };
 }
 
 function bodyToWire(message: Message): wire.Message['body'] {

@@ -12,6 +12,8 @@ type NewMemberOptions = {
   readonly clusterId: bigint;
   /** Whether its directory has data, beside which others must not found a cluster. */
   readonly hasData: boolean;
+  /** See `Description`. Default: it has no restored state. */
+  readonly restoredFrom?: readonly bigint[];
   readonly links: PeerLinks;
   readonly clock: Clock;
 };
@@ -31,7 +33,7 @@ export class NewMemberAnswers implements Disposable {
   #heardOf: LogIndex = noIndex;
   #isClosed = false;
 
-  constructor({ clusterId, hasData, links, clock }: NewMemberOptions) {
+  constructor({ clusterId, hasData, restoredFrom, links, clock }: NewMemberOptions) {
     this.#links = links;
     this.#clock = clock;
     this.#reply = encodeDescription({
@@ -41,6 +43,7 @@ export class NewMemberAnswers implements Disposable {
       started: [],
       isOwnGreeting: null,
       isIncomplete: hasData,
+      restoredFrom,
     });
   }
 

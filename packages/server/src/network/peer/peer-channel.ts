@@ -43,6 +43,8 @@ export type PeerChannelOptions = {
   readonly turnedAway: (asOf: LogIndex) => void;
   /** The peer knows that this member has run before, with another data directory. */
   readonly knownBefore: () => void;
+  /** The peer has the data of another history, which it describes. */
+  readonly hasOtherHistory: (summary: string) => void;
   /** The peer has answered a call. */
   readonly answered: (id: number, answer: PeerAnswer) => void;
   /** The connection has ended, so the unanswered calls will get no answer. */
@@ -267,6 +269,9 @@ export class PeerChannel {
         return;
       case 'unknown-member':
         this.#options.turnedAway(reason.asOf);
+        return;
+      case 'other-history':
+        this.#options.hasOtherHistory(reason.summary);
         return;
       case 'has-run-before':
         this.#options.knownBefore();

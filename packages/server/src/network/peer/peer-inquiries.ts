@@ -1,5 +1,6 @@
 import { type LoggedConfiguration, type MemberId, noIndex } from '@quorate/raft';
 import type { Clock, Peer } from '@quorate/replica';
+import { areOfOtherHistories, type HistoryTalk } from '@quorate/replica/internal';
 import { type ClusterDescription, type GreetingQuestion, inquire } from './inquiry.ts';
 import { newGreeting } from './greeting.ts';
 import type { PeerLinks } from './peer-links.ts';
@@ -7,6 +8,7 @@ import type { PeerLinks } from './peer-links.ts';
 export type PeerInquiriesOptions = {
   readonly clusterId: bigint;
   readonly self: MemberId;
+  readonly history: Pick<HistoryTalk, 'claim'> | undefined;
   readonly links: PeerLinks;
   readonly clock: Clock;
   /** The time that a member has to answer, in milliseconds. */
@@ -53,13 +55,15 @@ export class PeerInquiries {
     this.#closing.abort();
   }
 
-  /** Null if no member of this cluster answers there. */
+  /** Null if no member of this cluster and history answers there. */
   async #ask(url: string, question: GreetingQuestion | null): Promise<ClusterDescription | null> {
-    const { links, clock, timeoutMs, clusterId } = this.#options;
+    const { links, clock, timeoutMs, clusterId, history } = this.#options;
     const { signal } = this.#closing;
     try {
       const description = await inquire(url, { links, clock, timeoutMs, signal }, question);
-      return description.clusterId === clusterId ? description : null;
+      const isForeign =
+        history && description.history && areOfOtherHistories(history.claim(), description.history);
+      return description.clusterId === clusterId && isForeign !== true ? description : null;
     } catch {
       return null;
     }

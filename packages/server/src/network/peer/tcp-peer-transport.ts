@@ -21,6 +21,7 @@ import {
   type ResponseTo,
   type Timer,
 } from '@quorate/replica';
+import { type Description, type HistoryTalk, historyTalkOf } from '@quorate/replica/internal';
 import { RefusalLog, remoteOf } from '../listen/refusal-log.ts';
 import { BatchEncoder } from './batch-encoder.ts';
 import type { EndReason } from './framed-socket.ts';
@@ -36,7 +37,7 @@ import { noTraffic, sumOfTraffic, type Traffic } from './traffic.ts';
 import { defaultTransportLimits, type TransportLimits } from './transport-limits.ts';
 
 export type TcpPeerTransportOptions = {
-  readonly own: Omit<MemberIntroduction, 'asOf'>;
+  readonly own: Omit<MemberIntroduction, 'asOf' | 'history'>;
   readonly links: PeerLinks;
   readonly events: PeerEvents;
   readonly clock: Clock;
@@ -52,8 +53,8 @@ export type TcpPeerTransportOptions = {
   readonly initialUrls?: readonly string[];
   /** Answers a caller that holds the cluster secret and asks to become a member. Default: nobody is admitted. */
   readonly admit?: (application: Application) => Promise<Verdict>;
-  /** See `Description`. Default: the cluster was not restored. */
-  readonly restoredFrom?: readonly bigint[] | undefined;
+  /** What joining members are told about the cluster's beginning. Default: nothing. */
+  readonly beginning?: Pick<Description, 'restoredFrom' | 'restoredRevisions' | 'tokenHash'>;
   readonly limits?: TransportLimits;
 };
 
@@ -89,6 +90,7 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #refusals: RefusalLog;
   readonly #calls: PeerCalls;
   readonly #inquiries: PeerInquiries;
+  readonly #history: HistoryTalk | undefined;
   /** Whether this member is asking for the latest configuration, or has asked a short time ago. */
   #isFindingMembers = false;
   #findingPause: Timer | null = null;
@@ -104,8 +106,9 @@ export class TcpPeerTransport implements PeerTransport {
     const { links, clock } = options;
     const { clusterId, self } = options.own;
     const timeoutMs = this.#limits.inquiryTimeoutMs;
+    this.#history = historyTalkOf(options.events) ?? undefined;
     this.#known = new KnownPeers(self, options.initialUrls ?? []);
-    this.#inquiries = new PeerInquiries({ clusterId, self, links, clock, timeoutMs });
+    this.#inquiries = new PeerInquiries({ clusterId, self, links, clock, timeoutMs, history: this.#history });
     this.#calls = new PeerCalls({
       clock: options.clock,
       send: (peer, id, request) => this.#channels.get(peer)?.call(id, request) ?? 'not-connected',
@@ -208,7 +211,8 @@ export class TcpPeerTransport implements PeerTransport {
           clusterId: own.clusterId,
           memberId: own.self,
           settled: this.#settled,
-          restoredFrom: this.#options.restoredFrom,
+          ...this.#options.beginning,
+          history: this.#history?.claim(),
           started: this.#options.startedMembers(),
           isOwnGreeting:
             question && (this.#channels.get(question.from)?.hasGreeted(question.greeting) ?? false),
@@ -278,7 +282,7 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   get #introduction(): MemberIntroduction {
-    return { ...this.#options.own, asOf: this.#asOf };
+    return { ...this.#options.own, asOf: this.#asOf, history: this.#history };
   }
 
   /**
@@ -335,6 +339,7 @@ export class TcpPeerTransport implements PeerTransport {
       },
       turnedAway: (asOf) => this.#options.events.turnedAway(peer.id, asOf),
       knownBefore: () => this.#options.events.knownBefore(peer.id),
+      hasOtherHistory: (summary) => this.#history?.met(peer.id, summary),
       closedByPeer: () => this.#peerClosed(peer.id),
       lost: () => this.#reportUnreachable(peer.id),
       answered: (id, answer) => this.#calls.answered(peer.id, id, answer),

@@ -478,6 +478,8 @@ export type RaiseVersion = {
   isNilext: boolean;
   /** Set when an empty cluster is founded: it compacts old history unless an option says otherwise. */
   hasDefaultRetention?: boolean | undefined;
+  /** Set if the cluster has no history id yet. The version may then be the one that it has already. */
+  historyStart?: HistoryStart | undefined;
 };
 
 export const RaiseVersion: MessageCodec<RaiseVersion> = {
@@ -485,12 +487,13 @@ export const RaiseVersion: MessageCodec<RaiseVersion> = {
     if (message.version !== 0) writer.uint32(8).uint32(message.version);
     if (message.isNilext) writer.uint32(16).bool(message.isNilext);
     if (message.hasDefaultRetention !== undefined) writer.uint32(24).bool(message.hasDefaultRetention);
+    if (message.historyStart !== undefined) HistoryStart.encode(message.historyStart, writer.uint32(34).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: RaiseVersion = { version: 0, isNilext: false, hasDefaultRetention: undefined };
+    const message: RaiseVersion = { version: 0, isNilext: false, hasDefaultRetention: undefined, historyStart: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -502,6 +505,9 @@ export const RaiseVersion: MessageCodec<RaiseVersion> = {
           break;
         case 24:
           message.hasDefaultRetention = reader.bool();
+          break;
+        case 34:
+          message.historyStart = HistoryStart.decode(reader, reader.uint32());
           break;
         default:
           reader.skip(tag);
@@ -515,9 +521,59 @@ export const RaiseVersion: MessageCodec<RaiseVersion> = {
       version: base.version ?? 0,
       isNilext: base.isNilext ?? false,
       hasDefaultRetention: base.hasDefaultRetention ?? undefined,
+      historyStart: ifPresent(base.historyStart, HistoryStart.create),
     };
   },
   fromPartial: (base) => RaiseVersion.create(base),
+};
+
+/** Gives a history its id. A restored or recovered cluster inherits that of its source, which does not count for it. */
+export type HistoryStart = {
+  /** Random, and not 0. */
+  id: bigint;
+  clusterId: bigint;
+  /** The log index of the entry that has this command. */
+  index: number;
+};
+
+export const HistoryStart: MessageCodec<HistoryStart> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.id !== 0n) writer.uint32(9).fixed64(message.id);
+    if (message.clusterId !== 0n) writer.uint32(17).fixed64(message.clusterId);
+    if (message.index !== 0) writer.uint32(24).uint64(message.index);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: HistoryStart = { id: 0n, clusterId: 0n, index: 0 };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 9:
+          message.id = reader.fixed64();
+          break;
+        case 17:
+          message.clusterId = reader.fixed64();
+          break;
+        case 24:
+          message.index = reader.uint64Number();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      id: ifPresent(base.id, BigInt) ?? 0n,
+      clusterId: ifPresent(base.clusterId, BigInt) ?? 0n,
+      index: base.index ?? 0,
+    };
+  },
+  fromPartial: (base) => HistoryStart.create(base),
 };
 
 /** Says when revisions were the latest, the oldest first. Only a leader appends it, after revisions that have no mark yet. */

@@ -43,6 +43,8 @@ export type Hello = {
   greeting?: bigint | undefined;
   /** The highest cluster version that the caller understands. Absent in releases that announce none. */
   clusterVersionMax?: number | undefined;
+  /** Absent in earlier releases. */
+  history?: HistoryClaim | undefined;
 };
 
 export const Hello: MessageCodec<Hello> = {
@@ -55,12 +57,13 @@ export const Hello: MessageCodec<Hello> = {
     if (message.peerUrl !== '') writer.uint32(50).string(message.peerUrl);
     if (message.greeting !== undefined) writer.uint32(65).fixed64(message.greeting);
     if (message.clusterVersionMax !== undefined) writer.uint32(72).uint32(message.clusterVersionMax);
+    if (message.history !== undefined) HistoryClaim.encode(message.history, writer.uint32(82).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Hello = { protocolVersion: 0, clusterId: 0n, from: 0n, to: 0n, configurationIndex: 0, peerUrl: '', greeting: undefined, clusterVersionMax: undefined };
+    const message: Hello = { protocolVersion: 0, clusterId: 0n, from: 0n, to: 0n, configurationIndex: 0, peerUrl: '', greeting: undefined, clusterVersionMax: undefined, history: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -88,6 +91,9 @@ export const Hello: MessageCodec<Hello> = {
         case 72:
           message.clusterVersionMax = reader.uint32();
           break;
+        case 82:
+          message.history = HistoryClaim.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -105,9 +111,67 @@ export const Hello: MessageCodec<Hello> = {
       peerUrl: base.peerUrl ?? '',
       greeting: ifPresent(base.greeting, BigInt),
       clusterVersionMax: base.clusterVersionMax ?? undefined,
+      history: ifPresent(base.history, HistoryClaim.create),
     };
   },
   fromPartial: (base) => Hello.create(base),
+};
+
+/** What a member knows of the id of its history. */
+export type HistoryClaim = {
+  /** 0 if its log has none. */
+  id: bigint;
+  /** The log index of the entry that has the id. */
+  index: number;
+  /** Whether that entry is known to be committed. */
+  isCommitted: boolean;
+  /** The last committed entry that the member has on its disk. */
+  durableCommit: number;
+};
+
+export const HistoryClaim: MessageCodec<HistoryClaim> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.id !== 0n) writer.uint32(9).fixed64(message.id);
+    if (message.index !== 0) writer.uint32(16).uint64(message.index);
+    if (message.isCommitted) writer.uint32(24).bool(message.isCommitted);
+    if (message.durableCommit !== 0) writer.uint32(32).uint64(message.durableCommit);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: HistoryClaim = { id: 0n, index: 0, isCommitted: false, durableCommit: 0 };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 9:
+          message.id = reader.fixed64();
+          break;
+        case 16:
+          message.index = reader.uint64Number();
+          break;
+        case 24:
+          message.isCommitted = reader.bool();
+          break;
+        case 32:
+          message.durableCommit = reader.uint64Number();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      id: ifPresent(base.id, BigInt) ?? 0n,
+      index: base.index ?? 0,
+      isCommitted: base.isCommitted ?? false,
+      durableCommit: base.durableCommit ?? 0,
+    };
+  },
+  fromPartial: (base) => HistoryClaim.create(base),
 };
 
 export const HelloReply_Status = {
@@ -131,6 +195,8 @@ export const HelloReply_Status = {
    * of the answer to an Inquiry.
    */
   FOREIGN_CERTIFICATE: 8,
+  /** The caller has the same cluster id, and the data of another history. */
+  OTHER_HISTORY: 9,
 } as const;
 export type HelloReply_Status = (typeof HelloReply_Status)[keyof typeof HelloReply_Status];
 export declare namespace HelloReply_Status {
@@ -143,6 +209,7 @@ export declare namespace HelloReply_Status {
   export type ALREADY_CONNECTED = 6;
   export type UNCONFIRMED = 7;
   export type FOREIGN_CERTIFICATE = 8;
+  export type OTHER_HISTORY = 9;
 }
 
 /** The answer to a Hello. Any status except OK ends the connection. */
@@ -159,6 +226,10 @@ export type HelloReply = {
   clusterVersionMax?: number | undefined;
   /** The cluster version that a member must understand. Absent or 0 if it was never raised. */
   requiredVersion?: number | undefined;
+  /** With OTHER_HISTORY: a sentence for people about the answering member's data. Absent while it reads its log. */
+  dataSummary?: string | undefined;
+  /** Absent in earlier releases. */
+  history?: HistoryClaim | undefined;
 };
 
 export const HelloReply: MessageCodec<HelloReply> = {
@@ -171,12 +242,14 @@ export const HelloReply: MessageCodec<HelloReply> = {
     if (message.callerHasRun) writer.uint32(48).bool(message.callerHasRun);
     if (message.clusterVersionMax !== undefined) writer.uint32(56).uint32(message.clusterVersionMax);
     if (message.requiredVersion !== undefined) writer.uint32(64).uint32(message.requiredVersion);
+    if (message.dataSummary !== undefined) writer.uint32(74).string(message.dataSummary);
+    if (message.history !== undefined) HistoryClaim.encode(message.history, writer.uint32(82).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: HelloReply = { status: 0, protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, callerHasRun: false, clusterVersionMax: undefined, requiredVersion: undefined };
+    const message: HelloReply = { status: 0, protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, callerHasRun: false, clusterVersionMax: undefined, requiredVersion: undefined, dataSummary: undefined, history: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -204,6 +277,12 @@ export const HelloReply: MessageCodec<HelloReply> = {
         case 64:
           message.requiredVersion = reader.uint32();
           break;
+        case 74:
+          message.dataSummary = reader.string();
+          break;
+        case 82:
+          message.history = HistoryClaim.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -221,6 +300,8 @@ export const HelloReply: MessageCodec<HelloReply> = {
       callerHasRun: base.callerHasRun ?? false,
       clusterVersionMax: base.clusterVersionMax ?? undefined,
       requiredVersion: base.requiredVersion ?? undefined,
+      dataSummary: base.dataSummary ?? undefined,
+      history: ifPresent(base.history, HistoryClaim.create),
     };
   },
   fromPartial: (base) => HelloReply.create(base),
@@ -376,6 +457,10 @@ export type InquiryReply = {
   refusal?: string | undefined;
   /** Present if the cluster was restored or recovered. */
   restored?: Restoration | undefined;
+  /** Absent in earlier releases, and while the process has no data. */
+  history?: HistoryClaim | undefined;
+  /** A hash of the cluster's initial-cluster-token. Absent if the answering member does not know it. */
+  tokenHash?: bigint | undefined;
 };
 
 export const InquiryReply: MessageCodec<InquiryReply> = {
@@ -396,12 +481,14 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
     if (message.admittedAs !== undefined) writer.uint32(81).fixed64(message.admittedAs);
     if (message.refusal !== undefined) writer.uint32(90).string(message.refusal);
     if (message.restored !== undefined) Restoration.encode(message.restored, writer.uint32(98).fork()).join();
+    if (message.history !== undefined) HistoryClaim.encode(message.history, writer.uint32(106).fork()).join();
+    if (message.tokenHash !== undefined) writer.uint32(113).fixed64(message.tokenHash);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: InquiryReply = { protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, configuration: undefined, started: [], ownGreeting: undefined, incomplete: false, requiredVersion: undefined, admittedAs: undefined, refusal: undefined, restored: undefined };
+    const message: InquiryReply = { protocolVersion: 0, clusterId: 0n, memberId: 0n, configurationIndex: 0, configuration: undefined, started: [], ownGreeting: undefined, incomplete: false, requiredVersion: undefined, admittedAs: undefined, refusal: undefined, restored: undefined, history: undefined, tokenHash: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -444,6 +531,12 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
         case 98:
           message.restored = Restoration.decode(reader, reader.uint32());
           break;
+        case 106:
+          message.history = HistoryClaim.decode(reader, reader.uint32());
+          break;
+        case 113:
+          message.tokenHash = reader.fixed64();
+          break;
         default:
           reader.skip(tag);
       }
@@ -465,6 +558,8 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
       admittedAs: ifPresent(base.admittedAs, BigInt),
       refusal: base.refusal ?? undefined,
       restored: ifPresent(base.restored, Restoration.create),
+      history: ifPresent(base.history, HistoryClaim.create),
+      tokenHash: ifPresent(base.tokenHash, BigInt),
     };
   },
   fromPartial: (base) => InquiryReply.create(base),
@@ -473,6 +568,9 @@ export const InquiryReply: MessageCodec<InquiryReply> = {
 export type Restoration = {
   /** The clusters that the data came from, as far as they are known. */
   sources: bigint[];
+  /** The revision of the restored state before and after the bump. Absent unless the answering member knows them. */
+  sourceRevision?: number | undefined;
+  startRevision?: number | undefined;
 };
 
 export const Restoration: MessageCodec<Restoration> = {
@@ -482,12 +580,14 @@ export const Restoration: MessageCodec<Restoration> = {
       for (const each of message.sources) writer.fixed64(each);
       writer.join();
     }
+    if (message.sourceRevision !== undefined) writer.uint32(16).uint64(message.sourceRevision);
+    if (message.startRevision !== undefined) writer.uint32(24).uint64(message.startRevision);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Restoration = { sources: [] };
+    const message: Restoration = { sources: [], sourceRevision: undefined, startRevision: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -496,6 +596,12 @@ export const Restoration: MessageCodec<Restoration> = {
           break;
         case 10:
           for (const last = reader.packedEnd(); reader.pos < last; ) message.sources.push(reader.fixed64());
+          break;
+        case 16:
+          message.sourceRevision = reader.uint64Number();
+          break;
+        case 24:
+          message.startRevision = reader.uint64Number();
           break;
         default:
           reader.skip(tag);
@@ -507,6 +613,8 @@ export const Restoration: MessageCodec<Restoration> = {
   create(base = {}) {
     return {
       sources: base.sources?.map(BigInt) ?? [],
+      sourceRevision: base.sourceRevision ?? undefined,
+      startRevision: base.startRevision ?? undefined,
     };
   },
   fromPartial: (base) => Restoration.create(base),
@@ -531,6 +639,8 @@ export type Call = {
     | { $case: 'durabilityLog'; durabilityLog: DurabilityLogRequest }
     | { $case: 'report'; report: ReportRequest }
     | undefined;
+  /** Absent in earlier releases. */
+  history?: HistoryClaim | undefined;
 };
 
 export const Call: MessageCodec<Call> = {
@@ -577,12 +687,13 @@ export const Call: MessageCodec<Call> = {
         ReportRequest.encode(message.request.report, writer.uint32(402).fork()).join();
         break;
     }
+    if (message.history !== undefined) HistoryClaim.encode(message.history, writer.uint32(122).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Call = { id: 0, request: undefined };
+    const message: Call = { id: 0, request: undefined, history: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -628,6 +739,9 @@ export const Call: MessageCodec<Call> = {
         case 402:
           message.request = { $case: 'report', report: ReportRequest.decode(reader, reader.uint32()) };
           break;
+        case 122:
+          message.history = HistoryClaim.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -639,6 +753,7 @@ export const Call: MessageCodec<Call> = {
     return {
       id: base.id ?? 0,
       request: createCase(base.request, { ping: PingRequest.create, snapshotOpen: SnapshotOpenRequest.create, snapshotRead: SnapshotReadRequest.create, digest: DigestRequest.create, changeMembership: ChangeMembershipRequest.create, transferLeadership: TransferLeadershipRequest.create, raiseVersion: RaiseVersionRequest.create, condition: ConditionRequest.create, renewLease: RenewLeaseRequest.create, leaseRemaining: LeaseRemainingRequest.create, leaseTimes: LeaseTimesRequest.create, durabilityLog: DurabilityLogRequest.create, report: ReportRequest.create }),
+      history: ifPresent(base.history, HistoryClaim.create),
     };
   },
   fromPartial: (base) => Call.create(base),
@@ -2127,6 +2242,10 @@ export type Message = {
     | { $case: 'forwardedReadResponse'; forwardedReadResponse: ForwardedReadResponse }
     | { $case: 'forwardedReadRefused'; forwardedReadRefused: ForwardedReadRefused }
     | undefined;
+  /** The sender's claim when it made the message. Absent in earlier releases. */
+  history?: HistoryClaim | undefined;
+  /** The last committed entry that the sender knows the receiver to have had on its disk. Absent where the message implies it. */
+  receiverCommit?: number | undefined;
 };
 
 export const Message: MessageCodec<Message> = {
@@ -2182,12 +2301,14 @@ export const Message: MessageCodec<Message> = {
         ForwardedReadRefused.encode(message.body.forwardedReadRefused, writer.uint32(138).fork()).join();
         break;
     }
+    if (message.history !== undefined) HistoryClaim.encode(message.history, writer.uint32(146).fork()).join();
+    if (message.receiverCommit !== undefined) writer.uint32(152).uint64(message.receiverCommit);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Message = { term: 0, body: undefined };
+    const message: Message = { term: 0, body: undefined, history: undefined, receiverCommit: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -2242,6 +2363,12 @@ export const Message: MessageCodec<Message> = {
         case 138:
           message.body = { $case: 'forwardedReadRefused', forwardedReadRefused: ForwardedReadRefused.decode(reader, reader.uint32()) };
           break;
+        case 146:
+          message.history = HistoryClaim.decode(reader, reader.uint32());
+          break;
+        case 152:
+          message.receiverCommit = reader.uint64Number();
+          break;
         default:
           reader.skip(tag);
       }
@@ -2253,6 +2380,8 @@ export const Message: MessageCodec<Message> = {
     return {
       term: base.term ?? 0,
       body: createCase(base.body, { preVoteRequest: CampaignRequest.create, preVoteResponse: CampaignResponse.create, voteRequest: CampaignRequest.create, voteResponse: CampaignResponse.create, appendRequest: AppendRequest.create, appendResponse: AppendResponse.create, heartbeatRequest: HeartbeatRequest.create, heartbeatResponse: HeartbeatResponse.create, snapshotRequest: SnapshotRequest.create, snapshotResponse: SnapshotResponse.create, timeoutNow: TimeoutNow.create, forwardedProposals: ForwardedProposals.create, proposalsRefused: ProposalsRefused.create, forwardedRead: ForwardedRead.create, forwardedReadResponse: ForwardedReadResponse.create, forwardedReadRefused: ForwardedReadRefused.create }),
+      history: ifPresent(base.history, HistoryClaim.create),
+      receiverCommit: base.receiverCommit ?? undefined,
     };
   },
   fromPartial: (base) => Message.create(base),

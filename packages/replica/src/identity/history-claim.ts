@@ -1,0 +1,64 @@
+import type { Message } from '@quorate/raft';
+import type { PeerRequest } from '../peers/peer-call.ts';
+
+/**
+ * What a member knows of the id of its history. Raft assumes that entries with equal index and term are equal (section 5.3),
+ * which holds only among members of one history: see DESIGN.md, "Histories".
+ */
+export type HistoryClaim = {
+  /** 0n if its log has none. */
+  readonly id: bigint;
+  /** The log index of the entry that has the id; 0 without one. */
+  readonly index: number;
+  /** Whether that entry is known to be committed. Until then, a later leader may replace it. */
+  readonly isCommitted: boolean;
+  /** The last committed entry that the member has on its disk. */
+  readonly durableCommit: number;
+};
+
+/** A message between members. Those of earlier releases have neither field. */
+export type StampedMessage = Message & {
+  /** The sender's claim when it made the message. */
+  history?: HistoryClaim | undefined;
+  /** The last committed entry that the sender knows the receiver to have had on its disk. */
+  receiverCommit?: number | undefined;
+};
+
+/** A request between members. One of an earlier release has no claim. */
+export type StampedRequest = PeerRequest & { readonly history?: HistoryClaim | undefined };
+
+/** The claim of a member that knows only what its identity file says. */
+export function claimOf(start: Pick<HistoryClaim, 'id' | 'index'> | null | undefined): HistoryClaim {
+  const { id = 0n, index = 0 } = start ?? {};
+  return { id, index, isCommitted: id !== 0n, durableCommit: 0 };
+}
+
+/** Whether two members cannot belong to one history. The claims may be of any age, because commitment is final. */
+export function areOfOtherHistories(one: HistoryClaim, other: HistoryClaim): boolean {
+  return one.id !== other.id && (excludes(one, other) || excludes(other, one));
+}
+
+/** A member of the same history has no other committed id, and has this one once it has committed the entry at its index. */
+function excludes(claim: HistoryClaim, other: HistoryClaim): boolean {
+  return claim.isCommitted && (other.isCommitted || other.durableCommit >= claim.index);
+}
+
+/**
+ * Whether a leader's message would join two logs that differ in their ids. Logs of one history that agree in the term of an
+ * entry are equal up to it (Raft, section 5.3), so they have the same id if either has one up to there. `termAt` is of the
+ * receiver's log, whose id is not committed.
+ */
+export function wouldSplice(
+  message: Message,
+  sender: HistoryClaim,
+  own: HistoryClaim,
+  termAt: (index: number) => number | null,
+): boolean {
+  if (sender.id === own.id) return false;
+  const firstIndex = Math.min(...[sender, own].filter(({ id }) => id !== 0n).map(({ index }) => index));
+  const agrees = ({ index, term }: { readonly index: number; readonly term: number }): boolean =>
+    index >= firstIndex && termAt(index) === term;
+  if (message.type === 'snapshot-request') return agrees(message.snapshot);
+  if (message.type !== 'append-request') return false;
+  return agrees({ index: message.previousIndex, term: message.previousTerm }) || message.entries.some(agrees);
+}

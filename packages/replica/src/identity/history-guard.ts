@@ -1,0 +1,166 @@
+import { logged, type Wording } from '@quorate/protocol/internal';
+import {
+  type Input,
+  type MemberId,
+  membersOf,
+  type Message,
+  type MonotonicMs,
+  type Output,
+  toLogIndex,
+} from '@quorate/raft';
+import type { Driver } from '../driver/driver.ts';
+import type { Feature } from '../driver/feature.ts';
+import { PeerCallError } from '../peers/peer-call.ts';
+import { ReplicaError } from '../replica-error.ts';
+import { explainHistories } from './explain-histories.ts';
+import { areOfOtherHistories, type StampedMessage, wouldSplice } from './history-claim.ts';
+import type { OwnHistory } from './own-history.ts';
+
+/** For so many election timeouts, a member that has met another history waits for its first leader. */
+const leaderlessTimeouts = 5;
+
+/** The messages by which the sender could come to decide what the receiver's log has. */
+const claimsToLead: ReadonlySet<Message['type']> = new Set([
+  'pre-vote-request',
+  'vote-request',
+  'append-request',
+  'heartbeat-request',
+  'snapshot-request',
+  'timeout-now',
+]);
+
+/**
+ * Keeps the messages of other histories from the core, and stops a member that is left without peers of its own history.
+ * DESIGN.md, "Histories", has the rules.
+ */
+export class HistoryGuard implements Feature {
+  readonly #driver: Driver;
+  readonly #own: OwnHistory;
+  /** The peers that have another history, each with a summary of its data, or null while this member asks for that. */
+  readonly #foreign = new Map<MemberId, string | null>();
+  #foreignSinceMs: MonotonicMs = 0;
+  #hasHadLeader = false;
+  #isRecorded: boolean;
+
+  constructor(driver: Driver, own: OwnHistory) {
+    this.#driver = driver;
+    this.#own = own;
+    const directory = driver.options.data?.directory;
+    this.#isRecorded = directory === undefined || directory.identity.history !== undefined;
+  }
+
+  /** See `HistoryTalk.met`. */
+  met(peer: MemberId, summary: string): void {
+    if (this.#driver.isStopped || this.#foreign.get(peer) === summary) return;
+    const isNews = (this.#foreign.get(peer) ?? null) === null;
+    this.#note(peer, summary);
+    if (!isNews) return;
+    const name = this.#driver.nameOf(peer);
+    const message = `${name} has the data of another history, and takes no part in this cluster: it has ${summary}; this member has ${this.#own.summary() ?? 'not read its log yet'}. The log of ${name} says how to keep either`;
+    this.#driver.logger.error(...logged({ standing: standingOf(peer) }, message));
+  }
+
+  drops(message: StampedMessage): boolean {
+    const { history: sender, from } = message;
+    if (sender === undefined) return false;
+    const own = this.#own.claim;
+    if (sender.id === own.id) {
+      if (this.#foreign.size > 0) this.#forget(from);
+      return false;
+    }
+    const termAt = (index: number): number | null => this.#driver.core.termAt(toLogIndex(index));
+    if (areOfOtherHistories(own, sender) || (!own.isCommitted && wouldSplice(message, sender, own, termAt))) {
+      this.#suspect(from);
+      return true;
+    }
+    // The sender lacks a committed entry, so in this history it cannot be elected, or was deposed (Raft, section 5.4.1).
+    return own.isCommitted && claimsToLead.has(message.type);
+  }
+
+  /** The core refuses a leader whose log contradicts committed entries. Those of a member without an id can be another bootstrap's. */
+  refused({ type, from, history }: StampedMessage): void {
+    const hasEntries = type === 'append-request' || type === 'snapshot-request';
+    if (hasEntries && history?.isCommitted === true && history.id !== this.#own.claim.id) this.#suspect(from);
+  }
+
+  stamps(input: Input, output: Output): void {
+    this.#own.stepped(this.#driver.core, input, output);
+    const { claim } = this.#own;
+    for (const message of output.messages) (message as StampedMessage).history = claim;
+    for (const message of output.messagesAfterPersist) (message as StampedMessage).history = claim;
+    if (claim.isCommitted && !this.#isRecorded) this.#record();
+  }
+
+  ticked(nowMs: MonotonicMs): void {
+    const { core, electionTimeoutMs } = this.#driver;
+    this.#hasHadLeader ||= core.leader !== null;
+    if (this.#foreign.size === 0) return;
+    const members = core.configurations.flatMap(({ configuration }) => membersOf(configuration));
+    // A joining member has no configuration yet.
+    if (members.length > 0)
+      for (const peer of this.#foreign.keys()) if (!members.includes(peer)) this.#forget(peer);
+    if (this.#foreign.size === 0 || core.leader !== null) return;
+    const { voters } = core.configuration;
+    const isOutvoted =
+      voters.length > 0 && voters.filter((id) => this.#foreign.has(id)).length * 2 >= voters.length;
+    const isOverdue =
+      !this.#hasHadLeader && nowMs - this.#foreignSinceMs >= leaderlessTimeouts * electionTimeoutMs;
+    const explanation = isOutvoted || isOverdue ? this.#explain() : null;
+    if (explanation !== null) this.#driver.fail(new ReplicaError('other-history', explanation));
+  }
+
+  /**
+   * Writes the id to the identity file before the entries of this step, which this member then acknowledges. The log's own
+   * commit index reaches the disk later, and after a crash the id would look like one that a leader may replace.
+   */
+  #record(): void {
+    this.#isRecorded = true;
+    const { persister, options } = this.#driver;
+    const { id, index } = this.#own.claim;
+    const write = async (): Promise<void> =>
+      options.data?.directory.changeIdentity((identity) => ({ ...identity, history: { id, index } }));
+    persister.exclusive(write).catch((error: unknown) => {
+      if (!this.#driver.isStopped) this.#driver.fail(error);
+    });
+  }
+
+  /** Notes a peer whose message shows another history. It refuses any call, and describes its data in the refusal. */
+  #suspect(peer: MemberId): void {
+    if (this.#foreign.has(peer)) return;
+    this.#note(peer, null);
+    const { clock, electionTimeoutMs } = this.#driver;
+    const describe = (error: unknown): void => {
+      const refusal = error instanceof PeerCallError ? error.refusal : null;
+      const summary = refusal?.code === 'other-history' ? refusal.message : 'another history';
+      if (this.#foreign.has(peer)) this.met(peer, summary);
+    };
+    const call = { deadlineMs: clock.monotonicMs() + electionTimeoutMs };
+    this.#driver.callPeer(peer, { type: 'ping' }, call).then(describe, describe);
+  }
+
+  #note(peer: MemberId, summary: string | null): void {
+    if (this.#foreign.size === 0) this.#foreignSinceMs = this.#driver.clock.monotonicMs();
+    this.#foreign.set(peer, summary);
+  }
+
+  #forget(peer: MemberId): void {
+    if (!this.#foreign.delete(peer)) return;
+    const message = `${this.#driver.nameOf(peer)} is no longer a member with another history`;
+    this.#driver.logger.info({ resolved: standingOf(peer) }, message);
+  }
+
+  /** Null while a summary is still to come. */
+  #explain(): Wording | null {
+    const own = this.#own.summary();
+    const others = [...this.#foreign].flatMap(([peer, summary]) =>
+      summary === null ? [] : [{ holder: this.#driver.nameOf(peer), summary }],
+    );
+    if (own === null || others.length < this.#foreign.size) return null;
+    const holder = this.#driver.options.data?.directory.path ?? 'this member';
+    return explainHistories({ holder, summary: own }, others);
+  }
+}
+
+function standingOf(peer: MemberId): string {
+  return `history-${peer.toString(16)}`;
+}

@@ -1,0 +1,138 @@
+import type { Store } from '@quorate/kv';
+import { historyStartIn } from '@quorate/kv/internal';
+import { type Entry, type Input, type Output, type RaftCore, toLogIndex } from '@quorate/raft';
+import type { ReplicaOptions } from '../options/replica-options.ts';
+import { ReplicaError } from '../replica-error.ts';
+import { claimOf, type HistoryClaim } from './history-claim.ts';
+
+type Start = Pick<HistoryClaim, 'id' | 'index'>;
+type Parts = Pick<ReplicaOptions, 'clusterId' | 'data' | 'store' | 'log'>;
+
+const readMaxBytes = 4 * 1024 * 1024;
+
+/** The start of this cluster's history, as far as the store has applied the log. */
+export function appliedHistory({ versions }: Pick<Store, 'versions'>, clusterId: bigint): Start | null {
+  const start = versions.historyStart;
+  return start?.clusterId === clusterId ? { id: start.id, index: start.index } : null;
+}
+
+/** Follows the id of this member's history through its identity file, its state machine and its log. */
+export class OwnHistory {
+  readonly #parts: Parts;
+  /** Null while the state machine is being restored. */
+  #core: RaftCore | null = null;
+  /** The first start in the log, or the committed one. */
+  #start: Start | null;
+  #isCommitted: boolean;
+  /** The commit index at the member's start. The store must reach it before it shows all that the disk has. */
+  #recoveredCommit = Infinity;
+  #claim: HistoryClaim;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+    this.#start = parts.data?.directory.identity.history ?? appliedHistory(parts.store, parts.clusterId);
+    this.#isCommitted = this.#start !== null;
+    this.#claim = claimOf(this.#start);
+  }
+
+  /** The same object until something changes. */
+  get claim(): HistoryClaim {
+    return this.#claim;
+  }
+
+  /**
+   * Looks for the id in the entries that are not applied yet. Call it before the first step of the core. Rejects with a
+   * StorageError, or with `other-history` if the parts of the data directory are of two histories.
+   */
+  async restore(core: RaftCore): Promise<void> {
+    const { store, log, clusterId, data } = this.#parts;
+    const applied = appliedHistory(store, clusterId);
+    if (applied !== null && this.#start !== null && applied.id !== this.#start.id) {
+      throw new ReplicaError(
+        'other-history',
+        `${data?.directory.path ?? 'the data directory'} belongs to history ${this.#start.id.toString(16)}, and its state machine to history ${applied.id.toString(16)}: put back the files of one directory. Nothing was changed`,
+      );
+    }
+    if (applied !== null) this.#commit(applied);
+    for (let next = store.appliedIndex + 1; this.#start === null && next <= log.lastIndex; ) {
+      const entries = await log.read(toLogIndex(next), log.lastIndex, readMaxBytes);
+      this.#appended(entries);
+      next += entries.length;
+    }
+    this.#core = core;
+    this.#recoveredCommit = core.commit;
+    this.#update(core);
+  }
+
+  /** Call it after each step of the core. */
+  stepped(core: RaftCore, input: Input, { persist }: Output): void {
+    if (!this.#isCommitted) {
+      if (input.type === 'snapshot-installed') this.#installed(core, input.snapshot.index);
+      if (persist !== null) this.#appended(persist.entries);
+    }
+    this.#update(core);
+  }
+
+  /** A sentence by which an operator recognizes the data. Null until the store has applied what the disk had at the start. */
+  summary(): string | null {
+    const { store } = this.#parts;
+    if (this.#core === null || store.isInstalling || store.appliedIndex < this.#recoveredCommit) return null;
+    const { id, isCommitted } = this.#claim;
+    const marks = store.times.marks.filter(({ revision }) => revision > 1);
+    const [first, last] = [marks[0], marks.at(-1)];
+    const lastWrite = marks.find(({ revision }) => revision === last?.revision);
+    const isLater = (last?.revision ?? 0) < store.revision;
+    const writes =
+      first === undefined || lastWrite === undefined
+        ? 'first write and last write undated'
+        : `first write ${dateOf(first)}, last write ${isLater ? 'after ' : ''}${dateOf(lastWrite)}`;
+    const keys = store.sizes.existingKeys;
+    const unapplied = this.#core.state.log.lastIndex - store.appliedIndex;
+    return [
+      isCommitted ? `history ${id.toString(16)}` : 'a history without an id',
+      `${keys} ${keys === 1 ? 'key' : 'keys'}`,
+      `revision ${store.revision}`,
+      store.revision === 1 ? 'no write' : writes,
+      ...(unapplied > 0
+        ? [`and ${unapplied} later ${unapplied === 1 ? 'entry' : 'entries'} in its log`]
+        : []),
+    ].join(', ');
+  }
+
+  #appended(entries: readonly Entry[]): void {
+    // Entries replace those from their first index on.
+    if ((entries[0]?.index ?? Infinity) <= (this.#start?.index ?? 0)) this.#start = null;
+    for (const entry of entries) {
+      if (this.#start !== null) return;
+      const start = entry.kind === 'command' ? historyStartIn(entry.data) : null;
+      if (start?.clusterId === this.#parts.clusterId) this.#start = { id: start.id, index: start.index };
+    }
+  }
+
+  #installed(core: RaftCore, index: number): void {
+    const applied = appliedHistory(this.#parts.store, this.#parts.clusterId);
+    const startIndex = this.#start?.index ?? 0;
+    if (applied !== null) this.#commit(applied);
+    else if (startIndex <= index || startIndex > core.state.log.lastIndex) this.#start = null;
+  }
+
+  #commit(start: Start): void {
+    this.#start = start;
+    this.#isCommitted = true;
+  }
+
+  #update({ commit, state }: RaftCore): void {
+    const { id, index } = this.#start ?? noStart;
+    const isCommitted = (this.#isCommitted ||= id !== 0n && commit >= index);
+    const durableCommit = Math.min(commit, state.persistence.durableIndex);
+    const known = this.#claim;
+    if (known.durableCommit === durableCommit && known.isCommitted === isCommitted && known.id === id) return;
+    this.#claim = { id, index, isCommitted, durableCommit };
+  }
+}
+
+const noStart: Start = { id: 0n, index: 0 };
+
+function dateOf({ dateMs }: { readonly dateMs: number }): string {
+  return new Date(dateMs).toISOString().replace(/\.\d+Z$/, 'Z');
+}

@@ -1,0 +1,110 @@
+import { advice, carryAdvice, type Wording } from '@quorate/protocol/internal';
+import {
+  formatMemberId,
+  type Input,
+  type LogIndex,
+  type MemberId,
+  type Message,
+  type Output,
+  toLogIndex,
+} from '@quorate/raft';
+import { type DataDirectory, StorageError } from '@quorate/storage';
+import type { Driver } from '../driver/driver.ts';
+import type { Feature } from '../driver/feature.ts';
+import type { PeerEvents } from '../peers/peer-transport.ts';
+import type { HistoryClaim, StampedMessage } from './history-claim.ts';
+import type { OwnHistory } from './own-history.ts';
+
+/** No cluster has so many members. The claims of removed ones go when there are more. */
+const peersMax = 64;
+
+/**
+ * Notices that this member's disk was set back, as to a snapshot of its virtual machine. It has forgotten entries and maybe
+ * votes (Raft, figure 2: "persistent state"), so it is treated like a member with a damaged log. Each member remembers how far
+ * its peers have had the committed entries on their disks, and tells them in its messages.
+ */
+export class RollbackGuard implements Feature {
+  readonly #driver: Driver;
+  readonly #own: OwnHistory;
+  readonly #membership: Pick<PeerEvents, 'knownBefore'>;
+  /** The claim with the highest `durableCommit` from each peer. */
+  readonly #heard = new Map<MemberId, HistoryClaim>();
+  /** Writes the loss to the identity file, and then stops the member. */
+  #stopping: Promise<void> | null = null;
+
+  constructor(driver: Driver, own: OwnHistory, membership: Pick<PeerEvents, 'knownBefore'>) {
+    this.#driver = driver;
+    this.#own = own;
+    this.#membership = membership;
+  }
+
+  /** The history guard comes first, so the message is of this member's history. */
+  drops(message: StampedMessage): boolean {
+    if (this.#stopping !== null) return true;
+    const { from, history, receiverCommit = 0 } = message;
+    if (receiverCommit > this.#driver.core.state.log.lastIndex) {
+      this.#lose(from, toLogIndex(receiverCommit));
+      return true;
+    }
+    const known = this.#heard.get(from);
+    if (history !== undefined && (history.id !== known?.id || history.durableCommit > known.durableCommit)) {
+      if (known === undefined && this.#heard.size >= peersMax) this.#heard.clear();
+      // A late message must not replace the claim of a member that knows the id.
+      if (known?.id !== this.#own.claim.id || history.id === known.id) this.#heard.set(from, history);
+    }
+    return false;
+  }
+
+  stamps(_input: Input, { messages, messagesAfterPersist }: Output): void {
+    for (const message of messages) this.#stamp(message);
+    for (const message of messagesAfterPersist) this.#stamp(message);
+  }
+
+  async close(): Promise<void> {
+    await this.#stopping;
+  }
+
+  #stamp(message: StampedMessage): void {
+    const heard = this.#heard.get(message.to);
+    const told = heard?.id === this.#own.claim.id ? heard.durableCommit : 0;
+    // The commit index in a heartbeat is at most what the receiver has acknowledged.
+    const hadIndex = message.type === 'heartbeat-request' ? Math.max(told, message.commit) : told;
+    if (hadIndex > impliedIndex(message)) message.receiverCommit = hadIndex;
+  }
+
+  #lose(witness: MemberId, lostIndex: LogIndex): void {
+    const { options, core } = this.#driver;
+    const directory = options.data?.directory;
+    // The directory is new, so the member has run with another one.
+    if (directory?.identity.unpublished === true) return this.#membership.knownBefore(witness);
+    const { memberId } = options;
+    const [peerUrl = 'URL'] = core.configuration.addresses.find(({ id }) => id === memberId)?.peerUrls ?? [];
+    const name = this.#driver.nameOf(memberId);
+    const remedy = advice`. ${{ kind: 'replace-member', id: formatMemberId(memberId), name, peerUrl }}`;
+    const stop = (error: unknown): void => this.#driver.fail(error);
+    // Without the record, a later leader would take the member for one that is only behind.
+    const recorded = directory?.changeIdentity((identity) => ({ ...identity, lostIndex }));
+    this.#stopping = Promise.resolve(recorded).then(
+      () => stop(rolledBack(directory, lostIndex, remedy)),
+      stop,
+    );
+  }
+}
+
+/** A receiver without the previous entry rejects an append. Leaving the field out lets all followers get the same bytes. */
+function impliedIndex(message: Message): number {
+  return message.type === 'append-request' ? message.previousIndex : 0;
+}
+
+/** Throws a StorageError `damaged` if an earlier run has found that the directory was set back. */
+export function refuseRolledBack(directory: DataDirectory | undefined): void {
+  const lostIndex = directory?.identity.lostIndex;
+  if (lostIndex !== undefined) throw rolledBack(directory, lostIndex, '');
+}
+
+function rolledBack(directory: DataDirectory | undefined, lostIndex: number, remedy: Wording): StorageError {
+  const file = directory?.logDirectory ?? 'the log';
+  const reason = `it had entry ${lostIndex}, and has lost it: the disk was set back to an earlier state, such as a snapshot of a virtual machine`;
+  const message = advice`${file} is damaged: ${reason}. The member must not run with this data${remedy}`;
+  return carryAdvice(new StorageError('damaged', String(message), { file, reason }), message);
+}
