@@ -10,11 +10,12 @@ import {
 import type { WriteAheadLog } from '@quorate/storage';
 import { ReplicaError } from '../replica-error.ts';
 import type { ReplicaOptions } from '../options/replica-options.ts';
+import { sourcesOf } from '../sources-of.ts';
 import { restoreState, type RestoreStateOptions } from './restore-state.ts';
 
 /** The part of the options from which the core is restored. */
 export type RestoreOptions = RestoreStateOptions &
-  Pick<ReplicaOptions, 'founding' | 'joinedAt' | 'random' | 'raft' | 'tickMs'>;
+  Pick<ReplicaOptions, 'data' | 'founding' | 'joinedAt' | 'random' | 'raft' | 'tickMs'>;
 
 /**
  * Restores the core from the log and the state machine. Rejects with `inconsistent-data` if the two do not belong
@@ -26,7 +27,9 @@ export async function restoreCore(options: RestoreOptions): Promise<RaftCore> {
   const recovered = replacement === null ? log.recovered : emptyLogAfter(replacement, log.recovered);
   checkTogether(recovered, store);
   const isNew = recovered.lastIndex === 0 && options.joinedAt === undefined;
-  const logged = isNew ? await foundLog(log, options.founding) : loggedState(recovered);
+  const logged = isNew
+    ? await foundLog(log, options.founding)
+    : await withoutRestoredEntry(loggedState(recovered), options);
   const applied = toLogIndex(store.appliedIndex);
   return RaftCore.create(
     {
@@ -82,6 +85,26 @@ type LoggedState = Omit<RestoredState, 'applied'>;
 function loggedState(recovered: WriteAheadLog['recovered']): LoggedState {
   const { hardState, snapshot, configurations, firstIndex, lastIndex, terms, entries } = recovered;
   return { hardState, snapshot, configurations, firstIndex, lastIndex, termRuns: terms, entries };
+}
+
+/**
+ * Removes the first entry from the log of a restored cluster. The restored state is in no entry, so a member without data must
+ * get a snapshot (Raft, section 7), and the leader sends one only if its log does not reach back to the beginning.
+ */
+async function withoutRestoredEntry(logged: LoggedState, options: RestoreOptions): Promise<LoggedState> {
+  const { log, store, data } = options;
+  const [founding, ...configurations] = logged.configurations;
+  const isRestored = sourcesOf(data?.directory.identity) !== null && store.appliedIndex > 0;
+  if (!isRestored || logged.firstIndex > 1 || founding?.index !== 1) return logged;
+  const { index, configuration } = founding;
+  const snapshot = logged.snapshot ?? { index, term: toTerm(1), configuration };
+  await store.sync();
+  await log.removeThrough(index, snapshot);
+  const firstIndex = toLogIndex(2);
+  // No later entry has the term 1, because the first election is for a higher one.
+  const termRuns = logged.termRuns.filter((run) => run.firstIndex >= firstIndex);
+  const entries = logged.entries.filter((entry) => entry.index >= firstIndex);
+  return { ...logged, snapshot, configurations, firstIndex, termRuns, entries };
 }
 
 /**
