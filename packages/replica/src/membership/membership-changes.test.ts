@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import {
   type Configuration,
   type Input,
@@ -32,6 +33,8 @@ function configuration(voters: readonly MemberId[], learners: readonly MemberId[
 class Scene {
   readonly changes = new MembershipChanges(proposalId);
   readonly given: Input[] = [];
+  /** The questions to other members, each with the function that answers it. */
+  readonly asked: ((runs: boolean) => void)[] = [];
   refuses = false;
   /** Whether something else must come before a new configuration. */
   isDelayed = false;
@@ -61,13 +64,18 @@ class Scene {
       status,
       configurations: this.configurations,
       termAt: (index: LogIndex) => (index === 6 ? this.term : null),
+      ask: async () => new Promise((resolve) => this.asked.push(resolve)),
       isActive: () => true,
       isStarted: () => true,
-      isInSync: () => false,
+      isInSync: () => true,
       limits: defaultMembershipLimits,
       newId: () => n9,
     };
-    this.changes.turn(view, { step: (input) => this.#step(input), isDelayed: () => this.isDelayed });
+    this.changes.turn(view, {
+      step: (input) => this.#step(input),
+      isDelayed: () => this.isDelayed,
+      wake: () => {},
+    });
   }
 
   /** The proposed configuration, or what is there instead, is committed. */
@@ -116,6 +124,43 @@ describe('a change of membership at the leader', () => {
     const [input] = scene.given;
     assert(input?.type === 'propose-configuration');
     assert.deepEqual(input.configuration.learners, [n9]);
+  });
+
+  test('does not count an answer that was given before the request', async () => {
+    const scene = new Scene();
+    scene.configurations = [{ index: toLogIndex(1), configuration: configuration([n1, n2, n9]) }];
+    scene.isDelayed = true;
+    const first = scene.changes.begin([{ kind: 'remove', id: n9 }], { deadlineMs: 100 });
+    scene.turn();
+    scene.asked[0]?.(true);
+    await setImmediate();
+    scene.changes.tick(100, configuration([n1, n2, n9]));
+    await assert.rejects(first, { code: 'timed-out' });
+    scene.isDelayed = false;
+    const second = scene.changes.begin([{ kind: 'remove', id: n9 }], { deadlineMs: 200 });
+    scene.turn();
+    scene.asked[1]?.(false);
+    await setImmediate();
+    scene.turn();
+    assert.deepEqual(scene.given, []);
+    await assert.rejects(second, { code: 'unhealthy-cluster' });
+  });
+
+  test('promotes a learner by itself only when that has just answered', async () => {
+    for (const runs of [false, true]) {
+      const scene = new Scene();
+      const present = configuration([n1], [n2]);
+      const addresses = present.addresses.map((one) =>
+        one.id === n2 ? { ...one, becomesVoter: true } : one,
+      );
+      scene.configurations = [{ index: toLogIndex(1), configuration: { ...present, addresses } }];
+      scene.turn();
+      assert.equal(scene.given.length, 0);
+      scene.asked[0]?.(runs);
+      await setImmediate();
+      scene.turn();
+      assert.equal(scene.given.length, runs ? 1 : 0);
+    }
   });
 
   test('has no effect when another entry was committed there', async () => {

@@ -16,10 +16,12 @@ import type { MembershipChange, MembershipOutcome } from '../peers/membership-ch
 import {
   type ChangePlan,
   type ClusterView,
+  changesVoters,
   duePromotion,
   planChange,
   planDemotion,
 } from './membership-rules.ts';
+import { type AskMember, RollCall } from './roll-call.ts';
 import { chooseSuccessor } from './successor.ts';
 
 /** The state of the cluster in one turn. */
@@ -29,6 +31,7 @@ export type MembershipView = Omit<ClusterView, 'configuration'> & {
   readonly configurations: readonly LoggedConfiguration[];
   /** The term of an entry in this member's log. Null if the log does not have the entry. */
   readonly termAt: (index: LogIndex) => Term | null;
+  readonly ask: AskMember;
 };
 
 /** The stage of a requested change. */
@@ -64,7 +67,7 @@ const lagTicksMax = 10;
 const drainTicks = 2;
 
 /** The part of the driver that is used here. */
-export type StepDriver = Pick<Driver, 'step' | 'isDelayed'>;
+export type StepDriver = Pick<Driver, 'step' | 'isDelayed' | 'wake'>;
 
 type Running = {
   readonly changes: readonly MembershipChange[];
@@ -83,6 +86,7 @@ export class MembershipChanges {
   readonly #proposalId: number;
   #running: Running | null = null;
   #promotionDue = false;
+  #rollCall: RollCall | null = null;
 
   /** `proposalId` identifies this member's configuration proposals. */
   constructor(proposalId: number) {
@@ -103,6 +107,7 @@ export class MembershipChanges {
     const { promise, resolve, reject } = Promise.withResolvers<MembershipOutcome>();
     const { deadlineMs, signal } = call;
     this.#running = { changes, deadlineMs, signal, resolve, reject, stage: { kind: 'waiting' } };
+    this.#rollCall = null; // Only answers that are given after the request count.
     return promise;
   }
 
@@ -114,6 +119,7 @@ export class MembershipChanges {
   /** Fails a change whose deadline has passed, and looks for learners to promote. */
   tick(nowMs: MonotonicMs, configuration: Configuration): void {
     this.#promotionDue = configuration.addresses.some(({ becomesVoter }) => becomesVoter === true);
+    this.#rollCall?.tick();
     const running = this.#running;
     if (running === null) {
       return;
@@ -152,12 +158,9 @@ export class MembershipChanges {
       return;
     }
     if (this.#running === null) {
-      const promotion = duePromotion(cluster);
-      if (promotion !== null) {
-        this.#propose(promotion, driver);
-      }
+      this.#promote(cluster, driver);
     } else {
-      this.#start(this.#running, view, cluster, driver);
+      this.#start(this.#running, cluster, driver);
     }
   }
 
@@ -168,20 +171,53 @@ export class MembershipChanges {
     }
   }
 
-  #start(running: Running, view: MembershipView, cluster: ClusterView, driver: StepDriver): void {
-    let plan: ChangePlan;
-    try {
-      plan = planChange(running.changes, cluster);
-    } catch (error) {
-      if (!(error instanceof ReplicaError)) {
-        throw error;
-      }
-      this.#reject(error);
-      return;
+  #promote(recent: MembershipView & ClusterView, driver: StepDriver): void {
+    const due = duePromotion(recent);
+    const cluster = due === null ? null : this.#confirm(due, recent, driver);
+    const promotion = cluster === null ? null : duePromotion(cluster);
+    if (promotion !== null) this.#propose(promotion, driver);
+  }
+
+  /**
+   * The cluster in which only those voters of the plan are active that have answered just now. Null while they are being
+   * asked. A plan that keeps the voters needs no answers, because it cannot cost the majority.
+   */
+  #confirm(plan: ChangePlan, recent: MembershipView & ClusterView, driver: StepDriver): ClusterView | null {
+    const { voters } = plan.configuration;
+    if (!changesVoters(recent.configuration, voters)) return recent;
+    const self = recent.status.id;
+    const others = voters.filter((id) => id !== self && recent.isActive(id));
+    if (others.length > 0 && this.#rollCall?.covers(others) !== true) {
+      this.#rollCall = RollCall.start(others, recent.ask, () => {
+        this.#promotionDue = true;
+        driver.wake();
+      });
     }
+    const answered = others.length === 0 ? [] : (this.#rollCall?.answered ?? null);
+    if (answered === null) return null;
+    return { ...recent, isActive: (id) => id === self || (others.includes(id) && answered.includes(id)) };
+  }
+
+  /** Returns null and rejects the request if the rules refuse it. */
+  #plan({ changes }: Running, cluster: ClusterView): ChangePlan | null {
+    try {
+      return planChange(changes, cluster);
+    } catch (error) {
+      if (!(error instanceof ReplicaError)) throw error;
+      this.#reject(error);
+      return null;
+    }
+  }
+
+  #start(running: Running, view: MembershipView & ClusterView, driver: StepDriver): void {
+    const draft = this.#plan(running, view);
+    const cluster = draft === null ? null : this.#confirm(draft, view, driver);
+    if (cluster === null) return;
+    const plan = cluster === view ? draft : this.#plan(running, cluster);
+    if (plan === null) return;
     const { id } = view.status;
     if (!plan.configuration.voters.includes(id)) {
-      const successor = chooseSuccessor(view.status, plan.configuration.voters, view.isActive);
+      const successor = chooseSuccessor(view.status, plan.configuration.voters, cluster.isActive);
       if (successor === null) {
         const explanation = 'the leader is to be removed, and no other voter is running that could take over';
         this.#reject(new ReplicaError('unhealthy-cluster', explanation));

@@ -8,7 +8,8 @@ export type ClusterView = {
   /** The present configuration, which is committed and not joint. */
   readonly configuration: Configuration;
   /**
-   * Whether the leader has received a message from the member within an election timeout. True for the leader itself.
+   * Whether the leader has received a message from the member within an election timeout. Before a change is proposed,
+   * it must also have answered a `RollCall`. True for the leader itself.
    */
   readonly isActive: (id: MemberId) => boolean;
   /** Whether the member has ever run. */
@@ -98,6 +99,11 @@ export function duePromotion(view: ClusterView): ChangePlan | null {
   }
 }
 
+/** Whether these are other voters than the configuration has. */
+export function changesVoters({ voters: before }: Configuration, voters: readonly MemberId[]): boolean {
+  return voters.length !== before.length || voters.some((id) => !before.includes(id));
+}
+
 function addMember(
   draft: Draft,
   change: MembershipChange & { readonly kind: 'add' },
@@ -171,8 +177,7 @@ function checkUrls(draft: Draft, peerUrls: readonly string[], owner: MemberId | 
  * But removing it makes nothing worse.
  */
 function checkVoters({ configuration, isStarted, isActive }: ClusterView, voters: readonly MemberId[]): void {
-  const before = configuration.voters;
-  if (voters.length === before.length && voters.every((id) => before.includes(id))) {
+  if (!changesVoters(configuration, voters)) {
     return;
   }
   const needed = Math.floor(voters.length / 2) + 1;

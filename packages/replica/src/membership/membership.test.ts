@@ -445,3 +445,26 @@ test('a founder that lost its data before it was published stops when the leader
   const failure = await cluster.clock.finish(again.failed);
   assert.equal(failure instanceof ReplicaError && failure.code, 'data-lost');
 });
+
+describe('a change right after a crash', () => {
+  for (const ending of ['closes its connections', 'falls silent'] as const) {
+    test(`does not count on a voter that ${ending}`, async () => {
+      await using cluster = await ReplicaCluster.start({ members: 3 });
+      const leader = await cluster.awaitLeader();
+      await put(cluster, leader, 'before');
+      const { memberId } = leader.status();
+      const [crashed, healthy] = cluster.ids.filter((id) => id !== memberId);
+      assert(crashed !== undefined && healthy !== undefined);
+      if (ending === 'falls silent') cluster.disconnect(crashed);
+      else await cluster.stop(crashed);
+      for (const id of [healthy, memberId]) {
+        await assert.rejects(change(cluster, leader, { kind: 'remove', id }), {
+          code: /^(unhealthy-cluster|not-enough-started-members)$/,
+        });
+      }
+      assert.equal(votersOf(leader).length, 3);
+      await change(cluster, leader, { kind: 'remove', id: crashed });
+      await put(cluster, leader, 'after');
+    });
+  }
+});

@@ -255,6 +255,19 @@ export class Membership implements Feature {
     }
   }
 
+  /** Members of every release answer a ping, unless they are stopping. */
+  async #answersNow(id: MemberId): Promise<boolean> {
+    const { clock, electionTimeoutMs, logger, stopping } = this.#driver;
+    const call = { deadlineMs: clock.monotonicMs() + electionTimeoutMs, signal: stopping };
+    try {
+      await this.#driver.callPeer(id, { type: 'ping' }, call);
+      return true;
+    } catch (error) {
+      logger.debug({ err: error }, `member ${formatMemberId(id)} did not answer before a change of members`);
+      return false;
+    }
+  }
+
   #view(): MembershipView {
     const { core, store, random } = this.#driver;
     const status = core.status();
@@ -262,6 +275,7 @@ export class Membership implements Feature {
       status,
       configurations: core.configurations,
       termAt: (index) => core.termAt(index),
+      ask: async (id) => this.#answersNow(id),
       limits: this.#limits,
       isActive: (id) => this.#isActive(id),
       isStarted: (id) => this.#isActive(id) || store.memberAttributes().has(id),
