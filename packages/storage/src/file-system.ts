@@ -46,6 +46,11 @@ export type LockResult =
   | { readonly kind: 'held'; readonly by: string };
 
 export interface FileLock {
+  /**
+   * Takes the lock again if the system has dropped it, and never lets go of it meanwhile. Returns false if another
+   * process has it or is just asking for it. Absent if the lock cannot be dropped.
+   */
+  renew?(): boolean;
   release(): Promise<void>;
 }
 

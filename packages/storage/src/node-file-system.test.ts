@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -53,4 +53,60 @@ test('of several processes that start together one gets the lock', async (contex
   const holders = await Promise.all([1, 2, 3].map(() => runSource(context, holderSource, path)));
   assert.equal(holders.filter((holder) => holder.said === 'acquired').length, 1);
   for (const holder of holders) await holder.kill();
+});
+
+/** Takes only the kernel's lock, as earlier releases do. A process of another container sees only that one too. */
+const plainHolderSource = `
+  import { DatabaseSync } from 'node:sqlite';
+  globalThis.database = new DatabaseSync(process.argv[1], { timeout: 0 });
+  try {
+    database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
+    process.stdout.write('acquired');
+    setInterval(() => undefined, 1000);
+  } catch {
+    process.stdout.write('held');
+  }
+`;
+
+test('a process keeps the lock when it copies its directory, and the copy is not locked', async (context) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-lock-'));
+  const copy = `${directory}-copy`;
+  context.after(() => Promise.all([directory, copy].map((each) => rm(each, { recursive: true }))));
+  const path = join(directory, 'lock');
+  const fileSystem = new NodeFileSystem();
+  const taken = await fileSystem.lock(path);
+  assert(taken.kind === 'acquired');
+  await cp(directory, copy, { recursive: true });
+  assert.equal((await fileSystem.lock(path)).kind, 'held');
+  assert.equal((await runSource(context, holderSource, path)).said, `held by process ${process.pid}`);
+  const ofCopy = await runSource(context, holderSource, join(copy, 'lock'));
+  assert.equal(ofCopy.said, 'acquired');
+  await ofCopy.kill();
+  assert.equal(taken.lock.renew?.(), true);
+  assert.equal((await runSource(context, plainHolderSource, path)).said, 'held');
+  await taken.lock.release();
+});
+
+test('a renewal finds a process that has taken a dropped lock', {
+  skip: process.platform === 'win32',
+}, async (context) => {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-lock-'));
+  context.after(() => rm(directory, { recursive: true }));
+  const path = join(directory, 'lock');
+  const fileSystem = new NodeFileSystem();
+  const taken = await fileSystem.lock(path);
+  assert(taken.kind === 'acquired');
+  await readFile(path);
+  const intruder = await runSource(context, plainHolderSource, path);
+  assert.equal(intruder.said, 'acquired');
+  assert.deepEqual([taken.lock.renew?.(), taken.lock.renew?.()], [false, false]);
+  await taken.lock.release();
+  assert.equal((await fileSystem.lock(path)).kind, 'held');
+  await intruder.kill();
+
+  // A running process that has the id of a killed owner is no obstacle.
+  await writeFile(`${path}.pid`, `${process.ppid}\n`);
+  const again = await fileSystem.lock(path);
+  assert(again.kind === 'acquired');
+  await again.lock.release();
 });

@@ -1,10 +1,10 @@
 import { close, constants, fdatasync, fstat, open, read, write } from 'node:fs';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { DatabaseSync } from 'node:sqlite';
 import { DirectFile } from './direct-file.ts';
-import type { File, FileLock, FileSystem, LockResult, OpenMode } from './file-system.ts';
-import { diskErrorCode, isError } from './storage-error.ts';
+import type { File, FileSystem, LockResult, OpenMode } from './file-system.ts';
+import { NodeFileLock } from './node-file-lock.ts';
+import { diskErrorCode } from './storage-error.ts';
 import { flushIfSupported, retryWhileInUse } from './windows-rules.ts';
 
 const isWindows = process.platform === 'win32';
@@ -27,9 +27,6 @@ const openFlags = {
   write: constants.O_RDWR | durably,
   create: constants.O_RDWR | constants.O_CREAT | constants.O_EXCL | durably,
 } as const;
-
-/** SQLite's result code SQLITE_BUSY: another connection holds the lock. */
-const sqliteBusy = 5;
 
 /** The real disk. */
 export class NodeFileSystem implements FileSystem {
@@ -73,57 +70,8 @@ export class NodeFileSystem implements FileSystem {
     }
   }
 
-  /**
-   * Locks a file with SQLite, because Node has no `flock`. A file with a process id cannot replace a lock: ids are
-   * reused, containers all start at 1, and two processes can find the same old file. SQLite, which is part of Node,
-   * takes a lock of the kernel (`fcntl` on POSIX, `LockFileEx` on Windows) on an empty database file. The kernel
-   * releases it when the process ends.
-   *
-   * POSIX also releases the lock when the process closes *any* descriptor of the file, so nothing else in this process
-   * may open it. The owner's process id, which only people read, is in a separate file.
-   */
   async lock(path: string): Promise<LockResult> {
-    // Node.js 22 prints a warning when this module is loaded, so only a program that takes a lock loads it.
-    const sqlite = await import('node:sqlite');
-    const database = new sqlite.DatabaseSync(path, { timeout: 0, open: false });
-    try {
-      database.open();
-      database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
-    } catch (error) {
-      if (database.isOpen) database.close();
-      if (isError(error) && 'errcode' in error && error.errcode === sqliteBusy) {
-        return { kind: 'held', by: await describeOwner(path) };
-      }
-      // SQLite does not report missing permissions clearly. This call fails with EACCES or EROFS if they are the
-      // reason.
-      await fs.access(dirname(path), fs.constants.W_OK);
-      throw error;
-    }
-    try {
-      await fs.writeFile(ownerPath(path), `${process.pid}\n`, { mode: fileMode });
-    } catch (error) {
-      database.close();
-      throw error;
-    }
-    return { kind: 'acquired', lock: new NodeFileLock(path, database) };
-  }
-}
-
-class NodeFileLock implements FileLock {
-  readonly #path: string;
-  readonly #database: DatabaseSync;
-
-  constructor(path: string, database: DatabaseSync) {
-    this.#path = path;
-    this.#database = database;
-  }
-
-  async release(): Promise<void> {
-    try {
-      await changeName(async () => fs.rm(ownerPath(this.#path), { force: true }));
-    } finally {
-      this.#database.close();
-    }
+    return NodeFileLock.take(path);
   }
 }
 
@@ -213,19 +161,4 @@ function openDescriptor(path: string, flags: number): Promise<number> {
       error === null ? resolve(descriptor) : reject(error),
     );
   });
-}
-
-function ownerPath(lockPath: string): string {
-  return `${lockPath}.pid`;
-}
-
-async function describeOwner(lockPath: string): Promise<string> {
-  try {
-    const id = (await fs.readFile(ownerPath(lockPath), 'utf8')).trim();
-    return /^\d+$/.test(id) ? `process ${id}` : 'another process';
-  } catch (error) {
-    // The owner has not written its id yet, or is about to release the lock.
-    if (diskErrorCode(error) === 'ENOENT') return 'another process';
-    throw error;
-  }
 }

@@ -1,0 +1,183 @@
+import { constants } from 'node:fs';
+import * as fs from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
+import type { DatabaseSync } from 'node:sqlite';
+import type { FileLock, LockResult } from './file-system.ts';
+import { diskErrorCode, isError } from './storage-error.ts';
+import { retryWhileInUse } from './windows-rules.ts';
+
+/** SQLite's result codes for a lock that another process holds: SQLITE_BUSY, and SQLITE_IOERR_RDLOCK in a renewal. */
+const heldCodes: ReadonlySet<unknown> = new Set([5, 2314]);
+/** With this flag of macOS, `open` takes a lock like that of `flock`. Node.js has no name for it. */
+const openWithLock = 0x20 | constants.O_NONBLOCK;
+const ownerFileMode = 0o600;
+
+/**
+ * Locks a file with SQLite, because Node has no `flock`. A file with a process id cannot replace a lock: ids are reused,
+ * containers all start at 1, and two processes can find the same old file. SQLite, which is part of Node, takes a lock
+ * of the kernel (`fcntl` on POSIX, `LockFileEx` on Windows) on an empty database file. The kernel releases it when the
+ * process ends.
+ *
+ * POSIX also releases that lock when the process closes *any* descriptor of the file, as a program does that copies its
+ * own directory. So there is a second test, which also ends with the process: on Linux whether the owner still has the
+ * file open, and on macOS a lock on the file with the owner's id. For processes that this test misses, such as those of
+ * another container or of an earlier release, `renew` takes the first lock again.
+ */
+export class NodeFileLock implements FileLock {
+  readonly #path: string;
+  readonly #database: DatabaseSync;
+  readonly #ownerFile: fs.FileHandle;
+  /** Whether the last renewal has failed. */
+  #isContested = false;
+
+  private constructor(path: string, database: DatabaseSync, ownerFile: fs.FileHandle) {
+    this.#path = path;
+    this.#database = database;
+    this.#ownerFile = ownerFile;
+  }
+
+  /** See `FileSystem.lock`. */
+  static async take(path: string): Promise<LockResult> {
+    if (process.platform === 'linux' && (await isOpenInOwner(path))) return held(path);
+    const database = await lockDatabase(path);
+    if (database === null) return held(path);
+    let ownerFile: fs.FileHandle | null = null;
+    try {
+      ownerFile = await writeOwner(path);
+    } finally {
+      if (ownerFile === null) database.close();
+    }
+    if (ownerFile === null) return held(path);
+    return { kind: 'acquired', lock: new NodeFileLock(path, database, ownerFile) };
+  }
+
+  renew(): boolean {
+    const database = this.#database;
+    if (process.platform === 'win32' || !database.isOpen) return true;
+    try {
+      // SQLite asks the kernel only when its kind of lock changes. An unfinished read keeps a shared lock meanwhile.
+      const statement = database.prepare('SELECT count(*) FROM sqlite_master');
+      const read = statement.iterate();
+      try {
+        read.next();
+        if (database.isTransaction) database.exec('ROLLBACK');
+        database.exec('BEGIN EXCLUSIVE');
+      } finally {
+        read.return?.();
+      }
+      this.#isContested = false;
+    } catch (error) {
+      if (!isHeld(error)) throw error;
+      this.#isContested = true;
+    }
+    return !this.#isContested;
+  }
+
+  async release(): Promise<void> {
+    const path = ownerPath(this.#path);
+    try {
+      // In a directory that was replaced or taken over, the file names another process.
+      const isOwn = !this.#isContested && (await readOwner(this.#path)) === process.pid;
+      const remove = async (): Promise<void> => fs.rm(path, { force: true });
+      await this.#ownerFile.close();
+      if (isOwn) await (process.platform === 'win32' ? retryWhileInUse(remove) : remove());
+    } finally {
+      this.#database.close();
+      await this.#ownerFile.close();
+    }
+  }
+}
+
+/** Null if another connection has the lock. */
+async function lockDatabase(path: string): Promise<DatabaseSync | null> {
+  // Node.js 22 prints a warning when this module is loaded, so only a program that takes a lock loads it.
+  const sqlite = await import('node:sqlite');
+  const database = new sqlite.DatabaseSync(path, { timeout: 0, open: false });
+  try {
+    database.open();
+    database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
+    return database;
+  } catch (error) {
+    if (database.isOpen) database.close();
+    if (isHeld(error)) return null;
+    // SQLite does not say why it cannot open a file. These calls fail with EACCES, EROFS or EMFILE if that is the reason.
+    await fs.access(dirname(path), constants.W_OK);
+    await fs.readdir(dirname(path));
+    throw error;
+  }
+}
+
+function isHeld(error: unknown): boolean {
+  return isError(error) && 'errcode' in error && heldCodes.has(error.errcode);
+}
+
+/** Writes the id of this process, and returns the open file. Null if macOS says that another process has locked it. */
+async function writeOwner(lockPath: string): Promise<fs.FileHandle | null> {
+  const open = async (flags: number): Promise<fs.FileHandle> =>
+    fs.open(ownerPath(lockPath), constants.O_WRONLY | constants.O_CREAT | flags, ownerFileMode);
+  const file = await open(process.platform === 'darwin' ? openWithLock : 0).catch(async (error: unknown) => {
+    // Another error may come from a file system without such locks. If not, the second attempt repeats it.
+    return diskErrorCode(error) === 'EAGAIN' ? null : open(0);
+  });
+  try {
+    await file?.truncate();
+    await file?.writeFile(`${process.pid}\n`);
+    return file;
+  } catch (error) {
+    await file?.close();
+    throw error;
+  }
+}
+
+/**
+ * Whether the process that is named as the owner has this very file open. One that merely has the id of a killed owner
+ * has not, and neither has the owner of a directory that this one was copied from.
+ */
+async function isOpenInOwner(lockPath: string): Promise<boolean> {
+  const owner = await readOwner(lockPath);
+  // SQLite itself knows the locks of this process, in all threads.
+  if (owner === null || owner === process.pid) return false;
+  const lock = await ifVisible(fs.stat(lockPath, { bigint: true }));
+  for (const descriptor of (await ifVisible(fs.readdir(`/proc/${owner}/fd`))) ?? []) {
+    const link = `/proc/${owner}/fd/${descriptor}`;
+    // The name comes first, because `stat` of any other file might wait for a disk that hangs.
+    if (basename((await ifVisible(fs.readlink(link))) ?? '') !== basename(lockPath)) continue;
+    const file = await ifVisible(fs.stat(link, { bigint: true }));
+    if (file !== null && file.dev === lock?.dev && file.ino === lock.ino) return true;
+  }
+  return false;
+}
+
+/** The codes for what has ended or is gone, and for what this user or this program may not see. */
+const invisibleCodes: ReadonlySet<string | null> = new Set([
+  'ENOENT',
+  'ENOTDIR',
+  'ESRCH',
+  'EACCES',
+  'EPERM',
+  'ERR_ACCESS_DENIED',
+]);
+
+async function ifVisible<Result>(look: Promise<Result>): Promise<Result | null> {
+  try {
+    return await look;
+  } catch (error) {
+    if (invisibleCodes.has(diskErrorCode(error))) return null;
+    throw error;
+  }
+}
+
+function ownerPath(lockPath: string): string {
+  return `${lockPath}.pid`;
+}
+
+/** Null if the owner has not written its id yet, or is about to release the lock. */
+async function readOwner(lockPath: string): Promise<number | null> {
+  const id = (await ifVisible(fs.readFile(ownerPath(lockPath), 'utf8')))?.trim() ?? '';
+  return /^\d+$/.test(id) ? Number(id) : null;
+}
+
+async function held(lockPath: string): Promise<LockResult> {
+  const owner = await readOwner(lockPath);
+  return { kind: 'held', by: owner === null ? 'another process' : `process ${owner}` };
+}
