@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import type { CommandBody } from '@quorate/kv';
 import {
   type AlarmMember,
@@ -11,6 +11,7 @@ import {
 } from '@quorate/protocol';
 import { toMemberId } from '@quorate/raft';
 import { sliceMaxRecords } from './corruption-check.ts';
+import { missingMinMs } from './missed-comparisons.ts';
 import { PeerCallError, type PeerResponse } from '../peers/peer-call.ts';
 import type { Replica } from '../replica.ts';
 import { ReplicaCluster } from '../testing/replica-cluster.ts';
@@ -302,5 +303,106 @@ test('a false alarm is cleared although the last slice is full', async () => {
   );
   await write(cluster, leader, accuse(0));
   await cluster.clock.advance(1_000);
+  assert.deepEqual(leader.store.alarms(), []);
+});
+
+/** Writes a key that some members apply as if its entry were empty. */
+async function writeWithout(
+  t: TestContext,
+  cluster: ReplicaCluster,
+  numbers: readonly number[],
+  key: string,
+): Promise<void> {
+  const mocks = numbers.map((number) => {
+    const { store } = cluster.member(number);
+    const applySlice = store.applySlice.bind(store);
+    const skipping: typeof applySlice = (entries, receiver) =>
+      applySlice(
+        entries.map(({ index, term, data }) => ({
+          index,
+          term,
+          data: Buffer.from(data ?? []).includes(key) ? null : data,
+        })),
+        receiver,
+      );
+    return t.mock.method(store, 'applySlice', skipping).mock;
+  });
+  const writer = cluster.member([1, 2, 3].find((number) => !numbers.includes(number)) ?? 0);
+  await write(cluster, writer, [put(key)]);
+  for (const mock of mocks) mock.restore();
+}
+
+function failedMembers(cluster: ReplicaCluster): readonly number[] {
+  const failed: number[] = [];
+  for (const number of [1, 2, 3]) void cluster.member(number).failed.then(() => failed.push(number));
+  return failed;
+}
+
+for (const whom of ['follower', 'leader'] as const) {
+  test(`a ${whom} that lacks the last write is accused and repaired`, async (t) => {
+    await using cluster = await ReplicaCluster.start(options);
+    const leader = await cluster.awaitLeader();
+    const failed = failedMembers(cluster);
+    await write(cluster, leader, [put('a')]);
+    const number = whom === 'leader' ? numberOf(leader) : (followersOf(leader)[0] ?? 0);
+    await writeWithout(t, cluster, [number], 'the last key');
+    await cluster.clock.until(() => failed.length > 0);
+    assert.deepEqual(failed, [number]);
+    const other = cluster.member(1 + (number % 3));
+    assert.deepEqual(other.store.alarms(), [{ memberID: BigInt(number), alarm: AlarmType.CORRUPT }]);
+  });
+}
+
+for (const count of [2, sliceMaxRecords + 2]) {
+  test(`followers that lack the same write and differ in record ${count} do not overwrite the leader`, async (t) => {
+    await using cluster = await ReplicaCluster.start({ ...options, corruptionCheckIntervalMs: 2_000 });
+    const leader = await cluster.awaitLeader();
+    const failed = failedMembers(cluster);
+    const puts = Array.from({ length: count }, (_, key) => put(`key ${key}`));
+    await write(cluster, leader, puts);
+    await writeWithout(t, cluster, followersOf(leader), 'only at the leader');
+    await settle(cluster, [1, 2, 3]);
+    flip(cluster, followersOf(leader)[0] ?? 0, count);
+    await cluster.clock.advance(10_000);
+    assert(leader.store.alarms().some(({ memberID }) => memberID === 0n));
+    assert.deepEqual(failed, []);
+  });
+}
+
+test('a member with more records is repaired when a majority agrees in all of its own', async (t) => {
+  await using cluster = await ReplicaCluster.start(options);
+  const leader = await cluster.awaitLeader();
+  const failed = failedMembers(cluster);
+  await write(cluster, leader, [put('a')]);
+  await writeWithout(t, cluster, followersOf(leader), 'the last key');
+  await cluster.clock.until(() => failed.length > 0);
+  assert.deepEqual(failed, [numberOf(leader)]);
+});
+
+test('a member that is only behind is not accused, but reported until it can be compared again', async (t) => {
+  await using cluster = await ReplicaCluster.start({
+    ...options,
+    tickMs: 100,
+    corruptionCheckIntervalMs: 1_000,
+  });
+  await cluster.clock.advance(5_000);
+  const leader = await cluster.awaitLeader();
+  const [number = 0] = followersOf(leader);
+  const lines: object[] = [];
+  t.mock.method(leader.logger, 'warn', (fields: object) => 'standing' in fields && lines.push(fields));
+  t.mock.method(leader.logger, 'info', (fields: object) => 'resolved' in fields && lines.push(fields));
+  const events = cluster.eventsOf(toMemberId(BigInt(number)));
+  const receive = events.receive.bind(events);
+  const deaf = t.mock.method(events, 'receive', (message: Parameters<typeof receive>[0]) => {
+    if (message.type !== 'append-request') receive(message);
+  });
+  await write(cluster, leader, [put('a')]);
+  await cluster.clock.advance(missingMinMs / 2);
+  assert.equal(lines.length, 0);
+  await cluster.clock.advance(missingMinMs);
+  assert.deepEqual(lines, [{ standing: `uncompared-${number}` }]);
+  deaf.mock.restore();
+  await cluster.clock.until(() => lines.length > 1);
+  assert.deepEqual(lines.slice(1), [{ resolved: `uncompared-${number}` }]);
   assert.deepEqual(leader.store.alarms(), []);
 });

@@ -1,13 +1,22 @@
 import { EngineError, thisMember } from '@quorate/kv';
+import { messageOf } from '@quorate/protocol/internal/realms';
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '@quorate/protocol';
 import { type Configuration, isQuorum, type MemberId, type MonotonicMs, votersOf } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature, PeerAnswers } from '../driver/feature.ts';
-import type { SliceChecksum } from '../peers/peer-call.ts';
-import { type Finding, groupByChecksum } from './checksum-groups.ts';
+import { Pauses } from '../pauses.ts';
+import { PeerCallError, type PeerRequest, type ResponseTo, type SliceChecksum } from '../peers/peer-call.ts';
+import { type Finding, groupFindings } from './checksum-groups.ts';
 import { digestInSlices, digestRecords } from './digest-records.ts';
+import { MissedComparisons } from './missed-comparisons.ts';
 import type { StateRepair } from './state-repair.ts';
+import { countersOf, describeCounters, fallsShort } from './store-counters.ts';
+
+type DigestRequest = Extract<PeerRequest, { readonly type: 'digest' }>;
+
+/** What a peer has answered. `obstacle` says why it has given no checksum, and is null if the peer is down. */
+type Answer = Finding & { readonly obstacle: string | null };
 
 /** A range of records, and the compacted revision at which they can be compared. */
 type Slice = {
@@ -22,6 +31,8 @@ export const sliceMaxRecords = 1024;
 const sliceMaxBytes = 4 * 1024 * 1024;
 /** The time limit for comparing one slice, in milliseconds. */
 const roundMs = 5_000;
+/** For so many ticks a member waits for entries that the caller has applied. Under load it is always a little behind. */
+const catchUpTicksMax = 3;
 
 /** The result of comparing one slice. */
 type Comparison = {
@@ -31,6 +42,8 @@ type Comparison = {
   /** The group with a majority of the voters. Undefined if there is none, or if too few members could be compared. */
   readonly majority: readonly MemberId[] | undefined;
   readonly hasAllVoters: boolean;
+  /** For messages: the counters of the members if some of them contradict each other, or else empty. */
+  readonly detail: string;
 };
 
 /**
@@ -44,6 +57,7 @@ type Comparison = {
  *
  * A slice is a range of positions at a compacted revision. Its records are the same on all members, however far each
  * has applied the log (see `RecordDigest`). They are read from the engine, so the check also finds changes on the disk.
+ * Members also compare their `StoreCounters`, which show a member that lacks records at the end.
  *
  * An alarm is only an accusation. The accused member compares all its records without pauses. If the whole cluster is
  * accused, the leader does. If a majority has the same records, the alarm is cleared. If a majority has other records,
@@ -51,15 +65,12 @@ type Comparison = {
  */
 export class CorruptionCheck implements Feature {
   readonly answers: PeerAnswers = {
-    digest: async (request, _from, call) => {
-      const digest = await this.#digestFor(request, call);
-      // A member of an earlier release expects one of the two checksums, and does not say which.
-      const isComparable = request.knowsTail || digest?.crc === digest?.tailCrc;
-      return { type: 'digest', digest: isComparable ? digest : null };
-    },
+    digest: async (request, _from, call) => this.#answer(request, call),
   };
   readonly #driver: Driver;
   readonly #repair: StateRepair;
+  readonly #missed: MissedComparisons;
+  readonly #pauses: Pauses;
   #round: Promise<void> | null = null;
   #nextRoundMs: MonotonicMs = 0;
   #nextPosition = 1;
@@ -73,6 +84,8 @@ export class CorruptionCheck implements Feature {
   constructor(driver: Driver, repair: StateRepair) {
     this.#driver = driver;
     this.#repair = repair;
+    this.#missed = new MissedComparisons(driver);
+    this.#pauses = new Pauses(driver.clock);
   }
 
   /** Compares the next slice if it is due. Called at each tick, on every member. */
@@ -92,11 +105,16 @@ export class CorruptionCheck implements Feature {
     }
     const peers = configuration.addresses.map(({ id }) => id).filter((id) => id !== memberId);
     const hasWork = accused !== null || (isLeader && peers.length > 0);
+    if (!isLeader || !hasWork) this.#missed.note(new Map());
     if (!hasWork || nowMs < this.#nextRoundMs) return;
     this.#round = this.#checkSlice(configuration, peers, isLeader).then((isSettled) => {
       this.#nextRoundMs = clock.monotonicMs() + (isSettled && accused !== null ? 0 : intervalMs);
       this.#round = null;
     });
+  }
+
+  stop(): void {
+    this.#pauses.stop();
   }
 
   #accusation(isLeader: boolean): bigint | null {
@@ -113,14 +131,36 @@ export class CorruptionCheck implements Feature {
   ): Promise<boolean> {
     const { clock, logger, memberId, stopping } = this.#driver;
     const call = { deadlineMs: clock.monotonicMs() + roundMs, signal: stopping };
+    const missed = new Map(peers.map((id) => [id, 'the leader cannot read its own records in time']));
     try {
+      const counters = countersOf(this.#driver.store);
       const { slice, checksum, isLast } = await this.#digestNext(call);
-      const findings = await Promise.all(peers.map((peer) => this.#ask(peer, slice, call)));
-      const comparison = compare(configuration, slice, [{ id: memberId, checksum }, ...findings]);
+      const request = {
+        type: 'digest',
+        ...slice,
+        knowsTail: true,
+        appliedIndex: counters?.appliedIndex,
+      } as const;
+      const answers = await Promise.all(peers.map((peer) => this.#ask(peer, request, call)));
+      const comparison = this.#compare(configuration, slice, { id: memberId, checksum, counters }, answers);
+      missed.clear();
+      for (const { id, obstacle } of answers) {
+        if (obstacle !== null && !comparison.groups.flat().includes(id)) missed.set(id, obstacle);
+      }
       if (isLeader) await this.#accuse(comparison, call);
       const { majority, groups } = comparison;
+      const hasMajority = (this.#hasMajority || slice.firstPosition === 1) && majority !== undefined;
       if (majority?.includes(memberId) === false) {
         this.#opposed();
+        // This member may have the only copy of what the others lack. So they must agree in every slice of a pass.
+        const hasMore = answers.some(
+          (other) => majority.includes(other.id) && fallsShort(other.counters, counters),
+        );
+        if (hasMore && !(isLast && hasMajority && this.#accused !== null)) {
+          this.#hasMajority = hasMajority;
+          this.#nextPosition = slice.lastPosition + 1;
+          return !isLast;
+        }
         await this.#repair.attempt(majority);
         return false;
       }
@@ -128,7 +168,7 @@ export class CorruptionCheck implements Feature {
         this.#opposed();
         return false;
       }
-      this.#hasMajority = (this.#hasMajority || slice.firstPosition === 1) && majority !== undefined;
+      this.#hasMajority = hasMajority;
       this.#nextPosition = slice.lastPosition + 1;
       if (!isLast || this.#accused === null) return true;
       this.#driver.corruptionGate.isUnopposed = !this.#isOpposed;
@@ -139,7 +179,28 @@ export class CorruptionCheck implements Feature {
       // A failed engine stops the member anyway. Everything else is retried.
       if (!(error instanceof EngineError)) logger.debug({ err: error }, 'could not compare records yet');
       return false;
+    } finally {
+      if (isLeader && !stopping.aborted) this.#missed.note(missed);
     }
+  }
+
+  #compare(configuration: Configuration, slice: Slice, own: Finding, others: readonly Finding[]): Comparison {
+    const groups = groupFindings(own, others);
+    const isContradicted = others.some(
+      ({ counters }) => fallsShort(counters, own.counters) || fallsShort(own.counters, counters),
+    );
+    const states = [own, ...others].flatMap(({ id, counters }) =>
+      counters === undefined || !isContradicted
+        ? []
+        : `${this.#driver.nameOf(id)} at index ${counters.appliedIndex}: ${describeCounters(counters)}`,
+    );
+    return {
+      slice,
+      groups,
+      majority: groups.find((group) => isQuorum(configuration, (id) => group.includes(id))),
+      hasAllVoters: votersOf(configuration).every((voter) => groups.some((group) => group.includes(voter))),
+      detail: isContradicted ? ` (${states.join('; ')})` : '',
+    };
   }
 
   #opposed(): void {
@@ -169,23 +230,48 @@ export class CorruptionCheck implements Feature {
     };
   }
 
-  async #ask(peer: MemberId, slice: Slice, call: Call): Promise<Finding> {
+  async #ask(id: MemberId, request: DigestRequest, call: Call): Promise<Answer> {
     try {
-      const { digest } = await this.#driver.callPeer(
-        peer,
-        { type: 'digest', ...slice, knowsTail: true },
-        call,
-      );
-      return { id: peer, checksum: digest };
-    } catch {
-      return { id: peer, checksum: null };
+      const { digest, counters } = await this.#driver.callPeer(id, request, call);
+      const state =
+        counters === undefined ? '' : ` (index ${counters.appliedIndex}, ${describeCounters(counters)})`;
+      return {
+        id,
+        checksum: digest,
+        counters,
+        obstacle: `it lacks the records or is at another compaction${state}`,
+      };
+    } catch (error) {
+      // A member that is down is reported as such.
+      const isDown = error instanceof PeerCallError && error.code === 'not-connected';
+      return { id, checksum: null, obstacle: isDown ? null : messageOf(error) };
     }
   }
 
-  /** This member's checksum of a slice. Null if it cannot be compared now. */
-  async #digestFor({ firstPosition, lastPosition, compactedRevision }: Slice, call: Call) {
+  async #answer(request: DigestRequest, call: Call): Promise<ResponseTo<DigestRequest>> {
+    const { store, options } = this.#driver;
+    const { appliedIndex = Infinity, lastPosition, compactedRevision } = request;
+    const lacksSlice = (): boolean =>
+      lastPosition >= store.nextPosition || store.compactedRevision < compactedRevision;
+    const waitTicks = request.appliedIndex === undefined ? 0 : catchUpTicksMax;
+    for (let ticks = 0; ticks < waitTicks; ticks += 1) {
+      if (store.appliedIndex >= appliedIndex || store.isInstalling || !lacksSlice()) break;
+      await this.#pauses.pause(options.tickMs, call);
+    }
+    const counters = countersOf(store);
+    // What a member lacks after the caller's entries will never come. Its checksum shows who has the same as it.
+    const isFinal = counters !== undefined && counters.appliedIndex >= appliedIndex;
+    const digest = lacksSlice() && !isFinal ? null : await this.#digestFor(request, call);
+    // A member of an earlier release expects one of the two checksums, and does not say which.
+    const isComparable = request.knowsTail || digest?.crc === digest?.tailCrc;
+    return { type: 'digest', digest: isComparable ? digest : null, counters };
+  }
+
+  /** This member's checksum of what it has of a slice. Null if it is at another compaction. */
+  async #digestFor({ firstPosition, lastPosition: wanted, compactedRevision }: Slice, call: Call) {
     const { store, stopping } = this.#driver;
-    if (lastPosition >= store.nextPosition || store.compactedRevision !== compactedRevision) return null;
+    if (store.compactedRevision !== compactedRevision) return null;
+    const lastPosition = Math.min(wanted, store.nextPosition - 1);
     const range = { firstPosition, lastPosition, throughRevision: Infinity };
     const digest = await digestRecords(this.#driver, range, Infinity, { ...call, signal: stopping });
     const { crc, tailCrc, records } = digest;
@@ -194,21 +280,21 @@ export class CorruptionCheck implements Feature {
 
   /** Raises the alarm for members with wrong records. */
   async #accuse(comparison: Comparison, call: Call): Promise<void> {
-    const { slice, groups, majority, hasAllVoters } = comparison;
+    const { slice, groups, majority, hasAllVoters, detail } = comparison;
     const { logger } = this.#driver;
     const nameOf = (id: MemberId): string => this.#driver.nameOf(id);
     if (groups.length <= 1) return;
     if (majority !== undefined) {
       for (const id of groups.filter((group) => group !== majority).flat()) {
-        await this.#raise(id, slice, `member ${nameOf(id)} differs from the majority`, call);
+        await this.#raise(id, slice, `member ${nameOf(id)} differs from the majority${detail}`, call);
       }
     } else if (hasAllVoters) {
-      await this.#raise(0n, slice, 'the members differ, and none of them has a majority', call);
+      await this.#raise(0n, slice, `the members differ, and none of them has a majority${detail}`, call);
     } else {
       const parties = groups.map((group) => group.map(nameOf).join(' and '));
       logger.error(
         slice,
-        `the records ${slice.firstPosition} to ${slice.lastPosition} differ between ${parties.join(' and ')}; the other members are needed to find out which are right`,
+        `the records ${slice.firstPosition} to ${slice.lastPosition} differ between ${parties.join(' and ')}${detail}; the other members are needed to find out which are right`,
       );
     }
   }
@@ -251,14 +337,4 @@ export class CorruptionCheck implements Feature {
       .alarms()
       .some(({ alarm, memberID }) => alarm === AlarmType.CORRUPT && memberID === member);
   }
-}
-
-function compare(configuration: Configuration, slice: Slice, findings: readonly Finding[]): Comparison {
-  const groups = groupByChecksum(findings);
-  return {
-    slice,
-    groups,
-    majority: groups.find((group) => isQuorum(configuration, (id) => group.includes(id))),
-    hasAllVoters: votersOf(configuration).every((voter) => groups.some((group) => group.includes(voter))),
-  };
 }

@@ -40,6 +40,8 @@ export type PeerRequest =
       readonly compactedRevision: number;
       /** Members of earlier releases do not: see `SliceChecksum`. */
       readonly knowsTail: boolean;
+      /** The caller had these records at this log index. A peer that has applied it answers even if it has fewer. */
+      readonly appliedIndex?: number | undefined;
     }
   | { readonly type: 'change-membership'; readonly changes: readonly MembershipChange[] }
   | { readonly type: 'transfer-leadership'; readonly to: MemberId }
@@ -66,6 +68,14 @@ export type SliceChecksum = {
   readonly records: number;
   /** Members of earlier releases do not send it. Their `crc` may be either of the two checksums. */
   readonly tailCrc?: number | undefined;
+};
+
+/** How far a store is. The other numbers follow from `appliedIndex` on every member, and never fall. */
+export type StoreCounters = {
+  readonly appliedIndex: number;
+  readonly revision: number;
+  readonly compactedRevision: number;
+  readonly nextPosition: number;
 };
 
 /** Asks for the remaining times of these leases, and of so many of those that end soonest. */
@@ -99,6 +109,8 @@ export type PeerResponse =
       readonly type: 'digest';
       /** Null if the peer cannot be compared, for example because it does not have all of the records yet. */
       readonly digest: SliceChecksum | null;
+      /** Absent within an entry, during the installation of a snapshot, and from members of earlier releases. */
+      readonly counters?: StoreCounters | undefined;
     }
   | { readonly type: 'change-membership'; readonly outcome: MembershipOutcome }
   | { readonly type: 'transfer-leadership' }

@@ -11,6 +11,14 @@ const n2 = toMemberId(2n);
 
 /** One of each kind. */
 const requests: readonly PeerRequest[] = [
+  {
+    type: 'digest',
+    firstPosition: 1,
+    lastPosition: 2,
+    compactedRevision: 0,
+    knowsTail: true,
+    appliedIndex: 0,
+  },
   { type: 'ping' },
   { type: 'digest', firstPosition: 1, lastPosition: 2 ** 40, compactedRevision: 7, knowsTail: true },
   {
@@ -48,6 +56,14 @@ const answers: readonly PeerAnswer[] = [
   { ok: true, response: { type: 'digest', digest: { crc: 0xffff_ffff, records: 1024, tailCrc: 0 } } },
   { ok: true, response: { type: 'digest', digest: { crc: 1, records: 1, tailCrc: undefined } } },
   { ok: true, response: { type: 'digest', digest: null } },
+  {
+    ok: true,
+    response: {
+      type: 'digest',
+      digest: null,
+      counters: { appliedIndex: 9, revision: 5, compactedRevision: 2, nextPosition: 7 },
+    },
+  },
   {
     ok: true,
     response: {

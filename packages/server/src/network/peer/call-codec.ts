@@ -85,8 +85,10 @@ function requestFromWire(request: wire.Call['request']): PeerRequest | null {
   switch (request?.$case) {
     case 'ping':
       return { type: 'ping' };
-    case 'digest':
-      return { type: 'digest', ...request.digest };
+    case 'digest': {
+      const { appliedIndex, ...slice } = request.digest;
+      return { type: 'digest', ...slice, ...(appliedIndex === undefined ? {} : { appliedIndex }) };
+    }
     case 'changeMembership':
       return { type: 'change-membership', changes: request.changeMembership.changes.map(changeFromWire) };
     case 'transferLeadership':
@@ -121,7 +123,10 @@ function responseToWire(response: PeerResponse): wire.Answer['response'] {
       return { $case: 'ping', ping: { wallMs, version, clusterVersionMax, holdsClusterVersion } };
     }
     case 'digest':
-      return { $case: 'digest', digest: { digest: response.digest ?? undefined } };
+      return {
+        $case: 'digest',
+        digest: { digest: response.digest ?? undefined, counters: response.counters },
+      };
     case 'change-membership': {
       const { added, configuration } = response.outcome;
       return {
@@ -172,8 +177,13 @@ function answerFromWire(response: wire.Answer['response']): PeerAnswer {
       const ping = clusterVersionMax === undefined ? { wallMs, version } : response.ping;
       return { ok: true, response: { type: 'ping', ...ping } };
     }
-    case 'digest':
-      return { ok: true, response: { type: 'digest', digest: response.digest.digest ?? null } };
+    case 'digest': {
+      const { digest = null, counters } = response.digest;
+      return {
+        ok: true,
+        response: { type: 'digest', digest, ...(counters === undefined ? {} : { counters }) },
+      };
+    }
     case 'changeMembership': {
       const { added, configuration } = response.changeMembership;
       if (configuration === undefined) {

@@ -1462,6 +1462,8 @@ export type DigestRequest = {
   compactedRevision: number;
   /** The caller knows `tail_crc`. One that does not gets no answer if the two checksums differ. */
   knowsTail: boolean;
+  /** The caller had these records at this log index. A member that has applied it answers even if it has fewer. */
+  appliedIndex?: number | undefined;
 };
 
 export const DigestRequest: MessageCodec<DigestRequest> = {
@@ -1470,12 +1472,13 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
     if (message.lastPosition !== 0) writer.uint32(16).uint64(message.lastPosition);
     if (message.compactedRevision !== 0) writer.uint32(24).uint64(message.compactedRevision);
     if (message.knowsTail) writer.uint32(32).bool(message.knowsTail);
+    if (message.appliedIndex !== undefined) writer.uint32(40).uint64(message.appliedIndex);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DigestRequest = { firstPosition: 0, lastPosition: 0, compactedRevision: 0, knowsTail: false };
+    const message: DigestRequest = { firstPosition: 0, lastPosition: 0, compactedRevision: 0, knowsTail: false, appliedIndex: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -1491,6 +1494,9 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
         case 32:
           message.knowsTail = reader.bool();
           break;
+        case 40:
+          message.appliedIndex = reader.uint64Number();
+          break;
         default:
           reader.skip(tag);
       }
@@ -1504,6 +1510,7 @@ export const DigestRequest: MessageCodec<DigestRequest> = {
       lastPosition: base.lastPosition ?? 0,
       compactedRevision: base.compactedRevision ?? 0,
       knowsTail: base.knowsTail ?? false,
+      appliedIndex: base.appliedIndex ?? undefined,
     };
   },
   fromPartial: (base) => DigestRequest.create(base),
@@ -1556,25 +1563,83 @@ export const DigestResponse_Digest: MessageCodec<DigestResponse_Digest> = {
   fromPartial: (base) => DigestResponse_Digest.create(base),
 };
 
-export type DigestResponse = {
-  /** Absent if the answering member cannot compute it. */
-  digest: DigestResponse_Digest | undefined;
+export type DigestResponse_Counters = {
+  appliedIndex: number;
+  revision: number;
+  compactedRevision: number;
+  nextPosition: number;
 };
 
-export const DigestResponse: MessageCodec<DigestResponse> = {
+export const DigestResponse_Counters: MessageCodec<DigestResponse_Counters> = {
   encode(message, writer = new BinaryWriter()) {
-    if (message.digest !== undefined) DigestResponse_Digest.encode(message.digest, writer.uint32(10).fork()).join();
+    if (message.appliedIndex !== 0) writer.uint32(8).uint64(message.appliedIndex);
+    if (message.revision !== 0) writer.uint32(16).uint64(message.revision);
+    if (message.compactedRevision !== 0) writer.uint32(24).uint64(message.compactedRevision);
+    if (message.nextPosition !== 0) writer.uint32(32).uint64(message.nextPosition);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: DigestResponse = { digest: undefined };
+    const message: DigestResponse_Counters = { appliedIndex: 0, revision: 0, compactedRevision: 0, nextPosition: 0 };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.appliedIndex = reader.uint64Number();
+          break;
+        case 16:
+          message.revision = reader.uint64Number();
+          break;
+        case 24:
+          message.compactedRevision = reader.uint64Number();
+          break;
+        case 32:
+          message.nextPosition = reader.uint64Number();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      appliedIndex: base.appliedIndex ?? 0,
+      revision: base.revision ?? 0,
+      compactedRevision: base.compactedRevision ?? 0,
+      nextPosition: base.nextPosition ?? 0,
+    };
+  },
+  fromPartial: (base) => DigestResponse_Counters.create(base),
+};
+
+export type DigestResponse = {
+  /** Absent if the answering member cannot compute it. */
+  digest: DigestResponse_Digest | undefined;
+  /** Absent within an entry, during the installation of a snapshot, and from members of earlier releases. */
+  counters?: DigestResponse_Counters | undefined;
+};
+
+export const DigestResponse: MessageCodec<DigestResponse> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.digest !== undefined) DigestResponse_Digest.encode(message.digest, writer.uint32(10).fork()).join();
+    if (message.counters !== undefined) DigestResponse_Counters.encode(message.counters, writer.uint32(18).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: DigestResponse = { digest: undefined, counters: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
         case 10:
           message.digest = DigestResponse_Digest.decode(reader, reader.uint32());
+          break;
+        case 18:
+          message.counters = DigestResponse_Counters.decode(reader, reader.uint32());
           break;
         default:
           reader.skip(tag);
@@ -1586,6 +1651,7 @@ export const DigestResponse: MessageCodec<DigestResponse> = {
   create(base = {}) {
     return {
       digest: ifPresent(base.digest, DigestResponse_Digest.create),
+      counters: ifPresent(base.counters, DigestResponse_Counters.create),
     };
   },
   fromPartial: (base) => DigestResponse.create(base),

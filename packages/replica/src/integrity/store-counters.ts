@@ -1,0 +1,22 @@
+import type { Store } from '@quorate/kv';
+import type { StoreCounters } from '../peers/peer-call.ts';
+
+const followFromLog = ['revision', 'compactedRevision', 'nextPosition'] as const;
+
+/** Undefined while the numbers do not belong to the applied index. */
+export function countersOf(store: Store): StoreCounters | undefined {
+  if (store.isInstalling || store.isWithinEntry) return undefined;
+  const { appliedIndex, revision, compactedRevision, nextPosition } = store;
+  return { appliedIndex, revision, compactedRevision, nextPosition };
+}
+
+/** Whether a store has less than another one, although it has applied as much. One log cannot have made both. */
+export function fallsShort(store: StoreCounters | undefined, other: StoreCounters | undefined): boolean {
+  if (store === undefined || other === undefined || store.appliedIndex < other.appliedIndex) return false;
+  return followFromLog.some((counter) => store[counter] < other[counter]);
+}
+
+/** Equal for stores with the same numbers, at whichever applied index. */
+export function describeCounters({ revision, compactedRevision, nextPosition }: StoreCounters): string {
+  return `revision ${revision}, compacted at ${compactedRevision}, ${nextPosition - 1} records written`;
+}
