@@ -76,6 +76,13 @@ export function toStorageError(error: unknown, doing: string, file: string): Sto
         `not permitted while ${doing} ${file}: give this user read and write access to the data directory, or choose another (${reason})`,
         { file, cause: error },
       );
+    case 'EMFILE':
+    case 'ENFILE':
+      return new StorageError(
+        'disk-failed',
+        `too many files and connections are open while ${doing} ${file}: raise the limit (ulimit -n, LimitNOFILE) or find what leaves them open, then start the member again; nothing acknowledged is lost (${reason})`,
+        { file, cause: error },
+      );
     default:
       return new StorageError(
         'disk-failed',

@@ -88,6 +88,13 @@ export function fileSystemError(error: unknown, file: string): EngineError {
     case 'ENOSPC':
     case 'EDQUOT':
       return diskFull(file, error);
+    case 'EMFILE':
+    case 'ENFILE':
+      return new EngineError(
+        'failed',
+        `too many files and connections are open to use ${file}: raise the limit (ulimit -n, LimitNOFILE) or find what leaves them open, then start the member again`,
+        { path: file, cause: error },
+      );
     default:
       return new EngineError('failed', `${file} cannot be used`, { path: file, cause: error });
   }

@@ -16,7 +16,7 @@ const engineCodes: Readonly<Record<number, EngineErrorCode>> = {
 /** SQLite reports a full disk also as SQLITE_IOERR or SQLITE_CANTOPEN, when it opens the files beside the database. */
 const hints: Readonly<Record<number, string>> = {
   10: '; check that the disk works and has space, then start the member again',
-  14: '; check that the directory is writable and the disk has space, then start the member again',
+  14: '; check that the directory is writable and the disk has space, and that the process may open more files, then start the member again',
 };
 
 /** Converts an error of SQLite into an EngineError. Returns other errors unchanged. */

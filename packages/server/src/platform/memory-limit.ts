@@ -25,7 +25,7 @@ export function ulimitBytes(limits: string, status: string): number {
 }
 
 /** Empty where there is no such file, as on other systems than Linux, or where the process may not read it. */
-function readOwn(name: string): string {
+export function readOwn(name: string): string {
   try {
     return readFileSync(`/proc/self/${name}`, 'utf8');
   } catch (error) {

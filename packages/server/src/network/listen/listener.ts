@@ -6,6 +6,7 @@ import type { Clock } from '@quorate/replica';
 import { formatUrl } from '../../configuration/network-address.ts';
 import { ServerError, type ServerErrorCode } from '../../server-error.ts';
 import { type Binding, bindingsOf, type Endpoint, endpointOf, endpointsAt } from './bindings.ts';
+import type { DescriptorReserve } from './descriptor-reserve.ts';
 import { sniffTls } from './protocol-sniffer.ts';
 import type { TlsAcceptor } from './tls-acceptor.ts';
 
@@ -18,6 +19,8 @@ export type ListenerOptions = {
   readonly siblings?: readonly Listener[];
   /** The most connections at a time for each port. The system closes further ones. */
   readonly connectionsMax: number;
+  /** Closes connections that would take the last descriptors of the process. Default: none are kept. */
+  readonly reserve?: DescriptorReserve;
   /** Makes TLS connections at `https://` and `unixs://` URLs. Default: there are none. */
   readonly tls?: TlsAcceptor | null;
   readonly clock: Clock;
@@ -59,7 +62,9 @@ export class Listener {
     const listener = new Listener(ports, options);
     for (const port of ports) {
       port.server.maxConnections = options.connectionsMax;
-      port.server.on('connection', (socket) => listener.#take(socket, port));
+      port.server.on('connection', (socket) => {
+        if (options.reserve?.admit(socket) !== false) listener.#take(socket, port);
+      });
     }
     try {
       for (const { server, own } of ports) {
