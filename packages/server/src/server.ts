@@ -1,3 +1,4 @@
+import { isAbsolute, resolve } from 'node:path';
 import {
   type Api,
   type ApiOptions,
@@ -49,6 +50,7 @@ import { MemberRegistry } from './observability/metrics/member-registry.ts';
 import { MetricsHistory } from './observability/reports/metrics-history.ts';
 import { OwnState } from './observability/reports/own-state.ts';
 import { DiskSpace, readSpace, type Space } from './platform/disk-space.ts';
+import { GuardedFileSystem } from './platform/guarded-file-system.ts';
 import { memoryLimitBytes } from './platform/memory-limit.ts';
 import { SystemClock } from './platform/system-clock.ts';
 import { SystemRandom } from './platform/system-random.ts';
@@ -87,9 +89,12 @@ export async function startServer(
     const loss = lossOf(failure);
     return loss?.kind === 'removed' && returnsAfterRemoval?.() !== true ? null : loss;
   };
+  // The program may change its working directory while the member runs.
+  const { dataDir } = configuration;
+  const anchored = isAbsolute(dataDir) ? configuration : { ...configuration, dataDir: resolve(dataDir) };
   return RepairingServer.open(
     async (signal, loss) =>
-      start(configuration, options, signal, loss).catch((error: unknown) => {
+      start(anchored, options, signal, loss).catch((error: unknown) => {
         throw toServerError(error);
       }),
     { ...options, lossOf: curable },
@@ -107,7 +112,7 @@ async function start(
   const logger = warnings.observe(options.logger);
   const random = new SystemRandom();
   const metrics = new MemberRegistry();
-  const fileSystem = new NodeFileSystem();
+  const fileSystem = new GuardedFileSystem(new NodeFileSystem(), clock, logger);
   const memory = memoryOf(configuration, options);
   // Closed in reverse order.
   await using parts = new CleanupStack();
@@ -116,7 +121,7 @@ async function start(
   parts.defer(await watchSecretMode(configuration.clusterSecret, clock, logger));
   metrics.followCertificates(() => security.expiries());
   const backup = await loadBackup(configuration, logger);
-  const ports = await takePorts(configuration, { security, clock, ...memory }, parts);
+  const ports = await takePorts(configuration, { security, clock, logger, ...memory }, parts);
   const { listenClientUrls: clientListener, listenPeerUrls: peerListener } = ports;
   throwIfCancelled(signal);
   const founders = memoized(async () =>
@@ -132,6 +137,7 @@ async function start(
   await prepareData(configuration, founders, host, loss);
   const replica: Replica = await openConfiguredMember(configuration, founders, host);
   parts.defer(async () => replica.close());
+  await fileSystem.watch();
   await recordStart(replica, configuration);
   throwIfCancelled(signal);
   const audit = await openAuditLog(configuration, host, parts);
@@ -146,23 +152,33 @@ async function start(
   parts.defer(async () => handOver(running));
   announce(configuration, replica.status(), ports, host);
 
-  const owned = parts.move();
-  let closing: Promise<void> | null = null;
   return {
     clientUrls: clientListener.urls,
     metricsUrls: ports.listenMetricsUrls.urls,
     memcachedUrls: ports.memcachedUrl.urls,
     peerUrls: peerListener.urls,
     ready,
-    failed: replica.failed,
     methods: api.methods,
     status: () => replica.status(),
     peers: () => metrics.peers(),
-    close: async () => {
-      closing ??= owned.disposeAsync().then(() => logger.info({}, 'stopped'));
-      return closing;
-    },
+    ...endings(replica, fileSystem, parts.move(), logger),
   };
+}
+
+/** How a server ends. One that has lost its directory closes itself, because its writes would go on succeeding. */
+function endings(
+  replica: Replica,
+  fileSystem: GuardedFileSystem,
+  parts: CleanupStack,
+  logger: Logger,
+): Pick<RunningServer, 'failed' | 'close'> {
+  let closing: Promise<void> | null = null;
+  const close = async (): Promise<void> =>
+    (closing ??= parts.disposeAsync().then(() => logger.info({}, 'stopped')));
+  // The owner's own call of `close` gets the error too.
+  void fileSystem.lost.then(close).catch((error: unknown) => logger.debug({ err: error }, 'could not close'));
+  const explained = replica.failed.then(async (failure) => fileSystem.explain(failure));
+  return { failed: Promise.race([fileSystem.lost, explained]), close };
 }
 
 /** Logs where the configuration contradicts the log. Returns its warnings as a function, since a change of members can end them. */

@@ -1,0 +1,223 @@
+import { stat } from 'node:fs/promises';
+import type { Clock, Logger, Timer } from '@quorate/replica';
+import {
+  type File,
+  type FileLock,
+  type FileSystem,
+  type LockResult,
+  type OpenMode,
+  StorageError,
+} from '@quorate/storage';
+import { diskErrorCode } from '@quorate/storage/internal';
+
+const checkIntervalMs = 1_000;
+/** A process that merely asks for the lock can make one renewal fail. */
+const failedRenewalsMax = 3;
+const segmentPath = /\/(log|durability)\/\d{16}\.wal$/;
+/** What must stay in the directory once it was seen there. These are replaced by renames, so only their names count. */
+const lastingNames = ['identity.json', 'snapshot', 'state', 'state/store.sqlite', 'state/data.mdb'];
+
+/** Resolves to what tells a file from all others, or to null if there is none. Rejects if the disk does not say. */
+export type IdentifyFile = (path: string) => Promise<string | null>;
+
+/** The directory that is locked through this file system. */
+type Held = {
+  readonly path: string;
+  readonly lock: FileLock;
+  readonly lockId: string | null;
+  /** The segments that the member has opened or made, and not removed. Null where the disk did not identify one. */
+  readonly segments: Map<string, string | null>;
+  /** Those of `lastingNames` that were seen, as they were identified then. */
+  readonly seen: Map<string, string>;
+  failedRenewals: number;
+};
+
+/**
+ * The disk of one member. It notices when the data directory that was locked through it is deleted, moved, replaced or
+ * unmounted, in whole or in part. Writes to an open file succeed even then, but no start would find them.
+ *
+ * It checks once a second and before each change of a name, and adds nothing to a write. After a loss it changes no name
+ * in the directory, which may be another member's by now. An error or a delay of the disk is no loss.
+ */
+export class GuardedFileSystem implements FileSystem {
+  readonly #inner: FileSystem;
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #identify: IdentifyFile;
+  readonly #losing = Promise.withResolvers<StorageError>();
+  #loss: StorageError | null = null;
+  #held: Held | null = null;
+  #timer: Timer | null = null;
+
+  constructor(inner: FileSystem, clock: Clock, logger: Logger, identify: IdentifyFile = identifyFile) {
+    this.#inner = inner;
+    this.#clock = clock;
+    this.#logger = logger;
+    this.#identify = identify;
+  }
+
+  /** Resolves when the directory is found to be lost. Never rejects. */
+  get lost(): Promise<StorageError> {
+    return this.#losing.promise;
+  }
+
+  /** Checks regularly, until the lock is released. Call it when the member has opened its files. */
+  async watch(): Promise<void> {
+    const held = this.#held;
+    if (held === null) return;
+    await this.#check(held);
+    if (this.#held !== held || this.#loss !== null) return;
+    this.#timer = this.#clock.setTimer(checkIntervalMs, () => void this.watch());
+  }
+
+  /**
+   * The loss of the directory if there is one, or else `failure`. Missing files can look like damage, and a member that
+   * repaired or replaced itself then would do so in a directory that is not its own. Never rejects.
+   */
+  async explain(failure: Error): Promise<Error> {
+    const checked = Promise.withResolvers<void>();
+    const timer = this.#clock.setTimer(checkIntervalMs, checked.resolve);
+    if (this.#held === null) checked.resolve();
+    else void this.#check(this.#held).then(checked.resolve);
+    await checked.promise;
+    timer.cancel();
+    return this.#loss ?? failure;
+  }
+
+  async open(path: string, mode: OpenMode): Promise<File> {
+    if (mode !== 'read') await this.#beforeChange(path);
+    const file = await this.#inner.open(path, mode);
+    await this.#noteSegment(path);
+    return file;
+  }
+
+  async list(directory: string): Promise<readonly string[]> {
+    return this.#inner.list(directory);
+  }
+
+  async makeDirectory(path: string): Promise<boolean> {
+    await this.#beforeChange(path);
+    return this.#inner.makeDirectory(path);
+  }
+
+  async rename(from: string, to: string): Promise<void> {
+    await this.#beforeChange(to);
+    await this.#inner.rename(from, to);
+    await this.#noteSegment(to);
+  }
+
+  async remove(path: string): Promise<void> {
+    await this.#beforeChange(path);
+    this.#held?.segments.delete(path);
+    await this.#inner.remove(path);
+  }
+
+  async syncDirectory(path: string): Promise<void> {
+    await this.#inner.syncDirectory(path);
+  }
+
+  async lock(path: string): Promise<LockResult> {
+    const result = await this.#inner.lock(path);
+    if (result.kind === 'held') return result;
+    const { lock } = result;
+    this.#held = {
+      path: path.slice(0, path.lastIndexOf('/')),
+      lock,
+      lockId: await this.#tolerate(this.#identify(path)),
+      segments: new Map(),
+      seen: new Map(),
+      failedRenewals: 0,
+    };
+    const release = async (): Promise<void> => {
+      this.#held = null;
+      this.#timer?.cancel();
+      await lock.release();
+    };
+    return { kind: 'acquired', lock: { release } };
+  }
+
+  async #noteSegment(path: string): Promise<void> {
+    const segments = this.#held?.segments;
+    if (segments === undefined || !segmentPath.test(path) || segments.has(path)) return;
+    segments.set(path, null);
+    const id = await this.#tolerate(this.#identify(path));
+    if (segments.has(path)) segments.set(path, id);
+  }
+
+  async #beforeChange(path: string): Promise<void> {
+    const held = this.#held;
+    if (held === null || !path.startsWith(`${held.path}/`)) return;
+    this.#conclude(held, await this.#tolerate(this.#change(`${held.path}/lock`, held.lockId)));
+    if (this.#loss !== null) throw this.#loss;
+  }
+
+  async #check(held: Held): Promise<void> {
+    // It looks twice, because a rename over a file is not atomic on every file system.
+    const isSuspect = (await this.#tolerate(this.#findLoss(held))) !== null;
+    if (isSuspect) this.#conclude(held, await this.#tolerate(this.#findLoss(held)));
+  }
+
+  /** Says what is not as the member has left it. Null if there is nothing. */
+  async #findLoss(held: Held): Promise<string | null> {
+    const { path, lock, segments, seen } = held;
+    const ofLock = await this.#change(`${path}/lock`, held.lockId);
+    if (ofLock !== null) return ofLock;
+    const paths = [...segments.keys()].sort();
+    for (const [at, segment] of paths.entries()) {
+      // Some file systems keep the identity of a file only while it is open, as the last segment of each log is.
+      const isOpen = paths[at + 1]?.startsWith(segment.slice(0, segment.lastIndexOf('/'))) !== true;
+      const change = await this.#change(segment, isOpen ? (segments.get(segment) ?? null) : null);
+      if (change !== null && segments.has(segment)) return change;
+    }
+    for (const name of lastingNames) {
+      const id = await this.#identify(`${path}/${name}`);
+      if (id === null && seen.has(name)) return `${path}/${name} is gone`;
+      if (id !== null && !seen.has(name)) seen.set(name, id);
+    }
+    const hasOpenState = seen.has('state/store.sqlite') || seen.has('state/data.mdb');
+    const ofState = hasOpenState ? await this.#change(`${path}/state`, seen.get('state') ?? null) : null;
+    if (ofState !== null || this.#held !== held) return ofState;
+    held.failedRenewals = lock.renew?.() === false ? held.failedRenewals + 1 : 0;
+    return held.failedRenewals >= failedRenewalsMax ? `another process has taken ${path}/lock` : null;
+  }
+
+  /** Without `expectedId`, any file of that name will do. */
+  async #change(path: string, expectedId: string | null): Promise<string | null> {
+    const id = await this.#identify(path);
+    if (id === null) return `${path} is gone`;
+    return expectedId === null || id === expectedId
+      ? null
+      : `${path} is not the one that the member has opened`;
+  }
+
+  /** Null if the disk gives no answer. The next check asks again, and a disk that has failed stops the member's writes. */
+  async #tolerate(look: Promise<string | null>): Promise<string | null> {
+    try {
+      return await look;
+    } catch (error) {
+      this.#logger.debug({ err: error }, 'could not check the data directory');
+      return null;
+    }
+  }
+
+  #conclude(held: Held, finding: string | null): void {
+    if (finding === null || this.#held !== held || this.#loss !== null) return;
+    const reason = `the data directory ${held.path} was deleted, moved, replaced or unmounted while the member was running: ${finding}`;
+    const message = `${reason}. No start would find what the member writes now. Put its directory back and start it again; if the data is gone, replace the member or restore a backup`;
+    this.#loss = new StorageError('disk-failed', message, { file: held.path, reason });
+    this.#logger.error({ code: this.#loss.code }, `the member stops: ${message}`);
+    this.#losing.resolve(this.#loss);
+  }
+}
+
+/** The number of an open file is not given to another one, even after the file was deleted. */
+export async function identifyFile(path: string): Promise<string | null> {
+  try {
+    const { dev, ino } = await stat(path, { bigint: true });
+    return `${dev}:${ino}`;
+  } catch (error) {
+    const code = diskErrorCode(error);
+    if (code === 'ENOENT' || code === 'ENOTDIR') return null;
+    throw error;
+  }
+}
