@@ -60,3 +60,40 @@ test('joins only with the id of its own admission, when a majority confirms it',
   assert.equal(await decide({ b: added }, admitted), 'wait');
   assert.equal(await decide({ b: added, c: added }), 'voter for 4');
 });
+
+const history = (id: bigint) => ({ id, index: 3, isCommitted: true, durableCommit: 9 });
+
+test('a member that was given a token joins only a cluster with that token', async () => {
+  const production = { ...running([b, c]), tokenHash: 1n };
+  assert.equal(await decide({ b: production }, { tokenHash: 2n }), 'clusters-differ');
+  assert.equal(await decide({ b: running([b, c]), c: production }, { tokenHash: 2n }), 'clusters-differ');
+  assert.equal(await decide({ b: production }, { tokenHash: 1n }), 'voter for null');
+  assert.equal(await decide({ b: production }), 'voter for null');
+});
+
+test('unusable data gives way only to its own history', async () => {
+  const damaged = { founder: null, former: { ...ids, history: { id: 1n, index: 3 } } };
+  const of = (id: bigint) => ({ ...running([a, b, c]), history: history(id) });
+  assert.equal(await decide({ b: of(1n), c: of(1n) }, damaged), 'voter for 1');
+  assert.equal(await decide({ b: of(2n), c: of(2n) }, damaged), 'other-history');
+  assert.equal(await decide({ b: running([a, b, c]) }, damaged), 'wait');
+  assert.equal(await decide({ b: of(1n), c: of(2n) }), 'wait');
+});
+
+test('a founding member without data joins the restored cluster that lists it', async () => {
+  const { configuration } = running([a, b, c]).settled!;
+  const settled = { index: toLogIndex(1), configuration };
+  const restored = { ...empty, clusterId: 8n, settled, restoredFrom: [7n] };
+  const loading = { ...restored, settled: null, isIncomplete: true };
+  const joined = { ...loading, history: { id: 0n, index: 0, isCommitted: false, durableCommit: 0 } };
+  assert.equal(await decide({ b: restored, c: empty }), 'join');
+  assert.equal(await decide({ b: restored, c: joined }), 'join');
+  assert.equal(await decide({ b: restored }), 'wait');
+  assert.equal(await decide({ b: loading, c: empty }), 'wait');
+  assert.equal(await decide({ b: { ...restored, started: [a.id] }, c: empty }), 'voter for 1');
+
+  const isToldNew = true;
+  assert.equal(await decide({ b: restored }, { isToldNew }), 'join');
+  assert.equal(await decide({ b: loading }, { isToldNew }), 'wait');
+  assert.equal(await decide({}, { isToldNew }), 'found');
+});

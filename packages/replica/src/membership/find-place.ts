@@ -209,7 +209,9 @@ async function askAround(seeker: Seeker): Promise<readonly Asked[]> {
   const askAll = async (urls: readonly string[]) => Promise.all(urls.map(async (url) => seeker.ask(url)));
   const asked = await askAll(seeker.others);
   const known = [seeker.peerUrl, ...seeker.others];
-  const further = (runningOf(asked)[0]?.settled.configuration.addresses ?? [])
+  const running = runningOf(asked);
+  const further = (running[0]?.settled.configuration.addresses ?? [])
+    .filter(({ id }) => !running.some(({ memberId }) => memberId === id))
     .filter(({ peerUrls }) => !peerUrls.some((url) => hasUrl(known, url)))
     .flatMap(({ peerUrls }) => peerUrls.slice(0, 1));
   return [...asked, ...(await askAll(further))];

@@ -9,9 +9,11 @@ import { SystemClock } from '../../platform/system-clock.ts';
 import { encodeFrame } from '../../network/peer/frame.ts';
 import { type ClusterDescription, encodeDescription } from '../../network/peer/inquiry.ts';
 import { portOf } from '../../network/peer/testing/peer-host.ts';
-import { joinCluster, pause } from './join-cluster.ts';
+import { pause } from './ask-member.ts';
+import { foundOrJoin } from './found-or-join.ts';
 
 const own = 'http://127.0.0.1:9';
+const nobody = 'http://127.0.0.1:1';
 const n1 = toMemberId(1n);
 const n4 = toMemberId(4n);
 const opened: { close(): unknown }[] = [];
@@ -31,7 +33,7 @@ function configuration(voters: readonly Place[], learners: readonly Place[]): Co
     addresses: [...voters, ...learners].map((place) => ({
       id: place.id,
       name: place.name ?? '',
-      peerUrls: [place.url ?? `http://n${place.id}:2380`],
+      peerUrls: [place.url ?? `${nobody}${place.id}`],
     })),
   };
 }
@@ -68,10 +70,14 @@ async function answering(answer: ClusterDescription): Promise<string> {
 }
 
 async function join(urls: readonly string[], logger = new RecordingLogger()) {
-  return joinCluster({
-    name: 'n4',
-    peerUrl: own,
-    members: [...urls, own].map((peerUrl, place) => ({ name: `m${place}`, peerUrl })),
+  const others = urls.map((peerUrl, place) => ({ name: `m${place}`, peerUrl }));
+  return foundOrJoin({
+    configuration: {
+      ...{ name: 'n4', clusterId: 0xf0n, memberId: toMemberId(0xf4n), initialClusterState: 'existing' },
+      initialCluster: [...others, { name: 'n4', peerUrl: own }],
+      initialAdvertisePeerUrls: [own],
+    },
+    peerListener: { serve: () => undefined },
     links: new PlainLinks(false),
     clock: new SystemClock(),
     logger,
@@ -82,7 +88,6 @@ async function join(urls: readonly string[], logger = new RecordingLogger()) {
 
 const added = configuration([{ id: n1 }], [{ id: n4, url: own }]);
 const notAdded = configuration([{ id: n1 }], []);
-const nobody = 'http://127.0.0.1:1';
 
 describe('a member that joins a cluster', () => {
   test('learns its id from the members', async () => {
@@ -91,20 +96,24 @@ describe('a member that joins a cluster', () => {
       clusterId: 0xc1n,
       memberId: n4,
       joinedAt: 7,
-      joinedPeers: [{ id: n1, urls: ['http://n1:2380'] }],
+      joinedPeers: [{ id: n1, urls: [`${nobody}1`] }],
     });
   });
 
   test('uses the latest configuration, even if some members do not answer', async () => {
-    const urls = [await answering(description(5, notAdded)), await answering(description(7, added)), nobody];
-    assert.equal((await join(urls)).joinedAt, 7);
+    const urls = [
+      await answering(description(5, notAdded, { memberId: toMemberId(2n) })),
+      await answering(description(7, added)),
+      nobody,
+    ];
+    assert.equal((await join(urls))?.joinedAt, 7);
   });
 
   test('is refused if it was not added', async () => {
     const url = await answering(description(5, notAdded));
     await assert.rejects(join([url]), {
       code: 'not-added',
-      message: `no member of cluster c1 knows ${own}: run "quorate member add n4 --peer-url ${own}" first, or correct initial-advertise-peer-urls`,
+      message: `the cluster runs without ${own}, or the certificate in peer-cert-file is not for it: run "quorate member add n4 --peer-url ${own}" first, or correct initial-advertise-peer-urls`,
     });
   });
 
@@ -126,6 +135,17 @@ describe('a member that joins a cluster', () => {
     await assert.rejects(join([await answering(description(7, voter))]), { code: 'already-started' });
     const learner = description(7, added, { started: [n1, n4] });
     await assert.rejects(join([await answering(learner)]), { code: 'already-started' });
+  });
+
+  test('does not take the word of one member that may lag behind, which would let a wiped voter start empty', async () => {
+    const voters = [{ id: n1 }, { id: toMemberId(2n) }, { id: toMemberId(3n) }];
+    const lagging = await answering(description(7, configuration(voters, [{ id: n4, url: own }])));
+    await assert.rejects(join([lagging]), { code: 'cluster-unreachable', message: /until a majority/ });
+  });
+
+  test('joins if it was added with its name', async () => {
+    const named = configuration([{ id: n1 }], [{ id: n4, url: own, name: 'n4' }]);
+    assert.equal((await join([await answering(description(7, named))]))?.memberId, n4);
   });
 
   test('is refused if it was added with another name', async () => {
