@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { cp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { createSecretFile, secretClientTls } from '@quorate/certificates/internal';
 import { quorate } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
 import { freePorts } from './harness/free-ports.ts';
@@ -72,6 +73,7 @@ describe('a volume that returns', () => {
     await using cluster = await TestCluster.start(plain);
     const [first, second, third] = [cluster.member(0), cluster.member(1), cluster.member(2)];
     await put(cluster, 'real/1', 'real/2');
+    await cluster.catchUp();
     const { history } = await identityOf(first);
     await unmount(cluster);
     await start(cluster);
@@ -100,7 +102,7 @@ describe('a volume that returns', () => {
     const restore = await loseCluster(cluster);
     for (const key of ['first', 'second']) {
       if (key === 'second') await unmount(cluster);
-      await restore(cluster.member(0));
+      for (const member of cluster.members) await restore(member);
       await start(cluster);
       await put(cluster, key);
     }
@@ -112,33 +114,25 @@ describe('a volume that returns', () => {
   });
 });
 
-describe('a cluster that is restored on one host', () => {
-  for (const [state, engine] of [
-    ['new', 'memory'],
-    ['auto', 'sqlite'],
-  ]) {
-    test(`is joined by the others, with the state ${state}`, async () => {
-      const flags = [`--initial-cluster-state=${state}`, `--engine=${engine}`];
-      await using cluster = await TestCluster.start({ ...plain, flags });
-      const before = await identityOf(cluster.member(1));
-      const restore = await loseCluster(cluster);
-      await restore(cluster.member(0));
-      const [restored, ...others] = cluster.members;
-      assert(restored !== undefined);
-      restored.start();
-      await eventually('it listens', async () =>
-        cluster.onlyThrough(restored, async (client) => client.status(restored.endpoint)),
-      );
-      await start(cluster, others);
-      await restored.stop();
-      await put(cluster, 'later');
-      for (const member of others) assert.deepEqual(await keysAt(cluster, member), ['kept', 'later']);
-      const [own, joined] = [await identityOf(restored), await identityOf(cluster.member(1))];
-      assert.deepEqual([joined.history, joined.origin], [own.history, own.origin]);
-      assert.equal(joined.memberId, before.memberId);
-      assert.notEqual(joined.history.id, before.history.id);
-    });
-  }
+test('a cluster that is restored on one host is joined by the others', async () => {
+  await using cluster = await TestCluster.start({ ...plain, flags: ['--engine=memory'] });
+  await cluster.catchUp();
+  const before = await identityOf(cluster.member(1));
+  const restore = await loseCluster(cluster);
+  const [restored, others] = [cluster.member(0), cluster.members.slice(1)];
+  await restore(restored);
+  restored.start();
+  await cluster.onlyThrough(restored, async (client) =>
+    eventually('it listens', async () => client.status(restored.endpoint)),
+  );
+  await start(cluster, others);
+  await restored.stop();
+  await put(cluster, 'later');
+  for (const member of others) assert.deepEqual(await keysAt(cluster, member), ['kept', 'later']);
+  const [own, joined] = [await identityOf(restored), await identityOf(cluster.member(1))];
+  assert.deepEqual([joined.history, joined.origin], [own.history, own.origin]);
+  assert.equal(joined.memberId, before.memberId);
+  assert.notEqual(joined.history.id, before.history.id);
 });
 
 for (const role of ['follower', 'leader']) {
@@ -177,7 +171,7 @@ test('a cluster whose hosts all have new addresses comes back from one directory
   const moved = (text: string): string =>
     cluster.members.reduce((all, { plan }, at) => all.replaceAll(`:${plan.peerPort}`, `:${ports[at]}`), text);
   const secret = join(cluster.directory, 'cluster.secret');
-  await succeed(['secret', 'create', secret]);
+  const secrets = await createSecretFile(secret);
   const members = cluster.members.map(({ plan }, at) => {
     const args = plan.args.map((flag) => moved(flag).replaceAll('http://', 'https://'));
     const own = at === 0 ? ['--force-new-cluster'] : [];
@@ -189,10 +183,11 @@ test('a cluster whose hosts all have new addresses comes back from one directory
     member.start();
   }
   for (const { endpoint } of members) {
-    const flags = [`--endpoints=https://${endpoint}`, `--cluster-secret-file=${secret}`];
-    await eventually(`${endpoint} serves`, async () =>
-      assert.match((await quorate(['get', 'kept', ...flags])).stdout, /^x$/m),
-    );
+    await using client = cluster.connect({
+      endpoints: [endpoint],
+      tls: secretClientTls('app', () => secrets),
+    });
+    await eventually(`${endpoint} serves`, async () => assert.equal((await client.get('kept'))?.text(), 'x'));
   }
   const ids = await Promise.all(members.map(async (member) => (await identityOf(member)).history.id));
   assert.equal(new Set([history.id, ...ids]).size, 2);

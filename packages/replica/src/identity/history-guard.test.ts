@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { PutRequest } from '@quorate/protocol';
+import { ReplicaCluster, type ReplicaClusterOptions } from '../testing/replica-cluster.ts';
+
+const callOf = ({ clock }: ReplicaCluster) => ({ deadlineMs: clock.monotonicMs() + 5_000 });
+
+/** A cluster with so many keys, whose members have applied them all. */
+async function bootstrap(seed: number, keys: number, options: Partial<ReplicaClusterOptions> = {}) {
+  const cluster = await ReplicaCluster.start({ members: 3, seed, ...options });
+  const leader = await cluster.awaitLeader();
+  await cluster.clock.finish(leader.clusterVersion.raiseIfNew(callOf(cluster)));
+  for (let key = 1; key <= keys; key += 1) {
+    const put = PutRequest.create({ key: Uint8Array.of(key) });
+    await cluster.clock.finish(leader.propose({ $case: 'put', put }, callOf(cluster)));
+  }
+  await cluster.clock.advance(100);
+  return cluster;
+}
+
+/** Restarts a member of `cluster` on its disk of `other`. */
+async function mount(cluster: ReplicaCluster, other: ReplicaCluster, number: number) {
+  const id = cluster.ids[number - 1];
+  await cluster.stop(id);
+  cluster.disks[number - 1] = other.disks[number - 1];
+  return cluster.open(id);
+}
+
+test('all members get one id, and another bootstrap gets another', async () => {
+  await using one = await bootstrap(100, 0);
+  await using other = await bootstrap(200, 0);
+  const idsOf = (cluster) => [1, 2, 3].map((number) => cluster.member(number).status().historyId);
+  assert.equal(new Set(idsOf(one)).size, 1);
+  assert.equal(new Set([undefined, ...idsOf(one), ...idsOf(other)]).size, 3);
+  assert.equal(one.member(2).directory.identity.history?.id, idsOf(one)[0]);
+});
+
+for (const [name, options] of [
+  ['with an id', {}],
+  ['of an earlier release', { versionPolicy: () => ({ max: 4 }) }],
+]) {
+  test(`a member on the data of a history ${name} stops, and keeps that data`, async () => {
+    await using real = await bootstrap(100, 5, options);
+    await real.close();
+    await using twin = await bootstrap(200, 20, { compaction: { entries: 5, tailEntries: 1 } });
+    const member = await mount(twin, real, 3);
+    const failure = await twin.clock.finish(member.failed);
+    assert.equal(failure.code, 'other-history');
+    assert.match(failure.message, /, 5 keys, .*; m\d has history \w+, 20 keys/);
+    await twin.stop(twin.ids[2]);
+    await twin.awaitLeader();
+
+    for (const id of real.ids) await real.open(id);
+    await real.awaitLeader();
+    await real.clock.until(() => real.member(3).store.sizes.existingKeys === 5);
+  });
+}
+
+test('one member of each history elects no leader, and one that has had a leader waits for its peers', async () => {
+  await using real = await bootstrap(100, 5);
+  await real.close();
+  await using twin = await bootstrap(200, 2);
+  await twin.stop(twin.ids[1]);
+  const member = await mount(twin, real, 3);
+  assert.equal((await twin.clock.finish(member.failed)).code, 'other-history');
+  await twin.stop(twin.ids[2]);
+  await twin.open(twin.ids[1]);
+  assert.equal((await twin.awaitLeader()).store.sizes.existingKeys, 2);
+});
