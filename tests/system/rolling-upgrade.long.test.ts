@@ -4,6 +4,7 @@ import { cp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { clusterVersionMax } from '@quorate/kv/internal';
 import { quorate, quorateArguments } from './harness/command.ts';
 import { eventually, rejectsWithCode } from './harness/eventually.ts';
 import { freePorts } from './harness/free-ports.ts';
@@ -47,7 +48,8 @@ for (const { commit, version } of earlierReleases) {
 
     await using load = new UpgradeLoad(cluster);
     await upgradeMembers(cluster, load, old, version);
-    const learner = await raiseWithLearner(cluster, old);
+    // Until a new cluster version is begun, there is nothing to raise, and so no reason to refuse the latest release.
+    const learner = version < clusterVersionMax ? await raiseWithLearner(cluster, old) : null;
     await load.progress();
     context.diagnostic(`${await load.finish()} writes`);
     assert.deepEqual(await cluster.client.alarms(), []);
@@ -55,10 +57,11 @@ for (const { commit, version } of earlierReleases) {
 
     await replace(cluster, cluster.member(0), serving);
     await useSessionsAndUsers(cluster);
+    if (learner === null) return;
     // The releases of versions 1 and 2 are refused in the same way.
     if (isShort && version === 2) return;
     await refuseMembers(cluster, learner, old, version);
-    await refuseData(cluster, old);
+    await refuseData(cluster, old, version);
   });
 }
 
@@ -165,7 +168,7 @@ async function raiseWithLearner(cluster: TestCluster, old: Release): Promise<Mem
   });
   const refusal = await raise();
   assert.equal(refusal.code, 1);
-  assert.match(refusal.stderr, /learner runs release 0\.[12]\.0, so upgrade it/);
+  assert.match(refusal.stderr, /learner runs release \d+\.\d+\.\d+, so upgrade it/);
   assert.equal(await learner.stop(), 0);
   await cp(dataDirectory, `${dataDirectory}.before`, { recursive: true });
 
@@ -201,17 +204,16 @@ async function refuseMembers(
   old: Release,
   version: number,
 ): Promise<void> {
+  const reason =
+    version < 3
+      ? `it speaks version ${clusterVersionMax} of the peer protocol.*run the same release`
+      : `its cluster has version ${clusterVersionMax}, and this release understands up to ${version}; upgrade this member`;
   const refuse = async (member: MemberProcess): Promise<void> => {
     const before = member.output().length;
     member.command = old.command;
     member.start();
     await eventually(`${member.name} says why it is refused`, () => {
-      assert.match(
-        member.output().slice(before),
-        version < 3
-          ? /it speaks version 4 of the peer protocol.*run the same release/
-          : /its cluster has version 4, and this release understands up to 3; upgrade this member/,
-      );
+      assert.match(member.output().slice(before), new RegExp(reason));
     });
     await using client = cluster.connect({ endpoints: member.endpoint, timeoutMs: 1_000 });
     const [read] = await Promise.allSettled([client.get('secret', { serializable: true })]);
@@ -225,7 +227,7 @@ async function refuseMembers(
 }
 
 /** The old release refuses a backup, and the directory of each engine. */
-async function refuseData(cluster: TestCluster, old: Release): Promise<void> {
+async function refuseData(cluster: TestCluster, old: Release, version: number): Promise<void> {
   const file = join(cluster.directory, 'backup');
   const environment = { ...cluster.environment(), QUORATE_USER: root.name, QUORATE_PASSWORD: root.password };
   const saved = await quorate(['snapshot', 'save', file, '--timeout=2m'], { environment });
@@ -237,7 +239,10 @@ async function refuseData(cluster: TestCluster, old: Release): Promise<void> {
   ]) {
     const { code, stderr } = await old.quorate(['snapshot', ...args]);
     assert.equal(code, 1);
-    assert.match(stderr, /has format 4, this release knows (1|up to 3)/);
+    assert.match(
+      stderr,
+      new RegExp(`has format ${clusterVersionMax}, this release knows (1|up to ${version})`),
+    );
   }
   assert(!existsSync(join(`${file}.restored`, 'identity.json')));
   for (const member of cluster.members) {
@@ -245,6 +250,6 @@ async function refuseData(cluster: TestCluster, old: Release): Promise<void> {
     member.start();
     await eventually(`${member.name} has ended`, () => assert(!member.isRunning));
     assert.equal(await member.ended(), 1);
-    assert.match(member.lastOutput(), /format version 4/);
+    assert.match(member.lastOutput(), new RegExp(`format version ${clusterVersionMax}`));
   }
 }

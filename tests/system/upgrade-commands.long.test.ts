@@ -12,6 +12,7 @@ const commandOfVersion = {
   1: commandBody.map((body) => ({ body, session: undefined })),
   2: sessionCommand,
   3: sessionCommand,
+  4: sessionCommand,
 };
 
 for (const { commit, version } of earlierReleases) {

@@ -1,9 +1,10 @@
 // Opens what earlier releases have written: see tests/fixtures/main.ts.
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { parseObjectName } from '@quorate/backup/internal';
 import { QuorateClient } from '@quorate/client';
 import { formatVersionMax } from '@quorate/storage/internal';
 import {
@@ -18,6 +19,7 @@ import {
   describeEntry,
   engines,
   type Expected,
+  filesOf,
   post,
   putInSession,
   readContent,
@@ -133,6 +135,20 @@ for (const name of (await readdir(fixtures)).filter((each) => each.startsWith('c
       }
     });
   }
+
+  test(`${name} is restored to the time of each segment`, async () => {
+    await using directory = await TemporaryDirectory.create();
+    await unpack(join(fixtures, name, 'plain'), directory.path);
+    const bucket = join(directory.path, 'bucket');
+    const objects = (await filesOf(bucket)).map((file) => parseObjectName(relative(bucket, file)));
+    const segments = objects.filter((object) => object?.kind === 'segment');
+    assert(segments.length >= 2);
+    for (const { index, revision, wallMs } of segments) {
+      const options = { name: 'm1', dataDir: join(directory.path, `${index}`), engine: 'memory' } as const;
+      const restored = await restoreMemberAt(options, { url: pathToFileURL(bucket), at: new Date(wallMs) });
+      assert.equal(restored.revision, revision);
+    }
+  });
 }
 
 /** Ends with the raise of the cluster version. */

@@ -15,6 +15,7 @@ export const earlierReleases = [
   { commit: '1acc47b', version: 1 },
   { commit: '00a41cdf', version: 2 },
   { commit: '79b69e67', version: 3 },
+  { commit: 'b32d652b', version: 4 },
 ] as const;
 
 /** A value for `skip` of a test that needs a release: false if git has its commit, else a reason. */
