@@ -33,6 +33,9 @@ type UnaryMethod<Request, Response> = {
   readonly response: { decode(bytes: Uint8Array): Response };
 };
 
+/** The initial window of HTTP/2. */
+const usualWindowBytes = 65_536;
+
 export type ClientProcessParts = {
   readonly name: string;
   readonly kernel: Kernel;
@@ -81,7 +84,7 @@ export class ClientProcess {
 
   constructor({ name, kernel, cluster, random }: ClientProcessParts, options: ClientProcessOptions = {}) {
     const everywhere = cluster.members.map(({ identity }) => identity.host);
-    const { hosts = everywhere, windowBytes = 65_536, clockRate = 1, intercept } = options;
+    const { hosts = everywhere, windowBytes = usualWindowBytes, clockRate = 1, intercept } = options;
     const life = new Life(kernel);
     this.life = life;
     this.#random = random;
@@ -161,6 +164,11 @@ export class ClientProcess {
   kill(): void {
     this.life.kill();
     this.breakConnections();
+  }
+
+  /** Gives its streams the usual window, from the next message that the client reads. */
+  widenWindow(): void {
+    this.#site.windowBytes = usualWindowBytes;
   }
 
   /** Loses all requests and answers that are under way. */

@@ -18,7 +18,7 @@ export type ClientSite = {
   /** Multiplies the delays of the network. It is 0 for a client in the process of its member. */
   readonly delayFactor: number;
   /** A member pauses a stream while so many of its bytes are unread. */
-  readonly windowBytes: number;
+  windowBytes: number;
   /** Decides whether a connection breaks while a packet is in flight. */
   breaks(): boolean;
 };

@@ -20,6 +20,11 @@ import type { Workload } from './workload.ts';
 
 /** The time in which clients that watch must receive all events, in simulated milliseconds. */
 const catchUpMaxMs = 20_000;
+/**
+ * For so much of that time, they keep their smallest window. With it a member may send only one revision for each round trip, so
+ * no bound holds for a long backlog.
+ */
+const smallWindowMs = catchUpMaxMs / 2;
 
 const checkers: readonly (readonly [property: string, check: WatchChecker])[] = [
   ['watch-listing', checkWatchListing],
@@ -40,6 +45,7 @@ export class WatchWorkload implements Workload {
   readonly #parts: RunParts;
   readonly #records: WatchRecord[] = [];
   readonly #watching: WatchingProgram[] = [];
+  #hasSmallWindows = true;
 
   constructor(plan: RunPlan, parts: RunParts) {
     this.#plan = plan;
@@ -71,6 +77,10 @@ export class WatchWorkload implements Workload {
   settle(servingMs: number): boolean | Violation {
     const revision = Math.max(0, ...this.#parts.cluster.usable.map(({ store }) => store?.revision ?? 0));
     const behind = this.#watching.flatMap((watching) => watching.behind(revision));
+    if (this.#hasSmallWindows && servingMs >= smallWindowMs) {
+      this.#hasSmallWindows = false;
+      for (const watching of this.#watching) watching.widenWindow(revision);
+    }
     if (behind.length === 0 || servingMs < catchUpMaxMs) return behind.length === 0;
     const explanation = `${behind.join(', ')} did not receive all events up to revision ${revision} within ${catchUpMaxMs} ms after all members served requests`;
     return { property: 'watch-liveness', explanation };

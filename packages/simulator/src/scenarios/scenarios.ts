@@ -21,6 +21,7 @@ import { steadyLeaderScenarios } from './steady-leader.ts';
 import { tombstoneCompaction } from './tombstone-compaction.ts';
 import { tornTail } from './torn-tail.ts';
 import { watchedTombstone } from './watched-tombstone.ts';
+import { watchBacklog } from './watch-backlog.ts';
 import { watchFutureStart } from './watch-future-start.ts';
 import { watchProgressOvertakes } from './watch-progress-overtakes.ts';
 
@@ -46,6 +47,7 @@ export const scenarios: readonly Scenario[] = [
   largeState,
   fullQuota,
   overwrittenConfiguration,
+  watchBacklog,
   ...illLeaderScenarios,
   ...steadyLeaderScenarios,
   leaderPriority,

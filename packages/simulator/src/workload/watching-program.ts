@@ -56,6 +56,13 @@ export class WatchingProgram {
     this.#recorder.pace = null;
   }
 
+  /** Lets members send many messages for each round trip. It sends them nothing, so a watcher that is stuck stays so. */
+  widenWindow(revision: number): void {
+    const { name, process, trace } = this.#program;
+    if (this.behind(revision).length > 0) trace.story(name, 'is still behind, and widens its window');
+    process.widenWindow();
+  }
+
   /** Describes the watches that have not delivered all their events up to a revision. */
   behind(revision: number): readonly string[] {
     return [...this.#watches]
