@@ -73,7 +73,7 @@ export const replicaMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${replica}/driver/driver.ts`,
-        find: '    const ready = this.#requests.read(call);\n    this.wake();\n    return ready;',
+        find: '    const ready = this.#requests.read(call, owner);\n    this.wake();\n    return ready;',
         replace: '    this.wake();',
       },
     ],

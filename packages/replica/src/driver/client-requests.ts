@@ -8,7 +8,7 @@ import {
   toLogIndex,
 } from '@quorate/raft';
 import type { Call } from '../call.ts';
-import { PendingReads } from './pending-reads.ts';
+import { PendingReads, type ReadOwner } from './pending-reads.ts';
 import { PendingWrites, type WriteRepeats } from './pending-writes.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { ReplicaOptions } from '../options/replica-options.ts';
@@ -85,8 +85,8 @@ export class ClientRequests {
    * Resolves when the state machine has every write that was acknowledged before this call. Rejects with a
    * ReplicaError.
    */
-  read(call: Call): Promise<void> {
-    return this.reads.add(call);
+  read(call: Call, owner: ReadOwner): Promise<void> {
+    return this.reads.add(call, owner);
   }
 
   /**

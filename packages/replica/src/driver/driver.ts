@@ -20,10 +20,11 @@ import { Applier } from './applier.ts';
 import { ClientRequests } from './client-requests.ts';
 import { CommitNotices, withPatience } from './commit-notices.ts';
 import { logEvent } from './event-log.ts';
-import type { Feature, ReadKeys } from './feature.ts';
+import { type Feature, noKeys, type ReadKeys } from './feature.ts';
 import { LogReader } from './log-reader.ts';
 import { memberName } from './member-name.ts';
 import { MessageCheck } from './message-check.ts';
+import type { ReadOwner } from './pending-reads.ts';
 import type { HeldWriteQueue, WriteRepeats } from './pending-writes.ts';
 import { Persister } from './persister.ts';
 import { CorruptionGate } from './corruption-gate.ts';
@@ -211,18 +212,31 @@ export class Driver {
    * linearizable.
    */
   linearize(call: Call, keys: ReadKeys = 'everything'): Promise<void> {
+    return this.#linearize(call, keys, 'client');
+  }
+
+  /**
+   * For the member's own background work: like `linearize` without keys, but clients that fill the queue of reads do not keep it
+   * out. On a leader it confirms the leadership.
+   */
+  catchUp(call: Call): Promise<void> {
+    return this.#linearize(call, noKeys, 'member');
+  }
+
+  #linearize(call: Call, keys: ReadKeys, owner: ReadOwner): Promise<void> {
     try {
       this.checkCall(call);
       this.corruptionGate.check();
       const settled = this.#with.settles.flatMap((feature) => feature.settles?.(keys, call) ?? []);
-      return settled.length === 0 ? this.#read(call) : Promise.all(settled).then(() => this.#read(call));
+      if (settled.length === 0) return this.#read(call, owner);
+      return Promise.all(settled).then(() => this.#read(call, owner));
     } catch (error) {
       return rejected(error);
     }
   }
 
-  #read(call: Call): Promise<void> {
-    const ready = this.#requests.read(call);
+  #read(call: Call, owner: ReadOwner): Promise<void> {
+    const ready = this.#requests.read(call, owner);
     this.wake();
     return ready;
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { toLogIndex } from '@quorate/raft';
-import { PendingReads } from './pending-reads.ts';
+import { PendingReads, type ReadOwner } from './pending-reads.ts';
 import { ReplicaError } from '../replica-error.ts';
 
 const at = toLogIndex;
@@ -29,6 +29,19 @@ function watch(read: Promise<void>): { readonly outcome: () => Promise<string> }
     },
   };
 }
+
+test('the own reads of the member and those of clients each have their limit', () => {
+  const reads = pendingReads();
+  const fill = (owner: ReadOwner) => (): void => {
+    for (let count = 0; count < 1000; count += 1) watch(reads.add({ deadlineMs: 100 }, owner));
+  };
+  for (let round = 0; round < 2; round += 1) {
+    assert.throws(fill('member'), { code: 'overloaded', message: /^32 reads/ });
+    assert.equal(reads.size, 0);
+    assert.throws(fill('client'), { code: 'overloaded', message: /^3 reads/ });
+    reads.expire(100, true);
+  }
+});
 
 test('reads that arrive while an index is being requested share the next one', async () => {
   const reads = pendingReads();

@@ -2,7 +2,11 @@ import type { LogIndex, MonotonicMs } from '@quorate/raft';
 import { ReplicaError, type ReplicaErrorCode } from '../replica-error.ts';
 import type { Call, CancelSignal } from '../call.ts';
 
+/** Who wants a read: a client, or the member for its background work. */
+export type ReadOwner = 'client' | 'member';
+
 type Reader = {
+  readonly owner: ReadOwner;
   readonly deadlineMs: MonotonicMs;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -12,6 +16,9 @@ type Reader = {
 };
 
 const once = { once: true } as const;
+
+/** The member's own reads are counted apart, up to this limit. Each of its background tasks has only a few under way. */
+const ownMaxCount = 32;
 
 /** Some readers that wait for the same read index. `index` is null until it is known. */
 type Batch = { readonly readers: readonly Reader[]; readonly askedMs: MonotonicMs; index: LogIndex | null };
@@ -28,7 +35,7 @@ export class PendingReads {
   #unasked: Reader[] = [];
   readonly #batches = new Map<number, Batch>();
   #nextId = 1;
-  #count = 0;
+  readonly #counts: Record<ReadOwner, number> = { client: 0, member: 0 };
   #asking = 0;
   #failures = 0;
   #slowRequests = 0;
@@ -39,8 +46,9 @@ export class PendingReads {
     this.#retryMs = limits.retryMs;
   }
 
+  /** The number of reads of clients that wait. */
   get size(): number {
-    return this.#count;
+    return this.#counts.client;
   }
 
   /** Whether there are reads for which no read index was requested. */
@@ -58,10 +66,11 @@ export class PendingReads {
     return this.#slowRequests;
   }
 
-  /** Resolves when a local read is linearizable. Throws `overloaded` beyond the limit. */
-  add(call: Call): Promise<void> {
-    if (this.#count >= this.#maxCount) {
-      throw new ReplicaError('overloaded', `${this.#count} reads are waiting already`);
+  /** Resolves when a local read is linearizable. Throws `overloaded` beyond the limit of its `owner`. */
+  add(call: Call, owner: ReadOwner = 'client'): Promise<void> {
+    const counts = this.#counts;
+    if (counts[owner] >= (owner === 'member' ? ownMaxCount : this.#maxCount)) {
+      throw new ReplicaError('overloaded', `${counts[owner]} reads are waiting already`);
     }
     if (this.#unasked.length >= this.#maxCount) {
       this.#unasked = this.#unasked.filter((reader) => !reader.settled); // Remove cancelled reads.
@@ -70,6 +79,7 @@ export class PendingReads {
     const { signal } = call;
     const cancel = (): void => this.#fail(reader, new ReplicaError('cancelled', 'the caller gave up'));
     const reader: Reader = {
+      owner,
       deadlineMs: call.deadlineMs,
       resolve,
       reject,
@@ -78,7 +88,7 @@ export class PendingReads {
       settled: false,
     };
     signal?.addEventListener('abort', cancel, once);
-    this.#count += 1;
+    counts[owner] += 1;
     this.#unasked.push(reader);
     this.#earliestDeadlineMs = Math.min(this.#earliestDeadlineMs, call.deadlineMs);
     return promise;
@@ -207,7 +217,7 @@ export class PendingReads {
   #settle(reader: Reader): boolean {
     if (reader.settled) return false;
     reader.settled = true;
-    this.#count -= 1;
+    this.#counts[reader.owner] -= 1;
     reader.signal?.removeEventListener('abort', reader.cancel);
     return true;
   }

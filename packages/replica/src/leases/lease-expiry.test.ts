@@ -34,7 +34,7 @@ async function expiredLeases({ version = 2, refusals = 0 } = {}) {
       if (body.$case === 'expireLeases') ended.push(...body.expireLeases.ids);
       return { $case: 'leaseCheckpoint' } as const;
     },
-    linearize: async () => confirmation.promise,
+    catchUp: async () => confirmation.promise,
   };
   const timekeeper = new LeaseTimekeeper(store);
   const expiry = new LeaseExpiry(driver, timekeeper, new UnappliedGrants(store));

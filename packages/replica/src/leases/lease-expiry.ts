@@ -3,7 +3,6 @@ import { versionOfKind } from '@quorate/kv/internal';
 import type { Term } from '@quorate/raft';
 import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
-import { noKeys } from '../driver/feature.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { ExpiredLease, LeaseTimekeeper } from './lease-timekeeper.ts';
@@ -19,7 +18,7 @@ const entryMaxLeases = 32;
 /** The part of the driver that is used here. */
 type LeaseExpiryDriver = Pick<
   Driver,
-  'store' | 'clock' | 'logger' | 'electionTimeoutMs' | 'linearize' | 'proposeOnce'
+  'store' | 'clock' | 'logger' | 'electionTimeoutMs' | 'catchUp' | 'proposeOnce'
 >;
 
 /**
@@ -94,7 +93,7 @@ export class LeaseExpiry {
 
   async #end(term: Term, expired: readonly ExpiredLease[]): Promise<void> {
     try {
-      await this.#driver.linearize(this.#call(), noKeys);
+      await this.#driver.catchUp(this.#call());
     } catch (error) {
       this.#timekeeper.putBack(expired);
       throw error;

@@ -56,6 +56,14 @@ describe('a lease', () => {
     assert.equal(leader.store.range(RangeRequest.create({ key: keyBytes })).count, 0);
   });
 
+  test('ends while there is no room for reads of clients', async () => {
+    await using cluster = await ReplicaCluster.start({ members: 3, limits: { pendingReadsMax: 0 } });
+    const leader = await cluster.awaitLeader();
+    await assert.rejects(leader.linearize(call(cluster)), { code: 'overloaded' });
+    await grant(cluster, leader, 1);
+    await cluster.clock.until(() => leader.store.lease(id) === undefined);
+  });
+
   test('is kept alive through any member', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();

@@ -35,6 +35,7 @@ export type LeaseDriver = Pick<
   | 'propose'
   | 'proposeOnce'
   | 'linearize'
+  | 'catchUp'
   | 'readTurns'
   | 'callPeer'
 > & {

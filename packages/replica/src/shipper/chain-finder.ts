@@ -146,7 +146,7 @@ export class ChainFinder {
     const { core, store, clock, electionTimeoutMs } = this.#driver;
     if (index <= store.appliedIndex) return 'no';
     if (core.role !== 'leader') return 'yes';
-    await this.#driver.linearize({ deadlineMs: clock.monotonicMs() + 5 * electionTimeoutMs }, () => []);
+    await this.#driver.catchUp({ deadlineMs: clock.monotonicMs() + 5 * electionTimeoutMs });
     return index <= store.appliedIndex ? 'no' : 'foreign';
   }
 

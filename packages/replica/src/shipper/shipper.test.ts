@@ -17,6 +17,12 @@ test('the next leader continues the chain with writes that the log would have dr
   assert.deepEqual(await cluster.restored(), [12]);
 });
 
+test('a chain begins while there is no room for reads of clients', async () => {
+  await using cluster = await BackedUpCluster.begin({ replicaLimits: { pendingReadsMax: 0 } });
+  await assert.rejects(cluster.member(1).linearize({ deadlineMs: Infinity }), { code: 'overloaded' });
+  assert.deepEqual(await cluster.restored(), [2]);
+});
+
 test('a leader that stops uploads its rest, without the key for tokens', async () => {
   await using cluster = await BackedUpCluster.begin({ members: 1 });
   const tokenKey = Buffer.from('the key that signs the tokens...');

@@ -349,7 +349,7 @@ export class Shipper implements Feature {
     await this.#date.refresh();
     await new Succession(this.#driver, this.#options).announce(attempt);
     // A deposed leader must not begin a chain, which would seem to be the newest.
-    await this.#driver.linearize({ deadlineMs: clock.monotonicMs() + 5 * electionTimeoutMs }, () => []);
+    await this.#driver.catchUp({ deadlineMs: clock.monotonicMs() + 5 * electionTimeoutMs });
     attempt.progressed();
     if (store.isWithinEntry) return;
     const { appliedIndex: index, revision } = store;

@@ -17,6 +17,7 @@ export type BackedUpOptions = Partial<
   readonly retentionMs?: number;
   readonly identity?: ReplicaClusterOptions['identity'];
   readonly limits?: Partial<BackupLimits>;
+  readonly replicaLimits?: ReplicaClusterOptions['limits'];
   /** What differs for a member. Null: it has no backup. */
   readonly differs?: (member: number) => Partial<BackupOptions> | null;
 };
@@ -42,6 +43,7 @@ export class BackedUpCluster extends ReplicaCluster {
       seed: options.seed ?? 100,
       ...(options.dateAheadMs === undefined ? {} : { dateAheadMs: options.dateAheadMs }),
       raft: options.raft ?? {},
+      limits: options.replicaLimits ?? {},
       compaction: { entries: 3, tailEntries: 0 },
       identity: options.identity ?? {},
       backup: (member) => {
