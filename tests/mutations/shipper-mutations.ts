@@ -96,6 +96,12 @@ export const shipperMutations: readonly Mutation[] = [
     '',
   ]),
   mutation(
+    'backup-believes-a-jump',
+    'a member that has seen its date jump marks no doubt',
+    ['cluster-date', 'if (hasJumped && atMs - this.#doubtedSinceMs < probationMs) return;', ''],
+    simulate(2, '--scenario', 'date-skipped-in-service'),
+  ),
+  mutation(
     'backup-removes-early',
     'retention removes the snapshot that the oldest kept moment needs',
     ['retention', 'next.wallMs > cutoffMs', 'oldest.wallMs > cutoffMs'],

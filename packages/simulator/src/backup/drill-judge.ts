@@ -117,7 +117,9 @@ function offersBothSides({ task, before }: Drill, { message }: BackupError, time
   if (!timeline.areClocksRight || !message.includes('is not known')) return true;
   const offered = Array.from(message.matchAll(/revision (\d+)/g), ([, revision]) => Number(revision));
   const { first, last } = timeline.around(task.target.wallMs);
-  return Math.min(...offered) < last && Math.max(...offered) >= Math.min(first, before.newest);
+  return (
+    Math.min(...offered) < last && timeline.reaches(Math.max(...offered), Math.min(first, before.newest))
+  );
 }
 
 /** The digest also covers the history of the keys, leases, users and client sessions. */

@@ -25,6 +25,18 @@ type Birth = {
   readonly uploaders: Set<Life | null>;
   /** Whether another process uploaded it in the format that cannot tell so (FORMAT.md of the backup, "Limits"). */
   mayBeDatedLate?: true;
+  /** Whether it was uploaded in the older format, which has no range for a date that is in doubt. */
+  hasOneDate?: true;
+};
+
+/** A clock has jumped ahead, by a fault or by its correction, and has skipped the dates in between. */
+type Skip = {
+  /** The true date of the jump. */
+  readonly dateMs: number;
+  readonly fromOffsetMs: number;
+  readonly toOffsetMs: number;
+  /** The processes that ran then, and so can know of it. */
+  readonly lives: ReadonlySet<Life | null>;
 };
 
 /** The true dates of the revisions, and how well the members could know them. */
@@ -40,6 +52,9 @@ export class Timeline {
   }));
   /** The errors of the date that no majority of right clocks contradicted. */
   readonly #believedOffsetsMs = new Set([0]);
+  /** By host, the error of its date after the last event. */
+  readonly #offsetsMs = new Map<number, number>();
+  readonly #skips: Skip[] = [];
   /** The true dates between which a member may have stood still. */
   readonly #stalls: readonly (readonly [number, number])[];
   /** The last revision of those with which the backup began under a date that was behind. */
@@ -47,6 +62,8 @@ export class Timeline {
   #hasOtherDates = false;
   /** The revisions with which segments end, by their dates. */
   readonly #segmentEnds = new Map<number, number>();
+  /** The same revisions, each with the lower date if its uploader had two. */
+  readonly #lowerEnds: { readonly revision: number; readonly dateMs: number }[] = [];
   /** The true dates that a mark in the older format shares with the end of an earlier segment. */
   readonly #repeatedDates: number[] = [];
 
@@ -70,6 +87,7 @@ export class Timeline {
 
   /** Call it after every event. */
   observe(): void {
+    if (!this.areClocksRight) this.#noteSkips();
     for (const { life, store, replica } of this.#parts.cluster.members) {
       if (store === null || store.isInstalling) continue;
       while (this.revision < store.revision) {
@@ -97,10 +115,15 @@ export class Timeline {
     }
     const { revision = 0, wallMs = 0, earliestMs } = marks.at(-1) ?? {};
     this.#segmentEnds.set(wallMs, revision);
+    this.#lowerEnds.push({
+      revision,
+      dateMs: earliestMs === undefined || earliestMs === 0 ? wallMs : earliestMs,
+    });
     for (const birth of this.#births.slice(previous + 1, revision + 1)) {
       const seemsWitnessed = earliestMs === undefined && birth.term === entries.at(-1)?.term;
       birth.uploaders.add(earliestMs !== undefined || seemsWitnessed ? life : null);
       if (seemsWitnessed && life !== birth.life) birth.mayBeDatedLate = true;
+      if (earliestMs === undefined) birth.hasOneDate = true;
     }
   }
 
@@ -128,11 +151,15 @@ export class Timeline {
     const seemsToLast = revision === this.#backdated && revision >= this.around(dateMs).first;
     for (const offsetMs of this.#believedOffsetsMs) {
       const { first, last } = this.around(dateMs - offsetMs);
-      const isRecent =
-        revision >= Math.min(first, newest) || this.#births[revision + 1]?.mayBeDatedLate === true;
-      if ((isRecent || seemsToLast) && revision < last) return null;
+      if ((this.reaches(revision, Math.min(first, newest)) || seemsToLast) && revision < last) return null;
     }
+    if (this.#skips.some((skip) => this.#standsForSkipped(revision, dateMs, skip))) return null;
     return `gave ${this.#describeRevision(revision)}, but ${this.describe(dateMs)}`;
+  }
+
+  /** Whether `revision` is at least `wanted`, or must seem so because the write after it is dated late. */
+  reaches(revision: number, wanted: number): boolean {
+    return revision >= wanted || this.#births[revision + 1]?.mayBeDatedLate === true;
   }
 
   /** Whether the writes of a date look like those under a clock that was behind (FORMAT.md of the backup, "Limits"). */
@@ -169,6 +196,35 @@ export class Timeline {
           uploaders.has(life),
       )
     );
+  }
+
+  #noteSkips(): void {
+    const { members } = this.#parts.cluster;
+    for (const { identity, skew } of members) {
+      const [fromOffsetMs, toOffsetMs] = [this.#offsetsMs.get(identity.host) ?? 0, skew.wallOffsetMs];
+      this.#offsetsMs.set(identity.host, toOffsetMs);
+      if (toOffsetMs <= fromOffsetMs) continue;
+      const lives = new Set(members.map(({ life }) => (life?.alive === true ? life : null)));
+      this.#skips.push({ dateMs: this.nowMs, fromOffsetMs, toOffsetMs, lives });
+    }
+  }
+
+  /**
+   * To a process that starts after a jump ahead, the skipped dates look like a time in which the cluster was stopped. So they
+   * give the state at the jump. A process that has run through the jump must mark its doubt instead, if the format lets it.
+   * And a date that was behind before the jump must be doubted if an earlier segment contradicts it.
+   */
+  #standsForSkipped(revision: number, dateMs: number, skip: Skip): boolean {
+    const offsetMs = dateMs - skip.dateMs;
+    const isSkipped = skip.fromOffsetMs <= offsetMs && offsetMs <= skip.toOffsetMs;
+    const isBelieved = [skip.fromOffsetMs, skip.toOffsetMs].every((one) => this.#believedOffsetsMs.has(one));
+    const [birth, next] = this.#births.slice(revision, revision + 2);
+    if (!isSkipped || !isBelieved || birth === undefined || next === undefined) return false;
+    const limitMs = birth.dateMs + skip.fromOffsetMs + unnoticedSkewMs;
+    if (this.#lowerEnds.some((end) => end.revision < revision && end.dateMs > limitMs)) return false;
+    const isUnmarked = next.hasOneDate === true || !next.uploaders.isSubsetOf(skip.lives);
+    const { first, last } = this.around(skip.dateMs);
+    return isUnmarked && first <= revision && revision < last;
   }
 
   #describeRevision(revision: number): string {

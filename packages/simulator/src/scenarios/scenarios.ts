@@ -1,4 +1,5 @@
 import { balancerScenarios } from './behind-balancer.ts';
+import { backupScenarios } from './continuous-backup.ts';
 import { crashDuringApply } from './crash-during-apply.ts';
 import { damagedSnapshot } from './damaged-snapshot.ts';
 import { damagedState } from './damaged-state.ts';
@@ -53,6 +54,7 @@ export const scenarios: readonly Scenario[] = [
   leaderPriority,
   illFavourite,
   ...balancerScenarios,
+  ...backupScenarios,
 ];
 
 /** Throws a RangeError for an unknown name. */

@@ -1,0 +1,127 @@
+import type { Fault } from '../plan/fault.ts';
+import type { BackupPlan, BucketFault, RunPlan } from '../plan/plan.ts';
+import { planWith, type Scenario } from './scenario.ts';
+
+function backupWith(faults: readonly BucketFault[]): BackupPlan {
+  return {
+    retentionMs: 3_600_000,
+    limits: {
+      segmentEveryMs: 200,
+      segmentMaxBytes: 3000,
+      markEveryMs: 20,
+      snapshotAfterSegments: 1000,
+      snapshotAfterBytes: 1_000_000,
+      backlogMaxBytes: 100_000_000,
+      lookEveryMs: 300,
+      tidyEveryMs: 400,
+      stallMs: 500,
+      snapshotStallMs: 500,
+      retryMaxMs: 200,
+      snapshotRetryMaxMs: 400,
+      stopMaxMs: 100,
+    },
+    latencyMeanUs: 500,
+    faults,
+  };
+}
+
+/** Nine seconds of steady writes with a backup. Logs are kept, and members that catch up take two entries at a time. */
+function backedUpPlan(
+  seed: number,
+  members: number,
+  changes: Partial<Omit<RunPlan, 'seed' | 'faults'>>,
+  faults: readonly Fault[],
+): RunPlan {
+  const others = { watchersMax: 0, lessorsMax: 0, lockersMax: 0, usersMax: 0, workersMax: 0 };
+  const choices = {
+    members,
+    workload: 'registers',
+    mode: 'pipelined',
+    reads: 'read-index',
+    ...others,
+  } as const;
+  const { workload, limits } = planWith(seed, choices, {}, []);
+  return planWith(
+    seed,
+    choices,
+    {
+      durationMs: 9000,
+      health: { silenceMinMs: null, leaderPriorities: [] },
+      disk: { accessMeanUs: 30, syncMeanUs: 1000 },
+      limits: { ...limits, appendMaxEntries: 2, inflightMaxMessages: 1 },
+      compaction: { entries: 10_000, bytes: 10_000_000, tailEntries: 5000, tailBytes: 10_000_000 },
+      workload: { ...workload, clients: 3, thinkMeanMs: 40, operationsMax: 1000, valueBytes: 0 },
+      backup: backupWith([]),
+      ...changes,
+    },
+    faults,
+  );
+}
+
+/**
+ * The date of a lone member jumps ahead while it restarts. Its backup then looks like that of a member that was stopped for so
+ * long, and the dates in between give the state at the jump.
+ */
+const dateSkippedInRestart: Scenario = {
+  name: 'date-skipped-in-restart',
+  plan: (seed) =>
+    backedUpPlan(seed, 1, {}, [
+      { atMs: 2000, kind: 'rolling-restart', downMs: 500, gapMs: 0 },
+      { atMs: 2400, kind: 'wall-clock-jump', target: 0, byMs: 5000 },
+    ]),
+  signs: [/n1 +starts again/, /n1 +creates \S+\/segments\/\d+-r\d+-20260101T00001[23]/],
+};
+
+/**
+ * A lone member is stopped, and its date is set back by as long as that lasts, so no object contradicts it. The date is corrected
+ * during the next restart. The backup then shows the long stop after the writes in between, and not before them.
+ */
+const dateCorrectedInRestart: Scenario = {
+  name: 'date-corrected-in-restart',
+  plan: (seed) =>
+    backedUpPlan(seed, 1, {}, [
+      { atMs: 1500, kind: 'rolling-restart', downMs: 5000, gapMs: 0 },
+      { atMs: 3000, kind: 'wall-clock-jump', target: 0, byMs: -5000 },
+      { atMs: 7500, kind: 'rolling-restart', downMs: 500, gapMs: 0 },
+      { atMs: 7900, kind: 'wall-clock-jump', target: 0, byMs: 5000 },
+    ]),
+  signs: [/^ +7\.\d+ s +n1 +creates \S+\/segments\/\d+-r\d+-20260101T000002/],
+};
+
+/** A member that runs through a jump has seen both dates, so a restore must refuse those in between. */
+const dateSkippedInService: Scenario = {
+  name: 'date-skipped-in-service',
+  plan: (seed) => backedUpPlan(seed, 1, {}, [{ atMs: 2400, kind: 'wall-clock-jump', target: 0, byMs: 5000 }]),
+  signs: [/n1 +creates \S+\/segments\/\d+-r\d+-20260101T00001[23]/],
+};
+
+/**
+ * Below cluster version 4, a member misses two terms while the bucket is down, catches up, and then uploads what it has missed. It
+ * dates the writes of the second term by when it applied them. A refusal of their time offers only states before them.
+ */
+const lateDatesInOlderFormat: Scenario = {
+  name: 'late-dates-in-older-format',
+  plan: (seed) =>
+    backedUpPlan(
+      seed,
+      3,
+      {
+        versions: { old: 3, hasUsers: false, delayMs: 150, joining: [] },
+        backup: backupWith([{ kind: 'down', atMs: 1500, forMs: 5000, host: null }]),
+      },
+      [
+        { atMs: 800, kind: 'transfer', to: 0, lateMs: 0, deafMs: 0 },
+        { atMs: 1550, kind: 'crash', target: 2, point: 'now', downMs: 3450 },
+        { atMs: 1600, kind: 'transfer', to: 1, lateMs: 0, deafMs: 0 },
+        { atMs: 6000, kind: 'transfer', to: 2, lateMs: 0, deafMs: 0 },
+      ],
+    ),
+  signs: [/n3 +creates \S+\/segments\/\d+-r\d+-20260101T000005/],
+};
+
+export const backupScenarios: readonly Scenario[] = [
+  dateSkippedInRestart,
+  dateCorrectedInRestart,
+  dateSkippedInService,
+  lateDatesInOlderFormat,
+];
