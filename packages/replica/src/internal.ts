@@ -2,6 +2,7 @@
 export { CleanupStack } from './cleanup-stack.ts';
 export { LargestPrefixes } from './integrity/largest-prefixes.ts';
 export { defaultVersionPolicy } from './options/version-policy.ts';
+export { type ChainCheck, chainCheckers } from './shipper/chain-check.ts';
 export { Rotation } from './reads/rotation.ts';
 export { defaultRetention, type RetentionPolicy } from './options/history-options.ts';
 export { type Admission, admit } from './membership/admission.ts';

@@ -37,6 +37,7 @@ import type { Clock, Logger } from './ports.ts';
 import type { ReadTurns } from './reads/read-turns.ts';
 import { Reports, type ReportSource } from './reports/reports.ts';
 import { SessionService } from './sessions/session-service.ts';
+import { chainCheckers } from './shipper/chain-check.ts';
 import { Shipper } from './shipper/shipper.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
 import { ClusterVersion } from './version/cluster-version.ts';
@@ -165,6 +166,7 @@ export class Replica {
       driver.add(new HistoryRetention(driver, this.#times, options.retention));
     driver.add(this.clusterVersion);
     if (this.#shipper !== null) driver.add(this.#shipper);
+    if (this.#shipper !== null) chainCheckers.set(this, this.#shipper);
   }
 
   /** The member's data directory, which is open while the member runs. */

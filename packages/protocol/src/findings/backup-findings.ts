@@ -50,8 +50,9 @@ function judgeWriter({ name, backup }: BackupMember): BackupFinding {
       ? null
       : `revisions ${oldest.revision} to ${newest.revision} (${utc(oldest)} to ${utc(newest)})`;
   if (byAge === 'ok' && problem === null) {
-    const text = held === null ? `the backup in ${url} is starting` : `the backup in ${url} holds ${held}`;
-    return { level: 'ok', text, advice: '' };
+    if (held !== null) return { level: 'ok', text: `the backup in ${url} holds ${held}`, advice: '' };
+    const text = `the backup in ${url} is starting, and may not have the latest state yet`;
+    return { level: 'warning', text, advice: `Wait until ${name} has found or uploaded a snapshot.` };
   }
   const age = ageMs < 120_000 ? `${Math.floor(ageMs / 1_000)} s` : `${Math.floor(ageMs / 60_000)} min`;
   const lack = ageMs < 1_000 ? 'has failed' : `lacks the changes of the last ${age}`;

@@ -10,6 +10,7 @@ import {
 } from '../options/backup-options.ts';
 import { AppliedLog, witnessMaxEntries } from './applied-log.ts';
 import { Backlog } from './backlog.ts';
+import { type ChainCheck, checkChain } from './chain-check.ts';
 import { ChainFinder, type OwnChain } from './chain-finder.ts';
 import { listChains, nameChain } from './chain-names.ts';
 import { ClusterDate, dateAfter } from './cluster-date.ts';
@@ -100,6 +101,15 @@ export class Shipper implements Feature {
       ...this.#uploader.counts,
       ...this.#counts,
     };
+  }
+
+  /** See `CheckChain`. The audit that follows a loss repairs it. */
+  async checkChain(signal: AbortSignal): Promise<ChainCheck | null> {
+    const chain = this.#chain;
+    if (this.#role.term === null || chain === null || chain.snapshot === null) return null;
+    const check = await checkChain(this.#options.bucket, chain, this.#driver.clock, signal);
+    if (check.kind === 'broken') this.#schedule.requestAudit();
+    return check;
   }
 
   applied(batch: AppliedBatch): void {

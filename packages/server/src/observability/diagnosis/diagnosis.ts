@@ -3,7 +3,9 @@ import type { BackupState, diagnostics } from '@quorate/protocol';
 import { messageOf } from '@quorate/protocol/internal/realms';
 import type { MemberId } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError } from '@quorate/replica';
+import { chainCheckers } from '@quorate/replica/internal';
 import type { FileSystem } from '@quorate/storage';
+import { backupVerdict, type Listing } from './backup-verdict.ts';
 import type { Checkup } from './checkup.ts';
 import { probeDisk, unexaminedDisk } from './disk-probe.ts';
 
@@ -20,8 +22,6 @@ export type DiagnosisOptions = {
   readonly checkup?: Checkup;
   readonly bucket?: { newestChain(clusterId: bigint, signal: AbortSignal): Promise<string> } | undefined;
 };
-
-type Listing = { readonly chain?: string; readonly problem?: string };
 
 /** The time that a peer has to answer a ping, in milliseconds. */
 const pingMaxMs = 2_000;
@@ -61,17 +61,15 @@ export class Diagnosis {
     const { memberId, configuration } = member.status();
     const others = configuration.addresses.map(({ id }) => id).filter((id) => id !== memberId);
     const history = this.#options.history?.();
+    // Read with the start of the check, which covers nothing that is uploaded later.
+    const remembered = this.#options.backup?.();
     const listing = this.#examineBucket();
     const peers = await Promise.all(others.map((id) => this.#ping(id)));
     const disk = await this.#examineDisk();
-    const { chain, problem } = await listing;
-    const found = [...(this.#options.checkup?.concerns() ?? [])];
-    if (problem !== undefined) {
-      const advice = 'Fix the cause: this member writes the backup when it leads.';
-      found.push({ check: 'backup', isFailure: false, text: `cannot list the backup: ${problem}`, advice });
-    }
+    const listed = await listing;
+    const { backup, concerns } = backupVerdict(remembered, listed);
+    const found = [...(this.#options.checkup?.concerns() ?? []), ...concerns];
     const { leaderPriority } = member.health;
-    const backup = this.#options.backup?.();
     return {
       memberId,
       version,
@@ -83,7 +81,7 @@ export class Diagnosis {
       history,
       settings: this.#options.checkup?.settings(),
       concerns: { found },
-      backupChain: chain,
+      backupChain: listed.chain,
     };
   }
 
@@ -91,10 +89,12 @@ export class Diagnosis {
     const { member, bucket } = this.#options;
     if (bucket === undefined) return {};
     const abort = new AbortController();
-    this.#listing ??= bucket
-      .newestChain(member.status().clusterId, abort.signal)
+    this.#listing ??= Promise.all([
+      bucket.newestChain(member.status().clusterId, abort.signal),
+      chainCheckers.get(member)?.checkChain(abort.signal) ?? null,
+    ])
       .then(
-        (chain) => ({ chain }),
+        ([chain, check]) => ({ chain, check }),
         (error: unknown) => ({ problem: messageOf(error) }),
       )
       .finally(() => {

@@ -1,0 +1,82 @@
+import { type Bucket, type ChainId, type ChainPoint, objectName } from '@quorate/backup/internal';
+import type { Clock } from '../ports.ts';
+import { allOf, listObjects, type Stored } from './chain-names.ts';
+import type { Attempt } from './job.ts';
+
+/** What the names in the bucket say about the leader's chain. No object was read for it. */
+export type ChainCheck =
+  /** The end of the chain cannot be restored. */
+  | { readonly kind: 'broken'; readonly problem: string }
+  /** The end can be restored, and the moments from `start` on. `gap` says why the snapshot before that does not lead there. */
+  | { readonly kind: 'restorable'; readonly start: ChainPoint; readonly gap: string | null };
+
+/** Checks the chain now. Null unless the member writes a chain that it takes for restorable. Rejects with a BucketError. */
+export type CheckChain = (signal: AbortSignal) => Promise<ChainCheck | null>;
+
+/** By `Replica`, whose public type must not have the method. */
+export const chainCheckers = new WeakMap<object, { readonly checkChain: CheckChain }>();
+
+/** After so many segments, or so much time, the check goes back to no earlier snapshot. S3 lists 1,000 names a request. */
+const historyMax = { segments: 10_000, ms: 500 };
+
+/**
+ * Checks that the newest snapshot and the segments after it lead to `end`, which was uploaded before the call. Then it checks
+ * the earlier snapshots in the same way, the newest first, as far as that is cheap.
+ */
+export async function checkChain(
+  bucket: Bucket,
+  { id, end }: { readonly id: ChainId; readonly end: ChainPoint },
+  clock: Pick<Clock, 'monotonicMs'>,
+  signal: AbortSignal,
+): Promise<ChainCheck> {
+  const attempt: Attempt = { signal, progressed: () => signal.throwIfAborted() };
+  const listSnapshots = async () => allOf(listObjects(bucket, id, { kind: 'snapshot' }, attempt));
+  const untilMs = clock.monotonicMs() + historyMax.ms;
+  const snapshots = await listSnapshots();
+  const [oldest] = snapshots;
+  if (oldest === undefined) return { kind: 'broken', problem: `the chain ${id.chain} has no snapshot` };
+  let later: Stored | null = null;
+  let listed = 0;
+  for (const snapshot of snapshots.toReversed()) {
+    const { problem, segments } = await follow(bucket, snapshot, later ?? end, attempt);
+    if (problem !== null) {
+      // Retention removes a snapshot before its segments, so it has not made the gap if the snapshot is still there.
+      const kept = await listSnapshots();
+      if (kept[0] !== undefined && kept[0].index > snapshot.index)
+        return { kind: 'restorable', start: kept[0], gap: null };
+      return later === null ? { kind: 'broken', problem } : { kind: 'restorable', start: later, gap: problem };
+    }
+    later = snapshot;
+    listed += segments;
+    if (listed >= historyMax.segments || clock.monotonicMs() >= untilMs) break;
+  }
+  return { kind: 'restorable', start: oldest, gap: null };
+}
+
+/** Lists the segments from a snapshot to `target`. `problem` is null if they lead there. */
+async function follow(
+  bucket: Bucket,
+  snapshot: Stored,
+  target: ChainPoint,
+  attempt: Attempt,
+): Promise<{ readonly problem: string | null; readonly segments: number }> {
+  const empty = (object: Stored): string => `the object ${objectName(object)} is empty: delete it`;
+  let segments = 0;
+  if (snapshot.sizeBytes === 0) return { problem: empty(snapshot), segments };
+  if (snapshot.index >= target.index) return { problem: null, segments };
+  let reached = snapshot;
+  const range = { kind: 'segment', fromIndex: snapshot.index + 1 } as const;
+  for await (const segment of listObjects(bucket, snapshot, range, attempt)) {
+    segments += 1;
+    if (segment.kind !== 'segment' || segment.firstIndex > target.index) break;
+    // A later segment may still close the gap, because those of a deposed leader overlap.
+    if (segment.firstIndex > reached.index + 1) continue;
+    if (segment.sizeBytes === 0) return { problem: empty(segment), segments };
+    if (segment.index >= target.index) return { problem: null, segments };
+    reached = segment;
+  }
+  return {
+    problem: `the chain ${snapshot.chain} lacks a segment after revision ${reached.revision}`,
+    segments,
+  };
+}

@@ -1,0 +1,54 @@
+import type { BackupState, diagnostics } from '@quorate/protocol';
+import type { ChainCheck } from '@quorate/replica/internal';
+
+/** What a member has seen in its bucket just now. */
+export type Listing = {
+  readonly chain?: string;
+  /** Null unless the member writes the backup. */
+  readonly check?: ChainCheck | null;
+  /** Why it could not look. */
+  readonly problem?: string;
+};
+
+type Verdict = {
+  readonly backup: BackupState | undefined;
+  readonly concerns: readonly diagnostics.Concern[];
+};
+
+/** Corrects what a member remembers of its backup by what the bucket has, so that it vouches for nothing that is gone. */
+export function backupVerdict(backup: BackupState | undefined, { check, problem }: Listing): Verdict {
+  const concern = (isFailure: boolean, text: string, advice: string) => [
+    { check: 'backup', isFailure, text, advice },
+  ];
+  if (problem !== undefined) {
+    const text = `cannot list the backup: ${problem}`;
+    return {
+      backup: backup?.isWriter === true && backup.problem === '' ? { ...backup, problem: text } : backup,
+      concerns: concern(false, text, 'Fix the cause: this member writes the backup when it leads.'),
+    };
+  }
+  if (backup === undefined || !check) return { backup, concerns: [] };
+  const cause = 'Find what removes or changes objects there, such as a lifecycle rule or a cleaning job.';
+  if (check.kind === 'broken') {
+    return {
+      backup: { ...backup, oldest: undefined, newest: undefined, problem: backup.problem || check.problem },
+      concerns: concern(
+        true,
+        `the latest state cannot be restored from ${backup.url}: ${check.problem}`,
+        `The leader replaces missing objects by a new snapshot now: run the command again soon. ${cause}`,
+      ),
+    };
+  }
+  const { revision, wallMs: timeMs } = check.start;
+  return {
+    backup: { ...backup, oldest: backup.oldest && { revision, timeMs } },
+    concerns:
+      check.gap === null
+        ? []
+        : concern(
+            false,
+            `some moments before revision ${revision} cannot be restored from ${backup.url}: ${check.gap}`,
+            `${cause} "quorate backup list" shows what is left.`,
+          ),
+  };
+}
