@@ -56,8 +56,14 @@ for (const [what, lost] of Object.entries(losses)) {
 
 test('the check names an object that has lost its content', async () => {
   await using cluster = await idleCluster();
-  for (const name of names(cluster, '.snapshot')) cluster.bucket.objects.set(name, new Uint8Array());
-  const found = await check(cluster);
-  assert(found?.kind === 'broken');
-  assert.match(found.problem, /\.snapshot is empty/);
+  const { objects } = cluster.bucket;
+  for (const [kind, size] of [
+    ['.segment', 0],
+    ['.snapshot', 10],
+  ] as const) {
+    for (const name of names(cluster, kind)) objects.set(name, new Uint8Array(size));
+    const found = await check(cluster);
+    assert(found?.kind === 'broken');
+    assert(found.problem.includes(`${kind} has lost content`), found.problem);
+  }
 });

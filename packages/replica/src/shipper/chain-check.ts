@@ -1,5 +1,6 @@
-import { type Bucket, type ChainId, type ChainPoint, objectName } from '@quorate/backup/internal';
+import { type Bucket, type ChainPoint, objectName } from '@quorate/backup/internal';
 import type { Clock } from '../ports.ts';
+import type { OwnChain } from './chain-finder.ts';
 import { allOf, listObjects, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 
@@ -25,7 +26,7 @@ const historyMax = { segments: 10_000, ms: 500 };
  */
 export async function checkChain(
   bucket: Bucket,
-  { id, end }: { readonly id: ChainId; readonly end: ChainPoint },
+  { id, end, snapshot: known }: Pick<OwnChain, 'id' | 'end' | 'snapshot'>,
   clock: Pick<Clock, 'monotonicMs'>,
   signal: AbortSignal,
 ): Promise<ChainCheck> {
@@ -35,6 +36,10 @@ export async function checkChain(
   const snapshots = await listSnapshots();
   const [oldest] = snapshots;
   if (oldest === undefined) return { kind: 'broken', problem: `the chain ${id.chain} has no snapshot` };
+  const newest = snapshots.at(-1) ?? oldest;
+  if (newest.wallMs === known?.wallMs && newest.sizeBytes < known.sizeBytes) {
+    return { kind: 'broken', problem: cutShort(newest) };
+  }
   let later: Stored | null = null;
   let listed = 0;
   for (const snapshot of snapshots.toReversed()) {
@@ -44,13 +49,20 @@ export async function checkChain(
       const kept = await listSnapshots();
       if (kept[0] !== undefined && kept[0].index > snapshot.index)
         return { kind: 'restorable', start: kept[0], gap: null };
-      return later === null ? { kind: 'broken', problem } : { kind: 'restorable', start: later, gap: problem };
+      return later === null
+        ? { kind: 'broken', problem }
+        : { kind: 'restorable', start: later, gap: problem };
     }
     later = snapshot;
     listed += segments;
     if (listed >= historyMax.segments || clock.monotonicMs() >= untilMs) break;
   }
   return { kind: 'restorable', start: oldest, gap: null };
+}
+
+/** The leader repairs only what is missing. */
+function cutShort(object: Stored): string {
+  return `the object ${objectName(object)} has lost content, and must be deleted`;
 }
 
 /** Lists the segments from a snapshot to `target`. `problem` is null if they lead there. */
@@ -60,9 +72,8 @@ async function follow(
   target: ChainPoint,
   attempt: Attempt,
 ): Promise<{ readonly problem: string | null; readonly segments: number }> {
-  const empty = (object: Stored): string => `the object ${objectName(object)} is empty: delete it`;
   let segments = 0;
-  if (snapshot.sizeBytes === 0) return { problem: empty(snapshot), segments };
+  if (snapshot.sizeBytes === 0) return { problem: cutShort(snapshot), segments };
   if (snapshot.index >= target.index) return { problem: null, segments };
   let reached = snapshot;
   const range = { kind: 'segment', fromIndex: snapshot.index + 1 } as const;
@@ -71,7 +82,7 @@ async function follow(
     if (segment.kind !== 'segment' || segment.firstIndex > target.index) break;
     // A later segment may still close the gap, because those of a deposed leader overlap.
     if (segment.firstIndex > reached.index + 1) continue;
-    if (segment.sizeBytes === 0) return { problem: empty(segment), segments };
+    if (segment.sizeBytes === 0) return { problem: cutShort(segment), segments };
     if (segment.index >= target.index) return { problem: null, segments };
     reached = segment;
   }

@@ -35,7 +35,7 @@ export function backupVerdict(backup: BackupState | undefined, { check, problem 
       concerns: concern(
         true,
         `the latest state cannot be restored from ${backup.url}: ${check.problem}`,
-        `The leader replaces missing objects by a new snapshot now: run the command again soon. ${cause}`,
+        `The leader makes up for missing objects by itself: run the command again soon. ${cause}`,
       ),
     };
   }

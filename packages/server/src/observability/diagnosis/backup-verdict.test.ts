@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { backupVerdict } from './backup-verdict.ts';
+
+const moment = (revision: number) => ({ revision, timeMs: revision });
+const backup = {
+  url: 'file:///b',
+  keyId: '',
+  retentionMs: 1,
+  isWriter: true,
+  ageMs: 0,
+  problem: '',
+  oldest: moment(1),
+  newest: moment(9),
+};
+
+test('a broken chain is a failure, and holds nothing', () => {
+  const verdict = backupVerdict(backup, { check: { kind: 'broken', problem: 'no snapshot' } });
+  assert.deepEqual(verdict.backup, {
+    ...backup,
+    oldest: undefined,
+    newest: undefined,
+    problem: 'no snapshot',
+  });
+  assert.deepEqual(
+    verdict.concerns.map(({ isFailure }) => isFailure),
+    [true],
+  );
+});
+
+test('an earlier gap is a warning, and the backup holds only what follows it', () => {
+  const start = { index: 5, revision: 5, wallMs: 5, link: 0 };
+  const verdict = backupVerdict(backup, { check: { kind: 'restorable', start, gap: 'no segment' } });
+  assert.deepEqual(verdict.backup, { ...backup, oldest: moment(5) });
+  assert.deepEqual(
+    verdict.concerns.map(({ isFailure }) => isFailure),
+    [false],
+  );
+});
+
+test('a leader that cannot look does not report a sound backup', () => {
+  assert.match(backupVerdict(backup, { problem: 'denied' }).backup?.problem ?? '', /denied/);
+});
