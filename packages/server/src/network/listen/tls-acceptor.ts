@@ -137,7 +137,7 @@ export class TlsAcceptor {
     const code = String(socket.authorizationError);
     const problem = socket.authorized
       ? certificateRefusal(certificate, credentials.value, security)
-      : (explainVerification(code) ?? `is not accepted (${code})`);
+      : (explainVerification(code, credentials.value) ?? `is not accepted (${code})`);
     return problem === null ? null : `its certificate for ${describeCertificate(certificate)} ${problem}`;
   }
 

@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
 import { adviceOf, type Wording } from '@quorate/protocol/internal';
 import type { Clock, Timer } from '@quorate/replica';
-import { explainVerification } from '../tls/certificate-refusal.ts';
 import { type Traffic } from './traffic.ts';
 import { encodeHeader, type Frame, FrameReader, type FrameType, MalformedFrame } from './frame.ts';
 
@@ -187,6 +186,5 @@ const copiedPayloadMaxBytes = 16 * 1024;
 
 function reasonOf(error: NodeJS.ErrnoException): EndReason {
   if (error.code === 'ECONNRESET' || error.code === 'EPIPE') return { kind: 'closed-by-peer' };
-  const refusal = explainVerification(error.code ?? '');
-  return { kind: 'lost', message: refusal === null ? adviceOf(error) : `its certificate ${refusal}` };
+  return { kind: 'lost', message: adviceOf(error) };
 }

@@ -11,7 +11,7 @@ import { advice, carryAdvice, setting, type Wording } from '@quorate/protocol/in
 import { isExposed, type NetworkAddress, parseUrl } from '../../configuration/network-address.ts';
 import type { TlsParameters, TransportSecurity } from '../../configuration/transport-security.ts';
 import { describeCertificate, isForPeerUrl } from '../tls/certificate-names.ts';
-import { certificateRefusal } from '../tls/certificate-refusal.ts';
+import { certificateRefusal, explainVerification } from '../tls/certificate-refusal.ts';
 import type { CurrentCredentials } from '../tls/current-credentials.ts';
 import { dropsSecret, roleBySecret } from '../tls/secret-holder.ts';
 import { secureContextOptions } from '../tls/secure-context.ts';
@@ -105,6 +105,11 @@ export class SecureLinks implements PeerLinks {
       // Nobody can check certificates that members have made for themselves.
       rejectUnauthorized: own !== null || authorities !== null,
       checkServerIdentity: () => this.#wrongIdentity(socket, url),
+    });
+    // This listener comes first, so the caller's gets the explanation.
+    socket.once('error', (error: NodeJS.ErrnoException) => {
+      const refusal = explainVerification(error.code ?? '', this.#options.credentials.value);
+      if (refusal !== null) carryAdvice(error, advice`its certificate ${refusal}`);
     });
     this.#open.set(socket, url);
     socket.once('close', () => this.#open.delete(socket));

@@ -34,10 +34,13 @@ function isRevoked(certificate: X509Certificate, revoked: ReadonlySet<bigint>): 
 
 /**
  * Explains an error of OpenSSL about the certificate of the other side. The text completes a sentence that begins with
- * "its certificate". Null if it is another error.
+ * "its certificate". Null if it is another error. A member with `secrets` has made no certificates, so it speaks of those.
  */
-export function explainVerification(code: string): string | null {
-  return explanations.get(code) ?? null;
+export function explainVerification(code: string, { secrets }: Pick<Credentials, 'secrets'>): string | null {
+  const explanation = explanations.get(code) ?? null;
+  if (explanation !== untrusted || secrets.length === 0) return explanation;
+  const ids = secrets.map(({ id }) => id).join(' or ');
+  return `was not signed with the cluster secret of this member (${ids}): the other side has another secret, or one of the two has missed a step of a rotation`;
 }
 
 const untrusted = 'was not signed by a trusted authority';
@@ -47,7 +50,7 @@ const explanations: ReadonlyMap<string, string> = new Map([
   ['UNABLE_TO_GET_ISSUER_CERT', untrusted],
   ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', untrusted],
   ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', untrusted],
-  ['CERT_HAS_EXPIRED', 'has expired'],
-  ['CERT_NOT_YET_VALID', 'is not valid yet'],
+  ['CERT_HAS_EXPIRED', 'has expired, or the clock of this host is ahead'],
+  ['CERT_NOT_YET_VALID', 'is not valid yet, or the clock of this host is behind'],
   ['INVALID_PURPOSE', 'is for another purpose'],
 ]);
