@@ -84,7 +84,7 @@ spec:
               containerPort: 2380
             - name: metrics
               containerPort: 2381
-          # A member serves its probes when it has found the others and has read its data, which may take long.
+          # A member serves its probes when it has read its data, which may take long, or while it waits for the others.
           startupProbe:
             httpGet:
               path: /livez

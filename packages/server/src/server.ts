@@ -23,6 +23,7 @@ import { defaultBcryptCost, frontOptions } from './configuration/options.ts';
 import { retentionOf } from './configuration/retention.ts';
 import type { ServerConfiguration } from './configuration/server-configuration.ts';
 import { Fronts } from './fronts/fronts.ts';
+import { WaitingPorts, type WaitingPortsOptions } from './fronts/waiting/waiting-ports.ts';
 import { announce, announceReady } from './lifecycle/announce.ts';
 import { BackupSchedule } from './lifecycle/backup/backup-schedule.ts';
 import type { MemberBackup } from './lifecycle/backup/member-backup.ts';
@@ -129,7 +130,8 @@ async function start(
   );
   const network = { peerListener, links: security.links };
   const shared = { ...options, logger, fileSystem, clock, random, metrics, signal };
-  const host = { ...shared, ...network, ...memory, backup: backup?.options };
+  const { waiting, onWaiting } = serveWaiting(configuration, { ...shared, ...memory, ports }, parts);
+  const host = { ...shared, ...network, ...memory, onWaiting, backup: backup?.options };
   // These can refuse the start, so they come before the data is touched.
   const keys = { current: () => replica.store.auth.tokenKey };
   const tokens = await openTokens(configuration, keys, clock, logger);
@@ -145,7 +147,7 @@ async function start(
 
   const services = { security, backup, tokens, audit };
   const running = { configuration, replica, host, warnings, mistakes, parts, ...services };
-  const api = await serveClients(running, ports);
+  const api = await serveClients(running, ports, waiting);
   const ready = publish(running, api, clientListener.urls);
   scheduleBackups(running);
   // This runs first when the server closes, while it still serves.
@@ -179,6 +181,21 @@ function endings(
   void fileSystem.lost.then(close).catch((error: unknown) => logger.debug({ err: error }, 'could not close'));
   const explained = replica.failed.then(async (failure) => fileSystem.explain(failure));
   return { failed: Promise.race([fileSystem.lost, explained]), close };
+}
+
+/** Lets the ports tell clients each reason for which the member waits to join. */
+function serveWaiting(
+  { maxRequestBytes }: ServerConfiguration,
+  host: Omit<WaitingPortsOptions, 'maxRequestBytes'> & JoiningHooks,
+  parts: CleanupStack,
+) {
+  const waiting = new WaitingPorts({ ...host, maxRequestBytes });
+  parts.defer(() => waiting.stop());
+  const onWaiting = (reason: string): void => {
+    waiting.report(reason);
+    host.onWaiting?.(reason);
+  };
+  return { waiting, onWaiting };
 }
 
 /** Logs where the configuration contradicts the log. Returns its warnings as a function, since a change of members can end them. */
@@ -248,7 +265,7 @@ function publish(
 }
 
 /** Makes the API, and lets the fronts serve it on their ports. */
-async function serveClients(running: RunningMember, ports: Ports): Promise<Api> {
+async function serveClients(running: RunningMember, ports: Ports, waiting: WaitingPorts): Promise<Api> {
   const { configuration, replica: member, host, parts } = running;
   const { clock, random, logger, metrics, budget } = host;
   const { passwordHash, bcryptCost = defaultBcryptCost } = configuration;
@@ -287,6 +304,7 @@ async function serveClients(running: RunningMember, ports: Ports): Promise<Api> 
     if (listener.urls.length === 0) continue;
     const front = fronts.open(option);
     listener.serve((socket) => front.accept(socket));
+    waiting.handOver(option, { front, methods: fronts.api.methods });
     parts.defer(() => listener.stopListening());
   }
   return fronts.api;
@@ -336,6 +354,7 @@ function observe(running: RunningMember): Pick<ApiOptions, 'statistics' | 'diagn
     plaintextUrls,
     backup,
     checkup,
+    links: security.links,
     bucket: running.backup,
     history: () => historyState(member.store, retentionOf(configuration)),
   });

@@ -18,3 +18,4 @@ export {
   type StartPlan,
 } from './start-arguments.ts';
 export { type UpgradeStage, upgradeStage } from './upgrade-stage.ts';
+export { notJoinedMessage, notJoinedReason } from './not-joined.ts';

@@ -7,6 +7,7 @@ import { Gateway } from './gateway/gateway.ts';
 import { GrpcServer } from './grpc/grpc-server.ts';
 import { HandshakeGate } from './grpc/handshake-gate.ts';
 import { openHttp } from './http/http-api.ts';
+import type { HttpResponse } from './http-messages.ts';
 import { PlainApi } from './plain/plain-api.ts';
 
 /** The most calls at a time on one connection. */
@@ -68,6 +69,10 @@ export class ClientPort implements Front {
         (protocol === 'http1' ? http1 : http2).accept(socket);
       },
     });
+  }
+
+  answer(response: HttpResponse): void {
+    this.#options.http1.answer?.(response);
   }
 
   stop(): void {

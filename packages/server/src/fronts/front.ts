@@ -4,11 +4,14 @@ import type { MemoryBudget } from '../configuration/memory-budget.ts';
 import type { ServerConfiguration } from '../configuration/server-configuration.ts';
 import type { MetricsText } from '../observability/metrics/member-registry.ts';
 import { isSecure } from '../network/tls/is-secure.ts';
+import type { HttpResponse } from './http-messages.ts';
 
 /** Carries the API in one protocol. It only translates: limits, permissions, metrics and the audit log are the API's. */
 export interface Front {
   /** Takes a connection, after its TLS handshake if it has one. */
   accept(socket: Socket): void;
+  /** Answers an HTTP request that another front has received. Absent if the protocol is not HTTP. */
+  answer?(response: HttpResponse): void;
   /** Takes no more requests, and closes each connection when its requests are answered. Called once. */
   stop(): void;
 }

@@ -2,6 +2,8 @@ import type { Socket } from 'node:net';
 import { ApiError, type ReadyGate } from '@quorate/api/internal';
 import type { Front } from '../front.ts';
 
+type Gate = Pick<ReadyGate, 'isClosed' | 'passConnection'>;
+
 const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
 /**
@@ -21,10 +23,10 @@ const goHandshakes = [
  * another one. A client that sends anything else, such as a request, gets the handshake at once.
  */
 export class HandshakeGate implements Front {
-  readonly #gate: ReadyGate;
+  readonly #gate: Gate;
   readonly #server: Front;
 
-  constructor(gate: ReadyGate, server: Front) {
+  constructor(gate: Gate, server: Front) {
     this.#gate = gate;
     this.#server = server;
   }

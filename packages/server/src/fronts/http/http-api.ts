@@ -50,7 +50,7 @@ function targetOf({ url = '/' }: HttpRequest): readonly [path: string, query: st
   return [path, query];
 }
 
-function send(response: HttpResponse, { status, contentType, headers, body: content }: Answer): void {
+export function send(response: HttpResponse, { status, contentType, headers, body: content }: Answer): void {
   const body = typeof content === 'string' ? Buffer.from(content) : content;
   response.writeHead(status, {
     'content-type': contentType,

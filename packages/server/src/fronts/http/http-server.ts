@@ -38,7 +38,7 @@ export class HttpServer implements Front {
     this.#server.maxRequestsPerSocket = connectionRequestsMax;
     this.#server.on('request', (request: IncomingMessage, response: ServerResponse) => {
       this.#begin(request, response);
-      this.#answer(response);
+      this.answer(response);
     });
   }
 
@@ -57,10 +57,10 @@ export class HttpServer implements Front {
 
   /** Answers a request that has come over HTTP/2. The gRPC server owns that connection. */
   serve(exchange: HttpExchange, socket: Socket): void {
-    this.#answer(new Http2Response(exchange, socket));
+    this.answer(new Http2Response(exchange, socket));
   }
 
-  #answer(response: HttpResponse): void {
+  answer(response: HttpResponse): void {
     this.#handle(response.req, response).catch((error: unknown) => {
       const fields = { err: error, url: response.req.url };
       this.#logger.error(fields, 'an HTTP request failed in a way that is a fault of the server');

@@ -1,13 +1,15 @@
 import { hungDiskProblem } from '@quorate/api/internal';
 import type { BackupState, diagnostics } from '@quorate/protocol';
 import { messageOf } from '@quorate/protocol/internal/realms';
-import type { MemberId } from '@quorate/raft';
+import type { MemberAddress } from '@quorate/raft';
 import { type Call, PeerCallError, type Replica, ReplicaError } from '@quorate/replica';
 import { chainCheckers } from '@quorate/replica/internal';
 import type { FileSystem } from '@quorate/storage';
+import type { PeerLinks } from '../../network/peer/peer-links.ts';
 import { backupVerdict, type Listing } from './backup-verdict.ts';
 import type { Checkup } from './checkup.ts';
 import { probeDisk, unexaminedDisk } from './disk-probe.ts';
+import { explainSilence } from './silent-peer.ts';
 
 export type DiagnosisOptions = {
   readonly member: Pick<Replica, 'status' | 'callPeer' | 'clock' | 'health'>;
@@ -20,6 +22,8 @@ export type DiagnosisOptions = {
   readonly backup?: () => BackupState | undefined;
   readonly history?: () => diagnostics.History | undefined;
   readonly checkup?: Checkup;
+  /** With these it finds out why a peer is not connected. */
+  readonly links?: PeerLinks;
   readonly bucket?: { newestChain(clusterId: bigint, signal: AbortSignal): Promise<string> } | undefined;
 };
 
@@ -59,12 +63,12 @@ export class Diagnosis {
   async #examine(): Promise<diagnostics.DiagnoseResponse> {
     const { member, version, plaintextUrls } = this.#options;
     const { memberId, configuration } = member.status();
-    const others = configuration.addresses.map(({ id }) => id).filter((id) => id !== memberId);
+    const others = configuration.addresses.filter(({ id }) => id !== memberId);
     const history = this.#options.history?.();
     // Read with the start of the check, which covers nothing that is uploaded later.
     const remembered = this.#options.backup?.();
     const listing = this.#examineBucket();
-    const peers = await Promise.all(others.map((id) => this.#ping(id)));
+    const peers = await Promise.all(others.map((peer) => this.#ping(peer)));
     const disk = await this.#examineDisk();
     const listed = await listing;
     const { backup, concerns } = backupVerdict(remembered, listed);
@@ -124,8 +128,8 @@ export class Diagnosis {
     return promise.finally(() => timer.cancel());
   }
 
-  async #ping(id: MemberId): Promise<diagnostics.Peer> {
-    const { member } = this.#options;
+  async #ping({ id, peerUrls: [url] }: MemberAddress): Promise<diagnostics.Peer> {
+    const { member, links } = this.#options;
     const { clock } = member;
     const nothing = { memberId: id, problem: '', roundTripUs: 0, clockOffsetUs: 0, version: '' };
     try {
@@ -140,7 +144,13 @@ export class Diagnosis {
       return { ...nothing, roundTripUs, clockOffsetUs: Math.round(clockOffsetMs * 1000), version };
     } catch (error) {
       if (!(error instanceof PeerCallError) && !(error instanceof ReplicaError)) throw error;
-      return { ...nothing, problem: error.message };
+      const isSilent = error.code === 'not-connected' || error.code === 'unreachable';
+      if (!isSilent || links === undefined || url === undefined) {
+        return { ...nothing, problem: error.message };
+      }
+      const expected = { url, memberId: id, clusterId: member.status().clusterId };
+      const cause = await explainSilence(expected, { links, clock, timeoutMs: pingMaxMs, signal: undefined });
+      return { ...nothing, problem: `${error.message}: ${cause}` };
     }
   }
 }

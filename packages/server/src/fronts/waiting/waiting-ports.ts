@@ -1,0 +1,70 @@
+import type { Clock, Logger } from '@quorate/replica';
+import type { MemoryBudget } from '../../configuration/memory-budget.ts';
+import type { FrontOption } from '../../configuration/options.ts';
+import type { Listener } from '../../network/listen/listener.ts';
+import { JoinWait } from './join-wait.ts';
+import { type Successor, WaitingFront } from './waiting-front.ts';
+
+export type WaitingPortsOptions = {
+  readonly ports: Readonly<Record<FrontOption, Pick<Listener, 'serve'>>>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly budget: MemoryBudget;
+  readonly maxRequestBytes: number;
+};
+
+/** memcached's protocol has no refusal that its clients retry, so its connections go on waiting. */
+const servedOptions = ['listenClientUrls', 'listenClientHttpUrls', 'listenMetricsUrls'] as const;
+
+/** What the encoding of a call adds to the largest request. The API checks the exact limit. */
+const messageOverheadBytes = 512 * 1024;
+
+/** Lets a member that waits to join say why on its ports. In a start without such a wait it does nothing. */
+export class WaitingPorts {
+  readonly #options: WaitingPortsOptions;
+  readonly #fronts = new Map<FrontOption, WaitingFront>();
+  #wait: JoinWait | null = null;
+  #isHandedOver = false;
+
+  constructor(options: WaitingPortsOptions) {
+    this.#options = options;
+  }
+
+  /** The first reason takes the ports, and a later one replaces it. */
+  report(reason: string): void {
+    if (this.#isHandedOver) return;
+    if (this.#wait !== null) {
+      this.#wait.reason = reason;
+      return;
+    }
+    const { ports, clock, logger, budget, maxRequestBytes } = this.#options;
+    this.#wait = new JoinWait(clock, reason);
+    for (const option of servedOptions) {
+      const front = new WaitingFront({
+        wait: this.#wait,
+        clock,
+        logger,
+        hasGrpc: option !== 'listenMetricsUrls',
+        connectionsMax: budget.counts.connections,
+        memoryMaxBytes: budget.bytes.clients,
+        messageMaxBytes: maxRequestBytes + messageOverheadBytes,
+      });
+      this.#fronts.set(option, front);
+      ports[option].serve((socket) => front.accept(socket));
+    }
+  }
+
+  /** Passes what waits at the port of an option to its successor. Call it for all ports in one turn. */
+  handOver(option: FrontOption, successor: Successor): void {
+    this.#isHandedOver = true;
+    this.#fronts.get(option)?.handOver(successor);
+    // The requests go on only after this turn, when the other ports have their successors too.
+    this.#wait?.end();
+  }
+
+  /** Refuses what still waits, and closes the connections. */
+  stop(): void {
+    this.#wait?.end();
+    for (const front of this.#fronts.values()) front.stop();
+  }
+}
