@@ -18,6 +18,7 @@ import { offerReservations } from './calls/reservation.ts';
 import { clientOptions, type QuorateClientOptions, toSettings } from './calls/client-options.ts';
 import type { AddedMember, ClusterMember, Health, MemberStatus } from './administration/cluster.ts';
 import * as cluster from './administration/cluster.ts';
+import { reportCallers } from './administration/cluster-report.ts';
 import { type ClusterVersion, readRelease, toClusterVersion } from './administration/cluster-version.ts';
 import { type MemberDiagnosis, toMemberDiagnosis } from './administration/diagnosis.ts';
 import { type KvHash, readKvHash } from './administration/kv-hash.ts';
@@ -106,6 +107,7 @@ export class QuorateClient implements AsyncDisposable {
     this.authentication = new Authentication(this.#caller);
     this.jobs = new Jobs(this, this.#caller);
     offerReservations(this, this.#caller.sender);
+    reportCallers.set(this, this.#caller);
   }
 
   /** The endpoints, each as `host:port`, or as `https://host:port` if the client uses TLS there. */

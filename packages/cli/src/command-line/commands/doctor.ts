@@ -8,6 +8,8 @@ import { checkCluster } from '../doctor/cluster-checks.ts';
 import { doctorLimits, type ExaminedMember } from '../doctor/examination.ts';
 import { formatFindings } from '../doctor/format-findings.ts';
 import { checkMember } from '../doctor/member-checks.ts';
+import { ServiceProbe } from '../doctor/service.ts';
+import { tellsOfSecret } from '../doctor/silence-advice.ts';
 import { checkClusterVersion } from '../doctor/version-check.ts';
 import { counted, formatId, parseDuration } from '../format/units.ts';
 import { Survey } from '../doctor/survey.ts';
@@ -16,7 +18,7 @@ import { readClusterVersion } from '../connection/read-cluster-version.ts';
 
 const description = `Checks a cluster and prints how to repair what is wrong.
 
-The command asks every endpoint and every member. It checks that they are one cluster with the same settings, and the leader, the quorum, the releases, the alarms and the backup. Each member examines its disk, peers, clock and certificates, and reports recurring warnings and alert conditions. The exit code is 1 if a check has failed, and 0 if there are only warnings.`;
+The command asks every endpoint and every member. It checks that they are one cluster with the same settings, and the leader, the quorum, the releases, the alarms and the backup. Each voter must follow the leader and have caught up, and the leader looks whether the backup's objects are still there. Each member examines its disk, peers, clock and certificates, and reports recurring warnings and alert conditions. The exit code is 1 if a check has failed, and 0 if there are only warnings. To wait until a member can be stopped, use "quorate member safe-to-stop".`;
 
 /** `quorate doctor` */
 export function addDoctor(program: Command, cli: Invocation): void {
@@ -29,7 +31,9 @@ export function addDoctor(program: Command, cli: Invocation): void {
     const { context } = cli;
     const call = { timeoutMs: parseDuration(options.timeout ?? '5s'), signal: context.signal };
     const open = (endpoints: string): Promise<QuorateClient> => cli.open({ ...options, endpoints });
-    const { members, others, committed } = await examine(new Survey(cli, options, call), call);
+    const survey = new Survey(cli, options, call);
+    const { members, others, committed } = await examine(survey, new ServiceProbe(cli, options, call), call);
+    const hasSecret = survey.usesSecret || members.some(tellsOfSecret);
     // Listing the alarms needs a leader, and would wait for one until the timeout.
     const isLeaderless = members.every(({ status }) => status === null || status.leader === 0n);
     const { alarms, largest } = await cli.request(options, async (client) => {
@@ -44,9 +48,9 @@ export function addDoctor(program: Command, cli: Invocation): void {
     const answering = members.flatMap(({ endpoint, status }) => (status === null ? [] : (endpoint ?? [])));
     const version = await readClusterVersion(answering, open, call);
     const findings = [
-      ...checkCluster(members, alarms, largest, others),
+      ...checkCluster(members, alarms, largest, others, hasSecret),
       ...checkClusterVersion(version),
-      ...members.flatMap((member) => checkMember(member, nameOf, committed)),
+      ...members.flatMap((member) => checkMember(member, nameOf, committed, { members, hasSecret })),
     ];
     await cli.print(options, { findings }, formatFindings(findings, context));
     const failures = findings.filter(({ severity }) => severity === 'failure').length;
@@ -54,15 +58,22 @@ export function addDoctor(program: Command, cli: Invocation): void {
   });
 }
 
-async function examine(survey: Survey, call: CallOptions) {
+async function examine(survey: Survey, probe: ServiceProbe, call: CallOptions) {
   const { members, others } = await survey.all((client, endpoint) => client.diagnose(endpoint, call));
   const leaders = members.flatMap(({ status }) => (status?.isLeader === true ? status.commitIndex : []));
   const committed = leaders.length === 0 ? 0 : Math.min(...leaders);
+  const voters = members.filter(({ member, status }) => !member.isLearner && status !== null);
+  const services = await probe.all(voters, members);
   const examined = members.map(async ({ detail, ...member }): Promise<ExaminedMember> => {
     // Under load, a member seems to lag if it merely answered before the leader.
     const lag = committed - (member.status?.appliedIndex ?? committed);
     const again = lag < doctorLimits.lagEntries.warning ? member : await survey.one(member);
-    return { ...member, status: again.status ?? member.status, diagnosis: detail };
+    return {
+      ...member,
+      status: again.status ?? member.status,
+      diagnosis: detail,
+      service: services.get(member.member.id),
+    };
   });
   return { members: await Promise.all(examined), others, committed };
 }

@@ -5,6 +5,7 @@ import { formatTable } from '../format/table.ts';
 import { formatId } from '../format/units.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
 import { addMemberChanges, memberToJson } from './member-change.ts';
+import { addSafeToStop } from './member-safe-to-stop.ts';
 
 type MemberListOptions = RequestOptions & { readonly serializable?: boolean };
 
@@ -28,6 +29,7 @@ export function addMember(program: Command, cli: Invocation): void {
     await cli.print(options, { members: members.map(memberToJson) }, toTable(members));
   });
   addMemberChanges(member, cli);
+  addSafeToStop(member, cli);
 }
 
 function toTable(members: readonly ClusterMember[]): string {

@@ -1,4 +1,5 @@
 import type { MemberStatus, QuorateClient } from '@quorate/client';
+import { notJoinedReason } from '@quorate/protocol/internal/findings';
 import type { Command } from 'commander';
 import { CliError } from '../cli-error.ts';
 import { withConnection } from '../connection/connection.ts';
@@ -93,9 +94,10 @@ function toTable(reports: readonly Report[], { stdout }: Context): string {
     'REVISION',
     'DB SIZE',
   ];
-  const rows = reports.map(({ id, name, endpoint, status, release }) => {
+  const rows = reports.map(({ id, name, endpoint, status, release, problem }) => {
     if (status === null) {
-      return [name, formatId(id), endpoint ?? '', '', styled(stdout, 'red', 'unreachable')];
+      const role = notJoinedReason(problem ?? '') === null ? 'unreachable' : 'waits to join';
+      return [name, formatId(id), endpoint ?? '', '', styled(stdout, 'red', role)];
     }
     const role = roleOf(status);
     return [

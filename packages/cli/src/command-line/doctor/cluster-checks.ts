@@ -5,6 +5,9 @@ import { checkSettings, checkSharedBackup } from './agreement-checks.ts';
 import { Check, type ExaminedMember, type Finding, partiesBy } from './examination.ts';
 import { checkHistory } from './history-check.ts';
 import { checkIdentity } from './identity-check.ts';
+import { waitingAdvice } from './running-advice.ts';
+import { namesHungDisk } from './service.ts';
+import { adviceForRunning } from './silence-advice.ts';
 import type { Answer } from './survey.ts';
 
 /** Checks the cluster as a whole. `alarms` is null if no member returned them. `largest` explains NOSPACE. */
@@ -13,11 +16,12 @@ export function checkCluster(
   alarms: readonly Alarm[] | null,
   largest = '',
   otherEndpoints: readonly Answer[] = [],
+  hasSecret = false,
 ): readonly Finding[] {
   return [
     checkLeader(members),
-    checkQuorum(members),
-    ...checkIdentity(members, otherEndpoints),
+    checkQuorum(members, hasSecret),
+    ...checkIdentity(members, otherEndpoints, hasSecret),
     checkVersions(members),
     ...checkAlarms(members, alarms, largest),
     ...checkHistory(members),
@@ -44,6 +48,13 @@ function checkLeader(members: readonly ExaminedMember[]): Finding {
   const leaders = members.filter(({ status }) => status?.isLeader === true);
   const [leader, second] = leaders;
   if (leader === undefined) {
+    // At an address that members share, any of them answers for the leader.
+    const followed = new Set(members.map(({ status }) => status?.leader));
+    const hidden = members.find(
+      ({ member, status, service }) =>
+        followed.has(member.id) && status?.memberId !== member.id && service?.kind === 'serves',
+    );
+    if (hidden !== undefined) return check.ok(`${hidden.name} leads`);
     const { text, advice } = silentLeader(members) ?? {
       text: 'no member leads',
       advice:
@@ -70,18 +81,23 @@ function checkLeader(members: readonly ExaminedMember[]): Finding {
   return check.ok(`${leader.name} leads in term ${leader.status?.term}`);
 }
 
-function checkQuorum(members: readonly ExaminedMember[]): Finding {
+function checkQuorum(members: readonly ExaminedMember[], hasSecret: boolean): Finding {
   const check = new Check('quorum');
   const voters = members.filter(({ member }) => !member.isLearner);
   // A member whose disk hangs answers the doctor, but not its leader.
-  const up = voters.filter(({ status }) => status !== null && !status.errors.some(namesHungDisk)).length;
+  const isOut = ({ status, service }: ExaminedMember): boolean =>
+    service?.kind === 'out' || status?.errors.some(namesHungDisk) === true;
+  const up = voters.filter((voter) => voter.status !== null && !isOut(voter)).length;
   const majority = Math.floor(voters.length / 2) + 1;
   const spare = up - majority;
-  const answer = up === 1 ? 'answers' : 'answer';
+  const verb = voters.some(isOut) ? 'serve' : 'answer';
+  const answer = up === 1 ? `${verb}s` : verb;
   const needed = majority === 1 ? 'is needed' : 'are needed';
   const text = `${up} of ${counted(voters.length, 'voter')} ${answer}, ${majority} ${needed}`;
   if (spare < 0) {
-    const silent = voters.filter(({ status }) => status === null).length;
+    const silent = voters.filter(
+      (voter) => voter.status === null && adviceForRunning(voter, hasSecret) !== waitingAdvice,
+    ).length;
     const advice =
       spare + silent >= 0 && members.some(({ status }) => status !== null && status.leader !== 0n)
         ? unreachableAdvice
@@ -89,7 +105,10 @@ function checkQuorum(members: readonly ExaminedMember[]): Finding {
     return check.found('failure', text, advice);
   }
   if (voters.length === 1) {
-    const advice = 'Add members with "quorate member add": a cluster of three survives the loss of one.';
+    const how = hasSecret
+      ? 'Start two more members with the secret, and all three in --initial-cluster'
+      : 'Add members with "quorate member add"';
+    const advice = `${how}: a cluster of three survives the loss of one.`;
     return check.found('warning', `${text}: if this member is lost, the cluster is lost`, advice);
   }
   if (spare === 0) {
@@ -102,10 +121,6 @@ function checkQuorum(members: readonly ExaminedMember[]): Finding {
     return check.found('warning', text, advice);
   }
   return check.ok(`${text}: ${counted(spare, 'more member')} may be lost`);
-}
-
-function namesHungDisk(error: string): boolean {
-  return error.startsWith('the disk hangs');
 }
 
 function checkVersions(members: readonly ExaminedMember[]): Finding {

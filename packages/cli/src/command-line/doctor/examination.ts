@@ -1,10 +1,19 @@
 import type { MemberDiagnosis } from '@quorate/client';
 import type { Level } from '@quorate/protocol/internal/findings';
 import type { LocatedMember } from '../connection/located-member.ts';
+import type { Service } from './service.ts';
 import type { Answer } from './survey.ts';
 
 /** The answers of one member, or the reason why there are none. */
-export type ExaminedMember = LocatedMember & Answer & { readonly diagnosis: MemberDiagnosis | null };
+export type ExaminedMember = LocatedMember &
+  Answer & {
+    readonly diagnosis: MemberDiagnosis | null;
+    /** Only for a voter that answers. */
+    readonly service?: Service | undefined;
+  };
+
+/** What the advice for one member depends on besides that member. */
+export type Surroundings = { readonly members: readonly ExaminedMember[]; readonly hasSecret: boolean };
 
 /** `failure`: something does not work, or will soon fail. `warning`: it works, but should be changed. */
 export type Severity = Level;

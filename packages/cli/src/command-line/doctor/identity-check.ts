@@ -1,6 +1,7 @@
 import type { LocatedMember } from '../connection/located-member.ts';
 import { formatId } from '../format/units.ts';
 import { Check, type Finding, partiesBy } from './examination.ts';
+import { adviceForRunning } from './silence-advice.ts';
 import type { Answer } from './survey.ts';
 
 const splitAdvice =
@@ -10,16 +11,18 @@ const splitAdvice =
 export function checkIdentity(
   members: readonly (LocatedMember & Answer)[],
   others: readonly Answer[],
+  hasSecret = false,
 ): readonly [Finding, ...Finding[]] {
   const silent = others.filter(({ status }) => status === null);
   return [
     checkOneCluster([...members, ...others]),
     ...members.flatMap(checkAddress),
-    ...silent.map(({ name, problem }) =>
+    ...silent.map((answer) =>
       new Check('endpoints').found(
         'warning',
-        `no member advertises ${name}, and it does not answer: ${problem}`,
-        'Start the member at that address, or remove it from the endpoints of your clients.',
+        `no member advertises ${answer.name}, and it does not answer: ${answer.problem}`,
+        adviceForRunning(answer, hasSecret) ??
+          'Start the member at that address, or remove it from the endpoints of your clients.',
       ),
     ),
   ];

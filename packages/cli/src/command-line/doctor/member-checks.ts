@@ -1,22 +1,21 @@
 import type { MemberDiagnosis, MemberStatus } from '@quorate/client';
-import { levelOf, limits } from '@quorate/protocol/internal/findings';
+import { levelOf, limits, notJoinedReason } from '@quorate/protocol/internal/findings';
 import { formatBytes } from '../format/units.ts';
-import { Check, doctorLimits, type ExaminedMember, type Finding } from './examination.ts';
+import { Check, doctorLimits, type ExaminedMember, type Finding, type Surroundings } from './examination.ts';
+import { adviceByPeers, adviceForPeer, adviceForRunning } from './silence-advice.ts';
 
 /** Checks one member. `nameOf` returns the name of any member. `committed` is an index that it should have applied. */
 export function checkMember(
-  { name, status, diagnosis, problem, endpoint }: ExaminedMember,
+  member: ExaminedMember,
   nameOf: (id: bigint) => string,
   committed = 0,
+  surroundings: Surroundings = { members: [], hasSecret: false },
 ): readonly Finding[] {
-  if (status === null) {
-    const text = `does not answer${endpoint === null ? '' : ` at ${endpoint}`}: ${problem}`;
-    const advice =
-      'Start the member and read its log. If it is lost for good, use "quorate member remove" and then "quorate member add".';
-    return [new Check('reachable', name).found('failure', text, advice)];
-  }
+  const { name, status, diagnosis, problem, endpoint } = member;
+  if (status === null) return [checkSilent(member, surroundings)];
   const findings = [
     new Check('reachable', name).ok(`answers at ${endpoint}`),
+    ...checkService(member),
     checkSpace(name, status),
     checkProgress(name, status, committed),
   ];
@@ -28,7 +27,7 @@ export function checkMember(
   return [
     ...findings,
     ...checkDisk(name, diagnosis.disk),
-    ...checkPeers(name, diagnosis, nameOf),
+    ...checkPeers(member, diagnosis, nameOf, surroundings),
     checkClock(name, diagnosis, nameOf),
     ...checkPlaintext(name, diagnosis),
     ...showPriority(name, diagnosis),
@@ -41,6 +40,39 @@ export function checkMember(
       ),
     ),
   ];
+}
+
+function checkSilent(member: ExaminedMember, { members, hasSecret }: Surroundings): Finding {
+  const { name, endpoint, problem } = member;
+  const waiting = notJoinedReason(problem ?? '');
+  const where = endpoint === null ? '' : ` at ${endpoint}`;
+  const text = waiting === null ? `does not answer${where}: ${problem}` : `waits to join${where}: ${waiting}`;
+  const replace = hasSecret
+    ? 'If its data is lost, start it as usual: it joins again by itself. If its host is lost, use "quorate member remove", and start a new one with the secret.'
+    : 'If it is lost for good, use "quorate member remove" and then "quorate member add".';
+  const advice =
+    adviceForRunning(member, hasSecret) ??
+    adviceByPeers(member, members) ??
+    `Start the member and read its log. ${replace}`;
+  return new Check('reachable', name).found('failure', text, advice);
+}
+
+function checkService({ name, service }: ExaminedMember): readonly Finding[] {
+  const check = new Check('service', name);
+  if (service === undefined) return [];
+  if (service.kind === 'serves') return [check.ok('follows the cluster, and has caught up')];
+  if (service.kind === 'unknown') {
+    return [
+      check.found(
+        'warning',
+        service.reason,
+        'Run the command where the client URL of the member leads to it.',
+      ),
+    ];
+  }
+  const advice =
+    'Stop no other member, and correct the other findings first. If it has just started, run the command again soon. Otherwise read its log and that of the leader.';
+  return [check.found('failure', `is out of service: it ${service.reason}`, advice)];
 }
 
 function showPriority(name: string, { leaderPriority = 0 }: MemberDiagnosis): readonly Finding[] {
@@ -101,15 +133,22 @@ function checkDisk(name: string, disk: MemberDiagnosis['disk']): readonly Findin
 }
 
 function checkPeers(
-  name: string,
+  member: ExaminedMember,
   { peers }: MemberDiagnosis,
   nameOf: (id: bigint) => string,
+  { members, hasSecret }: Surroundings,
 ): readonly Finding[] {
+  const { name } = member;
   const unreached = peers.filter(({ problem }) => problem !== null);
   if (unreached.length > 0) {
     return unreached.map(({ memberId, problem }) => {
       const text = `does not reach ${nameOf(memberId)}: ${problem}`;
-      const advice = `Start ${nameOf(memberId)}, or open the firewall for its peer URL.`;
+      const peer = members.find((each) => each.member.id === memberId);
+      const advice = adviceForPeer(member, peer, {
+        name: nameOf(memberId),
+        problem: problem ?? '',
+        hasSecret,
+      });
       return new Check('peers', name).found('failure', text, advice);
     });
   }

@@ -4,11 +4,15 @@ import {
   parseEndpoint,
   type QuorateClient,
   QuorateError,
+  type QuorateErrorCode,
 } from '@quorate/client';
+import { notJoinedReason } from '@quorate/protocol/internal/findings';
 import { CliError } from '../cli-error.ts';
-import type { ConnectionOptions } from '../connection/connection.ts';
+import { type ConnectionOptions, secretFileOf } from '../connection/connection.ts';
 import { type LocatedMember, locateMembers } from '../connection/located-member.ts';
+import { exitCodeOf } from '../exit-code.ts';
 import type { Invocation } from '../invocation.ts';
+import { secretAdvice, waitingAdvice } from './running-advice.ts';
 
 /** What answers at an address. */
 export type Answer = {
@@ -19,6 +23,8 @@ export type Answer = {
   readonly memberIds?: readonly bigint[];
   /** Why a part of the answer is missing, or null. */
   readonly problem: string | null;
+  /** The code of that problem, if it is an error of the client. */
+  readonly code?: QuorateErrorCode;
 };
 
 export type SurveyedMember<Detail> = LocatedMember & Detailed<Detail>;
@@ -43,7 +49,9 @@ export class Survey {
     question: Question<Detail>,
   ): Promise<{ members: SurveyedMember<Detail>[]; others: Answer[] }> {
     const { located, given } = await this.#cli.request(this.#options, async (client) => ({
-      located: await locateMembers(client, this.#call),
+      located: await locateMembers(client, this.#call).catch((error: unknown) => {
+        throw error instanceof QuorateError ? this.#withCause(error) : error;
+      }),
       given: client.endpoints,
     }));
     const advertised = new Set(located.map(({ endpoint }) => endpoint && addressOf(endpoint)));
@@ -70,8 +78,25 @@ export class Survey {
       return { ...answer, detail: (await question?.(client, endpoint)) ?? null };
     } catch (error) {
       if (!(error instanceof QuorateError) && !(error instanceof CliError)) throw error;
-      return { ...answer, detail: null, problem: error.message };
+      if (error instanceof CliError) return { ...answer, detail: null, problem: error.message };
+      return { ...answer, detail: null, problem: this.#withCause(error).message, code: error.code };
     }
+  }
+
+  /** Whether the command shows a certificate from a cluster secret. */
+  get usesSecret(): boolean {
+    return secretFileOf(this.#options, this.#cli.context) !== undefined && this.#options.cert === undefined;
+  }
+
+  /** The client knows nothing of cluster secrets, and its hints assume that a member which refuses does not run. */
+  #withCause(cause: QuorateError): QuorateError | CliError {
+    const details = { cause, exitCode: exitCodeOf(cause) };
+    if (notJoinedReason(cause.message) !== null)
+      return new CliError(cause.message, { ...details, hint: waitingAdvice });
+    if (!this.usesSecret || (cause.code !== 'unknown-authority' && cause.code !== 'certificate-required'))
+      return cause;
+    const message = `${cause.message}: it has another cluster secret than this command, or one of the two has missed a step of a rotation`;
+    return new CliError(message, { ...details, hint: secretAdvice });
   }
 
   async #memberIds(client: QuorateClient): Promise<Pick<Answer, 'memberIds'>> {

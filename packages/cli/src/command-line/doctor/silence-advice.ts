@@ -1,0 +1,66 @@
+import { notJoinedReason } from '@quorate/protocol/internal/findings';
+import type { ExaminedMember } from './examination.ts';
+import { secretAdvice, waitingAdvice } from './running-advice.ts';
+import type { Answer } from './survey.ts';
+
+const clockAdvice =
+  'Check the clocks of both hosts. If they are right, renew the certificate with "quorate certs renew".';
+
+const trustAdvice =
+  'Check that both sides have certificates from the same CA, and that their clocks are right. The log of the member that refuses says why.';
+
+/** What to do about an address that gives no status, although something runs there. Null if nothing is known to run. */
+export function adviceForRunning({ problem, code }: Answer, hasSecret: boolean): string | null {
+  if (notJoinedReason(problem ?? '') !== null) return waitingAdvice;
+  if (code === 'certificate-expired') return clockAdvice;
+  if (code === 'wrong-server-name')
+    return 'Advertise a client URL that its certificate names, or pass --server-name.';
+  if (code !== 'unknown-authority' && code !== 'certificate-required') return null;
+  return hasSecret ? secretAdvice : trustAdvice;
+}
+
+/** The same by what the other members have found at its peer URL. A new member has no client URL yet. */
+export function adviceByPeers({ member }: ExaminedMember, members: readonly ExaminedMember[]): string | null {
+  const peers = members.flatMap(({ diagnosis }) => diagnosis?.peers ?? []);
+  const said = peers.flatMap(({ memberId, problem }) => (memberId === member.id ? problem : [])).join('\n');
+  if (said.includes('cluster secret')) return secretAdvice;
+  return said.includes('waits to join') ? waitingAdvice : null;
+}
+
+/** What to do if `member` does not reach `peer`. `problem` is in the words of the member, which earlier releases keep short. */
+export function adviceForPeer(
+  member: ExaminedMember,
+  peer: ExaminedMember | undefined,
+  {
+    name,
+    problem,
+    hasSecret,
+  }: { readonly name: string; readonly problem: string; readonly hasSecret: boolean },
+): string {
+  // A side that refuses a certificate only hangs up, so the other direction may know more.
+  const back = peer?.diagnosis?.peers.find(({ memberId }) => memberId === member.member.id)?.problem;
+  const said = `${problem}\n${back ?? ''}`;
+  if (said.includes('cluster secret')) return secretAdvice;
+  if (said.includes('clock of this host')) return clockAdvice;
+  if (peer?.status === null && adviceForRunning(peer, hasSecret) !== null) {
+    return `${name} runs: see what to do for its check "reachable".`;
+  }
+  if (problem.includes('waits to join')) return `${name} has no usable data. ${waitingAdvice}`;
+  if (said.includes('certificate')) return trustAdvice;
+  const secrets = new Set([member, peer].flatMap((each) => secretSetting(each)?.effect ?? []));
+  if (secrets.size > 1 && !problem.includes('ECONNREFUSED')) return secretAdvice;
+  if (problem.includes('it hung up')) {
+    return `Read the log of ${name}, which ends the connection. ${hasSecret ? secretAdvice : trustAdvice}`;
+  }
+  if (problem.includes('answers at')) return `Read the logs of both: the peer URL of ${name} is reachable.`;
+  return `Start ${name}, or open the firewall for its peer URL.`;
+}
+
+/** Whether a member says that it has a cluster secret. */
+export function tellsOfSecret(member: ExaminedMember): boolean {
+  return (secretSetting(member)?.argument ?? '') !== '';
+}
+
+function secretSetting(member: ExaminedMember | undefined) {
+  return member?.diagnosis?.settings?.find(({ name }) => name === 'cluster-secret-file');
+}

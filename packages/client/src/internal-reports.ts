@@ -1,0 +1,2 @@
+// `@quorate/client/internal/reports`: for the command line. It can change in any release.
+export { readClusterReport } from './administration/cluster-report.ts';
