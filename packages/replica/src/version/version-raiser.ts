@@ -69,7 +69,7 @@ export class VersionRaiser {
     const { core, store } = this.#driver;
     const { term } = core;
     this.#checkLeads(term);
-    await this.#driver.linearize(call, () => []);
+    await (reason === 'time' ? this.#driver.catchUp(call) : this.#driver.linearize(call, () => []));
     if (this.lacksHistoryId) {
       this.#checkLeads(term);
       await this.#append(store.versions.formatVersion, term, false, call);
