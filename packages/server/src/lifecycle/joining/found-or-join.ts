@@ -219,6 +219,10 @@ class Search {
       );
     }
     if (this.#told !== null || !admitsItself(this.#options)) throw mustBeAdded(admission);
+    const { clock, onWaiting } = this.#options;
+    const slow = clock.setTimer(this.#limits.answerTimeoutMs, () =>
+      onWaiting?.('waiting for the cluster to add this member, which needs a running majority of the voters'),
+    );
     try {
       // The members take turns, because one may be cut off from the leader.
       const url = urls[(this.#round - 1) % urls.length];
@@ -226,6 +230,8 @@ class Search {
     } catch (error) {
       if (!isError(error)) throw error;
       this.#report(advice`the cluster cannot add this member yet, will keep trying: ${adviceOf(error)}`);
+    } finally {
+      slow.cancel();
     }
     return 'again';
   }
