@@ -172,11 +172,12 @@ test('a cluster whose hosts all have new addresses comes back from one directory
     cluster.members.reduce((all, { plan }, at) => all.replaceAll(`:${plan.peerPort}`, `:${ports[at]}`), text);
   const secret = join(cluster.directory, 'cluster.secret');
   const secrets = await createSecretFile(secret);
-  const members = cluster.members.map(({ plan }, at) => {
+  const members = cluster.members.map(({ plan }) => {
     const args = plan.args.map((flag) => moved(flag).replaceAll('http://', 'https://'));
-    const own = at === 0 ? ['--force-new-cluster'] : [];
-    return new MemberProcess({ ...plan, args: [...args, `--cluster-secret-file=${secret}`, ...own] });
+    return new MemberProcess({ ...plan, args: [...args, `--cluster-secret-file=${secret}`] });
   });
+  const own = [`--data-dir=${dataOf(cluster.member(0))}`, `--peer-url=https://127.0.0.1:${ports[0]}`];
+  await succeed(['recover', '--force-new-cluster', '--yes', ...own]);
   for (const member of members.slice(1)) await rm(dataOf(member), { recursive: true });
   for (const member of members) {
     cluster.own(member);

@@ -11,6 +11,7 @@ import { write } from '../output.ts';
 type RecoverOptions = {
   readonly forceNewCluster?: boolean;
   readonly dataDir: string;
+  readonly peerUrl?: string;
   readonly yes?: boolean;
   readonly json?: boolean;
 };
@@ -31,6 +32,7 @@ export function addRecover(program: Command, cli: Invocation): void {
     .description(description)
     .requiredOption('--force-new-cluster', 'confirm that you want a new cluster')
     .requiredOption('--data-dir <dir>', 'the data directory of the surviving member')
+    .option('--peer-url <url>', 'the new peer URL of the member, if its host has a new address')
     .option('--yes', 'do not ask for confirmation')
     .option('--json', 'print JSON')
     .action(async (options: RecoverOptions) => recover(options, cli));
@@ -42,6 +44,7 @@ async function recover(options: RecoverOptions, cli: Invocation): Promise<void> 
   const forced = await forceNewCluster({
     fileSystem: new NodeFileSystem(),
     path,
+    peerUrls: options.peerUrl === undefined ? undefined : [options.peerUrl],
     random: { integer: (bound) => Math.floor(Math.random() * bound) },
     confirm: async (lost) => {
       await write(context.stderr, warning(lost));

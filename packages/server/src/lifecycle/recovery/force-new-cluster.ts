@@ -10,6 +10,8 @@ import {
   StorageError,
   WriteAheadLog,
 } from '@quorate/storage';
+import { ConfigurationError, MalformedValue } from '../../configuration/configuration-error.ts';
+import { parseAdvertisedUrl } from '../../configuration/network-address.ts';
 
 /** What an operator must know to confirm the recovery. */
 export type LostQuorum = {
@@ -43,15 +45,16 @@ export type ForcedCluster = LostQuorum & { readonly clusterId: bigint };
  * the old one are refused if they come back.
  *
  * The member must not run, and must have installed its latest snapshot. An interrupted recovery can be repeated.
- * Resolves with null if `confirm` resolves to false. Rejects with a StorageError.
+ * Resolves with null if `confirm` resolves to false. Rejects with a StorageError, or a ConfigurationError for a peer URL.
  */
 export async function forceNewCluster(options: ForceOptions): Promise<ForcedCluster | null> {
   const { fileSystem, path, random, confirm } = options;
+  const peerUrls = options.peerUrls?.map(checkedUrl);
   const directory = await DataDirectory.open({ fileSystem, path, random, identity: expectFound(path) });
   try {
     const log = await WriteAheadLog.open({ fileSystem, directory: directory.logDirectory, random });
     try {
-      const configuration = soleMember(log, directory.identity, options);
+      const configuration = soleMember(log, directory.identity, path, peerUrls);
       const snapshots = await SnapshotDirectory.open(fileSystem, directory.snapshotDirectory);
       await expectInstalled(snapshots, log, path);
       const lost = describe(log, directory.identity);
@@ -81,6 +84,15 @@ export function wasRecovered({ origin }: Identity): boolean {
   return origin?.startRevision === 0;
 }
 
+function checkedUrl(url: string): string {
+  try {
+    return parseAdvertisedUrl(url);
+  } catch (error) {
+    if (!(error instanceof MalformedValue)) throw error;
+    throw new ConfigurationError([{ source: null, message: `the peer URL is invalid: ${error.message}` }]);
+  }
+}
+
 function expectFound(path: string) {
   return async (found: Identity | null): Promise<Identity> => {
     if (found !== null) return found;
@@ -108,7 +120,8 @@ function latestConfiguration({ recovered }: WriteAheadLog): Configuration | unde
 function soleMember(
   log: WriteAheadLog,
   { memberId }: Identity,
-  { path, peerUrls }: ForceOptions,
+  path: string,
+  peerUrls: readonly string[] | undefined,
 ): Configuration {
   const own = latestConfiguration(log)?.addresses.find(({ id }) => id === memberId);
   if (own === undefined) {

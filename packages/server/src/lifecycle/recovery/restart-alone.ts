@@ -5,8 +5,7 @@ import type { ServerConfiguration } from '../../configuration/server-configurati
 import { forceNewCluster, wasRecovered } from './force-new-cluster.ts';
 
 export type RestartAloneOptions = {
-  readonly configuration: Pick<ServerConfiguration, 'dataDir' | 'forceNewCluster'> &
-    Partial<Pick<ServerConfiguration, 'name' | 'initialCluster'>>;
+  readonly configuration: Pick<ServerConfiguration, 'dataDir' | 'forceNewCluster'>;
   readonly fileSystem: FileSystem;
   readonly random: { integer(bound: number): number };
   readonly logger: Logger;
@@ -31,7 +30,6 @@ export async function restartAlone(options: RestartAloneOptions): Promise<void> 
     fileSystem,
     path: configuration.dataDir,
     random,
-    peerUrls: listedUrlsOf(configuration),
     confirm: async ({ members }) => members.length > 1,
   });
   const fields = forced === null ? {} : { cluster: forced.clusterId.toString(16), left: forced.members };
@@ -42,15 +40,6 @@ export async function restartAlone(options: RestartAloneOptions): Promise<void> 
   logger.warn(
     ...logged({ ...fields, standing: 'force-new-cluster' }, advice`${outcome}; omit it at the next start`),
   );
-}
-
-/** The member's URL in a list with others, which will join it there. The URL of a member alone may be a default. */
-function listedUrlsOf({
-  name,
-  initialCluster = [],
-}: RestartAloneOptions['configuration']): readonly string[] | undefined {
-  const own = initialCluster.find((member) => member.name === name);
-  return own === undefined || initialCluster.length === 1 ? undefined : [own.peerUrl];
 }
 
 /** Earlier releases did not record their starts, so their recovery counts. */
