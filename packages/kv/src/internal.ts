@@ -21,4 +21,4 @@ export { SnapshotDecoder } from './snapshot/snapshot-decoder.ts';
 export { decodeState } from './store-state.ts';
 export { ownOperationsOf, ownOperationsVersion } from './commands/own-operations.ts';
 export { marksMax, Timeline } from './time/timeline.ts';
-export { historyStartIn } from './commands/command.ts';
+export { historyStartIn } from './commands/history-start.ts';

@@ -8,7 +8,6 @@ import {
   type LeaseGrantResponse,
   type LeaseRevokeResponse,
   type PutResponse,
-  type HistoryStart,
   type RequestId,
   type SessionStamp,
   type TxnResponse,
@@ -90,13 +89,6 @@ export function isAuthChange(data: Uint8Array): boolean {
 export function maySwitchNilext(data: Uint8Array): boolean {
   const tag = tagOfBody(data);
   return tag === raiseVersionTag || tag === switchNilextTag;
-}
-
-/** The start of a history that an encoded command has, or null. It reads only the first bytes of other commands. */
-export function historyStartIn(data: Uint8Array): HistoryStart | null {
-  if (tagOfBody(data) !== raiseVersionTag) return null;
-  const { body } = Command.decode(data);
-  return body?.$case === 'raiseVersion' ? (body.raiseVersion.historyStart ?? null) : null;
 }
 
 function tagOfBody(data: Uint8Array): number {

@@ -18,8 +18,10 @@ const entryMaxLeases = 32;
 /** The part of the driver that is used here. */
 type LeaseExpiryDriver = Pick<
   Driver,
-  'store' | 'clock' | 'logger' | 'electionTimeoutMs' | 'catchUp' | 'proposeOnce'
->;
+  'store' | 'clock' | 'logger' | 'electionTimeoutMs' | 'linearize' | 'proposeOnce'
+> &
+  // The public type `LeaseDriver` does not have it.
+  Partial<Pick<Driver, 'catchUp'>>;
 
 /**
  * Ends expired leases and logs the remaining time of the others, while this member leads. It works in rounds, and begins
@@ -93,7 +95,8 @@ export class LeaseExpiry {
 
   async #end(term: Term, expired: readonly ExpiredLease[]): Promise<void> {
     try {
-      await this.#driver.catchUp(this.#call());
+      const call = this.#call();
+      await (this.#driver.catchUp?.(call) ?? this.#driver.linearize(call, () => []));
     } catch (error) {
       this.#timekeeper.putBack(expired);
       throw error;

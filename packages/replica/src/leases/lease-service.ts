@@ -35,7 +35,6 @@ export type LeaseDriver = Pick<
   | 'propose'
   | 'proposeOnce'
   | 'linearize'
-  | 'catchUp'
   | 'readTurns'
   | 'callPeer'
 > & {
