@@ -289,7 +289,7 @@ function identityOf(host: number): MemberIdentity {
   return { host, id: toMemberId(BigInt(host + 1)), name: `n${host + 1}` };
 }
 
-function foundingConfiguration(identities: readonly MemberIdentity[]): Configuration {
+export function foundingConfiguration(identities: readonly MemberIdentity[]): Configuration {
   return {
     voters: identities.map((identity) => identity.id),
     outgoingVoters: [],

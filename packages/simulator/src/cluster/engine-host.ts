@@ -128,6 +128,14 @@ export class EngineHost {
     return lost;
   }
 
+  /** Takes the commits of another host's engine, as a copy of its disk has them. The engine must not have been opened. */
+  copyFrom(original: EngineHost): void {
+    this.#commits = [...original.#commits];
+    this.#syncedCommits = this.#commits.length;
+    this.#engine = this.#medium.open(this.#generation);
+    for (const batch of this.#commits) this.#engine.commit(batch);
+  }
+
   /** Cuts the index file off, or flips a bit. The length of its content decides, so that no random number is used. */
   #damageIndexFile(): void {
     const { content } = this.#indexFile;

@@ -25,8 +25,8 @@ import {
   type Replica,
   type VersionPolicy,
 } from '@quorate/replica';
-import { defaultVersionPolicy, type Description } from '@quorate/replica/internal';
-import type { FileSystem } from '@quorate/storage';
+import { defaultVersionPolicy, type Description, historyTalkOf } from '@quorate/replica/internal';
+import type { FileSystem, Identity } from '@quorate/storage';
 import type { SimulatedDisk } from '../disk/simulated-disk.ts';
 import { Life } from '../host/life.ts';
 import { type ClockSkew, SimulatedClock } from '../host/simulated-clock.ts';
@@ -71,6 +71,8 @@ export type MemberParts = {
   readonly engines: EngineHost;
   readonly random: RandomStream;
   readonly origin: Origin;
+  /** The owner of its data directory, if the host has decided that as a server does. Default: it follows from `origin`. */
+  readonly owner?: Identity;
   /** The release of its first process. */
   readonly release: Release;
   readonly audience: Audience;
@@ -182,12 +184,18 @@ export class SimulatedMember {
 
   /** The answer to an inquiry, or null before the process has opened its data. */
   describe(): Description | null {
-    const { store = null, log = null, core } = this.#process ?? {};
+    const { store = null, log = null, core, endpoint } = this.#process ?? {};
     if (store === null || log === null) return null;
     const settled = core?.committedConfiguration ?? null;
     const started = [...store.memberAttributes().keys()].map(toMemberId);
     const hasReadLog = store.appliedIndex >= Math.min(log.recovered.lastIndex, log.lastIndex);
-    return { clusterId, settled, started, isIncomplete: settled === null || !hasReadLog };
+    return {
+      clusterId: this.#parts.owner?.clusterId ?? clusterId,
+      settled,
+      started,
+      isIncomplete: settled === null || !hasReadLog,
+      history: endpoint ? historyTalkOf(endpoint.events)?.claim() : undefined,
+    };
   }
 
   /** Starts a process, unless one runs. Its start is complete when `replica` is not null. */
@@ -316,14 +324,14 @@ export class SimulatedMember {
   }
 
   #optionsOf(process: Process, fileSystem: FileSystem): MemberOptions {
-    const { plan, random, trace, origin } = this.#parts;
+    const { plan, random, trace, origin, owner } = this.#parts;
     const { id, name } = this.identity;
     const own = plan.memberLimits?.[this.identity.host];
     const defaults = defaultRaftOptions({ id, electionTimeoutMs: 1, random: () => 0 });
     return {
       fileSystem,
       path: '/data',
-      identity: { clusterId, memberId: id, name, ...joiningOf(origin) },
+      identity: owner ?? { clusterId, memberId: id, name, ...joiningOf(origin) },
       segmentMaxBytes: plan.segmentMaxBytes,
       recoveredCacheMaxBytes: plan.logCacheMaxBytes,
       founding: async () => origin.founding,
@@ -382,7 +390,12 @@ export class SimulatedMember {
     const { max } = versionPolicyOf(plan, this.release);
     const formatVersion = (): number => Math.max(store.versions.formatVersion, directory.formatVersion);
     const talk = plan.versions === undefined ? undefined : new VersionTalk(kernel, max, formatVersion);
-    process.endpoint = { host, id, life: process.life, clock: process.clock, events, talk };
+    const introduction = {
+      clusterId: directory.identity.clusterId,
+      isUnpublished: () => directory.identity.unpublished === true,
+      hasRun: (member: MemberId) => store.memberAttributes().has(member),
+    };
+    process.endpoint = { host, id, life: process.life, clock: process.clock, events, talk, introduction };
     return network.connect(process.endpoint);
   }
 

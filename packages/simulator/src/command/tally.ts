@@ -1,4 +1,5 @@
 import type { RunResult } from '../run/run-plan.ts';
+import type { SlipFigures } from '../slips/run-slips.ts';
 
 /** Sums up the figures of all runs. */
 export class Tally {
@@ -46,6 +47,12 @@ export class Tally {
     upgrades: 0,
     rollbacks: 0,
     raisedUnderFaults: 0,
+    slipRuns: 0,
+    slipHistories: 0,
+    slipWrites: 0,
+    otherHistoryStops: 0,
+    rollbackStops: 0,
+    slipReplacements: 0,
     slowestRecoveryMs: 0,
   };
 
@@ -94,6 +101,7 @@ export class Tally {
     sum.upgrades += figures.versions.upgrades;
     sum.rollbacks += figures.versions.rollbacks;
     sum.raisedUnderFaults += figures.versions.raisedUnderFaults;
+    if (figures.slips !== null) this.#addSlips(figures.slips);
     if (figures.undecided) {
       sum.undecided += 1;
       this.undecidedSeeds.push(plan.seed);
@@ -132,9 +140,20 @@ export class Tally {
       `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores, ${sum.backupDates} dates, ${sum.backupRefusals} refusals and ${sum.backupDeadlines} deadlines checked`,
       `${sum.undos} mistakes undone, ${sum.undosResumed} by a resumed run, ${sum.undosFromBackup} from the backup`,
       `${sum.mixedRuns} runs with mixed versions: ${sum.upgrades} upgrades, ${sum.rollbacks} rollbacks, ${sum.raisedUnderFaults} raises before the faults ended`,
+      `${sum.slipRuns} runs with slips: ${sum.slipWrites} writes in ${sum.slipHistories} histories, ${sum.otherHistoryStops} stops for another history, ${sum.rollbackStops} for a rollback, ${sum.slipReplacements} members replaced`,
       `slowest recovery ${(sum.slowestRecoveryMs / 1000).toFixed(1)} s`,
       `${sum.undecided} histories undecided${this.#seeds()}`,
     ].join('\n');
+  }
+
+  #addSlips(slips: SlipFigures): void {
+    const sum = this.figures;
+    sum.slipRuns += 1;
+    sum.slipHistories += slips.histories;
+    sum.slipWrites += slips.writes;
+    sum.otherHistoryStops += slips.otherHistoryStops;
+    sum.rollbackStops += slips.rollbackStops;
+    sum.slipReplacements += slips.replacements;
   }
 
   #seeds(): string {

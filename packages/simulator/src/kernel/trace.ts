@@ -7,7 +7,7 @@ export type TraceLevel = 'off' | 'story' | 'detail';
 export class Trace {
   readonly #kernel: Kernel;
   readonly #level: TraceLevel;
-  readonly #collected: string[] = [];
+  #collected: string[] = [];
 
   constructor(kernel: Kernel, level: TraceLevel) {
     this.#kernel = kernel;
@@ -24,6 +24,13 @@ export class Trace {
 
   get lines(): readonly string[] {
     return this.#collected;
+  }
+
+  /** A trace that adds to the same lines, with the times of another kernel. */
+  on(kernel: Kernel): Trace {
+    const trace = new Trace(kernel, this.#level);
+    trace.#collected = this.#collected;
+    return trace;
   }
 
   story(who: string, what: string): void {

@@ -1,5 +1,6 @@
 import type { MemberId } from '@quorate/raft';
 import type { Peer } from '@quorate/replica';
+import { areOfOtherHistories, historyTalkOf } from '@quorate/replica/internal';
 import { hostOfUrl, urlOfHost } from './host-url.ts';
 import type { Endpoint, Parcel, Wire } from './wire.ts';
 
@@ -239,7 +240,7 @@ export class Connection {
       }
       const wire = this.#wire;
       const { from } = this;
-      const peer = wire.endpointOf(this.to);
+      const peer = this.#answering();
       const isOpen = !this.#isBlocked && !wire.paths.isBlocked(this.toHost, from.host);
       if (peer === null || !peer.life.alive || !isOpen) {
         this.#connectAfter(this.#backoffUs());
@@ -250,11 +251,19 @@ export class Connection {
     });
   }
 
+  /** The process at the member's address, unless it is of another cluster, or another member of this history. */
+  #answering(): Endpoint | null {
+    const peer = this.#wire.endpointAt(this.toHost);
+    if (peer === null || peer.introduction?.clusterId !== this.from.introduction?.clusterId) return null;
+    return peer.id === this.to || haveOtherHistories(this.from, peer) ? peer : null;
+  }
+
+  /** Greets the peer, with the checks of the server's transport in their order. */
   #opened(peer: Endpoint): void {
     if (this.#state.kind !== 'connecting') {
       return;
     }
-    if (this.#wire.endpointOf(this.to) !== peer) {
+    if (this.#answering() !== peer) {
       this.#connectAfter(this.#backoffUs());
       return;
     }
@@ -267,6 +276,12 @@ export class Connection {
       this.#connectAfter(refusedRetryMs * 1000);
       return;
     }
+    if (haveOtherHistories(this.from, peer)) {
+      const summary = historyTalkOf(peer.events)?.summary() ?? null;
+      this.#connectAfter(summary === null ? this.#backoffUs() : refusedRetryMs * 1000);
+      if (summary !== null) historyTalkOf(this.from.events)?.met(this.to, summary);
+      return;
+    }
     const own = this.#wire.sideOf(this.from);
     const other = this.#wire.sideOf(peer);
     const caller = { id: this.from.id, urls: [urlOfHost(this.from.host)] };
@@ -275,6 +290,15 @@ export class Connection {
       if (other !== null) {
         this.from.events.turnedAway(this.to, other.asOf);
       }
+      return;
+    }
+    if (
+      this.from.introduction?.isUnpublished() === true &&
+      peer.introduction?.hasRun(this.from.id) === true
+    ) {
+      this.#connectAfter(refusedRetryMs * 1000);
+      this.#wire.reached(this.from, this.to);
+      this.from.events.knownBefore(this.to);
       return;
     }
     this.#state = {
@@ -314,4 +338,9 @@ export class Connection {
   #giveUpUs(): number {
     return this.#wire.random.between(giveUpMinMs, giveUpMaxMs) * 1000;
   }
+}
+
+function haveOtherHistories(one: Endpoint, other: Endpoint): boolean {
+  const [own, theirs] = [one, other].map(({ events }) => historyTalkOf(events)?.claim());
+  return own !== undefined && theirs !== undefined && areOfOtherHistories(own, theirs);
 }

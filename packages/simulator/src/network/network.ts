@@ -45,7 +45,7 @@ export class Network {
       profile: parts.profile,
       paths: this.paths,
       counts: this.counts,
-      endpointOf: (id) => this.#endpoints.find((endpoint) => endpoint?.id === id) ?? null,
+      endpointAt: (host) => this.#endpoints[host] ?? null,
       sideOf: (endpoint) => this.#transports.get(endpoint) ?? null,
       reached: (from, to) => this.#reached(from, to),
       watch: (parcels) => this.#watch(parcels),

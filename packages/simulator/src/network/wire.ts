@@ -16,6 +16,17 @@ export type Endpoint = {
   readonly events: PeerEvents;
   /** Only in runs with several releases. */
   readonly talk?: VersionTalk | undefined;
+  /** Default: all processes have one cluster id, and none has run with another directory. */
+  readonly introduction?: Introduction | undefined;
+};
+
+/** What a process says and believes when a connection opens, beside its claim of a history. */
+export type Introduction = {
+  readonly clusterId: bigint;
+  /** Whether no peer can know yet that the member has run with this directory. */
+  isUnpublished(): boolean;
+  /** Whether the process knows that this member has run. */
+  hasRun(id: MemberId): boolean;
 };
 
 /** A call from one process to another, and its answer. */
@@ -64,8 +75,8 @@ export type Wire = {
   profile: NetworkProfile;
   readonly paths: Paths;
   readonly counts: NetworkCounts;
-  /** The running process of a member, or null. */
-  readonly endpointOf: (id: MemberId) => Endpoint | null;
+  /** The running process on a host, or null. */
+  readonly endpointAt: (host: number) => Endpoint | null;
   /** The transport of a process, or null if it has left the network. */
   readonly sideOf: (endpoint: Endpoint) => Side | null;
   /** Called when a process has connected to a member. */

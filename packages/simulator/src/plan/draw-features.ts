@@ -1,5 +1,6 @@
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import { drawBackup } from './draw-backup.ts';
+import { drawSlips } from './draw-slips.ts';
 import type { EngineKind, MemberLimits, RunPlan } from './plan.ts';
 
 /** What only some runs have, with the flag that switches it on and its help. */
@@ -9,6 +10,7 @@ export const features = [
   { name: 'ballast', flag: 'ballast', help: 'fill the quota with live data, and delete it again' },
   { name: 'memberLimits', flag: 'member-limits', help: 'give the members different limits' },
   { name: 'balancer', flag: 'balancer', help: 'give clients one address, that of a load balancer' },
+  { name: 'slips', flag: 'slips', help: 'start members with missing, old and foreign volumes' },
 ] as const;
 
 /** Undefined leaves a feature to the seed. */
@@ -18,6 +20,9 @@ type DrawnFeatures = FeatureChoices & { readonly engine?: EngineKind };
 
 /** Only the padded transactions of counters exceed these. */
 export const lowLimits = { transactionMaxOperations: 16, requestMaxBytes: 65_536 } as const;
+
+/** Slips happen to a cluster of their own, so they gain nothing from coming together with other features. */
+const slipsChance = 0.25;
 
 /** The features share one probability, so that most runs stay cheap and some have nearly all of them. */
 export function drawFeatures(random: RandomStream): DrawnFeatures {
@@ -29,6 +34,7 @@ export function drawFeatures(random: RandomStream): DrawnFeatures {
     backup: random.chance(density),
     ballast: random.chance(density),
     ...(random.chance(density / 2) ? { engine: random.pick(['sqlite', 'lmdb'] as const) } : {}),
+    slips: random.chance(slipsChance),
   };
 }
 
@@ -45,6 +51,7 @@ export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: 
   return {
     ...plan,
     backup: chosen.backup === true ? drawBackup(stream('backup'), plan, hasFaults) : undefined,
+    slips: chosen.slips === true ? drawSlips(stream('slips'), plan.members) : undefined,
     memberLimits: chosen.memberLimits === true ? drawMemberLimits(stream('member-limits'), plan) : undefined,
   };
 }

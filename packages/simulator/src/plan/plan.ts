@@ -4,6 +4,7 @@ import type { NetworkProfile } from '../network/paths.ts';
 import type { BackupLimits, CompactionPolicy, TransferLimits } from '@quorate/replica';
 import type { RetentionPolicy } from '@quorate/replica/internal';
 import type { BalancerPlan } from './balancer-plan.ts';
+import type { SlipPlan } from './draw-slips.ts';
 import type { Fault, Release } from './fault.ts';
 
 /**
@@ -257,6 +258,8 @@ export type RunPlan = ClusterPlan & {
   readonly ballast?: BallastPlan | undefined;
   /** Default: no continuous backup. */
   readonly backup?: BackupPlan | undefined;
+  /** Default: the operator makes no slip. */
+  readonly slips?: SlipPlan | undefined;
   /** In the order of time. */
   readonly faults: readonly Fault[];
 };

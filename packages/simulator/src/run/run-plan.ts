@@ -15,6 +15,7 @@ import { Trace, type TraceLevel } from '../kernel/trace.ts';
 import type { NetworkCounts } from '../network/wire.ts';
 import type { RunPlan, WorkloadPlan } from '../plan/plan.ts';
 import { noWeights } from '../plan/workloads.ts';
+import { runSlips, type SlipFigures } from '../slips/run-slips.ts';
 import { HistoryRecorder } from '../workload/history-recorder.ts';
 import { KeyValueClient } from '../workload/key-value-client.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
@@ -77,6 +78,8 @@ export type RunFigures = {
   /** Null unless the plan has a continuous backup. */
   readonly backup: BackupFigures | null;
   readonly undo: UndoFigures | null;
+  /** Null unless the operator makes slips. */
+  readonly slips: SlipFigures | null;
 };
 
 /** Runs a plan to its end or to the first violation. The result depends only on the plan. */
@@ -119,6 +122,7 @@ class Run {
   #recovery: Recovery | null = null;
   #violation: Violation | null = null;
   readonly #snapshotCounts = new SnapshotCounts();
+  #slips: SlipFigures | null = null;
   #undecided = false;
   #deaths = 0;
   #latestLeaderTerm = 0;
@@ -190,6 +194,8 @@ class Run {
   }
 
   async execute(): Promise<void> {
+    await this.#makeSlips();
+    if (this.#violation !== null) return;
     this.#cluster.startAll();
     this.#upgrades.start();
     this.#injector.schedule(this.#plan.faults);
@@ -243,8 +249,18 @@ class Run {
         progress: this.#progress?.figures ?? null,
         undo: this.#undo?.figures ?? null,
         backup: this.#backup?.figures ?? null,
+        slips: this.#slips,
       },
     };
+  }
+
+  /** The slips come first, and have their own hosts and time, because the checkers of the run assume one history. */
+  async #makeSlips(): Promise<void> {
+    const { slips } = this.#plan;
+    if (slips === undefined) return;
+    const { violation, figures } = await runSlips(this.#plan, slips, this.#trace);
+    this.#slips = figures;
+    if (violation !== null) this.#report(violation);
   }
 
   #observer(): RunObserver {

@@ -1,0 +1,69 @@
+import type { Report } from '../cluster/run-observer.ts';
+import type { OneHistory } from './one-history.ts';
+
+/** No copy of an acknowledged write is destroyed. Follows the writes on one volume, in its log and in its state machine. */
+export class KeptCopies {
+  readonly #report: Report;
+  readonly #who: string;
+  readonly #histories: OneHistory;
+  /** The writes that the log has had, with their indexes. */
+  readonly #logged = new Map<string, number>();
+  /** The writes that the state machine has had, each with an applied index at which it had it. */
+  readonly #applied = new Map<string, number>();
+
+  constructor(report: Report, who: string, histories: OneHistory) {
+    this.#report = report;
+    this.#who = who;
+    this.#histories = histories;
+  }
+
+  /** The history of the writes on the volume. Null if it has none that any member has applied. */
+  get history(): string | null {
+    for (const key of this.writes) {
+      const history = this.#histories.historyOf(key);
+      if (history !== null) return history;
+    }
+    return null;
+  }
+
+  /** The log replaces everything from `firstIndex` on by entries with these writes. */
+  append(firstIndex: number, writes: ReadonlyMap<string, number>): void {
+    for (const [key, index] of this.#logged) {
+      if (index < firstIndex || writes.get(key) === index) continue;
+      this.#logged.delete(key);
+      if (this.#histories.acknowledged.has(key)) this.#fail(`overwrites ${key} in its log`);
+    }
+    for (const [key, index] of writes) this.#logged.set(key, index);
+  }
+
+  /** The state machine has these writes. It may be behind what it had before, because it is being rebuilt. */
+  observe(appliedIndex: number, keys: readonly string[]): void {
+    const present = new Set(keys);
+    for (const [key, index] of [...this.#applied, ...this.#logged]) {
+      if (index <= appliedIndex && !present.has(key) && this.#histories.acknowledged.has(key))
+        this.#fail(`has lost ${key} at index ${appliedIndex}`);
+    }
+    const [history, own] = [this.history, this.#histories.historyOf(keys[0] ?? '')];
+    if (history !== null && own !== null && own !== history)
+      this.#fail(`had the history that begins with ${history}, and now has that of ${own}`);
+    for (const key of keys) if (!this.#applied.has(key)) this.#applied.set(key, appliedIndex);
+  }
+
+  /** The data is given up for that of a cluster whose members have these writes between them. */
+  replace(keys: ReadonlySet<string>): void {
+    const lost = this.writes.find((key) => this.#histories.acknowledged.has(key) && !keys.has(key));
+    if (lost !== undefined) this.#fail(`is given up for a cluster that lacks ${lost}`);
+    // The new member has an empty log, and must get these writes again.
+    for (const [key, index] of this.#logged) if (keys.has(key)) this.#applied.set(key, index);
+    this.#logged.clear();
+  }
+
+  /** The writes that the volume has, or had before its member was replaced. */
+  get writes(): readonly string[] {
+    return [...this.#applied.keys(), ...this.#logged.keys()];
+  }
+
+  #fail(what: string): void {
+    this.#report({ property: 'kept-copies', explanation: `the volume ${this.#who} ${what}` });
+  }
+}

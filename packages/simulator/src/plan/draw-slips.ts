@@ -1,0 +1,109 @@
+import type { RandomStream } from '@quorate/raft/testing';
+
+/** How a history begins: on empty volumes, or from a snapshot that is restored on every host or on the first one. */
+export type Beginning = 'bootstrap' | 'restore-each' | 'restore-one';
+
+/** Some hosts run with other volumes for a while, and then get their own back. Hosts are numbered from 0. */
+export type Swap = {
+  /** The hosts that get other volumes, in the order in which they start. */
+  readonly hosts: readonly number[];
+  /** Whether the other hosts stay down meanwhile. */
+  readonly areOthersDown: boolean;
+  /** Whether a member of the second cluster is wiped and replaced, so that the two clusters have different member ids. */
+  readonly replacesMember: boolean;
+  /** The hosts that then start with their first volumes, in this order. */
+  readonly back: readonly number[];
+  /** Whether the first of these volumes has lost its log. */
+  readonly losesLog: boolean;
+};
+
+export type Slip =
+  | ({ readonly kind: 'missing-volumes' } & Swap)
+  /** All hosts lose power when one of them has so many entries on its disk. */
+  | ({ readonly kind: 'interrupted-bootstrap'; readonly entries: number } & Swap)
+  | ({ readonly kind: 'second-restore'; readonly first: Beginning; readonly second: Beginning } & Swap)
+  /** The second cluster has only the swapped hosts, other member ids, and maybe another cluster id and token. */
+  | ({ readonly kind: 'reused-addresses'; readonly hasSameClusterId: boolean } & Swap)
+  | { readonly kind: 'rollback'; readonly host: number };
+
+export const slipKinds = [
+  'missing-volumes',
+  'interrupted-bootstrap',
+  'second-restore',
+  'reused-addresses',
+  'rollback',
+] as const satisfies readonly Slip['kind'][];
+
+/** A mistake of the operator, and how the members are configured. */
+export type SlipPlan = Slip & {
+  /** Whether members without data believe that their cluster is new. Otherwise they find out, as with a cluster secret. */
+  readonly isToldNew: boolean;
+  /** Whether a member that cannot run with its data asks the cluster to replace it. */
+  readonly replacesItself: boolean;
+};
+
+export function drawSlips(random: RandomStream, members: number): SlipPlan {
+  const isToldNew = random.chance(0.5);
+  const replacesItself = random.chance(0.5) || !isToldNew;
+  const settings = { isToldNew, replacesItself };
+  // Nobody can tell a lone member that it was rolled back.
+  const kinds = slipKinds.filter((kind) => members > 1 || kind !== 'rollback');
+  const kind = random.pick([...kinds, 'missing-volumes'] as const);
+  const swap = drawSwap(random, members, replacesItself);
+  switch (kind) {
+    case 'missing-volumes':
+      return { kind, ...settings, ...swap };
+    case 'interrupted-bootstrap':
+      return { kind, ...settings, ...drawSwapOfFewEntries(random, members, isToldNew) };
+    case 'second-restore': {
+      const restores = ['restore-each', 'restore-one'] as const;
+      const [first, second] = [random.pick(restores), random.pick(restores)];
+      // A wiped host that is told that it is new takes the cluster id of its options, and no restored member ever talks to it.
+      return { kind, ...settings, ...swap, first, second, replacesMember: swap.replacesMember && !isToldNew };
+    }
+    case 'reused-addresses':
+      return { kind, ...settings, ...swap, hasSameClusterId: random.chance(0.5) };
+    case 'rollback':
+      return { kind, ...settings, host: random.integer(members) };
+  }
+}
+
+function drawSwap(random: RandomStream, members: number, replacesItself: boolean): Swap {
+  const all = hostsOf(members);
+  const hosts = random.chance(0.5) ? random.shuffled(all) : someOf(random, all);
+  const areOthersDown = random.chance(0.4);
+  const canReplace = replacesItself && hosts.length === members && members > 1;
+  return {
+    hosts,
+    areOthersDown,
+    replacesMember: random.chance(0.3) && canReplace,
+    back: someOf(random, areOthersDown ? all : hosts),
+    losesLog: random.chance(0.3) && canReplace,
+  };
+}
+
+/**
+ * Nobody may know yet who has run in the first cluster. An empty volume could then continue it under an old member id, which
+ * is a rollback that no peer can notice. So its volumes return only to a second cluster that serves, and a host that was not
+ * part of that one never returns together with one that was.
+ */
+function drawSwapOfFewEntries(
+  random: RandomStream,
+  members: number,
+  isToldNew: boolean,
+): Swap & { readonly entries: number } {
+  const all = random.shuffled(hostsOf(members));
+  const hosts = isToldNew && random.chance(0.7) ? all.slice(0, (members + 1) / 2) : all;
+  const back = someOf(random, hosts.length < members ? all.slice(hosts.length) : all);
+  const entries = random.pick([2, 3, 3, 3, 4, 6]);
+  return { hosts, areOthersDown: true, replacesMember: false, back, losesLog: false, entries };
+}
+
+function hostsOf(members: number): readonly number[] {
+  return Array.from({ length: members }, (_, host) => host);
+}
+
+/** At least one of the hosts, in any order. */
+function someOf(random: RandomStream, hosts: readonly number[]): readonly number[] {
+  return random.shuffled(hosts).slice(0, 1 + random.integer(hosts.length));
+}

@@ -1,0 +1,125 @@
+import type { MemberId } from '@quorate/raft';
+import { type Replica, ReplicaError } from '@quorate/replica';
+import {
+  type Admission,
+  admit,
+  type Asked,
+  type Description,
+  findPlace,
+  type Place,
+} from '@quorate/replica/internal';
+import type { Identity } from '@quorate/storage';
+import type { Life } from '../host/life.ts';
+import { hostOfUrl, urlOfHost } from '../network/host-url.ts';
+import type { SlipWorld } from './slip-world.ts';
+import type { Volume } from './volume.ts';
+
+const timeoutMs = 1000;
+const retryMs = 200;
+/** For how long a member listens before it founds a cluster, or waits for silent founders if it is told that it is new. */
+const patienceMs = 600;
+
+/** A host, as a process without data on another one reaches it. */
+export interface AskedHost {
+  readonly replica: Replica | null;
+  /** Null if no process answers. */
+  describe(): Description | null;
+}
+
+export type SearchParts = {
+  readonly world: SlipWorld;
+  readonly hosts: readonly AskedHost[];
+  readonly volume: Volume;
+  readonly life: Life;
+  /** The owner of the volume's unusable data. Null if the volume is empty. */
+  readonly former: Identity | null;
+};
+
+/** Repeats the production `findPlace` over the simulated network, as the server's `foundOrJoin` does. */
+export class PlaceSearch {
+  readonly #parts: SearchParts;
+  readonly #isToldNew: boolean;
+  #admittedAs: MemberId | null = null;
+
+  constructor(parts: SearchParts) {
+    this.#parts = parts;
+    this.#isToldNew = parts.world.slips.isToldNew && parts.former === null;
+  }
+
+  /** Resolves with the owner of the new directory, or with null if the process refuses to start. */
+  async run(): Promise<Identity | null> {
+    const { world, volume, life } = this.#parts;
+    const { name } = volume.founder;
+    const patientUntilUs = world.kernel.nowUs + patienceMs * 1000;
+    for (let told = ''; ; ) {
+      const hasWaited = world.kernel.nowUs >= patientUntilUs;
+      const place = await this.#findPlace();
+      if (place.kind === 'join') return { ...place.joined, name };
+      if (place.kind === 'found') {
+        if (hasWaited || (this.#isToldNew && (place.isUnanimous || place.hasBegun)))
+          return volume.newIdentity;
+      } else if (place.kind === 'apply') {
+        this.#admittedAs =
+          (await this.#apply(world.random.pick(place.urls), place.admission)) ?? this.#admittedAs;
+      } else {
+        if (told !== String(place.reason)) world.trace.story(name, (told = String(place.reason)));
+        if (place.kind !== 'wait') return null;
+      }
+      await new Promise<void>((resolve) => {
+        life.after(retryMs * 1000, resolve);
+      });
+    }
+  }
+
+  async #findPlace(): Promise<Place> {
+    const { volume, former } = this.#parts;
+    const { founder, setup } = volume;
+    return findPlace({
+      name: founder.name,
+      peerUrl: urlOfHost(founder.host),
+      others: setup.founders.filter(({ host }) => host !== founder.host).map(({ host }) => urlOfHost(host)),
+      founder: former === null ? volume.newIdentity : null,
+      former,
+      tokenHash: setup.tokenHash,
+      isToldNew: this.#isToldNew,
+      admittedAs: this.#admittedAs,
+      heardOf: 0,
+      ask: async (url) => this.#ask(url),
+    });
+  }
+
+  async #ask(url: string): Promise<Asked> {
+    const description = await this.#call(url, async (host) => host.describe());
+    return description === null ? { url, problem: 'no answer', isUnknown: false } : { url, description };
+  }
+
+  async #apply(url: string, admission: Admission): Promise<MemberId | null> {
+    return this.#call(url, async ({ replica }) => {
+      if (replica === null) return null;
+      try {
+        return await admit(replica, admission, { deadlineMs: replica.clock.monotonicMs() + timeoutMs });
+      } catch (error) {
+        if (!(error instanceof ReplicaError)) throw error;
+        this.#parts.world.trace.story(admission.name, `is not admitted: ${error.code}`);
+        return null;
+      }
+    });
+  }
+
+  /** Null if the answer is late. A late request still takes effect. */
+  async #call<Answer>(url: string, work: (host: AskedHost) => Promise<Answer>): Promise<Answer | null> {
+    const { world, hosts, volume, life } = this.#parts;
+    const { paths } = world.network;
+    const [here, there] = [volume.founder.host, hostOfUrl(url)];
+    const { promise, resolve } = Promise.withResolvers<Answer | null>();
+    const answer = (value: Answer | null): void => {
+      life.after(paths.delayUs(there, here), () => resolve(value));
+    };
+    life.after(timeoutMs * 1000, () => resolve(null));
+    world.kernel.schedule(paths.delayUs(here, there), () => {
+      const host = hosts[there];
+      if (host !== undefined) void work(host).then(answer);
+    });
+    return promise;
+  }
+}

@@ -1,0 +1,63 @@
+import { seededRandom } from '@quorate/raft/testing';
+import type { Violation } from '../cluster/run-observer.ts';
+import { Kernel } from '../kernel/kernel.ts';
+import type { Trace } from '../kernel/trace.ts';
+import { Network } from '../network/network.ts';
+import type { SlipPlan } from '../plan/draw-slips.ts';
+import type { RunPlan } from '../plan/plan.ts';
+import { Operator } from './operator.ts';
+import { SlipClient } from './slip-client.ts';
+import { SlipHost } from './slip-host.ts';
+import { SlipJudge } from './slip-judge.ts';
+
+export type SlipFigures = {
+  /** The histories in which a write was acknowledged, and those writes. */
+  readonly histories: number;
+  readonly writes: number;
+  /** The volumes on which a member stopped because it met another history, or was rolled back. */
+  readonly otherHistoryStops: number;
+  readonly rollbackStops: number;
+  /** How often a host gave up its data, and joined as a new member. */
+  readonly replacements: number;
+};
+
+export type SlipResult = { readonly violation: Violation | null; readonly figures: SlipFigures };
+
+/**
+ * Lets the operator make a slip with a cluster that has the settings, the disks and the constant network faults of the plan.
+ * Its members run this release, because clusters below version 5 have no history ids, and they have no quota.
+ */
+export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): Promise<SlipResult> {
+  const plan = { ...drawn, versions: undefined, quotaBytes: undefined, memberLimits: undefined };
+  const kernel = new Kernel();
+  const trace = lines.on(kernel);
+  const random = seededRandom(plan.seed, 'slips');
+  const network = new Network({ kernel, random, profile: plan.network, hostCount: plan.members, trace });
+  const outcome: { violation: Violation | null; isDone: boolean } = { violation: null, isDone: false };
+  const report = (violation: Violation): void => {
+    outcome.violation ??= violation;
+  };
+  const broken = (error: unknown): void => {
+    const explanation = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    report({ property: 'broken-run', explanation });
+  };
+  const world = { plan, slips, kernel, trace, network, random, report };
+  const hosts: SlipHost[] = [];
+  const judge = new SlipJudge(report, hosts);
+  while (hosts.length < plan.members) hosts.push(new SlipHost(world, hosts, judge));
+  const client = new SlipClient(world, hosts, judge);
+  kernel.schedule(0, () => {
+    client.start();
+    new Operator({ world, hosts, judge, client }).run().then(() => (outcome.isDone = true), broken);
+  });
+  await kernel.run(Number.MAX_SAFE_INTEGER, () => outcome.isDone || outcome.violation !== null).catch(broken);
+  trace.story('operator', 'ends the slips');
+  const figures = {
+    histories: judge.servedHistories.length,
+    writes: judge.histories.acknowledged.size,
+    otherHistoryStops: judge.stoppedWith('other-history').length,
+    rollbackStops: judge.stoppedWith('damaged').filter(({ harm }) => harm === 'rolled-back').length,
+    replacements: judge.replacements,
+  };
+  return { violation: outcome.violation, figures };
+}

@@ -1,0 +1,174 @@
+import { type Replica, ReplicaError } from '@quorate/replica';
+import { type Description, sourcesOf } from '@quorate/replica/internal';
+import { DataDirectory, type FileSystem, type Identity, StorageError } from '@quorate/storage';
+import { setAsideMember } from '@quorate/storage/internal';
+import { Audience, type RunObserver } from '../cluster/run-observer.ts';
+import { SimulatedMember } from '../cluster/simulated-member.ts';
+import { Life } from '../host/life.ts';
+import { type AskedHost, PlaceSearch } from './place-search.ts';
+import type { SlipWorld } from './slip-world.ts';
+import { dataPath, type Volume } from './volume.ts';
+
+/** The pause before a process that ended itself starts again, as with a service manager. */
+const restartDelayMs = 1000;
+
+/** Why a member can never run again with its data. */
+type Loss = 'damaged' | 'data-lost' | 'removed';
+
+/** Sees what happens to the volumes. */
+export interface VolumeWatcher {
+  /** A member starts on the volume. Returns the observers of its process. */
+  starts(volume: Volume, owner: Identity, host: SlipHost): readonly RunObserver[];
+  /** That member has stopped itself. */
+  stopped(volume: Volume, owner: Identity, error: Error): void;
+  /** The host is about to delete the data or to set it aside, because it has joined a cluster as a new member. */
+  replaces(volume: Volume, joined: Identity): void;
+}
+
+type Process =
+  /** The process has no member yet. `answer` is what it tells others meanwhile. */
+  | { readonly kind: 'seeking'; readonly life: Life; answer: Description | null }
+  | { readonly kind: 'member'; readonly member: SimulatedMember; readonly owner: Identity };
+
+/** A host that runs a server on whatever volume is mounted, and restarts it when it ends. */
+export class SlipHost implements AskedHost {
+  readonly #world: SlipWorld;
+  readonly #hosts: readonly SlipHost[];
+  readonly #watcher: VolumeWatcher;
+  #volume: Volume | null = null;
+  #process: Process | null = null;
+
+  constructor(world: SlipWorld, hosts: readonly SlipHost[], watcher: VolumeWatcher) {
+    this.#world = world;
+    this.#hosts = hosts;
+    this.#watcher = watcher;
+  }
+
+  /** Null while the host is down. */
+  get volume(): Volume | null {
+    return this.#volume;
+  }
+
+  get member(): SimulatedMember | null {
+    return this.#process?.kind === 'member' ? this.#process.member : null;
+  }
+
+  get replica(): Replica | null {
+    return this.member?.replica ?? null;
+  }
+
+  describe(): Description | null {
+    const process = this.#process;
+    if (process?.kind !== 'member') return process?.answer ?? null;
+    const { clusterId, memberId, tokenHash, origin, unpublished } = process.owner;
+    const restoredFrom = sourcesOf(process.owner) ?? undefined;
+    const description = process.member.describe();
+    if (description?.history !== undefined) {
+      return { ...description, memberId, tokenHash, restoredFrom, restoredRevisions: origin };
+    }
+    // A server announces a restored state while it loads it.
+    return unpublished && restoredFrom ? { ...withoutMember(clusterId, true), restoredFrom } : null;
+  }
+
+  /** Stops the host if it runs, and starts it with this volume. */
+  start(volume: Volume): void {
+    this.stop();
+    this.#volume = volume;
+    this.#world.trace.story('operator', `starts ${volume.founder.name} with the volume ${volume.name}`);
+    this.#seekAfter(0, volume, null);
+  }
+
+  /** Kills the process, or cuts the power. */
+  stop(): void {
+    const [process, volume] = [this.#process, this.#volume];
+    if (process === null || volume === null) return;
+    const cutsPower = this.#world.random.chance(0.5);
+    this.#process = null;
+    this.#volume = null;
+    if (process.kind === 'member') return process.member.kill(cutsPower);
+    process.life.kill();
+    if (cutsPower) volume.disk.losePower();
+    else volume.disk.killProcesses();
+  }
+
+  #seekAfter(delayMs: number, volume: Volume, loss: Loss | null): void {
+    const process: Process = { kind: 'seeking', life: new Life(this.#world.kernel), answer: null };
+    this.#process = process;
+    process.life.after(delayMs * 1000, () => {
+      void this.#findOwner(process, volume, loss).then((owner) => {
+        process.life.kill();
+        if (owner === null) this.#seekAfter(restartDelayMs, volume, null);
+        else this.#run(volume, owner);
+      });
+    });
+  }
+
+  /** Resolves with the member that will run on the volume, or with null if the process refuses to start. */
+  async #findOwner(
+    process: Process & { kind: 'seeking' },
+    volume: Volume,
+    loss: Loss | null,
+  ): Promise<Identity | null> {
+    const [world, hosts, { life }] = [this.#world, this.#hosts, process];
+    const { kernel, trace } = world;
+    const fileSystem = volume.disk.mount({
+      kernel,
+      life,
+      trace,
+      who: volume.founder.name,
+      reached: () => undefined,
+    });
+    const former = await ownerOf(fileSystem);
+    if (former !== null && loss === null) return former;
+    process.answer = withoutMember(volume.setup.clusterId, former !== null);
+    const owner = await new PlaceSearch({ world, hosts, volume, life, former }).run();
+    if (owner === null || former === null) return owner;
+    trace.story(owner.name, `gives up its data, which is unusable (${loss}), and joins as a new member`);
+    this.#watcher.replaces(volume, owner);
+    if (loss === 'damaged') await setAsideMember(fileSystem, dataPath);
+    else await DataDirectory.discard(fileSystem, dataPath);
+    return owner;
+  }
+
+  #run(volume: Volume, owner: Identity): void {
+    const { plan, slips, kernel, trace, network, random } = this.#world;
+    const { host, name } = volume.founder;
+    const member = new SimulatedMember({
+      ...{ plan, kernel, trace, network, random, owner },
+      identity: { host, name, id: owner.memberId },
+      disk: volume.disk,
+      engines: volume.engines,
+      skew: { rate: plan.clockRates[host] ?? 1, leapMs: 0, wallOffsetMs: 0 },
+      origin: { founding: volume.founding, joinedAt: null, joinedPeers: [] },
+      release: 'new',
+      audience: new Audience(this.#watcher.starts(volume, owner, this)),
+      ended: (_, { error }) => {
+        this.#watcher.stopped(volume, owner, error);
+        const loss = slips.replacesItself ? lossOf(error) : null;
+        this.#seekAfter(loss === null ? restartDelayMs : 0, volume, loss);
+      },
+    });
+    this.#process = { kind: 'member', member, owner };
+    member.start();
+  }
+}
+
+/** Null if the directory is empty. Completes a deletion that was interrupted, as the start of a server does. */
+async function ownerOf(fileSystem: FileSystem): Promise<Identity | null> {
+  const owner = await DataDirectory.identityOf(fileSystem, dataPath);
+  if (owner === null || !(await fileSystem.list(dataPath)).includes('discarded')) return owner;
+  await DataDirectory.discard(fileSystem, dataPath);
+  return null;
+}
+
+function withoutMember(clusterId: bigint, hasData: boolean): Description {
+  return { clusterId, settled: null, started: [], isIncomplete: hasData };
+}
+
+/** The failures after which a server replaces its member. */
+function lossOf(error: Error): Loss | null {
+  if (error instanceof StorageError) return error.code === 'damaged' ? 'damaged' : null;
+  if (!(error instanceof ReplicaError)) return null;
+  if (error.code === 'inconsistent-data') return 'damaged';
+  return error.code === 'removed' || error.code === 'data-lost' ? error.code : null;
+}

@@ -1,0 +1,180 @@
+import { decodeCommand, type Store, thisMember } from '@quorate/kv';
+import { type Entry, type MemberId, membersOf, type RaftCore } from '@quorate/raft';
+import { type Replica, ReplicaError } from '@quorate/replica';
+import { type Identity, StorageError } from '@quorate/storage';
+import { CoreInvariants } from '../checkers/core-invariants.ts';
+import { KeptCopies } from '../checkers/kept-copies.ts';
+import { type Holding, OneHistory } from '../checkers/one-history.ts';
+import type { Report, RunObserver } from '../cluster/run-observer.ts';
+import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
+import type { SlipHost, VolumeWatcher } from './slip-host.ts';
+import type { Volume } from './volume.ts';
+
+/** What the judge knows of one volume. */
+type Dossier = {
+  readonly copies: KeptCopies;
+  /** The members that have run on it. */
+  readonly memberIds: Set<MemberId>;
+  /** The members that its log has ever named, and those of them that a later configuration lacks. */
+  readonly namedIds: Set<MemberId>;
+  readonly removedIds: Set<MemberId>;
+  /** The volumes that were mounted on other hosts since its member last started. */
+  neighbours: Set<Volume>;
+  /** The codes with which its members have stopped. */
+  readonly stops: Set<string>;
+  /** How often its data was given up. */
+  replacements: number;
+};
+
+/** Feeds the checkers with what happens on all volumes, and demands a slip that explains each stop of a member. */
+export class SlipJudge implements VolumeWatcher {
+  readonly histories: OneHistory;
+  readonly #report: Report;
+  readonly #hosts: readonly SlipHost[];
+  /** In the order of the last start. */
+  readonly #dossiers = new Map<Volume, Dossier>();
+
+  constructor(report: Report, hosts: readonly SlipHost[]) {
+    this.#report = report;
+    this.#hosts = hosts;
+    this.histories = new OneHistory(report);
+  }
+
+  get replacements(): number {
+    return [...this.#dossiers.values()].reduce((sum, { replacements }) => sum + replacements, 0);
+  }
+
+  /** The histories in which a write was acknowledged. */
+  get servedHistories(): readonly string[] {
+    return [
+      ...new Set([...this.histories.acknowledged].flatMap((key) => this.histories.historyOf(key) ?? [])),
+    ];
+  }
+
+  /** For each host that has had a volume with writes of this history, the one that ran last. */
+  volumesOf(history: string): readonly Volume[] {
+    const volumes = [...this.#dossiers.keys()].filter((volume) => this.#historyOf(volume) === history);
+    return [...new Map(volumes.map((volume) => [volume.founder.host, volume])).values()];
+  }
+
+  /** The volumes on which a member has stopped with this code. */
+  stoppedWith(code: string): readonly Volume[] {
+    return [...this.#dossiers].filter(([, { stops }]) => stops.has(code)).map(([volume]) => volume);
+  }
+
+  starts(volume: Volume, owner: Identity, host: SlipHost): readonly RunObserver[] {
+    const dossier = this.#dossierOf(volume);
+    this.#dossiers.delete(volume);
+    this.#dossiers.set(volume, dossier);
+    dossier.memberIds.add(owner.memberId);
+    dossier.neighbours = new Set(this.#hosts.flatMap((other) => other.volume ?? []));
+    for (const neighbour of dossier.neighbours) this.#dossierOf(neighbour).neighbours.add(volume);
+    let observedIndex = 0;
+    const observer: RunObserver = {
+      coreRestored: (_member, core) => noteMembers(dossier, core),
+      coreStepped: (_member, core, input, { persist, events }) => {
+        if (events.some(({ type }) => type === 'configuration-changed')) noteMembers(dossier, core);
+        const [first] = persist?.entries ?? [];
+        if (persist !== null && first !== undefined)
+          dossier.copies.append(first.index, writesIn(persist.entries));
+        const { replica } = host;
+        if (replica === null || (input.type !== 'applied' && input.type !== 'snapshot-installed')) return;
+        const { isInstalling, appliedIndex } = replica.store;
+        if (isInstalling || appliedIndex === observedIndex) return;
+        observedIndex = appliedIndex;
+        dossier.copies.observe(appliedIndex, this.histories.observe(holdingOf(volume, replica)));
+      },
+    };
+    return [observer, new CoreInvariants(this.#report)];
+  }
+
+  stopped(volume: Volume, owner: Identity, error: Error): void {
+    const code = error instanceof ReplicaError || error instanceof StorageError ? error.code : 'unknown';
+    this.#dossierOf(volume).stops.add(code);
+    if (this.#isExplained(code, volume, owner)) return;
+    const explanation = `no slip explains why ${owner.name} stopped on the volume ${volume.name}: ${error.stack ?? error.message}`;
+    this.#report({ property: 'member-failure', explanation });
+  }
+
+  replaces(volume: Volume, { memberId }: Identity): void {
+    this.#dossierOf(volume).replacements += 1;
+    const admitting = [...this.#dossiers.values()].filter(({ namedIds }) => namedIds.has(memberId));
+    this.#dossierOf(volume).copies.replace(new Set(admitting.flatMap(({ copies }) => copies.writes)));
+  }
+
+  #isExplained(code: string, volume: Volume, { memberId }: Identity): boolean {
+    switch (code) {
+      case 'other-history':
+        return [...this.#dossierOf(volume).neighbours].some((other) => this.#mayDiffer(volume, other));
+      case 'damaged':
+        return volume.harm !== null;
+      case 'data-lost':
+        return [...this.#dossiers].some(
+          ([other, { memberIds, replacements }]) =>
+            memberIds.has(memberId) && (other !== volume || replacements > 0),
+        );
+      case 'removed':
+        return [...this.#dossiers].some(
+          ([other, { removedIds }]) => removedIds.has(memberId) && !this.#areKnownToDiffer(volume, other),
+        );
+      default:
+        return false;
+    }
+  }
+
+  /** Volumes without writes are told apart by the occasion on which the operator made them. */
+  #mayDiffer(one: Volume, other: Volume): boolean {
+    const [own, theirs] = [this.#historyOf(one), this.#historyOf(other)];
+    return own === null || theirs === null ? one.setup !== other.setup : own !== theirs;
+  }
+
+  #areKnownToDiffer(one: Volume, other: Volume): boolean {
+    const [own, theirs] = [this.#historyOf(one), this.#historyOf(other)];
+    return own !== null && theirs !== null && own !== theirs;
+  }
+
+  #historyOf(volume: Volume): string | null {
+    return this.#dossierOf(volume).copies.history;
+  }
+
+  #dossierOf(volume: Volume): Dossier {
+    const dossier = this.#dossiers.get(volume) ?? {
+      copies: new KeptCopies(this.#report, volume.name, this.histories),
+      memberIds: new Set(),
+      namedIds: new Set(),
+      removedIds: new Set(),
+      neighbours: new Set(),
+      stops: new Set(),
+      replacements: 0,
+    };
+    this.#dossiers.set(volume, dossier);
+    return dossier;
+  }
+}
+
+export function holdingOf(volume: Volume, replica: Replica): Holding {
+  const { clusterId, historyId } = replica.status();
+  return { who: `the member on ${volume.name}`, clusterId, historyId, keys: keysOf(replica.store) };
+}
+
+/** The keys in the order in which they were written. */
+export function keysOf(store: Store): readonly string[] {
+  const { kvs } = store.range(rangeRequest({ key: toBytes('w'), rangeEnd: toBytes('x') }), thisMember);
+  return kvs.toSorted((one, other) => one.modRevision - other.modRevision).map(({ key }) => toText(key));
+}
+
+function noteMembers({ namedIds, removedIds }: Dossier, core: RaftCore): void {
+  for (const { configuration } of core.configurations)
+    for (const id of membersOf(configuration)) namedIds.add(id);
+  const latest = membersOf(core.configurations.at(-1)?.configuration ?? core.configuration);
+  for (const id of namedIds) if (!latest.includes(id)) removedIds.add(id);
+}
+
+function writesIn(entries: readonly Entry[]): ReadonlyMap<string, number> {
+  const writes = new Map<string, number>();
+  for (const entry of entries) {
+    const body = entry.kind === 'command' ? decodeCommand(entry.data).body : null;
+    if (body?.$case === 'put') writes.set(toText(body.put.key), entry.index);
+  }
+  return writes;
+}
