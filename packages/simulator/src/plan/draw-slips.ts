@@ -19,7 +19,7 @@ export type Swap = {
 
 export type Slip =
   | ({ readonly kind: 'missing-volumes' } & Swap)
-  /** All hosts lose power when one of them has so many entries on its disk. */
+  /** All hosts stop when one of those that come back has so many entries on its disk. */
   | ({ readonly kind: 'interrupted-bootstrap'; readonly entries: number } & Swap)
   | ({ readonly kind: 'second-restore'; readonly first: Beginning; readonly second: Beginning } & Swap)
   /** The second cluster has only the swapped hosts, other member ids, and maybe another cluster id and token. */

@@ -47,7 +47,7 @@ export class Operator {
     const { slips } = this.#world;
     let first = await this.#begin(this.#setUp('first'), this.#all, 'bootstrap');
     if (slips.kind === 'interrupted-bootstrap') {
-      await this.#interrupt(slips.entries);
+      await this.#interrupt(slips.entries, slips.back);
       return this.#swap(first, slips, this.#setUp('second'), 'bootstrap');
     }
     await this.#establish(first);
@@ -135,11 +135,15 @@ export class Operator {
   }
 
   /** Stops all hosts in the middle of the bootstrap, before any write. */
-  async #interrupt(entries: number): Promise<void> {
+  async #interrupt(entries: number, watched: readonly number[]): Promise<void> {
     const wanted = Math.min(entries, 3 + this.#hosts.length);
     const hasEntries = ({ member }: SlipHost): boolean =>
       (member?.core?.state.persistence.durableIndex ?? 0) >= wanted;
-    await this.#until('the first entries are written', () => this.#hosts.some(hasEntries), 0.5);
+    await this.#until(
+      'the first entries are written',
+      () => this.#hosts.some((host, number) => watched.includes(number) && hasEntries(host)),
+      0.5,
+    );
     for (const host of this.#hosts) host.stop();
   }
 

@@ -122,10 +122,15 @@ export class SlipJudge implements VolumeWatcher {
     }
   }
 
-  /** Volumes without writes are told apart by the occasion on which the operator made them. */
+  /** A volume without writes is of another history only if the operator has set up the two, or their peers, separately. */
   #mayDiffer(one: Volume, other: Volume): boolean {
     const [own, theirs] = [this.#historyOf(one), this.#historyOf(other)];
-    return own === null || theirs === null ? one.setup !== other.setup : own !== theirs;
+    if (own !== null && theirs !== null) return own !== theirs;
+    const history = own ?? theirs;
+    const kin = [...this.#dossiers.keys()].filter(
+      (each) => history !== null && this.#historyOf(each) === history,
+    );
+    return [other, ...kin].some(({ setup }) => setup !== one.setup);
   }
 
   #areKnownToDiffer(one: Volume, other: Volume): boolean {
