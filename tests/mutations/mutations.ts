@@ -5,6 +5,7 @@ import { checkpointMutations } from './checkpoint-mutations.ts';
 import { clientMutations } from './client-mutations.ts';
 import { hedgingMutations } from './hedging-mutations.ts';
 import { healthMutations } from './health-mutations.ts';
+import { historyMutations } from './history-mutations.ts';
 import { incrementMutations } from './increment-mutations.ts';
 import { orderMutations } from './order-mutations.ts';
 import { jobMutations } from './job-mutations.ts';
@@ -58,6 +59,7 @@ export const mutations: readonly Mutation[] = [
   ...authenticationMutations,
   ...tlsMutations,
   ...versionMutations,
+  ...historyMutations,
 ];
 
 /** Throws an AssertionError if there is none of this name. */

@@ -1,0 +1,92 @@
+import { type Detector, type Mutation, simulate } from './mutation.ts';
+
+const identity = 'packages/replica/src/identity';
+
+/** Every seed makes a slip, and hardly anything else. */
+function slips(seeds: number): Detector {
+  const programs = ['watchers', 'lessors', 'users', 'workers'].flatMap((program) => [`--${program}`, '0']);
+  const short = ['--faults', 'none', '--duration', '100', '--clients', '1', '--versions', 'current'];
+  return simulate(seeds, '--slips', ...short, ...programs);
+}
+
+/** Faults in what keeps two histories apart, and in what notices a disk that was set back. */
+export const historyMutations: readonly Mutation[] = [
+  {
+    name: 'history-ids-not-compared',
+    fault: 'members of two bootstraps or restores take each other for peers, and Raft splices their logs',
+    edits: [
+      {
+        file: `${identity}/history-claim.ts`,
+        find: 'one.id !== other.id && (excludes(one, other) || excludes(other, one))',
+        replace: 'false',
+      },
+      {
+        file: `${identity}/history-guard.ts`,
+        find: 'if (sender === undefined) return false;',
+        replace: 'return false;',
+      },
+      { file: `${identity}/history-guard.ts`, find: 'if (hasEntries && ', replace: 'if (false && ' },
+    ],
+    detectors: [simulate(100)],
+  },
+  {
+    name: 'first-entries-spliced',
+    fault: 'a member with the first entries of one bootstrap takes the later entries of another',
+    edits: [
+      {
+        file: `${identity}/history-claim.ts`,
+        find: 'if (sender.id === own.id) return false;',
+        replace: 'return false;',
+      },
+    ],
+    detectors: [slips(300)],
+  },
+  {
+    name: 'history-id-not-recorded',
+    fault: 'the identity file lacks the id, so a member without its log does not know its history',
+    edits: [
+      {
+        file: `${identity}/history-guard.ts`,
+        find: 'if (claim.isCommitted && !this.#isRecorded) this.#record();',
+        replace: '',
+      },
+    ],
+    detectors: [slips(300)],
+  },
+  {
+    name: 'unusable-data-of-other-history-replaced',
+    fault: 'a damaged member sets its data aside, and joins a cluster of another history',
+    edits: [
+      {
+        file: 'packages/replica/src/membership/find-place.ts',
+        find: 'findOtherHistory(running, former?.history)',
+        replace: 'findOtherHistory(running, undefined)',
+      },
+    ],
+    detectors: [slips(300)],
+  },
+  {
+    name: 'rollback-not-noticed',
+    fault: 'a member whose disk was set back goes on under its old id',
+    edits: [
+      {
+        file: `${identity}/rollback-guard.ts`,
+        find: 'receiverCommit > this.#driver.core.state.log.lastIndex',
+        replace: 'false',
+      },
+    ],
+    detectors: [slips(100)],
+  },
+  {
+    name: 'restored-state-not-sent',
+    fault: 'a member that joins a restored cluster replays its log, and lacks the restored keys',
+    edits: [
+      {
+        file: 'packages/replica/src/opening/restore-core.ts',
+        find: 'await withoutRestoredEntry(loggedState(recovered), options)',
+        replace: 'loggedState(recovered)',
+      },
+    ],
+    detectors: [slips(100)],
+  },
+];
