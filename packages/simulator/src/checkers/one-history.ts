@@ -59,7 +59,7 @@ export class OneHistory {
     const known = this.#sequences.get(history) ?? [];
     this.#sequences.set(history, known);
     for (const [at, key] of own.entries()) {
-      const other = this.historyOf(key) ?? history;
+      const other: string = this.historyOf(key) ?? history;
       if (other !== history) this.#fail(`${who} has ${key}, which follows ${other}, after ${history}`);
       else if ((known[at] ??= key) !== key)
         this.#fail(`${who} has ${key} where another member has ${known[at]}, and both begin with ${history}`);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { features } from './draw-features.ts';
 import { drawPlan } from './draw-plan.ts';
+import { slipKinds } from './draw-slips.ts';
 import { illnessKinds, scheduledFaultKinds } from './fault.ts';
 import { fixedSeeds } from './testing/fixed-seeds.ts';
 import type { RunPlan } from './plan.ts';
@@ -18,12 +19,22 @@ test('if clocks drift, the clocks of added members drift, too', () => {
 
 test('the fixed seeds draw everything between them', () => {
   const drawn = fixedSeeds.map((seed) => traitsOf(drawPlan(seed, {})));
-  const names = features.map(({ name }) => name).filter((name) => name !== 'balancer');
+  const names = features.map(({ name }) => name).filter((name) => name !== 'balancer' && name !== 'slips');
   const alone = [
     ['vanilla', 'pipelined', 'nilext', 'read-index', 'lease', 'memory', 'durable-memory', 'sqlite', 'lmdb'],
     ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 2', 'version 3'],
     [...scheduledFaultKinds, ...illnessKinds, 'mode', 'raise'],
     ['hidden members', 'followed members'],
+    [
+      ...slipKinds,
+      'restore-each',
+      'restore-one',
+      'told new',
+      'patient',
+      'lone slip',
+      'lost log',
+      'version 4',
+    ],
   ].flat();
   const together = [
     [...names, 'sqlite', 'release', 'membership'],
@@ -72,6 +83,18 @@ function traitsOf(plan: RunPlan): ReadonlySet<string> {
     `version ${versions?.old}`,
     `balanced by ${plan.balancer?.by}`,
     ...kinds,
+    ...traitsOfSlip(plan),
     ...present.map(([name]) => name),
   ]);
+}
+
+function traitsOfSlip({ slips, members }: RunPlan): readonly string[] {
+  if (slips === undefined) return [];
+  return [
+    slips.kind,
+    slips.isToldNew ? 'told new' : 'patient',
+    ...(slips.kind === 'second-restore' ? [slips.first, slips.second] : []),
+    ...(slips.kind !== 'rollback' && slips.losesLog ? ['lost log'] : []),
+    ...(members === 1 ? ['lone slip'] : []),
+  ];
 }

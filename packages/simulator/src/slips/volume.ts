@@ -1,4 +1,3 @@
-import { dirname } from 'node:path/posix';
 import { restoredContent, summarizeSnapshot } from '@quorate/kv';
 import { type Configuration, toLogIndex, toTerm } from '@quorate/raft';
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
@@ -58,7 +57,7 @@ export class Volume {
     this.engines.copyFrom(original.engines);
     const files = [...original.disk.files()].map(({ path }) => ({ path, bytes: original.disk.peek(path) }));
     const fileSystem = new MemoryFileSystem(this.disk);
-    const directories = new Set([dataPath, ...files.map(({ path }) => dirname(path))]);
+    const directories = new Set([dataPath, ...files.map(({ path }) => path.slice(0, path.lastIndexOf('/')))]);
     for (const directory of directories) await fileSystem.makeDirectory(directory);
     for (const { path, bytes } of files) {
       const file = await fileSystem.open(path, 'create');

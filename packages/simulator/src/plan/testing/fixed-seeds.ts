@@ -3,6 +3,7 @@ export const fixedSeeds: readonly number[] = [
   ...Array.from({ length: 30 }, (_, at) => 1_000_002 + at),
   1_000_047,
   1_000_095,
+  1_000_119,
   1_000_244,
   1_000_278,
   1_000_442,

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Kernel } from '../kernel/kernel.ts';
+import { Trace } from '../kernel/trace.ts';
+import { drawPlan } from '../plan/draw-plan.ts';
+import type { Slip, Swap } from '../plan/draw-slips.ts';
+import { runSlips, type SlipFigures } from './run-slips.ts';
+
+const everyHost: Swap = {
+  hosts: [0, 1, 2],
+  areOthersDown: true,
+  replacesMember: false,
+  back: [2],
+  losesLog: false,
+};
+
+async function run(slip: Slip, isToldNew = false): Promise<SlipFigures & { readonly story: string }> {
+  const trace = new Trace(new Kernel(), 'story');
+  const plan = drawPlan(1, { members: 3, mode: 'pipelined', faults: [] });
+  const { violation, figures } = await runSlips(plan, { ...slip, isToldNew, replacesItself: true }, trace);
+  assert.equal(violation, null, violation?.explanation);
+  return { ...figures, story: trace.lines.join('\n') };
+}
+
+test('a volume that returns to a second bootstrap stops its member, and both histories come back', async () => {
+  const slip = { kind: 'missing-volumes', ...everyHost, replacesMember: true } as const;
+  const { histories, otherHistoryStops, story } = await run(slip);
+  assert.deepEqual({ histories, otherHistoryStops }, { histories: 2, otherHistoryStops: 1 });
+  assert.equal((await run(slip)).story, story, 'the same plan gives the same story');
+});
+
+test('an empty founder learns from the greeting that it has run before', async () => {
+  const { histories, story } = await run(
+    { kind: 'missing-volumes', ...everyHost, hosts: [2], areOthersDown: false },
+    true,
+  );
+  assert.equal(histories, 1);
+  assert.match(story, /n3 +ends itself while running: member 3 has run before/);
+});
+
+test('a volume of an earlier restore that has lost its log is not given up for a later restore', async () => {
+  const swap = { ...everyHost, replacesMember: true, losesLog: true };
+  const { histories, story } = await run({
+    kind: 'second-restore',
+    ...swap,
+    first: 'restore-each',
+    second: 'restore-one',
+  });
+  assert.equal(histories, 3);
+  assert.match(story, /n3 +the unusable data in data-dir is of history/);
+});
+
+test('a rolled-back member stops, and replaces itself', async () => {
+  const { rollbackStops, replacements } = await run({ kind: 'rollback', host: 1 });
+  assert.deepEqual({ rollbackStops, replacements }, { rollbackStops: 1, replacements: 1 });
+});
