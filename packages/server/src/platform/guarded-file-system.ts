@@ -102,7 +102,10 @@ export class GuardedFileSystem implements FileSystem {
 
   async rename(from: string, to: string): Promise<void> {
     await this.#beforeChange(to);
+    // The member itself sets a damaged state aside, and a check may run meanwhile.
+    this.#forget(from);
     await this.#inner.rename(from, to);
+    this.#forget(from);
     await this.#noteSegment(to);
   }
 
@@ -134,6 +137,13 @@ export class GuardedFileSystem implements FileSystem {
       await lock.release();
     };
     return { kind: 'acquired', lock: { release } };
+  }
+
+  #forget(moved: string): void {
+    const held = this.#held;
+    for (const name of held?.seen.keys() ?? []) {
+      if (`${held?.path}/${name}/`.startsWith(`${moved}/`)) held?.seen.delete(name);
+    }
   }
 
   async #noteSegment(path: string): Promise<void> {
