@@ -59,8 +59,8 @@ export const historyMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/replica/src/membership/find-place.ts',
-        find: 'findOtherHistory(running, former?.history)',
-        replace: 'findOtherHistory(running, undefined)',
+        find: 'findOtherHistory(running, former)',
+        replace: 'findOtherHistory(running, null)',
       },
     ],
     detectors: [slips(300)],

@@ -15,7 +15,7 @@ export {
   type Joined,
   type Place,
 } from './membership/find-place.ts';
-export { sourcesOf } from './sources-of.ts';
+export { hasRestoredState, sourcesOf } from './sources-of.ts';
 export {
   areOfOtherHistories,
   claimOf,

@@ -94,8 +94,9 @@ export class Replica {
     const shared: ReplicaOptions = { ...options, connect: (events) => transport.connect(events) };
     try {
       refuseRolledBack(options.data?.directory);
+      await history.readLog();
       const core = await restoreCore(shared);
-      await history.restore(core);
+      history.restored(core);
       durabilityLog = await openDurabilityLog(shared);
       replica = new Replica(shared, core, durabilityLog, history);
       replica.#start();

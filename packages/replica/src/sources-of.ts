@@ -4,3 +4,8 @@ import type { Identity } from '@quorate/storage';
 export function sourcesOf({ origin, restoredFrom }: Partial<Identity> = {}): readonly bigint[] | null {
   return origin === undefined ? (restoredFrom ?? null) : [origin.sourceId, ...origin.replaces];
 }
+
+/** Whether the directory began with a restored state, which is in no entry of its log. A recovery has no start revision. */
+export function hasRestoredState({ origin, restoredFrom, joinedAt }: Partial<Identity> = {}): boolean {
+  return joinedAt === undefined && (restoredFrom !== undefined || (origin?.startRevision ?? 0) > 0);
+}

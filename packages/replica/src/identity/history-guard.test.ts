@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PutRequest } from '@quorate/protocol';
+import { MemoryFileSystem } from '@quorate/storage/testing';
 import { ReplicaCluster, type ReplicaClusterOptions } from '../testing/replica-cluster.ts';
 
 const callOf = ({ clock }: ReplicaCluster) => ({ deadlineMs: clock.monotonicMs() + 5_000 });
@@ -66,4 +67,34 @@ test('one member of each history elects no leader, and one that has had a leader
   await twin.stop(twin.ids[2]);
   await twin.open(twin.ids[1]);
   assert.equal((await twin.awaitLeader()).store.sizes.existingKeys, 2);
+});
+
+test('a member that has lost its state takes no snapshot of another history, even without an id of its own', async () => {
+  const compaction = { entries: 5, tailEntries: 1 };
+  await using real = await bootstrap(100, 10, { compaction, versionPolicy: () => ({ max: 4 }) });
+  await real.close();
+  const fileSystem = new MemoryFileSystem(real.disks[2]);
+  for (const name of await fileSystem.list('/snapshot')) await fileSystem.remove(`/snapshot/${name}`);
+  const twin = await bootstrap(200, 30, { compaction });
+  await assert.rejects(mount(twin, real, 3), /without the clock being moved/, 'its start waits');
+  await twin.clock.advance(2_000);
+  assert(twin.asked.some(({ from, request }) => from === 3n && request.type === 'snapshot-open'));
+  assert.deepEqual(await fileSystem.list('/snapshot'), []);
+  await twin.close();
+});
+
+test('a recovered member keeps its whole log, and a restored one gives up the entry that lacks its state', async () => {
+  for (const [startRevision, firstIndex] of [
+    [0, 1],
+    [1, 2],
+  ]) {
+    const identity = { origin: { sourceId: 1n, sourceRevision: 0, startRevision, replaces: [] } };
+    await using cluster = await bootstrap(100, 8, {
+      members: 1,
+      identity,
+      compaction: { entries: 5, tailEntries: 100 },
+    });
+    await cluster.stop(cluster.ids[0]);
+    assert.equal((await cluster.open(cluster.ids[0])).status().firstIndex, firstIndex);
+  }
 });

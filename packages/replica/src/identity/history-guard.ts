@@ -68,13 +68,17 @@ export class HistoryGuard implements Feature {
       if (this.#foreign.size > 0) this.#forget(from);
       return false;
     }
-    const termAt = (index: number): number | null => this.#driver.core.termAt(toLogIndex(index));
+    const { core } = this.#driver;
+    const termAt = (index: number): number | null => core.termAt(toLogIndex(index));
     if (areOfOtherHistories(own, sender) || (!own.isCommitted && wouldSplice(message, sender, own, termAt))) {
       this.#suspect(from);
       return true;
     }
     // The sender lacks a committed entry, so in this history it cannot be elected, or was deposed (Raft, section 5.4.1).
-    return own.isCommitted && claimsToLead.has(message.type);
+    if (!own.isCommitted || !claimsToLead.has(message.type)) return false;
+    const leadsNow = message.type === 'heartbeat-request' && message.term >= core.term;
+    if (leadsNow && core.commit >= own.index) this.#suspect(from);
+    return true;
   }
 
   /** The core refuses a leader whose log contradicts committed entries. Those of a member without an id can be another bootstrap's. */
@@ -89,6 +93,11 @@ export class HistoryGuard implements Feature {
     for (const message of output.messages) (message as StampedMessage).history = claim;
     for (const message of output.messagesAfterPersist) (message as StampedMessage).history = claim;
     if (claim.isCommitted && !this.#isRecorded) this.#record();
+  }
+
+  /** Followers send each other no messages, but a greeting compares the histories too. */
+  stepped(input: Input): void {
+    if (input.type === 'peer-connected') this.#forget(input.peer);
   }
 
   ticked(nowMs: MonotonicMs): void {

@@ -35,33 +35,43 @@ export class OwnHistory {
     this.#claim = claimOf(this.#start);
   }
 
+  /**
+   * Looks for the id in the entries that are not applied yet. Call it before the state machine is restored, which may take a
+   * peer's snapshot. Rejects with a StorageError.
+   */
+  async readLog(): Promise<void> {
+    const { store, log } = this.#parts;
+    const first = Math.max(store.appliedIndex + 1, log.firstIndex);
+    for (let next = first; this.#start === null && next <= log.lastIndex; ) {
+      const entries = await log.read(toLogIndex(next), log.lastIndex, readMaxBytes);
+      this.#appended(entries);
+      next += entries.length;
+    }
+    const { hardState, snapshot } = log.recovered;
+    const commit = Math.max(hardState.commit, snapshot?.index ?? 0);
+    this.#update(commit, commit);
+  }
+
   /** The same object until something changes. */
   get claim(): HistoryClaim {
     return this.#claim;
   }
 
-  /**
-   * Looks for the id in the entries that are not applied yet. Call it before the first step of the core. Rejects with a
-   * StorageError, or with `other-history` if the parts of the data directory are of two histories.
-   */
-  async restore(core: RaftCore): Promise<void> {
-    const { store, log, clusterId, data } = this.#parts;
+  /** Call it before the first step of the core. Throws `other-history` if the parts of the data directory are of two histories. */
+  restored(core: RaftCore): void {
+    const { store, clusterId, data } = this.#parts;
     const applied = appliedHistory(store, clusterId);
-    if (applied !== null && this.#start !== null && applied.id !== this.#start.id) {
+    const { id, isCommitted } = this.#claim;
+    if (applied !== null && isCommitted && applied.id !== id) {
       throw new ReplicaError(
         'other-history',
-        `${data?.directory.path ?? 'the data directory'} belongs to history ${this.#start.id.toString(16)}, and its state machine to history ${applied.id.toString(16)}: put back the files of one directory. Nothing was changed`,
+        `${data?.directory.path ?? 'the data directory'} belongs to history ${id.toString(16)}, and its state machine to history ${applied.id.toString(16)}: put back the files of one directory`,
       );
     }
-    if (applied !== null) this.#commit(applied);
-    for (let next = store.appliedIndex + 1; this.#start === null && next <= log.lastIndex; ) {
-      const entries = await log.read(toLogIndex(next), log.lastIndex, readMaxBytes);
-      this.#appended(entries);
-      next += entries.length;
-    }
+    if (!isCommitted) this.#installed(core, store.appliedIndex);
     this.#core = core;
     this.#recoveredCommit = core.commit;
-    this.#update(core);
+    this.#update(core.commit, core.state.persistence.durableIndex);
   }
 
   /** Call it after each step of the core. */
@@ -70,7 +80,7 @@ export class OwnHistory {
       if (input.type === 'snapshot-installed') this.#installed(core, input.snapshot.index);
       if (persist !== null) this.#appended(persist.entries);
     }
-    this.#update(core);
+    this.#update(core.commit, core.state.persistence.durableIndex);
   }
 
   /** A sentence by which an operator recognizes the data. Null until the store has applied what the disk had at the start. */
@@ -109,22 +119,19 @@ export class OwnHistory {
     }
   }
 
+  /** The state machine has the entries up to `index`, maybe from a snapshot that has replaced the log. */
   #installed(core: RaftCore, index: number): void {
     const applied = appliedHistory(this.#parts.store, this.#parts.clusterId);
     const startIndex = this.#start?.index ?? 0;
-    if (applied !== null) this.#commit(applied);
-    else if (startIndex <= index || startIndex > core.state.log.lastIndex) this.#start = null;
+    this.#isCommitted = applied !== null;
+    const isReplaced = startIndex <= index || startIndex > core.state.log.lastIndex;
+    if (applied !== null || isReplaced) this.#start = applied;
   }
 
-  #commit(start: Start): void {
-    this.#start = start;
-    this.#isCommitted = true;
-  }
-
-  #update({ commit, state }: RaftCore): void {
+  #update(commit: number, durableIndex: number): void {
     const { id, index } = this.#start ?? noStart;
     const isCommitted = (this.#isCommitted ||= id !== 0n && commit >= index);
-    const durableCommit = Math.min(commit, state.persistence.durableIndex);
+    const durableCommit = Math.min(commit, durableIndex);
     const known = this.#claim;
     if (known.durableCommit === durableCommit && known.isCommitted === isCommitted && known.id === id) return;
     this.#claim = { id, index, isCommitted, durableCommit };

@@ -61,6 +61,7 @@ test('joins only with the id of its own admission, when a majority confirms it',
   assert.equal(await decide({ b: added, c: added }), 'voter for 4');
 });
 
+const unnamed = { id: 0n, index: 0, isCommitted: false, durableCommit: 0 };
 const history = (id: bigint) => ({ id, index: 3, isCommitted: true, durableCommit: 9 });
 
 test('a member that was given a token joins only a cluster with that token', async () => {
@@ -78,19 +79,28 @@ test('unusable data gives way only to its own history', async () => {
   assert.equal(await decide({ b: of(2n), c: of(2n) }, damaged), 'other-history');
   assert.equal(await decide({ b: running([a, b, c]) }, damaged), 'wait');
   assert.equal(await decide({ b: of(1n), c: of(2n) }), 'wait');
+
+  const without = async (more) =>
+    decide({ b: of(1n), c: of(1n) }, { founder: null, former: { ...ids, ...more } });
+  assert.equal(await without({}), 'other-history');
+  assert.equal(await without({ unpublished: true, restoredFrom: [] }), 'other-history');
+  assert.equal(await without({ unpublished: true }), 'voter for 1');
 });
 
 test('a founding member without data joins the restored cluster that lists it', async () => {
   const { configuration } = running([a, b, c]).settled!;
   const settled = { index: toLogIndex(1), configuration };
-  const restored = { ...empty, clusterId: 8n, settled, restoredFrom: [7n] };
-  const loading = { ...restored, settled: null, isIncomplete: true };
-  const joined = { ...loading, history: { id: 0n, index: 0, isCommitted: false, durableCommit: 0 } };
+  const restored = { ...empty, clusterId: 8n, settled, restoredFrom: [7n], history: unnamed };
+  const loading = { ...restored, settled: null, isIncomplete: true, history: undefined };
+  const joined = { ...loading, history: unnamed };
   assert.equal(await decide({ b: restored, c: empty }), 'join');
   assert.equal(await decide({ b: restored, c: joined }), 'join');
   assert.equal(await decide({ b: restored }), 'wait');
   assert.equal(await decide({ b: loading, c: empty }), 'wait');
   assert.equal(await decide({ b: { ...restored, started: [a.id] }, c: empty }), 'voter for 1');
+
+  assert.equal(await decide({ b: { ...restored, history: undefined }, c: empty }), 'voter for 1');
+  assert.equal(await decide({ b: { ...restored, started: [b.id] } }, { isAddedByOthers: true }), 'wait');
 
   const isToldNew = true;
   assert.equal(await decide({ b: restored }, { isToldNew }), 'join');

@@ -10,6 +10,7 @@ import {
 import type { Identity } from '@quorate/storage';
 import { areOfOtherHistories, claimOf, type HistoryClaim } from '../identity/history-claim.ts';
 import type { Peer } from '../peers/peer-transport.ts';
+import { hasRestoredState } from '../sources-of.ts';
 import type { Admission } from './admission.ts';
 
 /** What a process says about its cluster. One without data has the `clusterId` that it would found. */
@@ -59,7 +60,7 @@ export type Seeker = {
   /** Its ids as a founding member. Null if it must not found a cluster. */
   readonly founder: Ids | null;
   /** The owner of its unusable data, if that is known. */
-  readonly former: (Ids & Pick<Identity, 'history'>) | null;
+  readonly former: (Ids & Partial<Identity>) | null;
   /** The hash of the token that it was given. Default: it was given none, and joins a cluster with any token. */
   readonly tokenHash?: bigint | undefined;
   /** Whether it cannot ask to be added, so that somebody else has added it, maybe with its name. Default false. */
@@ -168,7 +169,9 @@ function joinRestored(seeker: Seeker, asked: readonly Asked[], running: readonly
   const isKnown = running.some(
     ({ started, settled }) => started.includes(id) || settled.index > foundingIndex,
   );
-  if (isKnown || findConflict(restored, running, seeker) !== null) return null;
+  // A leader of an earlier release would send its log, which lacks the restored state.
+  const hasOldRelease = running.some(({ history }) => history === undefined);
+  if (isKnown || hasOldRelease || findConflict(restored, running, seeker) !== null) return null;
   const obstacles = asked.flatMap((each) => {
     if ('problem' in each) return [problemOf(each)];
     const { isIncomplete, settled, history, clusterId } = each.description;
@@ -177,7 +180,7 @@ function joinRestored(seeker: Seeker, asked: readonly Asked[], running: readonly
   });
   if (obstacles.length > 0 && seeker.isToldNew !== true) {
     // A cluster that runs without this member can take it as a new one.
-    if (running.some(({ started }) => started.length > 0)) return null;
+    if (seeker.isAddedByOthers !== true && running.some(({ started }) => started.length > 0)) return null;
     return wait(
       advice`waiting for the founding members of the restored cluster: ${joinAdvice(obstacles, '; ')}`,
     );
@@ -248,18 +251,30 @@ function findConflict(latest: Running, running: readonly Running[], seeker: Seek
       advice`the cluster at ${stranger.url} has another ${setting('initial-cluster-token')} than this member, which therefore does not join it: correct the token, or the addresses in ${setting('initial-cluster')}`,
     );
   }
-  return findOtherHistory(running, former?.history);
+  return findOtherHistory(running, former);
 }
 
 /** Unusable data is set aside or deleted when its member joins again, so the cluster must show that it has the same history. */
-function findOtherHistory(running: readonly Running[], own: Identity['history']): Place | null {
+function findOtherHistory(running: readonly Running[], former: Seeker['former']): Place | null {
   const claims = running.flatMap(({ url, history }) => (history === undefined ? [] : [{ url, history }]));
   for (const one of claims) {
     const other = claims.find(({ history }) => areOfOtherHistories(one.history, history));
     if (other !== undefined)
       return wait(`${one.url} and ${other.url} have two different histories: see their logs`);
   }
-  if (own === undefined || claims.some(({ history }) => history.id === own.id)) return null;
+  if (former === null) return null;
+  const own = former.history;
+  if (own === undefined) {
+    // Only a new directory that has not run can be said to have nothing of its own.
+    const isBlank = former.unpublished === true && !hasRestoredState(former);
+    const named = claims.find(({ history }) => history.isCommitted);
+    if (isBlank || named === undefined) return null;
+    return {
+      kind: 'other-history',
+      reason: advice`this member cannot run with the data in ${setting('data-dir')}, which does not have the history ${named.history.id.toString(16)} of ${named.url}: it is from another bootstrap or restore, or from before the cluster got that id. No data was changed: to join that cluster, move the directory away; to keep this data, stop the other members first`,
+    };
+  }
+  if (claims.some(({ history }) => history.id === own.id)) return null;
   const id = own.id.toString(16);
   const other = claims.find(({ history }) => areOfOtherHistories(claimOf(own), history));
   if (other === undefined)

@@ -10,7 +10,7 @@ import {
 import type { WriteAheadLog } from '@quorate/storage';
 import { ReplicaError } from '../replica-error.ts';
 import type { ReplicaOptions } from '../options/replica-options.ts';
-import { sourcesOf } from '../sources-of.ts';
+import { hasRestoredState } from '../sources-of.ts';
 import { restoreState, type RestoreStateOptions } from './restore-state.ts';
 
 /** The part of the options from which the core is restored. */
@@ -94,7 +94,7 @@ function loggedState(recovered: WriteAheadLog['recovered']): LoggedState {
 async function withoutRestoredEntry(logged: LoggedState, options: RestoreOptions): Promise<LoggedState> {
   const { log, store, data } = options;
   const [founding, ...configurations] = logged.configurations;
-  const isRestored = sourcesOf(data?.directory.identity) !== null && store.appliedIndex > 0;
+  const isRestored = hasRestoredState(data?.directory.identity) && store.appliedIndex > 0;
   if (!isRestored || logged.firstIndex > 1 || founding?.index !== 1) return logged;
   const { index, configuration } = founding;
   const snapshot = logged.snapshot ?? { index, term: toTerm(1), configuration };

@@ -116,6 +116,7 @@ export class SimulatedMember {
   readonly #parts: MemberParts;
   #process: Process | null = null;
   #starts = 0;
+  #directory: MemberData['directory'] | null = null;
   /** Whether its next process has the option for nilext writes. */
   #isNilext: boolean;
 
@@ -176,6 +177,11 @@ export class SimulatedMember {
   /** Null unless a process is connected, in a run with several releases. */
   get talk(): VersionTalk | null {
     return this.#process?.endpoint?.talk ?? null;
+  }
+
+  /** The history in its identity file, as its last process knew it. */
+  get history(): Identity['history'] {
+    return this.#directory?.identity.history;
   }
 
   get isPaused(): boolean {
@@ -387,6 +393,7 @@ export class SimulatedMember {
   #connect(process: Process, events: PeerEvents, { store, directory }: MemberData): PeerTransport {
     const { plan, kernel, network } = this.#parts;
     const { id, host } = this.identity;
+    this.#directory = directory;
     const { max } = versionPolicyOf(plan, this.release);
     const formatVersion = (): number => Math.max(store.versions.formatVersion, directory.formatVersion);
     const talk = plan.versions === undefined ? undefined : new VersionTalk(kernel, max, formatVersion);

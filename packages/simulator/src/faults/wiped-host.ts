@@ -35,7 +35,8 @@ export class WipedHost {
     const { host, name, id: memberId } = former.identity;
     const peerUrl = urlOfHost(host);
     const ids = { clusterId, memberId };
-    const isDamaged = random.chance(0.5);
+    let isDamaged = random.chance(0.5);
+    const { history } = former;
     const isFounder = !isDamaged && memberId === BigInt(host + 1);
     let admittedAs: MemberId | null = null;
     cluster.returning.add(name);
@@ -47,7 +48,7 @@ export class WipedHost {
         ...{ name, peerUrl, admittedAs, heardOf: 0 },
         others: [...urls].filter((url) => url !== peerUrl),
         founder: isFounder ? ids : null,
-        former: isDamaged ? ids : null,
+        former: isDamaged ? { ...ids, ...(history && { history }) } : null,
         ask: async (url) => this.#ask(url),
       });
       if (place.kind === 'join') {
@@ -59,6 +60,9 @@ export class WipedHost {
       }
       if (place.kind === 'apply') {
         admittedAs = (await this.#apply(random.pick(place.urls), place.admission)) ?? admittedAs;
+      } else if (place.kind === 'other-history' && history === undefined) {
+        trace.story(name, 'has damaged data without a history id, which the operator moves away');
+        isDamaged = false;
       } else {
         assert(place.kind === 'wait', `${name} decides ${place.kind} beside its cluster`);
         trace.story(name, String(place.reason));

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type Configuration, type MemberAddress, type MemberId, toLogIndex, toTerm } from '@quorate/raft';
 import { logHolds } from '@quorate/replica';
+import { hasRestoredState } from '@quorate/replica/internal';
 import {
   DataDirectory,
   type FileSystem,
@@ -66,7 +67,9 @@ export async function forceNewCluster(options: ForceOptions): Promise<ForcedClus
       const { unpublished: _, history: _history, lostIndex: _lostIndex, ...identity } = directory.identity;
       const origin = { sourceId: identity.clusterId, sourceRevision: 0, startRevision: 0, replaces: [] };
       const lastStart = { wasForced: false, wasListedAlone: false };
-      await directory.changeIdentity({ ...identity, clusterId, origin, lastStart });
+      // The new origin must not hide that the log does not have the first state.
+      const restored = hasRestoredState(identity) && { restoredFrom: [] };
+      await directory.changeIdentity({ ...identity, ...restored, clusterId, origin, lastStart });
       // Write this after the identity. After a crash in between, the member must not lead alone with the old cluster's
       // id.
       await appendConfiguration(log, configuration);
