@@ -2,6 +2,7 @@
 import type { PutOutcome } from '@quorate/kv';
 import { type PutFailure, type PutManyRequest, PutManyResponse } from '@quorate/protocol';
 import type { CallContext } from '../calls/call-context.ts';
+import { tellHistory } from '../calls/history-metadata.ts';
 import { stampOf } from '../calls/session-metadata.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { execute } from '../execute.ts';
@@ -53,5 +54,6 @@ export async function executePuts(
     return 0;
   });
   pipeline.count(put, 'ok', context.startedMs, keys.length - failures.length);
-  return PutManyResponse.encode({ header: headerAt(member, 0), revisions, failures }).finish();
+  const response = { header: headerAt(member, 0), revisions, failures };
+  return PutManyResponse.encode(tellHistory(member, context, response)).finish();
 }

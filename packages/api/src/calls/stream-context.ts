@@ -3,6 +3,7 @@ import type { Call, Clock } from '@quorate/replica';
 import type { ApiError } from '../errors/api-error.ts';
 import { CallContext, type CallTimes, type IncomingCall } from './call-context.ts';
 import type { Connection } from './fair-pool.ts';
+import { historyKey } from './history-metadata.ts';
 
 /**
  * What a handler knows about its stream. A stream has no deadline, but each request to the replica on its behalf has
@@ -20,6 +21,7 @@ export class StreamContext {
   readonly #times: CallTimes;
   readonly #controller = new AbortController();
   #reason: ApiError | null = null;
+  #operationMetadata: IncomingCall['metadata'] | null = null;
 
   constructor(incoming: IncomingCall, clock: Clock, times: CallTimes) {
     this.#incoming = incoming;
@@ -62,7 +64,9 @@ export class StreamContext {
 
   /** For an operation that is a call of its own. Its client has subtracted the time of the answer from `timeoutMs`. */
   operation(timeoutMs: number | null, startedMs: number): CallContext {
-    const incoming = { timeoutMs, signal: this.signal, connection: this.connection, metadata: noMetadata };
+    const metadata = (this.#operationMetadata ??=
+      this.metadata(historyKey) === null ? noMetadata : anyHistory);
+    const incoming = { timeoutMs, signal: this.signal, connection: this.connection, metadata };
     const context = new CallContext(incoming, startedMs, {
       timeoutMaxMs: this.#times.timeoutMaxMs,
       answerReserveMs: 0,
@@ -90,3 +94,5 @@ export class StreamContext {
 }
 
 const noMetadata = (): null => null;
+/** The history was checked with the stream, so an operation only asks for its id. */
+const anyHistory = (name: string): string | null => (name === historyKey ? '0' : null);

@@ -1,4 +1,5 @@
 import type { IncomingCall } from '../calls/call-context.ts';
+import { historyKey } from '../calls/history-metadata.ts';
 import { ApiError } from '../errors/api-error.ts';
 import type { Member } from '../member.ts';
 
@@ -6,21 +7,52 @@ import type { Member } from '../member.ts';
 const sourcesMax = 16;
 
 /**
- * Refuses a call whose metadata `quorate-cluster` has the id of another cluster, in hexadecimal. Clients parse the message, and
- * decide by it whether this cluster has succeeded theirs.
+ * Refuses a call whose metadata `quorate-cluster` has the id of another cluster, or whose `quorate-history` has that of another
+ * history of this cluster. Clients parse the message, and decide by it whether this history has succeeded theirs.
  */
 export function checkExpectedCluster(member: Member, caller: Pick<IncomingCall, 'metadata'>): void {
-  const expected = caller.metadata('quorate-cluster');
-  if (expected === null) return;
-  const own = member.status().clusterId.toString(16);
-  if (expected === own) return;
-  if (!/^[1-9a-f][0-9a-f]{0,15}$/.test(expected)) {
-    const form = 'a cluster id in lower-case hexadecimal, without leading zeros';
-    throw new ApiError('invalid-argument', `quorate: the metadata quorate-cluster must be ${form}`, 'none');
+  const cluster = caller.metadata('quorate-cluster');
+  if (cluster === null) return;
+  const history = caller.metadata(historyKey);
+  const namesHistory = history !== null && history !== '0';
+  const { clusterId, historyId, leader } = member.status();
+  const isSameCluster = cluster === clusterId.toString(16);
+  if (isSameCluster && (!namesHistory || history === historyId?.toString(16))) return;
+  checkId('quorate-cluster', cluster, 'a cluster id');
+  if (namesHistory) checkId(historyKey, history, '0 or a history id');
+  if (isSameCluster && historyId === undefined) {
+    // It may only lag behind. But a second bootstrap has no id at first either, and would take the write.
+    const message = `quorate: the member knows no history id, and the request is for history ${history}; it is starting or catching up, or belongs to another history with a cluster version below 5`;
+    throw new ApiError('unavailable', message, 'none');
   }
-  const sources = member.restoredFrom?.slice(0, sourcesMax).map((id) => id.toString(16));
-  let message = `quorate: the member belongs to cluster ${own}, not to ${expected}`;
-  if (sources !== undefined) message += '; it was restored';
-  if (sources !== undefined && sources.length > 0) message += ` from ${sources.join(', ')}`;
+  // Clients that do not ask for the history id cannot parse a message with it.
+  const own = describe(clusterId.toString(16), history === null ? undefined : historyId?.toString(16));
+  const expected = describe(cluster, namesHistory ? history : undefined);
+  const origin = describeOrigin(member.restoredFrom ?? null, isSameCluster, leader !== null);
+  const message = `quorate: the member belongs to cluster ${own}, not to ${expected}${origin}`;
   throw new ApiError('unavailable', message, 'none');
+}
+
+function checkId(key: string, text: string, what: string): void {
+  if (/^[1-9a-f][0-9a-f]{0,15}$/.test(text)) return;
+  const message = `quorate: the metadata ${key} must be ${what} in lower-case hexadecimal, without leading zeros`;
+  throw new ApiError('invalid-argument', message, 'none');
+}
+
+function describe(cluster: string, history: string | undefined): string {
+  return history === undefined ? cluster : `${cluster} with history ${history}`;
+}
+
+function describeOrigin(
+  sources: readonly bigint[] | null,
+  isSameCluster: boolean,
+  hasLeader: boolean,
+): string {
+  if (sources === null)
+    return isSameCluster ? '; the cluster was bootstrapped twice, as when it starts without its data' : '';
+  // Nothing tells which of two equal restores is the later one. A member that was left over from the first has no leader, and
+  // must not draw clients to itself, because they never return.
+  if (isSameCluster && !hasLeader) return '; it is of another restore, and has no leader';
+  const ids = sources.slice(0, sourcesMax).map((id) => id.toString(16));
+  return ids.length === 0 ? '; it was restored' : `; it was restored from ${ids.join(', ')}`;
 }

@@ -6,6 +6,7 @@ import { passedOn } from '@quorate/storage';
 import type { Auditor } from '../audit/audit-event.ts';
 import type { Authentication } from '../auth/authentication.ts';
 import { CallContext, type CallTimes, type IncomingCall, requiresLeader } from '../calls/call-context.ts';
+import { tellHistory } from '../calls/history-metadata.ts';
 import { StreamContext } from '../calls/stream-context.ts';
 import { untilAborted } from '../calls/until-aborted.ts';
 import { ApiError, type StatusName } from '../errors/api-error.ts';
@@ -101,7 +102,8 @@ export class Pipeline {
     let status: Status = 'ok';
     try {
       this.admit(method, false, () => request);
-      const response = method.rpc.response.encode(await method.handle(parts, request, context)).finish();
+      const answer = tellHistory(this.#options.member, context, await method.handle(parts, request, context));
+      const response = method.rpc.response.encode(answer).finish();
       if (response.length <= maxBytes) return response;
       // The words of a client that receives too much.
       const message = `Received message larger than max (${response.length} vs ${maxBytes})`;
@@ -173,7 +175,7 @@ export class Pipeline {
     decode: () => unknown,
     encode: (method: AnyMethod, response: unknown) => Response,
   ): Promise<Response> {
-    const { clock, times, statistics } = this.#options;
+    const { member, clock, times, statistics } = this.#options;
     const { gate, pools, access } = this;
     const count = statistics.of(method);
     const startedMs = clock.monotonicMs();
@@ -184,7 +186,7 @@ export class Pipeline {
     count.started += 1;
     try {
       context = new CallContext(call, startedMs, times);
-      checkExpectedCluster(this.#options.member, call);
+      checkExpectedCluster(member, call);
       if (gate.holds(method, context)) await gate.passCall(context);
       pools.beginCall(method.pool, call.connection);
       isPooled = true;
@@ -195,12 +197,12 @@ export class Pipeline {
       request ??= decode();
       if (!isOpen) await access.authorize(method.access, context.author, context);
       try {
-        return encode(method, await method.handle(parts, request, context));
+        return encode(method, tellHistory(member, call, await method.handle(parts, request, context)));
       } catch (error) {
         if (!access.hasMissedLogin(context.author, error)) throw error;
         await access.identify(method.access, context, context);
         await access.authorize(method.access, context.author, context);
-        return encode(method, await method.handle(parts, request, context));
+        return encode(method, tellHistory(member, call, await method.handle(parts, request, context)));
       }
     } catch (error) {
       const failure = this.translate(method, error);
@@ -220,7 +222,7 @@ export class Pipeline {
     input: StreamInput,
     call: IncomingCall,
   ): AsyncGenerator<JoinedMessages> {
-    const { clock, times, statistics } = this.#options;
+    const { member, clock, times, statistics } = this.#options;
     const { gate, pools, access } = this;
     const context = new StreamContext(call, clock, times);
     const count = statistics.of(method);
@@ -229,7 +231,7 @@ export class Pipeline {
     let status: Status = 'cancelled';
     count.started += 1;
     try {
-      checkExpectedCluster(this.#options.member, call);
+      checkExpectedCluster(member, call);
       if (gate.holds(method, context)) await gate.passStream(context);
       pools.beginStream(context);
       this.admit(method, requiresLeader(context));
@@ -240,10 +242,7 @@ export class Pipeline {
       await access.authorizeStream(method.access, context);
       const decoded = batches === null ? request : method.kind === 'batch-stream' ? batches : eachOf(batches);
       for await (const response of untilAborted(method.handle(parts, decoded, context), context.signal)) {
-        const messages =
-          response instanceof JoinedMessages
-            ? response
-            : JoinedMessages.encode(method.rpc.response, Array.isArray(response) ? response : [response]);
+        const messages = response instanceof JoinedMessages ? response : this.#join(method, call, response);
         count.sentBytes += messages.contentBytes;
         passedOn(messages.contentBytes);
         yield messages;
@@ -264,6 +263,13 @@ export class Pipeline {
       this.#leaderless.delete(context);
       pools.endStream(context);
     }
+  }
+
+  /** Encodes what the handler of a stream has yielded: one response, or several. */
+  #join(method: AnyMethod, call: IncomingCall, yielded: unknown): JoinedMessages {
+    const responses: readonly unknown[] = Array.isArray(yielded) ? yielded : [yielded];
+    for (const response of responses) tellHistory(this.#options.member, call, response);
+    return JoinedMessages.encode(method.rpc.response, responses);
   }
 
   /** Admits and decodes the requests of a stream. An invalid or refused request ends the stream, after those before it. */

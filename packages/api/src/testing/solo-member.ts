@@ -70,6 +70,8 @@ export class SoloMember implements Member {
   /** What every further proposal, read and transfer fails with. */
   failure: Error | null = null;
   isIsolated = false;
+  historyId: bigint | undefined = undefined;
+  restoredFrom: readonly bigint[] | null = null;
   readonly health = { isRefusing: false, diskHungMs: 0 };
   spaceQuotaBytes = 2 * 1024 * 1024 * 1024;
   /** Proposals and reads wait for it. */
@@ -183,6 +185,7 @@ export class SoloMember implements Member {
     return {
       memberId: this.id,
       clusterId: 0xc1n,
+      historyId: this.historyId,
       role: this.leader === this.id ? 'leader' : 'follower',
       term: toTerm(7),
       leader: this.leader,

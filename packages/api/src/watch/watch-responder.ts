@@ -10,6 +10,7 @@ import type { Auditor } from '../audit/audit-event.ts';
 import { authFailure } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 import type { MemberParts } from '../method.ts';
+import { historyIdFor } from '../calls/history-metadata.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { Wakeup } from '../calls/wakeup.ts';
 import type { BookmarkTimer } from './bookmark-timer.ts';
@@ -159,7 +160,8 @@ export class WatchResponder {
 
   #newResponses(): WatchResponses {
     const { clusterId, memberId, term } = this.#member.status();
-    const header: MakeHeader = (revision) => ({ clusterId, memberId, revision, raftTerm: term });
+    const historyId = historyIdFor(this.#member, this.#context);
+    const header: MakeHeader = (revision) => ({ clusterId, memberId, revision, raftTerm: term, historyId });
     return new WatchResponses(header, this.#parts.messageMaxBytes);
   }
 

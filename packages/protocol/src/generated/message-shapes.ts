@@ -25,6 +25,7 @@ export const messageShapes: MessageShapes = {
     {"name":"member_id","property":"memberId","isRepeated":false,"oneof":null,"type":"uint64","js":"bigint"},
     {"name":"revision","property":"revision","isRepeated":false,"oneof":null,"type":"int64","js":"number"},
     {"name":"raft_term","property":"raftTerm","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"history_id","property":"historyId","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint64","js":"bigint"},
   ],
   "etcdserverpb.AuthEnableRequest": [
   ],

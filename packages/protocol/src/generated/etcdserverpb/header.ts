@@ -11,6 +11,11 @@ export type ResponseHeader = {
   revision: number;
   /** The member's Raft term when the request was executed. */
   raftTerm: number;
+  /**
+   * Quorate's own, from cluster version 5 on, and only for calls with the metadata `quorate-history`. It is the random id of the
+   * bootstrap, restore or recovery with which the member's history began.
+   */
+  historyId?: bigint | undefined;
 };
 
 export const ResponseHeader: MessageCodec<ResponseHeader> = {
@@ -19,12 +24,13 @@ export const ResponseHeader: MessageCodec<ResponseHeader> = {
     if (message.memberId !== 0n) writer.uint32(16).uint64(message.memberId);
     if (message.revision !== 0) writer.uint32(24).int64(message.revision);
     if (message.raftTerm !== 0) writer.uint32(32).uint64(message.raftTerm);
+    if (message.historyId !== undefined) writer.uint32(8000).uint64(message.historyId);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
+    const message: ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0, historyId: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -40,6 +46,9 @@ export const ResponseHeader: MessageCodec<ResponseHeader> = {
         case 32:
           message.raftTerm = reader.uint64Number();
           break;
+        case 8000:
+          message.historyId = reader.uint64();
+          break;
         default:
           reader.skip(tag);
       }
@@ -53,6 +62,7 @@ export const ResponseHeader: MessageCodec<ResponseHeader> = {
       memberId: ifPresent(base.memberId, BigInt) ?? 0n,
       revision: base.revision ?? 0,
       raftTerm: base.raftTerm ?? 0,
+      historyId: ifPresent(base.historyId, BigInt),
     };
   },
   fromPartial: (base) => ResponseHeader.create(base),
