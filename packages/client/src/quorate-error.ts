@@ -84,8 +84,9 @@ export const errorCodes = {
     hint: 'Read the keys again, and start a new watch after the revision of that read.',
   },
   'wrong-cluster': {
-    meaning: 'An endpoint belongs to another cluster than the one that answered this client first.',
-    hint: 'Run "quorate doctor" with the same endpoints. If the cluster was replaced on purpose, make a new client.',
+    meaning:
+      'An endpoint belongs to another cluster, or another history of the cluster, than the one that answered this client first.',
+    hint: 'Run "quorate doctor" with the same endpoints. If members started without their data, start them with it, and this client works again. If the cluster was replaced on purpose, make a new client.',
     isOutage: true,
   },
   compacted: {

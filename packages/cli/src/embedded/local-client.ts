@@ -151,8 +151,11 @@ export class LocalConnection implements Connection, OperationConnection {
     const { token } = this.#credentials;
     const all = token === null ? fields : { [tokenKey]: token, ...fields };
     // By the user agent a member that is not ready knows that this client retries, and does not let it wait.
-    const metadata = (name: string): string | null =>
-      name === 'user-agent' ? 'quorate-client' : (all[name] ?? null);
+    const metadata = (name: string): string | null => {
+      if (name === 'user-agent') return 'quorate-client';
+      // This member is always the right one. The client needs its history id for the writes that it sends to the others.
+      return name === 'quorate-history' ? '0' : (all[name] ?? null);
+    };
     return { signal, timeoutMs, connection: this.#caller, metadata };
   }
 }

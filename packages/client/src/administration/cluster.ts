@@ -34,6 +34,11 @@ export type MemberStatus = {
   /** The endpoint that was asked. */
   readonly endpoint: string;
   readonly clusterId: bigint;
+  /**
+   * The random id of the bootstrap, restore or recovery with which its data began. Members of one cluster id with different
+   * history ids have different data. Missing for etcd, below cluster version 5, and until the member has learned it.
+   */
+  readonly historyId?: bigint;
   readonly memberId: bigint;
   /** The version of etcd whose API it serves. `QuorateClient.release` returns the release of Quorate. */
   readonly version: string;
@@ -86,6 +91,7 @@ function toMemberStatus(endpoint: string, response: StatusResponse): MemberStatu
   return {
     endpoint,
     clusterId: header?.clusterId ?? 0n,
+    ...(header?.historyId !== undefined && { historyId: header.historyId }),
     memberId,
     version: response.version,
     leader: response.leader,

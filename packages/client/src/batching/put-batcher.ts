@@ -157,7 +157,7 @@ export class PutBatcher implements HeldWrites {
       return;
     }
     const response = decodeResponse(result.body);
-    const foreign = sender.cluster.check(route.endpoint, response.header?.clusterId ?? 0n);
+    const foreign = sender.cluster.check(route.endpoint, response.header);
     if (foreign !== null) return puts.forEach((put, index) => continueAlone(put, index, foreign));
     endpoints.succeeded(route);
     if (response.failures.length < puts.length) route.served += 1;

@@ -48,6 +48,12 @@ export class RecordStream {
     this.#stream?.cancel();
   }
 
+  /** Closes this stream, and returns another one to the same voter. */
+  replace(): RecordStream {
+    this.close();
+    return new RecordStream(this.#connection, this.#clock);
+  }
+
   #openStream(): MessageStream {
     if (this.#stream === null) {
       this.#stream = this.#connection.openStream(fastWritesService.methods.record.path, false);

@@ -27,3 +27,17 @@ test('the connection to a voter that was replaced is closed and forgotten', asyn
   tracker.close();
   assert.deepEqual(closed, ['n3:2379', 'n2:2379', 'n4:2379']);
 });
+
+test('the streams to the voters are opened again for another history', async () => {
+  const voters = new ScriptedVoters();
+  const settings = toSettings({ endpoints: 'n1:2379', connect: ({ address }) => voters.connect(address) });
+  const tracker = new VoterTracker(new Caller(settings));
+  tracker.refresh();
+  await setImmediate();
+  const before = tracker.ready()?.streams ?? [];
+  settings.login.historyId = 0xan;
+  const after = tracker.ready()?.streams ?? [];
+  assert.equal(new Set([...before, ...after]).size, 6);
+  assert.equal(tracker.ready()?.streams, after);
+  tracker.close();
+});

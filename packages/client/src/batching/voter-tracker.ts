@@ -36,6 +36,8 @@ export class VoterTracker {
   /** The routes from which the voters have their other connections. */
   #routes: readonly Route[] = [];
   #voters: Voters | null = null;
+  /** The history that the streams of the voters name. */
+  #historyId: bigint | undefined = undefined;
   #describing: Promise<void> | null = null;
   #nextDescriptionMs = Number.NEGATIVE_INFINITY;
 
@@ -53,6 +55,8 @@ export class VoterTracker {
   /** The voters, if enough of them can be asked at once. */
   ready(): Voters | null {
     if (this.#voters !== null && this.#voters.token !== this.#settings.login.token) this.#forgetVoters();
+    if (this.#voters !== null && this.#historyId !== this.#settings.login.historyId)
+      this.#reopen(this.#voters);
     if (this.#routes.some(({ isRetired }) => isRetired)) this.#forgetVoters();
     const voters = this.#voters;
     if (voters !== null && voters.streams.filter(({ isReady }) => isReady).length >= voters.needed)
@@ -106,8 +110,15 @@ export class VoterTracker {
     const ids = voters.map(({ id }) => id);
     const streams = connections.map((each) => new RecordStream(each, this.#settings.clock));
     this.#voters = { description, ids, streams, needed, token };
+    this.#historyId = this.#settings.login.historyId;
     // This connects, so that the next write can use them.
     this.ready();
+  }
+
+  /** Two histories can have the same voters, and their acknowledgements must not add up. */
+  #reopen(voters: Voters): void {
+    this.#historyId = this.#settings.login.historyId;
+    this.#voters = { ...voters, streams: voters.streams.map((stream) => stream.replace()) };
   }
 
   #forgetVoters(): void {

@@ -16,8 +16,8 @@ const { open, close } = sessionsService.methods;
 export class ClientSessions implements SessionRenewer {
   readonly #sender: Sender;
   #current: ClientSession | null = null;
-  /** The cluster that opened the current session, or 0n if it did not say. */
-  #clusterId = 0n;
+  /** The generation of `ClusterGuard` in which the current session was opened. */
+  #generation = 0;
   /** When to ask again servers that have no sessions: etcd, and clusters of version 1. Null unless they have refused. */
   #retryAtMs: number | null = null;
   /** Aborted when the attempt to open a session has ended. Null if there is none. */
@@ -35,10 +35,9 @@ export class ClientSessions implements SessionRenewer {
 
   /** The id of the next write. Returns null if a session must be opened first. */
   next(): WriteId | null {
-    const { endpoints, settings } = this.#sender;
+    const { cluster, settings } = this.#sender;
     // Another cluster may be a backup restored with a release that ignores sessions, where a retry would take effect twice.
-    const isOtherCluster = endpoints.lastSeen.clusterId !== this.#clusterId && this.#clusterId !== 0n;
-    if (isOtherCluster || this.#current?.isFull === true) this.#leave();
+    if (cluster.generation !== this.#generation || this.#current?.isFull === true) this.#leave();
     return this.#current?.next(settings.random()) ?? null;
   }
 
@@ -96,7 +95,7 @@ export class ClientSessions implements SessionRenewer {
     try {
       const call = new PreparedCall(unary, limit, signal, requestMaxBytes);
       this.#current = new ClientSession((await tryUntilDone(this.#sender, call)).session);
-      this.#clusterId = this.#sender.endpoints.lastSeen.clusterId;
+      this.#generation = this.#sender.cluster.generation;
       this.#retryAtMs = null;
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;

@@ -3,61 +3,102 @@ import type { Endpoint } from '../transport/endpoint.ts';
 import { otherCluster, toFailure, type TransportFailure } from '../transport/transport-failure.ts';
 import type { Login } from './login.ts';
 
-/** The number of former clusters that a client remembers. */
+/** A history of a cluster, as a response header names it. Servers tell no history id below cluster version 5. */
+export type History = { readonly clusterId: bigint; readonly historyId?: bigint | undefined };
+
+/** The number of former histories that a client remembers. */
 const formerMax = 64;
 
 /** See `checkExpectedCluster` of the API. */
-const restoredPattern = /cluster ([0-9a-f]{1,16}), not to \w+; it was restored(?: from (.*))?$/;
+const restoredPattern =
+  /cluster ([0-9a-f]{1,16})(?: with history ([0-9a-f]{1,16}))?, not to [\w ]+; it was restored(?: from (.*))?$/;
+
+/** Whether two histories differ in an id that both have. */
+export function areDifferent(one: History, other: History): boolean {
+  if (one.clusterId === 0n || other.clusterId === 0n) return false;
+  if (one.clusterId !== other.clusterId) return true;
+  return one.historyId !== undefined && other.historyId !== undefined && one.historyId !== other.historyId;
+}
 
 /**
- * Keeps a client with the cluster that answered it first. Requests name that cluster, and a member of another one refuses them.
+ * Keeps a client with the history that answered it first. Requests name its cluster id and its history id, and a member of
+ * another history refuses them. A cluster that is upgraded gets its history id later, and the first answer with one sets it.
  *
  * The client moves on to a cluster that was restored from its own, or that was restored from anything and answers at an endpoint
  * where its own did. etcd and earlier releases refuse nothing and tell no origin, so for them the endpoint alone decides. A client
- * never returns to a cluster that it has left.
+ * never returns to a history that it has left.
  */
 export class ClusterGuard {
   readonly #login: Login;
-  /** The endpoints at which the client's cluster, or a former one, has answered. */
+  /** The endpoints at which the client's history, or a former one, has answered. */
   readonly #proven = new WeakSet<Endpoint>();
-  #former: readonly bigint[] = [];
+  #former: readonly History[] = [];
+  #moves = 0;
+  #generation = 0;
 
   constructor(login: Login) {
     this.#login = login;
   }
 
   /**
-   * Returns null if an answer of this cluster may be used, and else the failure that replaces it. `named` is the cluster that the
-   * request named: it is 0n for those that were sent before the first answer.
+   * Rises with the first answer of a history to which the client has moved. Leases, client sessions and the revisions of
+   * watches are valid only in the generation in which they began.
    */
-  check(endpoint: Endpoint, clusterId: bigint, named = this.#login.clusterId): TransportFailure | null {
-    if (clusterId === 0n) return null;
-    const own = (this.#login.clusterId ||= clusterId);
-    if (clusterId !== own && named === own && this.#proven.has(endpoint)) this.#follow(endpoint, clusterId);
-    if (clusterId === this.#login.clusterId) {
-      this.#proven.add(endpoint);
-      return null;
-    }
-    const message = `${otherCluster} ${clusterId.toString(16)}, not to ${own.toString(16)}`;
-    return toFailure(localStatus(grpcStatus.unavailable, message));
+  get generation(): number {
+    return this.#generation;
   }
 
-  /** Follows the cluster of a member that has refused a request, if it succeeds the client's own. */
+  /**
+   * Returns null if an answer with this header may be used, and else the failure that replaces it. `named` is the cluster that
+   * the request named: it is 0n for those that were sent before the first answer.
+   */
+  check(
+    endpoint: Endpoint,
+    header: History | undefined,
+    named = this.#login.clusterId,
+  ): TransportFailure | null {
+    if (header === undefined || header.clusterId === 0n) return null;
+    const login = this.#login;
+    const own = (login.clusterId ||= header.clusterId);
+    if (header.clusterId !== own && named === own && this.#proven.has(endpoint))
+      this.#follow(endpoint, header);
+    if (areDifferent(header, login)) {
+      const message = `${otherCluster} ${describe(header)}, not to ${describe(login)}`;
+      return toFailure(localStatus(grpcStatus.unavailable, message));
+    }
+    login.historyId ??= header.historyId;
+    this.#generation = this.#moves;
+    this.#proven.add(endpoint);
+    return null;
+  }
+
+  /** Follows the history of a member that has refused a request, if it succeeds the client's own. */
   noteFailure(endpoint: Endpoint, { details }: TransportFailure): void {
     const match = details.startsWith(otherCluster) ? restoredPattern.exec(details) : null;
     if (match === null) return;
-    const isSuccessor = match[2]?.split(', ').includes(this.#login.clusterId.toString(16)) === true;
-    if (isSuccessor || this.#proven.has(endpoint)) this.#follow(endpoint, BigInt(`0x${match[1]}`));
+    const [, cluster, history, sources] = match;
+    const isSuccessor = sources?.split(', ').includes(this.#login.clusterId.toString(16)) === true;
+    if (!isSuccessor && !this.#proven.has(endpoint)) return;
+    const historyId = history === undefined ? undefined : BigInt(`0x${history}`);
+    this.#follow(endpoint, { clusterId: BigInt(`0x${cluster}`), historyId });
   }
 
-  #follow({ address }: Endpoint, clusterId: bigint): void {
-    const own = this.#login.clusterId;
-    if (clusterId === own || this.#former.includes(clusterId)) return;
-    this.#former = [...this.#former, own].slice(-formerMax);
-    this.#login.clusterId = clusterId;
+  #follow({ address }: Endpoint, next: History): void {
+    const login = this.#login;
+    const own = { clusterId: login.clusterId, historyId: login.historyId };
+    const known = [...this.#former, own];
+    if (!known.every((each) => areDifferent(each, next))) return;
+    this.#former = known.slice(-formerMax);
+    this.#moves += 1;
+    login.clusterId = next.clusterId;
+    login.historyId = next.historyId;
     process.emitWarning(
-      `cluster ${own.toString(16)} was restored or replaced; the client now uses cluster ${clusterId.toString(16)} at ${address}, which may lack earlier writes`,
+      `cluster ${describe(own)} was restored or replaced; the client now uses cluster ${describe(next)} at ${address}, which may lack earlier writes`,
       { type: 'QuorateWarning', code: 'QUORATE_CLUSTER_CHANGED' },
     );
   }
+}
+
+function describe({ clusterId, historyId }: History): string {
+  return clusterId.toString(16) + (historyId === undefined ? '' : ` with history ${historyId.toString(16)}`);
 }

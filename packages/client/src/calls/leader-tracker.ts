@@ -1,5 +1,6 @@
 import { maintenanceService, type ResponseHeader, type StatusResponse } from '@quorate/protocol/internal';
 import type { Settings } from './client-options.ts';
+import { areDifferent, type History } from './cluster-guard.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import { askOnce } from './prepared-call.ts';
 
@@ -17,8 +18,8 @@ export class LeaderTracker {
   readonly #endpoints: EndpointSet;
   readonly #settings: Settings;
   #term = 0;
-  /** The cluster whose term that is. */
-  #clusterId = 0n;
+  /** The history whose term that is. */
+  #history: History = { clusterId: 0n };
   #leader: Route | null = null;
   #search: Promise<void> | null = null;
   #nextSearchMs = Number.NEGATIVE_INFINITY;
@@ -40,14 +41,13 @@ export class LeaderTracker {
   observe(route: Route, response: object): void {
     const header = (response as { header?: ResponseHeader }).header;
     if (header === undefined) return;
-    const { clusterId } = this.#settings.login;
-    const isForeign = clusterId !== 0n && header.clusterId !== 0n && header.clusterId !== clusterId;
+    const isForeign = areDifferent(header, this.#settings.login);
     route.memberId = isForeign ? 0n : header.memberId;
     if (isForeign) return;
     if (header.revision > 0) this.#endpoints.lastSeen = header;
-    const isSameCluster = header.clusterId === this.#clusterId || header.clusterId === 0n;
-    if (isSameCluster && header.raftTerm <= this.#term) return;
-    this.#clusterId = header.clusterId;
+    const isOtherHistory = areDifferent(header, this.#history);
+    if (header.clusterId !== 0n) this.#history = header;
+    if (!isOtherHistory && header.raftTerm <= this.#term) return;
     this.#term = header.raftTerm;
     this.#leader = null;
   }

@@ -20,8 +20,9 @@ export const loginsMax = 4;
 
 /** Keeps the token of the client's user. All calls share one login. */
 export class Login implements Credentials {
-  /** Set by `ClusterGuard`. */
+  /** `ClusterGuard` sets both. */
   clusterId = 0n;
+  historyId: bigint | undefined = undefined;
   readonly #user: UserOptions | null;
   readonly #clock: Clock;
   /** How long the function for the password may take. */

@@ -94,7 +94,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
   uncertain: QuorateError | null = null;
   /** The cluster that the client had when it sent the latest attempt. */
   namedCluster = 0n;
-  /** The latest answer, if `clusterOf` could decode it. */
+  /** The latest answer, if `headerOf` could decode it. */
   #response: Response | null = null;
   /** The encoded request. */
   readonly body: Uint8Array;
@@ -175,14 +175,14 @@ export class PreparedCall<Response extends object = object, Request extends obje
     }
   }
 
-  /** The cluster that gave an answer, or 0n if it does not say. `decodeResponse` reports a malformed one. */
-  clusterOf({ body }: UnaryAnswer): bigint {
+  /** The header of an answer, if it has one. `decodeResponse` reports a malformed answer. */
+  headerOf({ body }: UnaryAnswer): ResponseHeader | undefined {
     try {
       this.#response = this.#method.response.decode(body);
     } catch {
       this.#response = null;
     }
-    return (this.#response as { header?: ResponseHeader } | null)?.header?.clusterId ?? 0n;
+    return (this.#response as { header?: ResponseHeader } | null)?.header;
   }
 
   /** Throws `server-error` if the answer of this endpoint is malformed. */

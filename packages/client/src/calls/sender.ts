@@ -170,7 +170,7 @@ export class Sender implements LegSender {
 
   #checkCluster(call: PreparedCall, { endpoint }: Route, answer: UnaryAnswer): UnaryResult {
     if (call.isForAnyCluster) return answer;
-    const failure = this.cluster.check(endpoint, call.clusterOf(answer), call.namedCluster);
+    const failure = this.cluster.check(endpoint, call.headerOf(answer), call.namedCluster);
     return failure === null ? answer : { ok: false, failure };
   }
 

@@ -55,8 +55,8 @@ export class Lease implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #ended = new AbortController();
   readonly #onEnd: () => void;
-  /** The cluster that granted the lease, or 0 if that is not known. */
-  readonly #clusterId: bigint;
+  /** The generation of `ClusterGuard` in which the lease was granted. */
+  readonly #generation: number;
   /** The lease certainly lasts until this time. */
   #safeUntilMs: number;
   /** Why the renewals since the last successful one have failed. */
@@ -76,7 +76,7 @@ export class Lease implements AsyncDisposable {
     this.ttlSeconds = granted.ttlSeconds;
     this.lost = this.#ended.signal;
     this.#onEnd = () => onEnd(this);
-    this.#clusterId = caller.sender.endpoints.lastSeen.clusterId;
+    this.#generation = caller.sender.cluster.generation;
     this.#safeUntilMs = granted.askedMs + this.#ttlMs;
     this.#schedule(this.#ttlMs * renewalPart);
   }
@@ -128,8 +128,8 @@ export class Lease implements AsyncDisposable {
     const attemptMs = Math.max(1_000, Math.min(this.#ttlMs * renewalPart, renewalMaxMs));
     const timeoutMs = Math.max(1, Math.floor(Math.min(this.safeForMs, attemptMs)));
     try {
-      const { header, TTL } = await renewLease(this.#caller, this.id, { signal: this.lost, timeoutMs });
-      if (this.#isOtherCluster(header?.clusterId ?? 0n)) {
+      const { TTL } = await renewLease(this.#caller, this.id, { signal: this.lost, timeoutMs });
+      if (this.#caller.sender.cluster.generation !== this.#generation) {
         // The backup may have the lease, but with other keys: a held lock is gone, and a released one is back.
         this.#end(
           new QuorateError('lease-lost', 'the cluster was restored or replaced since it granted the lease'),
@@ -147,10 +147,6 @@ export class Lease implements AsyncDisposable {
       if (!isTimeout || this.#failure === null) this.#failure = error as Error;
       if (!this.lost.aborted) this.#schedule(this.#ttlMs * retryPart);
     }
-  }
-
-  #isOtherCluster(clusterId: bigint): boolean {
-    return clusterId !== 0n && this.#clusterId !== 0n && clusterId !== this.#clusterId;
   }
 
   #end(reason: QuorateError): void {

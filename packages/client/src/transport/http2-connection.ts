@@ -26,6 +26,9 @@ const handshakeMaxMs = 20_000;
 /** The most bytes of results that travel with a large one. */
 const resultsMaxBytes = 2 * 1024 * 1024;
 
+/** The metadata that asks for the history id, and names no history. */
+const anyHistory = ['quorate-history', '0'];
+
 /**
  * - `connecting`: the HTTP/2 settings of the server have not arrived yet.
  * - `ready`: the connection accepts calls.
@@ -93,7 +96,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
   /** `fields` has the name and the value of each header in turn. */
   openStream(path: string, fields: readonly string[], responseMaxBytes: number): MessageStream {
     return new NetworkStream(
-      this.#grpc.call(path, [...fields, ...this.#clusterField()], responseMaxBytes),
+      this.#grpc.call(path, [...fields, ...this.#clusterFields()], responseMaxBytes),
       this.#grpc,
     );
   }
@@ -103,7 +106,7 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     const fields = ['grpc-timeout', toGrpcTimeout(timeoutMs - answerMarginMs(timeoutMs))];
     if (session !== null) fields.push(sessionKey, toSessionMetadata(session));
     if (token !== null) fields.push(tokenKey, token);
-    if (attempt.isForAnyCluster !== true) fields.push(...this.#clusterField());
+    fields.push(...(attempt.isForAnyCluster === true ? anyHistory : this.#clusterFields()));
     const call = this.#grpc.call(path, fields, this.responseMaxBytes);
     const timer = setTimeout(() => {
       const message = `no answer within ${Math.round(timeoutMs)} ms`;
@@ -127,8 +130,14 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     return this.#settings.login.clusterId ?? 0n;
   }
 
-  #clusterField(): readonly string[] {
-    return this.clusterId === 0n ? [] : ['quorate-cluster', this.clusterId.toString(16)];
+  get historyId(): bigint | undefined {
+    return this.#settings.login.historyId;
+  }
+
+  #clusterFields(): readonly string[] {
+    const { clusterId, historyId = 0n } = this;
+    if (clusterId === 0n) return anyHistory;
+    return ['quorate-cluster', clusterId.toString(16), 'quorate-history', historyId.toString(16)];
   }
 
   get responseMaxBytes(): number {

@@ -4,7 +4,7 @@ import { type Clock, defer, systemClock } from '../clock.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { OperationMessage, operationsMax } from './operation-message.ts';
 import { askInOwnCall } from './own-operations.ts';
-import { isForUser, otherCluster, refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
+import { isForHistory, isForUser, refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
 import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 
 const { methods } = kvService;
@@ -31,6 +31,8 @@ export interface OperationConnection {
   readonly responseMaxBytes: number;
   /** The cluster that a stream would name if it were opened now. */
   readonly clusterId?: bigint;
+  /** The history of that cluster, if it would name one. */
+  readonly historyId?: bigint | undefined;
   /** Opens the stream for `Operations.Execute` (`quorate/v1/operations.proto`) with a user's token. */
   openOperations(token: string | null): MessageStream;
   /** Sends a request as a call of its own. */
@@ -205,11 +207,9 @@ export class OperationStream {
   #fail(ended: TransportFailure): void {
     const isUnknownService = ended.grpcCode === grpcStatus.unimplemented;
     if (isUnknownService) this.#retryAtMs = this.#clock.nowMs() + streamRetryMs;
-    // A member that refuses the user or the cluster has looked at no request. It ends streams that it has served as unavailable.
+    // A member that refuses the user or the history has looked at no request. It ends streams that it has served as unavailable.
     const isUnseen =
-      ended.grpcCode === grpcStatus.unavailable
-        ? ended.details.startsWith(otherCluster)
-        : isForUser(ended.details);
+      ended.grpcCode === grpcStatus.unavailable ? isForHistory(ended.details) : isForUser(ended.details);
     const failure: TransportFailure =
       isUnseen || isUnknownService ? ended : { ...ended, isStated: false, statedOutcome: 'unknown' };
     this.#setTimer(Infinity);

@@ -7,7 +7,7 @@ import { noOptions } from '../options/option-names.ts';
 
 /**
  * The requests of a connection that travel together. The member knows their user by the token with which their stream is
- * opened, so there is another stream after a login. The same holds for the cluster that they are for.
+ * opened, so there is another stream after a login. The same holds for the history that they are for.
  */
 export class Operations {
   static {
@@ -17,6 +17,7 @@ export class Operations {
   readonly #connection: OperationConnection;
   #stream: OperationStream;
   #clusterId = 0n;
+  #historyId: bigint | undefined = undefined;
 
   constructor(connection: OperationConnection) {
     noOptions.check('Operations', arguments[1], arguments[2]);
@@ -28,9 +29,11 @@ export class Operations {
   ask(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> {
     if (!isOperation(attempt) || !this.#mayTravel(attempt))
       return askInOwnCall(this.#connection, attempt, token);
-    const { clusterId = 0n } = this.#connection;
-    if (this.#stream.token !== token || (this.#clusterId !== clusterId && this.#stream.isSupported)) {
+    const { clusterId = 0n, historyId } = this.#connection;
+    const isOtherHistory = this.#clusterId !== clusterId || this.#historyId !== historyId;
+    if (this.#stream.token !== token || (isOtherHistory && this.#stream.isSupported)) {
       this.#clusterId = clusterId;
+      this.#historyId = historyId;
       this.#stream.finish();
       this.#stream = new OperationStream(this.#connection, token);
     }

@@ -47,8 +47,13 @@ export function refusalOf({
   return { grpcCode, details, isStated: true, statedOutcome, neverSent: false };
 }
 
-/** How a member begins its refusal of a request for another cluster. */
+/** How a member begins its refusal of a request for another cluster, or for another history of its cluster. */
 export const otherCluster = 'quorate: the member belongs to cluster';
+
+/** Whether a member refused something because it is not of the history that the request named, or cannot tell yet. */
+export function isForHistory(message: string): boolean {
+  return message.startsWith(otherCluster) || message.startsWith('quorate: the member knows no history id');
+}
 
 /** The messages of members that want another token, or one at all. They have not begun with the request then. */
 export const loginWanted: readonly string[] = [

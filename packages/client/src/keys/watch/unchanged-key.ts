@@ -18,8 +18,11 @@ export async function findSafeStart(
   const request = RangeRequest.create({ key: watcher.request.key, revision, keysOnly: true });
   try {
     const { header, kvs } = await caller.read(kvService.methods.range, request, { signal });
+    const { clusterId, generation } = watcher.seen;
     const isUnchanged = kvs.some(({ modRevision }) => modRevision < watcher.firstUnseen);
-    return isUnchanged && header?.clusterId === watcher.seen.clusterId ? revision : null;
+    return isUnchanged && caller.sender.cluster.generation === generation && header?.clusterId === clusterId
+      ? revision
+      : null;
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     // After another compaction, the member's next refusal has its revision. Other failures leave no proof.

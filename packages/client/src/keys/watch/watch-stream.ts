@@ -214,6 +214,7 @@ export class WatchStream {
   #receive(message: Uint8Array): void {
     this.received += 1;
     const response = this.#decode(message);
+    if (this.#isOfOtherHistory(response)) return;
     const revision = response.header?.revision ?? 0;
     this.#revision = Math.max(this.#revision, revision);
     if (response.events.length > 0) this.#pingsSinceEvent = 0;
@@ -246,6 +247,17 @@ export class WatchStream {
     }
   }
 
+  /**
+   * A stream outlives the check at its start: the client may have moved on since, and an upgraded cluster gets its history id
+   * later. The watchers of a stream that ends here continue in the client's history, or fail there.
+   */
+  #isOfOtherHistory({ header }: WatchResponse): boolean {
+    const { sender, settings } = this.#caller;
+    if (header?.historyId === undefined || header.historyId === settings.login.historyId) return false;
+    this.#wrongCluster = sender.cluster.check(this.opened.route.endpoint, header, 0n);
+    return this.#wrongCluster !== null;
+  }
+
   #advance(watcher: Watcher, revision: number): void {
     if (this.#restoreCheck.admits(watcher, revision)) watcher.advance(revision);
   }
@@ -273,7 +285,7 @@ export class WatchStream {
     const { cluster, endpoints } = this.#caller.sender;
     // `RestoreCheck` ends a watcher that has seen another cluster, and the next read decides which one the client uses.
     const isNew = watcher.seen.clusterId === 0n;
-    const failure = cluster.check(this.opened.route.endpoint, clusterId, isNew ? undefined : 0n);
+    const failure = cluster.check(this.opened.route.endpoint, response.header, isNew ? undefined : 0n);
     if (failure === null) endpoints.lastSeen = { clusterId, revision };
     if (failure !== null && isNew) {
       this.#wrongCluster = failure;
@@ -282,7 +294,7 @@ export class WatchStream {
     }
     watcher.created(revision);
     watcher.isAtQuorate ||= this.#hasBookmarks;
-    this.#restoreCheck.created(watcher, { clusterId, revision });
+    this.#restoreCheck.created(watcher, { clusterId, generation: cluster.generation, revision });
   }
 
   #progressed(revision: number): void {

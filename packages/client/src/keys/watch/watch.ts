@@ -43,8 +43,8 @@ export type WatchOptions = {
  * the oldest revision at which a new watch can start. A member that has not applied a compaction yet still delivers
  * the changes before it. A watch on keys that do not change keeps up with the store's revision while it is connected.
  *
- * The watch fails with `cluster-restored` if the cluster has another id than before, or its revision went back. Read
- * the keys again then, and start a new watch.
+ * The watch fails with `cluster-restored` if the cluster has another id or history id than before, or its revision went
+ * back. Read the keys again then, and start a new watch.
  */
 export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   static {
@@ -75,9 +75,11 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     this.#caller = pool.caller;
     this.#revision = Math.max(0, startRevision - 1);
     // A given revision belongs to the cluster that the client has heard from last.
-    const { clusterId, revision } = this.#caller.sender.endpoints.lastSeen;
+    const { cluster, endpoints } = this.#caller.sender;
+    const { clusterId, revision } = endpoints.lastSeen;
     const seen = {
       clusterId: this.#revision === 0 ? 0n : clusterId,
+      generation: cluster.generation,
       revision: Math.min(revision, this.#revision),
     };
     this.#watcher = new Watcher(pool, request, patienceMs, seen);

@@ -8,7 +8,7 @@ const queueMaxBytes = 4 * 1024 * 1024;
 const overheadBytes = 384;
 
 /** A revision that a cluster has had. Both are 0 if nothing is known. */
-export type ClusterRevision = { clusterId: bigint; revision: number };
+export type ClusterRevision = { clusterId: bigint; generation: number; revision: number };
 
 /** Has all watchers of a client. */
 export interface WatcherOwner {
