@@ -4,11 +4,12 @@ import { setImmediate } from 'node:timers/promises';
 import { grpcStatus } from '@quorate/grpc/client';
 import { LeaseGrantResponse, LeaseKeepAliveResponse, leaseService } from '@quorate/protocol';
 import type { Connection, UnaryResult } from '../transport/connection.ts';
+import { otherCluster } from '../transport/transport-failure.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 
-const header = { clusterId: 0xc1n, revision: 1 };
+const header = { clusterId: 0xc1n, historyId: 0xan, revision: 1 };
 const denied = refused(grpcStatus.permissionDenied, 'etcdserver: permission denied');
 const noLeader = refused(grpcStatus.unavailable, 'etcdserver: no leader');
 const timedOut = refused(grpcStatus.deadlineExceeded, 'no answer within 1 ms');
@@ -17,8 +18,12 @@ function refused(grpcCode: number, details: string): UnaryResult {
   return { ok: false, failure: { grpcCode, details, isStated: true, statedOutcome: null, neverSent: false } };
 }
 
-function renewed(clusterId = header.clusterId): UnaryResult {
-  const response = LeaseKeepAliveResponse.create({ header: { ...header, clusterId }, ID: 1n, TTL: 60 });
+function renewed(clusterId = header.clusterId, historyId = header.historyId): UnaryResult {
+  const response = LeaseKeepAliveResponse.create({
+    header: { ...header, clusterId, historyId },
+    ID: 1n,
+    TTL: 60,
+  });
   return { ok: true, body: LeaseKeepAliveResponse.encode(response).finish() };
 }
 
@@ -81,4 +86,10 @@ test('a lease is lost if a restored cluster renews it', async () => {
   assert.match((await lossAfter([renewed(), renewed(0xc2n)])).message, /the cluster was restored/);
   // A response without a cluster id proves nothing.
   assert.equal(causeOf(await lossAfter([renewed(0n), noLeader])), 'no-leader');
+});
+
+test('a lease is lost if a second restore with the same cluster id renews it', async () => {
+  const details = `${otherCluster} c1 with history b, not to c1 with history a; it was restored`;
+  const loss = await lossAfter([refused(grpcStatus.unavailable, details), renewed(0xc1n, 0xbn)]);
+  assert.match(loss.message, /the cluster was restored/);
 });
