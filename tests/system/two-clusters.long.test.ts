@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { QuorateClient } from '@quorate/client';
 import { quorate } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
+import { freePorts } from './harness/free-ports.ts';
+import { MemberProcess } from './harness/member-process.ts';
 import { requestTimeoutMs, TestCluster } from './harness/test-cluster.ts';
 
 test('a client refuses a second cluster, and follows one that was restored from its own', async () => {
@@ -36,4 +39,94 @@ test('a client refuses a second cluster, and follows one that was restored from 
   await restored.startAll();
   await eventually('the client has connected', () => client.get('number'));
   assert.equal(await client.increment('number'), 2);
+});
+
+test('a client of a lone member refuses its empty twin, and status and doctor show both histories', async () => {
+  await using cluster = await TestCluster.start({
+    members: 1,
+    secure: false,
+    flags: ['--replication=nilext'],
+  });
+  const [member] = cluster.members;
+  const { dataDirectory } = member.plan;
+  await using client = cluster.connect({ retry: { retriesMax: 2 } });
+  await client.put('key', 'real');
+  await client.set('fast', 'real');
+  const real = await cluster.status(member);
+
+  await member.kill();
+  await rename(dataDirectory, `${dataDirectory}-real`);
+  await cluster.startAll();
+  await using ofTwin = cluster.connect();
+  await ofTwin.put('other', 'twin');
+  const twin = await cluster.status(member);
+  assert.equal(twin.clusterId, real.clusterId);
+  await eventually('the client has connected', () => client.status(member.endpoint));
+  await assert.rejects(client.put('key', 'lost'), { code: 'wrong-cluster', outcome: 'none' });
+  await assert.rejects(client.set('fast', 'lost'), { code: 'wrong-cluster' });
+  assert.deepEqual([await ofTwin.get('key'), await ofTwin.get('fast')], [null, null]);
+
+  // The real data runs beside the twin, at other ports.
+  const [clientPort, peerPort] = await freePorts(2);
+  const beside = new MemberProcess({
+    ...member.plan,
+    clientPort,
+    logFile: `${member.plan.logFile}-real`,
+    args: [
+      ...member.plan.args.filter((flag) => !/^--(data-dir|listen-\w+-urls)=/.test(flag)),
+      `--data-dir=${dataDirectory}-real`,
+      `--listen-client-urls=http://127.0.0.1:${clientPort}`,
+      `--listen-peer-urls=http://127.0.0.1:${peerPort}`,
+    ],
+  });
+  cluster.own(beside);
+  beside.start();
+  await cluster.onlyThrough(beside, (other) => other.get('key'));
+  const ids = [real, twin].map(({ historyId }) => historyId?.toString(16) ?? 'none');
+  for (const command of ['status', 'doctor']) {
+    const { code, stdout, stderr } = await quorate([
+      command,
+      `--endpoints=${member.endpoint},${beside.endpoint}`,
+      '--timeout=2m',
+    ]);
+    assert.equal(code, 1, stdout + stderr);
+    for (const text of [...ids, 'troubleshooting.md#two-histories'])
+      assert((stdout + stderr).includes(text), stdout + stderr);
+  }
+  const { stdout } = await quorate(['status', '--json', `--endpoints=${member.endpoint}`, '--timeout=2m']);
+  assert.equal(BigInt(`0x${JSON.parse(stdout).members[0].historyId}`), twin.historyId);
+
+  await Promise.all([member.kill(), beside.kill()]);
+  await rm(dataDirectory, { recursive: true });
+  await rename(`${dataDirectory}-real`, dataDirectory);
+  await cluster.startAll();
+  assert.equal((await eventually('the client works again', () => client.get('key')))?.text(), 'real');
+});
+
+test('a client follows a second restore of one snapshot, and its watch ends', async () => {
+  await using cluster = await TestCluster.start({ members: 1, secure: false });
+  const [member] = cluster.members;
+  const { client } = cluster;
+  const file = join(cluster.directory, 'backup');
+  await client.put('a', '0');
+  assert.equal((await quorate(['snapshot', 'save', file, `--endpoints=${member.endpoint}`])).code, 0);
+  const restore = async (): Promise<bigint> => {
+    const { name, peerUrl, plan } = member;
+    await member.kill();
+    await rm(plan.dataDirectory, { recursive: true });
+    const target = [
+      `--data-dir=${plan.dataDirectory}`,
+      `--name=${name}`,
+      `--initial-cluster=${name}=${peerUrl}`,
+    ];
+    assert.equal((await quorate(['snapshot', 'restore', file, '--bump-revision=9', ...target])).code, 0);
+    await cluster.startAll();
+    assert.equal(await client.increment('number'), 1);
+    return (await cluster.status(member)).clusterId;
+  };
+  const first = await restore();
+  const events = client.watch('number', { startRevision: (await client.put('a', '1')).revision + 1 });
+  const ended = assert.rejects(events.batches().next(), { code: 'cluster-restored' });
+  assert.equal(await restore(), first);
+  await ended;
 });

@@ -9,6 +9,7 @@ import { formatTable } from '../format/table.ts';
 import { formatBytes, formatId, parseDuration } from '../format/units.ts';
 import { stageOf } from '../format/upgrade.ts';
 import { silentLeader } from '../doctor/cluster-checks.ts';
+import { commonHistoryId } from '../doctor/history-id-check.ts';
 import { checkIdentity } from '../doctor/identity-check.ts';
 import { addressOf, Survey, type SurveyedMember } from '../doctor/survey.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
@@ -30,7 +31,7 @@ type Report = {
 
 const description = `Shows the role, the log position and the data size of every member.
 
-The command asks every given endpoint and every member. VERSION is the member's release of Quorate, and a line below the table has the cluster version. Another says so if nilext writes are on. With --json, "clusterVersion" has that version, "nilext" is true or false, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 1 if more than one cluster answers, and 4 if no member leads.`;
+The command asks every given endpoint and every member. VERSION is the member's release of Quorate, and lines below the table have the history id and the cluster version. Another says so if nilext writes are on. With --json, "historyId" of each member has its history id or null, "clusterVersion" has that version, "nilext" is true or false, "release" has that release, and "version" has the version of etcd whose API the member serves. The exit code is 1 if more than one cluster or history answers, and 4 if no member leads.`;
 
 /** `quorate status` */
 export function addStatus(program: Command, cli: Invocation): void {
@@ -53,10 +54,12 @@ export function addStatus(program: Command, cli: Invocation): void {
     );
     const version = await readClusterVersion(urls, open, call);
     const clusterVersion = version.found?.version ?? null;
+    const history = commonHistoryId([...members, ...others]);
+    const lines = history === null ? problems : [...problems, `history ${history}`];
     await cli.print(
       options,
       { members: reports.map(toJson), clusterVersion, nilext: version.found?.isNilext ?? null, problems },
-      toTable(reports, cli.context) + problems.map((text) => `${text}\n`).join('') + versionLine(version),
+      toTable(reports, cli.context) + lines.map((text) => `${text}\n`).join('') + versionLine(version),
     );
     if (identity.severity === 'failure') {
       throw new CliError('more than one cluster answers', { hint: identity.advice ?? '' });
@@ -128,11 +131,12 @@ function versionLine({ found, problem }: ReadVersion): string {
 
 function toJson({ id, name, endpoint, status, release, problem }: Report): Record<string, unknown> {
   if (status === null) return { name, id: formatId(id), endpoint, error: problem };
-  const { memberId, clusterId, leader, ...rest } = status;
+  const { memberId, clusterId, historyId, leader, ...rest } = status;
   return {
     name,
     id: formatId(memberId),
     clusterId: formatId(clusterId),
+    historyId: historyId === undefined ? null : formatId(historyId),
     role: roleOf(status),
     leader: leader === 0n ? null : formatId(leader),
     release,

@@ -1,6 +1,7 @@
 import type { LocatedMember } from '../connection/located-member.ts';
 import { formatId } from '../format/units.ts';
 import { Check, type Finding, partiesBy } from './examination.ts';
+import { commonHistoryId, findTwoHistories } from './history-id-check.ts';
 import { adviceForRunning } from './silence-advice.ts';
 import type { Answer } from './survey.ts';
 
@@ -13,9 +14,10 @@ export function checkIdentity(
   others: readonly Answer[],
   hasSecret = false,
 ): readonly [Finding, ...Finding[]] {
+  const answers = [...members, ...others];
   const silent = others.filter(({ status }) => status === null);
   return [
-    checkOneCluster([...members, ...others]),
+    findTwoHistories(answers) ?? checkOneCluster(answers),
     ...members.flatMap(checkAddress),
     ...silent.map((answer) =>
       new Check('endpoints').found(
@@ -35,7 +37,12 @@ function checkOneCluster(answers: readonly Answer[]): Finding {
     return check.found('failure', `members belong to different clusters (${clusters.text})`, splitAdvice);
   }
   const lists = partiesBy(answers, ({ memberIds }) => memberIds?.map(formatId).sort().join(' ') ?? null);
-  if (lists.size <= 1) return check.ok(`cluster ${clusters.first ?? 'unknown'}`);
+  if (lists.size <= 1) {
+    const history = commonHistoryId(answers);
+    return check.ok(
+      `cluster ${clusters.first ?? 'unknown'}${history === null ? '' : `, history ${history}`}`,
+    );
+  }
   // A copy or a recovered member may have kept the id of its cluster.
   const leaders = answers.map(({ status }) => status?.leader ?? 0n).filter((id) => id !== 0n);
   const isSplit = answers.some(
