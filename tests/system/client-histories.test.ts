@@ -4,7 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { QuorateClient } from '@quorate/client';
 import { warningsOf } from '@quorate/client/testing';
-import { TestFrontend } from '../../packages/server/src/testing/test-frontend.ts';
+import { TestFrontend } from '@quorate/server/testing/frontend';
 import { eventually } from './harness/eventually.ts';
 import { requestTimeoutMs } from './harness/test-cluster.ts';
 

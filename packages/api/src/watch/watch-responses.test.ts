@@ -40,7 +40,13 @@ test('each watcher gets its events under its own id, in fragments only if it all
   const fragmentBytes = 500;
   fc.assert(
     fc.property(notices, (told) => {
-      const makeHeader = (revision: number) => ({ clusterId: 1n, memberId: 2n, revision, raftTerm: 3 });
+      const makeHeader = (revision: number) => ({
+        clusterId: 1n,
+        memberId: 2n,
+        revision,
+        raftTerm: 3,
+        historyId: 4n,
+      });
       const responses = new WatchResponses(makeHeader, fragmentBytes);
       for (const notice of told) responses.add(notice);
       const messages = [...responses.finish()];

@@ -192,3 +192,16 @@ test('restores only a backup, and only into an empty directory', async (context)
   await writeFile(file, 'no backup');
   await assert.rejects(restoreMember(options, { file }), { name: 'ServerError', code: 'damaged' });
 });
+
+test('its client learns the history id, which outlasts a restart', async (context) => {
+  const { open } = await setUp(context);
+  const historyIdOf = async (member: EmbeddedMember): Promise<bigint | undefined> => {
+    await member.ready;
+    const { historyId } = await member.client.status(member.client.endpoints[0] ?? '', patient);
+    await member.close();
+    return historyId;
+  };
+  const first = await historyIdOf(await open('a'));
+  assert.notEqual(first, undefined);
+  assert.equal(await historyIdOf(await open('a')), first);
+});
