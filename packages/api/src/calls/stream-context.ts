@@ -65,7 +65,7 @@ export class StreamContext {
   /** For an operation that is a call of its own. Its client has subtracted the time of the answer from `timeoutMs`. */
   operation(timeoutMs: number | null, startedMs: number): CallContext {
     const metadata = (this.#operationMetadata ??=
-      this.metadata(historyKey) === null ? noMetadata : anyHistory);
+      this.metadata(historyKey) === '0' ? anyHistory : noMetadata);
     const incoming = { timeoutMs, signal: this.signal, connection: this.connection, metadata };
     const context = new CallContext(incoming, startedMs, {
       timeoutMaxMs: this.#times.timeoutMaxMs,
@@ -94,5 +94,5 @@ export class StreamContext {
 }
 
 const noMetadata = (): null => null;
-/** The history was checked with the stream, so an operation only asks for its id. */
+/** Only the operations of a stream that names no history ask for its id. For the others it would be a cost without news. */
 const anyHistory = (name: string): string | null => (name === historyKey ? '0' : null);

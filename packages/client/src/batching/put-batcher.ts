@@ -137,6 +137,7 @@ export class PutBatcher implements HeldWrites {
     const { sender } = this.#caller;
     const { endpoints, leader } = sender;
     const { puts } = batch;
+    const named = sender.cluster.current;
     let delivery: Delivery;
     try {
       delivery = await sender.send(batch, first);
@@ -157,7 +158,7 @@ export class PutBatcher implements HeldWrites {
       return;
     }
     const response = decodeResponse(result.body);
-    const foreign = sender.cluster.check(route.endpoint, response.header);
+    const foreign = sender.cluster.check(route.endpoint, response.header, named);
     if (foreign !== null) return puts.forEach((put, index) => continueAlone(put, index, foreign));
     endpoints.succeeded(route);
     if (response.failures.length < puts.length) route.served += 1;

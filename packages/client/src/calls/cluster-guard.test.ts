@@ -7,7 +7,7 @@ import { startClient } from '../testing/start-client.ts';
 import { warningsOf } from '../testing/warnings.ts';
 import { parseEndpoint } from '../transport/endpoint.ts';
 import { otherCluster, toFailure } from '../transport/transport-failure.ts';
-import { ClusterGuard } from './cluster-guard.ts';
+import { ClusterGuard, noHistory } from './cluster-guard.ts';
 import { Login } from './login.ts';
 
 const known = parseEndpoint('127.0.0.1:1');
@@ -38,7 +38,7 @@ test('a client follows only the successor of its cluster, and warns of that', as
 });
 
 test('of the first requests to one address, only those that one cluster answers count', () => {
-  assert.notEqual(guardOfA().guard.check(known, { clusterId: 0xbn }, 0n), null);
+  assert.notEqual(guardOfA().guard.check(known, { clusterId: 0xbn }, noHistory), null);
 });
 
 test('the answers of a second cluster that refuses nothing are not used', async (context) => {
@@ -70,7 +70,13 @@ test('a second restore is followed at a proven endpoint, and begins a generation
   const refusal = toFailure(localStatus(grpcStatus.unavailable, message));
   guard.noteFailure(other, refusal);
   assert.equal(login.historyId, 1n);
+  const named = guard.current;
   await warningsOf(() => guard.noteFailure(known, refusal));
+  assert.notEqual(
+    guard.check(known, { clusterId: 0xan }, named),
+    null,
+    'a late result of the first is not used',
+  );
   assert.deepEqual([login.historyId, guard.generation], [2n, 0]);
   assert.equal(guard.check(known, { clusterId: 0xan, historyId: 2n }), null);
   assert.equal(guard.generation, 1);

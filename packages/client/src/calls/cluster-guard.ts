@@ -4,7 +4,10 @@ import { otherCluster, toFailure, type TransportFailure } from '../transport/tra
 import type { Login } from './login.ts';
 
 /** A history of a cluster, as a response header names it. Servers tell no history id below cluster version 5. */
-export type History = { readonly clusterId: bigint; readonly historyId?: bigint | undefined };
+export type History = { readonly clusterId: bigint; historyId?: bigint | undefined };
+
+/** What requests name before the first answer. */
+export const noHistory: History = { clusterId: 0n, historyId: undefined };
 
 /** The number of former histories that a client remembers. */
 const formerMax = 64;
@@ -33,6 +36,7 @@ export class ClusterGuard {
   /** The endpoints at which the client's history, or a former one, has answered. */
   readonly #proven = new WeakSet<Endpoint>();
   #former: readonly History[] = [];
+  #current = noHistory;
   #moves = 0;
   #generation = 0;
 
@@ -48,20 +52,24 @@ export class ClusterGuard {
     return this.#generation;
   }
 
+  /** What a request names if it is sent now. */
+  get current(): History {
+    const { clusterId, historyId } = this.#login;
+    if (this.#current.clusterId !== clusterId || this.#current.historyId !== historyId)
+      this.#current = { clusterId, historyId };
+    return this.#current;
+  }
+
   /**
-   * Returns null if an answer with this header may be used, and else the failure that replaces it. `named` is the cluster that
-   * the request named: it is 0n for those that were sent before the first answer.
+   * Returns null if an answer with this header may be used, and else the failure that replaces it. `named` is what the request
+   * named. The results of operations do not repeat a history id that their stream has named, so this completes the header.
    */
-  check(
-    endpoint: Endpoint,
-    header: History | undefined,
-    named = this.#login.clusterId,
-  ): TransportFailure | null {
+  check(endpoint: Endpoint, header: History | undefined, named = this.current): TransportFailure | null {
     if (header === undefined || header.clusterId === 0n) return null;
     const login = this.#login;
     const own = (login.clusterId ||= header.clusterId);
-    if (header.clusterId !== own && named === own && this.#proven.has(endpoint))
-      this.#follow(endpoint, header);
+    if (header.clusterId === named.clusterId) header.historyId ??= named.historyId;
+    else if (named.clusterId === own && this.#proven.has(endpoint)) this.#follow(endpoint, header);
     if (areDifferent(header, login)) {
       const message = `${otherCluster} ${describe(header)}, not to ${describe(login)}`;
       return toFailure(localStatus(grpcStatus.unavailable, message));
@@ -85,7 +93,7 @@ export class ClusterGuard {
 
   #follow({ address }: Endpoint, next: History): void {
     const login = this.#login;
-    const own = { clusterId: login.clusterId, historyId: login.historyId };
+    const own = this.current;
     const known = [...this.#former, own];
     if (!known.every((each) => areDifferent(each, next))) return;
     this.#former = known.slice(-formerMax);

@@ -1,6 +1,6 @@
 import { maintenanceService, type ResponseHeader, type StatusResponse } from '@quorate/protocol/internal';
 import type { Settings } from './client-options.ts';
-import { areDifferent, type History } from './cluster-guard.ts';
+import { areDifferent, noHistory } from './cluster-guard.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import { askOnce } from './prepared-call.ts';
 
@@ -19,7 +19,7 @@ export class LeaderTracker {
   readonly #settings: Settings;
   #term = 0;
   /** The history whose term that is. */
-  #history: History = { clusterId: 0n };
+  #history = noHistory;
   #leader: Route | null = null;
   #search: Promise<void> | null = null;
   #nextSearchMs = Number.NEGATIVE_INFINITY;

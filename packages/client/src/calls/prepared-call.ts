@@ -13,6 +13,7 @@ import type { CallKind } from './call-failure.ts';
 import type { CallOptions } from './call-options.ts';
 import { integer, type Settings } from './client-options.ts';
 import type { WriteId } from './client-session.ts';
+import { noHistory } from './cluster-guard.ts';
 import type { Connection, UnaryAnswer, UnaryAttempt } from '../transport/connection.ts';
 import type { Route } from './endpoint-set.ts';
 import { operationMethodOf } from '../transport/operation-stream.ts';
@@ -92,8 +93,8 @@ export class PreparedCall<Response extends object = object, Request extends obje
   ticket: WriteTicket | null = null;
   /** The last attempt that may have had an effect, or null. */
   uncertain: QuorateError | null = null;
-  /** The cluster that the client had when it sent the latest attempt. */
-  namedCluster = 0n;
+  /** The history that the client had when it sent the latest attempt. */
+  named = noHistory;
   /** The latest answer, if `headerOf` could decode it. */
   #response: Response | null = null;
   /** The encoded request. */

@@ -113,7 +113,7 @@ export class Sender implements LegSender {
    * its slot. Rejects only if a connection has a fault.
    */
   send(request: Sendable, route: Route): Promise<Delivery> {
-    if (request instanceof PreparedCall) request.namedCluster = this.settings.login.clusterId;
+    if (request instanceof PreparedCall) request.named = this.cluster.current;
     if (this.hedger !== null && typeof request.to === 'string' && promptMethods.has(request.path))
       return this.hedger.send(request, route);
     const { token } = this.settings.login;
@@ -170,7 +170,7 @@ export class Sender implements LegSender {
 
   #checkCluster(call: PreparedCall, { endpoint }: Route, answer: UnaryAnswer): UnaryResult {
     if (call.isForAnyCluster) return answer;
-    const failure = this.cluster.check(endpoint, call.headerOf(answer), call.namedCluster);
+    const failure = this.cluster.check(endpoint, call.headerOf(answer), call.named);
     return failure === null ? answer : { ok: false, failure };
   }
 

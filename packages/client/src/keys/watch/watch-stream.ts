@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { WatchRequest, WatchResponse } from '@quorate/protocol/internal';
 import type { Caller } from '../../calls/caller.ts';
+import { noHistory } from '../../calls/cluster-guard.ts';
 import { decodeAnswer } from '../../calls/prepared-call.ts';
 import type { OpenedStream } from '../../calls/streams.ts';
 import type { MessageStream } from '../../transport/connection.ts';
@@ -254,7 +255,7 @@ export class WatchStream {
   #isOfOtherHistory({ header }: WatchResponse): boolean {
     const { sender, settings } = this.#caller;
     if (header?.historyId === undefined || header.historyId === settings.login.historyId) return false;
-    this.#wrongCluster = sender.cluster.check(this.opened.route.endpoint, header, 0n);
+    this.#wrongCluster = sender.cluster.check(this.opened.route.endpoint, header, noHistory);
     return this.#wrongCluster !== null;
   }
 
@@ -285,7 +286,7 @@ export class WatchStream {
     const { cluster, endpoints } = this.#caller.sender;
     // `RestoreCheck` ends a watcher that has seen another cluster, and the next read decides which one the client uses.
     const isNew = watcher.seen.clusterId === 0n;
-    const failure = cluster.check(this.opened.route.endpoint, response.header, isNew ? undefined : 0n);
+    const failure = cluster.check(this.opened.route.endpoint, response.header, isNew ? undefined : noHistory);
     if (failure === null) endpoints.lastSeen = { clusterId, revision };
     if (failure !== null && isNew) {
       this.#wrongCluster = failure;
