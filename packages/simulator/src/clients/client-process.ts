@@ -216,6 +216,14 @@ class BatchingConnection implements Connection, OperationConnection {
     this.#interceptor = interceptor;
   }
 
+  get clusterId(): bigint {
+    return this.#credentials.clusterId ?? 0n;
+  }
+
+  get historyId(): bigint | undefined {
+    return this.#credentials.historyId;
+  }
+
   get spreadsCalls(): boolean {
     return this.#plain instanceof ProxiedConnection;
   }

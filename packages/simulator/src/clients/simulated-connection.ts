@@ -80,6 +80,7 @@ export class SimulatedConnection implements Connection {
       [tokenKey]: token,
       [sessionKey]: session && toSessionMetadata(session),
       'quorate-cluster': attempt.isForAnyCluster === true ? null : this.#cluster,
+      'quorate-history': attempt.isForAnyCluster === true ? '0' : this.#history,
     };
     // As over the network, the member gives up a little earlier, so that its reason arrives in time.
     const memberTimeoutMs = Math.max(1, Math.floor(timeoutMs - Math.min(timeoutMs / 10, 500)));
@@ -97,6 +98,10 @@ export class SimulatedConnection implements Connection {
     };
   }
 
+  get #history(): string {
+    return (this.#credentials.historyId ?? 0n).toString(16);
+  }
+
   get #cluster(): string | null {
     const { clusterId = 0n } = this.#credentials;
     return clusterId === 0n ? null : clusterId.toString(16);
@@ -111,6 +116,7 @@ export class SimulatedConnection implements Connection {
       hasleader: requireLeader ? 'true' : null,
       'quorate-bookmarks': 'true',
       'quorate-cluster': this.#cluster,
+      'quorate-history': this.#history,
     };
     return new SimulatedCall(socket, path, metadata, null);
   }
