@@ -124,8 +124,8 @@ export const versionMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${version}/version-raiser.ts`,
-        find: '    if (nowMs >= this.#nextLookMs) void this.#look(nowMs);\n',
-        replace: '',
+        find: 'if (isDue || this.lacksHistoryId)',
+        replace: 'if (this.lacksHistoryId)',
       },
     ],
     detectors: [mixed, versionTests],

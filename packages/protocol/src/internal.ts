@@ -13,3 +13,4 @@ export { MalformedValue } from './malformed-value.ts';
 // Clients import these from here, because the package's entry also loads the codecs of peers.
 export * from './messages.ts';
 export { describeUsage } from './usage-text.ts';
+export { formatDate } from './format-date.ts';

@@ -18,8 +18,8 @@ class KeptIdentity {
     this.identity = isUnpublished ? { ...identity, unpublished: true } : identity;
   }
 
-  async changeIdentity(identity: Identity): Promise<void> {
-    this.identity = identity;
+  async changeIdentity(change: (current: Identity) => Identity): Promise<void> {
+    this.identity = change(this.identity);
   }
 }
 

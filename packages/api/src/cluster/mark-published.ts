@@ -23,5 +23,8 @@ export async function markPublished(
   if (unpublished !== true) return;
   await member.linearize(call);
   if (member.store.memberAttributes().has(memberId)) return;
-  await directory.changeIdentity(({ unpublished: _, ...identity }) => identity);
+  await directory.changeIdentity((current) => {
+    const { unpublished: _, ...published } = current;
+    return published;
+  });
 }

@@ -36,10 +36,10 @@ test('all members get one id, and another bootstrap gets another', async () => {
   assert.equal(one.member(2).directory.identity.history?.id, idsOf(one)[0]);
 });
 
-for (const [name, options] of [
-  ['with an id', {}],
-  ['of an earlier release', { versionPolicy: () => ({ max: 4 }) }],
-]) {
+for (const [name, options] of Object.entries({
+  'with an id': {},
+  'of an earlier release': { versionPolicy: () => ({ max: 4 }) },
+})) {
   test(`a member on the data of a history ${name} stops, and keeps that data`, async () => {
     await using real = await bootstrap(100, 5, options);
     await real.close();

@@ -1,5 +1,6 @@
 import type { Store } from '@quorate/kv';
 import { historyStartIn } from '@quorate/kv/internal';
+import { formatDate } from '@quorate/protocol/internal';
 import { type Entry, type Input, type Output, type RaftCore, toLogIndex } from '@quorate/raft';
 import type { ReplicaOptions } from '../options/replica-options.ts';
 import { ReplicaError } from '../replica-error.ts';
@@ -95,7 +96,7 @@ export class OwnHistory {
     const writes =
       first === undefined || lastWrite === undefined
         ? 'first write and last write undated'
-        : `first write ${dateOf(first)}, last write ${isLater ? 'after ' : ''}${dateOf(lastWrite)}`;
+        : `first write ${formatDate(first.dateMs)}, last write ${isLater ? 'after ' : ''}${formatDate(lastWrite.dateMs)}`;
     const keys = store.sizes.existingKeys;
     const unapplied = this.#core.state.log.lastIndex - store.appliedIndex;
     return [
@@ -139,7 +140,3 @@ export class OwnHistory {
 }
 
 const noStart: Start = { id: 0n, index: 0 };
-
-function dateOf({ dateMs }: { readonly dateMs: number }): string {
-  return new Date(dateMs).toISOString().replace(/\.\d+Z$/, 'Z');
-}

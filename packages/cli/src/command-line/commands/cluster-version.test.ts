@@ -21,20 +21,20 @@ test('a held cluster version is shown, and raised by the command', async (contex
     assert.equal(code, 0, stderr);
     return stdout;
   };
-  assert.match(await run('cluster-version'), /^a .* 4 +yes\ncluster version 1; 4 is held back by a\n/m);
+  assert.match(await run('cluster-version'), /^a .* 5 +yes\ncluster version 1; 5 is held back by a\n/m);
   const { version, stage, delayMs } = JSON.parse(await run('cluster-version', '--json'));
   assert.deepEqual({ version, stage, delayMs }, { version: 1, stage: 'held', delayMs: 300_000 });
 
-  assert.match(await run('status'), /^cluster version 1; 4 is held back by a$/m);
+  assert.match(await run('status'), /^cluster version 1; 5 is held back by a$/m);
   const { stdout } = await runCommand(['doctor', '-e', member.clientUrls[0] ?? '']);
-  assert.match(stdout, /^cluster version +warning +1; 4 is held back by a$/m);
+  assert.match(stdout, /^cluster version +warning +1; 5 is held back by a$/m);
   assert.match(stdout, /^cluster version: .*"quorate cluster-version raise"/m);
   await assert.rejects(member.client.roles.add('readers'), { code: 'cluster-version-too-low' });
 
-  assert.match(await run('cluster-version', 'raise'), /from 1 to 4\nYou can no longer roll back/);
-  assert.deepEqual(JSON.parse(await run('cluster-version', 'raise', '--json')), { version: 4, previous: 4 });
-  assert.equal((await member.client.clusterVersion()).version, 4);
-  assert.match(await run('cluster-version'), /^cluster version 4, the highest/m);
-  assert.equal(JSON.parse(await run('status', '--json')).clusterVersion, 4);
+  assert.match(await run('cluster-version', 'raise'), /from 1 to 5\nYou can no longer roll back/);
+  assert.deepEqual(JSON.parse(await run('cluster-version', 'raise', '--json')), { version: 5, previous: 5 });
+  assert.equal((await member.client.clusterVersion()).version, 5);
+  assert.match(await run('cluster-version'), /^cluster version 5, the highest/m);
+  assert.equal(JSON.parse(await run('status', '--json')).clusterVersion, 5);
   await member.client.roles.add('readers');
 });
