@@ -65,6 +65,12 @@ export const shipperMutations: readonly Mutation[] = [
     "if (link !== object.link) return 'foreign';",
     '',
   ]),
+  mutation(
+    'backup-ignores-history-ids',
+    'a chain with another history id is continued',
+    ['chain-histories', 'record.historyId !== ownId', 'false'],
+    tests(`${folder}/chain-histories.test.ts`),
+  ),
   mutation('backup-mixes-keys', 'a chain is continued with another key', [
     'chain-finder',
     '!(await this.#opens(end, attempt))',

@@ -22,3 +22,4 @@ export { decodeState } from './store-state.ts';
 export { ownOperationsOf, ownOperationsVersion } from './commands/own-operations.ts';
 export { marksMax, Timeline } from './time/timeline.ts';
 export { historyStartIn } from './commands/history-start.ts';
+export { readSnapshotHead } from './snapshot/snapshot-head.ts';

@@ -1,4 +1,6 @@
 import type { Bucket, ListedObject } from './bucket.ts';
+import { parseFoundersRecord } from './founders-record.ts';
+import { historyOf, type HistoryRecord, parseHistoryRecord } from './history-record.ts';
 import {
   type BackupObject,
   type ChainId,
@@ -20,6 +22,8 @@ export type Span = {
 };
 
 export type Chain = ChainId & {
+  /** Undefined below cluster version 5, and in the catalog of a single chain. */
+  readonly historyId?: bigint | undefined;
   /** By index. Between two there is a gap. */
   readonly spans: readonly Span[];
   /** Segments that no snapshot leads to, by last index: older than the oldest snapshot, or behind a gap. */
@@ -49,7 +53,8 @@ export async function readCatalog(bucket: Bucket, prefix = '', signal?: AbortSig
     const again = await relist(bucket, chain, signal);
     const isVanishing =
       again === undefined || (again.spans.length === 0 && again.sizeBytes < chain.sizeBytes);
-    if (!isVanishing || !isSuperseded(catalog, chain)) chains.push(again ?? chain);
+    if (!isVanishing || !isSuperseded(catalog, chain))
+      chains.push({ ...(again ?? chain), historyId: chain.historyId });
   }
   return { ...catalog, chains };
 }
@@ -111,13 +116,15 @@ export async function catalogOf(
   type Found = { id: ChainId; snapshots: SnapshotObject[]; segments: SegmentObject[]; sizeBytes: number };
   const found = new Map<string, Found>();
   const restores: RestoreRecord[] = [];
+  const histories: HistoryRecord[] = [];
   let unknownObjects = 0;
   for await (const { name, sizeBytes } of listing) {
     const object = parseObjectName(name);
     if (object === null) {
-      const record = parseRecordName(name);
-      if (record === null) unknownObjects += 1;
-      else restores.push(record);
+      const [restore, history] = [parseRecordName(name), parseHistoryRecord(name)];
+      if (restore !== null) restores.push(restore);
+      else if (history !== null) histories.push(history);
+      else if (parseFoundersRecord(name) === null) unknownObjects += 1;
       continue;
     }
     const id = { clusterId: object.clusterId, chain: object.chain };
@@ -129,6 +136,7 @@ export async function catalogOf(
   }
   const chains = [...found.values()].map(({ id, snapshots, segments, sizeBytes }) => ({
     ...id,
+    historyId: historyOf(histories, id),
     ...spansOf(snapshots, segments),
     sizeBytes,
   }));

@@ -11,6 +11,7 @@ import {
   filterChains,
   offer,
   type Target,
+  withinHistory,
 } from './choose-span.ts';
 import { throwIfExpired } from './explain-expiry.ts';
 import { followLine } from './lineage.ts';
@@ -48,7 +49,8 @@ export class BackupReader {
     const chains = followLine(this.catalog, this.chains(), this.#filter, target, this.source.nowMs);
     const place = chooseSpan(chains, target);
     if (target.kind !== 'time') return this.#locateIn(place, target);
-    const { index, revision, wallMs } = await stateAtTime(this.source, chains, place, target.wallMs).catch(
+    const own = withinHistory(chains, place.chain);
+    const { index, revision, wallMs } = await stateAtTime(this.source, own, place, target.wallMs).catch(
       (error: unknown) => {
         if (error instanceof BackupError && (error.code === 'key' || error.code === 'moment')) throw error;
         const { start, segments } = place.span;

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { catalogOf } from '../format/catalog.ts';
+import { historyRecordName } from '../format/history-record.ts';
 import { newChainName, objectName, replacementCheck } from '../format/object-name.ts';
-import { chooseSpan, stateAfterGap } from './choose-span.ts';
+import { chooseSpan, gapsOf, stateAfterGap } from './choose-span.ts';
 
 const old = {
   clusterId: 1n,
@@ -32,4 +33,34 @@ test('the state after a gap may be in the chain that was replaced', async () => 
   const names = [{ ...old, index: 20, revision: 12 }, replacing].map(objectName).toSorted();
   const { chains } = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
   assert.equal(stateAfterGap(chains, chooseSpan(chains, { kind: 'revision', revision: 5 }))?.revision, 12);
+});
+
+/** A chain that ends at `revision`, and a later one that begins with revision 12. */
+async function twoChains(revision: number, historyIds: readonly bigint[]) {
+  const snapshots = [
+    { ...old, revision },
+    { ...underSlowClock, wallMs: 9500 },
+  ];
+  const records = historyIds.map((historyId, at) => historyRecordName({ ...snapshots[at], historyId }));
+  const names = [...snapshots.map(objectName), ...records].toSorted();
+  const catalog = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
+  assert.equal(catalog.unknownObjects, 0);
+  return catalog.chains;
+}
+
+test('a restore does not choose between two histories, even if one seems to continue the other', async () => {
+  const newest = { kind: 'newest' } as const;
+  for (const ids of [[], [0xan], [0xan, 0xan]])
+    assert.equal(chooseSpan(await twoChains(12, ids), newest).span.end.index, 20);
+  const chains = await twoChains(12, [0xan, 0xbn]);
+  const refusal = { code: 'ambiguous', message: /--chain.*history a.*history b/ };
+  assert.throws(() => chooseSpan(chains, newest), refusal);
+  assert.throws(() => chooseSpan(chains, { kind: 'revision', revision: 12 }), refusal);
+  assert.throws(() => chooseSpan(chains, { kind: 'time', wallMs: 9200 }), /in a gap/);
+});
+
+test('a history without a write is no rival, and leaves no gap before the next', async () => {
+  const chains = await twoChains(1, [0xan, 0xbn]);
+  assert.equal(chooseSpan(chains, { kind: 'newest' }).chain.historyId, 0xbn);
+  assert.deepEqual(gapsOf(chains[1], chains), []);
 });

@@ -1,6 +1,7 @@
 import { type Advice, advice, flag, flags, joinAdvice } from '@quorate/protocol/internal';
 import { BackupError } from '../format/backup-error.ts';
 import type { Catalog, Chain, Span } from '../format/catalog.ts';
+import { haveOtherHistories } from '../format/history-record.ts';
 import { chainStartMs, clockToleranceMs, type Mark, replaces } from '../format/object-name.ts';
 
 /** What to restore. `index` is that of a log entry, which tells states of one revision apart. */
@@ -74,7 +75,12 @@ export function unknownMoment(
  * wait for their removal.
  */
 export function gapsOf(chain: Chain, all: readonly Chain[] = []): readonly string[] {
-  return [...gapBefore(chain, all), ...gapsWithin(chain)];
+  return [...gapBefore(chain, withinHistory(all, chain)), ...gapsWithin(chain)];
+}
+
+/** Leaves out the chains whose id shows that they are of another history than `own`. */
+export function withinHistory(chains: readonly Chain[], own: Chain): readonly Chain[] {
+  return chains.filter((chain) => !haveOtherHistories(chain, own));
 }
 
 function gapBefore({ clusterId, chain, spans }: Chain, all: readonly Chain[]): readonly string[] {
@@ -131,9 +137,10 @@ export function filterChains(catalog: Catalog, url: string, filter: ChainFilter)
 /** Finds the one span of a cluster that has a target. A time after the newest object means the newest state. Throws a BackupError. */
 export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan {
   const spans = spansByAge(chains);
-  const having = spans.filter(({ span: { start, end } }, at) => {
+  const having = spans.filter(({ chain, span: { start, end } }, at) => {
     if (compareMark(start, target) > 0) return false;
-    const next = spans[at + 1]?.span.start;
+    const next = spans.find((later, laterAt) => laterAt > at && !haveOtherHistories(later.chain, chain))?.span
+      .start;
     // If nothing was written between two spans, as around a change of the key, the first lasts until the second begins.
     const isJoined = next?.revision === end.revision && next.index >= end.index;
     if (isJoined && compareMark(next, target) <= 0)
@@ -152,11 +159,14 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
   const isAfter = spans.every(({ span }) => compareMark(span.end, target) < 0);
   if (isAfter) expectNothingLater(chains, newest);
   if (isAfter && (target.kind === 'newest' || target.kind === 'time')) {
-    // A cluster that was wiped and founded again has the same id, and its chain is the newest.
+    // A cluster that was founded again or copied has the same cluster id, and its chain is the newest. Without history ids,
+    // or with equal ones, only revisions and dates show that. A history without a write has nothing to lose.
     const { start } = newest.chain.spans[0] ?? newest.span;
     const skewMs = target.kind === 'time' ? clockToleranceMs : clockSkewMs;
-    const rivals = spans.filter(
-      ({ span: { end } }) => end.revision > start.revision || end.wallMs > start.wallMs + skewMs,
+    const rivals = spans.filter(({ chain, span: { end } }) =>
+      haveOtherHistories(chain, newest.chain)
+        ? end.revision > 1
+        : end.revision > start.revision || end.wallMs > start.wallMs + skewMs,
     );
     return unrivalled(newest, rivals, chains, target);
   }
@@ -189,6 +199,7 @@ export function stateAfterGap(chains: readonly Chain[], place: ChainSpan): Span[
 /** Whether two chains descend from one, and were not both written for longer than a change of the leader explains. */
 function isSameHistory(one: Chain, other: Chain, all: readonly Chain[]): boolean {
   if (one === other) return true;
+  if (haveOtherHistories(one, other)) return false;
   const rootOf = ({ chain }: Chain): string =>
     all.reduceRight((later, older) => (replaces(later, older.chain) ? older.chain : later), chain);
   if (rootOf(one) !== rootOf(other)) return false;
@@ -254,7 +265,7 @@ function spansByAge(chains: readonly Chain[]): readonly ChainSpan[] {
 function restorable(chains: readonly Chain[]): string {
   const spans = spansByAge(chains).map(
     ({ chain, span }) =>
-      `${describeMark(span.start)} to ${describeMark(span.end)} in chain ${chain.chain} of cluster ${chain.clusterId.toString(16)}`,
+      `${describeMark(span.start)} to ${describeMark(span.end)} in chain ${chain.chain} of cluster ${chain.clusterId.toString(16)}${chain.historyId === undefined ? '' : ` (history ${chain.historyId.toString(16)})`}`,
   );
   if (spans.length === 0) return 'Nothing can be restored';
   const more = spans.length > 5 ? '; and older ones, which "quorate backup list" shows' : '';

@@ -1,10 +1,16 @@
 import { join } from 'node:path';
 import { type FileSystem, StorageError } from '@quorate/storage';
 import { BackupError } from '../format/backup-error.ts';
+import { haveOtherHistories } from '../format/history-record.ts';
 import { openBackupFile } from './backup-file.ts';
 import { listIfDirectory } from './etcd-backup.ts';
+import { type FileHead, readFileHead } from './file-head.ts';
 
-type Candidate = { readonly name: string; readonly clusterId: bigint; readonly index: number };
+type Candidate = Partial<FileHead> & {
+  readonly name: string;
+  readonly clusterId: bigint;
+  readonly index: number;
+};
 
 /**
  * `path` itself if it is no folder. Else the `*.snapshot` in it that is furthest in the log, because clocks may be wrong.
@@ -13,19 +19,25 @@ type Candidate = { readonly name: string; readonly clusterId: bigint; readonly i
 export async function chooseSnapshot(fileSystem: FileSystem, path: string): Promise<string> {
   const names = await listIfDirectory(fileSystem, path);
   if (names === null) return path;
-  const whole: Candidate[] = [];
+  const all: Candidate[] = [];
   const damaged = new Map<string, StorageError>();
   for (const name of names.filter((each) => /^[^.].*\.snapshot$/.test(each)).sort()) {
     try {
       const file = await openBackupFile(fileSystem, join(path, name));
-      await file.close();
-      whole.push({ name, clusterId: file.header.clusterId, index: file.header.description.index });
+      const head = await readFileHead(file).finally(async () => file.close());
+      all.push({ ...head, name, clusterId: file.header.clusterId, index: file.header.description.index });
     } catch (error) {
       if (!(error instanceof StorageError) || error.code !== 'damaged') throw error;
       damaged.set(name, error);
     }
   }
-  whole.sort((a, b) => a.index - b.index);
+  // A cluster may be founded again beside a history without a write, which has nothing to restore.
+  const isVoid = (one: Candidate): boolean =>
+    one.revision === 1 &&
+    all.some(
+      (other) => other.clusterId === one.clusterId && other.revision !== 1 && haveOtherHistories(one, other),
+    );
+  const whole = all.filter((one) => !isVoid(one)).sort((a, b) => a.index - b.index);
   const newest = whole.at(-1);
   for (const [name, error] of damaged) {
     if (newest === undefined) throw error;
@@ -35,13 +47,18 @@ export async function chooseSnapshot(fileSystem: FileSystem, path: string): Prom
     });
   }
   if (newest === undefined) throw new BackupError('missing', `${path} has no *.snapshot: name a file in it`);
-  // A cluster that was founded again has its old id and a shorter log.
+  // A cluster that was founded again has its old cluster id. Without history ids, only its shorter log shows that.
   const rival = whole.findLast(
-    ({ name, clusterId }) => clusterId !== newest.clusterId || isDatedAfter(name, newest.name),
+    (one) =>
+      one.clusterId !== newest.clusterId ||
+      haveOtherHistories(one, newest) ||
+      isDatedAfter(one.name, newest.name),
   );
   if (rival === undefined) return join(path, newest.name);
-  const reason =
-    rival.clusterId === newest.clusterId ? 'has a later date but a shorter log' : 'is of another cluster';
+  const difference = haveOtherHistories(rival, newest)
+    ? 'is of another history'
+    : 'has a later date but a shorter log';
+  const reason = rival.clusterId === newest.clusterId ? difference : 'is of another cluster';
   throw new BackupError(
     'ambiguous',
     `in ${path}, ${rival.name} ${reason} than ${newest.name}: name the file to take`,

@@ -9,6 +9,7 @@ import {
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import { type AppliedLog, witnessMaxEntries } from './applied-log.ts';
+import type { ChainHistories } from './chain-histories.ts';
 import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 
@@ -31,10 +32,10 @@ export type OwnChain = {
   readonly isAhead: boolean;
 };
 
-/** Each cluster that had this id has left a chain, and each costs two listings. */
+/** Each copy of this cluster has left a chain, and so has each history without an id. Each costs two listings. */
 const examinedMax = 8;
 
-/** Finds the chain that this member may continue. Cluster ids follow from flags, so the id does not show whose a chain is. */
+/** Finds the chain that this member may continue. Another history id rules a chain out, but only the log proves one: a copy has the same id. */
 export class ChainFinder {
   /** The chains that this member has begun, or has proved to be of its history. */
   readonly own = new Set<string>();
@@ -45,19 +46,22 @@ export class ChainFinder {
   readonly #driver: Driver;
   readonly #options: BackupOptions;
   readonly #log: AppliedLog;
+  readonly #histories: ChainHistories;
 
-  constructor(driver: Driver, options: BackupOptions, log: AppliedLog) {
+  constructor(driver: Driver, options: BackupOptions, log: AppliedLog, histories: ChainHistories) {
     this.#driver = driver;
     this.#options = options;
     this.#log = log;
+    this.#histories = histories;
   }
 
   /** The own chain that reaches farthest, or null. */
   async find(known: OwnChain | null, attempt: Attempt): Promise<OwnChain | null> {
     const { clusterId } = this.#driver.options;
     const listed = await listChains(this.#options.bucket, clusterId, attempt);
+    if (listed.length > 0) await this.#histories.refresh(attempt);
     const chains = listed
-      .filter((chain) => !this.#refused.has(chain))
+      .filter((chain) => !this.#refused.has(chain) && !this.#histories.isOfOther(chain))
       .filter((chain, at, all) => at >= all.length - examinedMax || chain === known?.id.chain);
     const results = await Promise.allSettled(
       chains.map(async (chain) => this.examine({ clusterId, chain }, known, attempt)),

@@ -3,6 +3,7 @@ import type { MonotonicMs } from '@quorate/raft';
 import { askClockSkew } from '../clock-skew.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
+import type { ChainHistories } from './chain-histories.ts';
 import { allOf, listChains, listObjects, type Stored } from './chain-names.ts';
 import type { Attempt } from './job.ts';
 import { Succession } from './succession.ts';
@@ -18,13 +19,15 @@ type Listed = { readonly id: ChainId; readonly snapshots: readonly Stored[] };
 export class Retention {
   readonly #driver: Driver;
   readonly #options: BackupOptions;
+  readonly #histories: ChainHistories;
   /** How much history may be removed now. */
   #creditMs = 0;
   #creditedAtMs: MonotonicMs;
 
-  constructor(driver: Driver, options: BackupOptions) {
+  constructor(driver: Driver, options: BackupOptions, histories: ChainHistories) {
     this.#driver = driver;
     this.#options = options;
+    this.#histories = histories;
     this.#creditedAtMs = driver.clock.monotonicMs();
   }
 
@@ -58,7 +61,10 @@ export class Retention {
   async #ownChains(current: ChainId, known: ReadonlySet<string>, attempt: Attempt): Promise<Listed[]> {
     const { bucket } = this.#options;
     const own = [current.chain];
-    for (const chain of (await listChains(bucket, current.clusterId, attempt)).toReversed()) {
+    const listed = await listChains(bucket, current.clusterId, attempt);
+    if (listed.length > 1) await this.#histories.refresh(attempt);
+    for (const chain of listed.toReversed()) {
+      if (this.#histories.isOfOther(chain)) continue;
       const isOwn = known.has(chain) || own.some((later) => replaces(later, chain));
       if (isOwn && chain !== current.chain) own.unshift(chain);
     }
@@ -112,6 +118,7 @@ export class Retention {
     if (!this.#spend(end.wallMs - (snapshot ?? end).wallMs)) return;
     if (snapshot !== undefined) await this.#remove(snapshot, attempt);
     await this.#removeSegmentsBefore(id, end.index + 1, attempt);
+    await this.#histories.remove(id.chain, attempt);
   }
 
   #spend(historyMs: number): boolean {

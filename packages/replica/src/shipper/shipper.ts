@@ -12,6 +12,7 @@ import { AppliedLog, witnessMaxEntries } from './applied-log.ts';
 import { Backlog } from './backlog.ts';
 import { type ChainCheck, checkChain } from './chain-check.ts';
 import { ChainFinder, type OwnChain } from './chain-finder.ts';
+import { ChainHistories } from './chain-histories.ts';
 import { listChains, nameChain } from './chain-names.ts';
 import { ClusterDate, dateAfter } from './cluster-date.ts';
 import { type Attempt, Job, waitAtMost } from './job.ts';
@@ -37,6 +38,7 @@ export class Shipper implements Feature {
   readonly #limits: BackupLimits;
   readonly #times: WriteTimes;
   readonly #log: AppliedLog;
+  readonly #histories: ChainHistories;
   readonly #finder: ChainFinder;
   readonly #uploader: Uploader;
   readonly #retention: Retention;
@@ -59,9 +61,10 @@ export class Shipper implements Feature {
     this.#log = new AppliedLog(driver);
     this.#backlog = new Backlog(driver, this.#log, this.#times);
     this.#date = new ClusterDate(driver);
-    this.#finder = new ChainFinder(driver, options, this.#log);
+    this.#histories = new ChainHistories(driver, options);
+    this.#finder = new ChainFinder(driver, options, this.#log, this.#histories);
     this.#uploader = new Uploader(driver, options, this.#log);
-    this.#retention = new Retention(driver, options);
+    this.#retention = new Retention(driver, options, this.#histories);
     this.#jobs = {
       segments: this.#job('keep the backup', stallMs, retryMaxMs),
       snapshot: this.#job('upload a snapshot', snapshotStallMs, snapshotRetryMaxMs),
@@ -152,12 +155,16 @@ export class Shipper implements Feature {
     const chain = this.#isShipping ? this.#chain : null;
     if (
       maySend === true &&
-      (chain === null || this.#isRefreshDue(nowMs) || this.#isSegmentDue(chain, nowMs))
+      (chain === null ||
+        this.#histories.isUnrecorded(chain.id.chain) ||
+        this.#isRefreshDue(nowMs) ||
+        this.#isSegmentDue(chain, nowMs))
     ) {
       segments.start(async (attempt) => this.#lead(attempt));
     }
     const role = this.#role;
     if (chain === null || role.name !== 'shipping') return;
+    if (this.#histories.isUnrecorded(chain.id.chain)) return;
     const isWanted = (chain.snapshot === null || role.isSnapshotDue) && segments.error === null;
     if (maySnapshot === true && isWanted && !store.isWithinEntry && !corruptionGate.isDoubted) {
       role.dueThrough = store.appliedIndex;
@@ -292,6 +299,7 @@ export class Shipper implements Feature {
     const { clock } = this.#driver;
     if (!this.#isShipping || this.#isRefreshDue(clock.monotonicMs())) await this.#refreshChain(attempt);
     if (this.#chain === null) return this.#begin(attempt);
+    if (!(await this.#recordHistory(this.#chain, attempt))) return;
     // One segment a tick may be less than is written.
     const { appliedIndex } = this.#driver.store;
     while (this.#chain !== null && this.#isSegmentDue(this.#chain, clock.monotonicMs())) {
@@ -390,12 +398,24 @@ export class Shipper implements Feature {
     };
     this.#state = { ...this.#state, name: 'open', chain: begun, unsent: null };
     const message = `begins the backup chain ${chain} in ${bucket.url} with a snapshot`;
-    if (newest === undefined || replaced !== null) this.#logger.info({ chain, index }, message);
+    if (newest === undefined || replaced !== null || this.#histories.isOfOther(newest))
+      this.#logger.info({ chain, index }, message);
     else
       this.#logger.warn(
         { chain, index },
         `${message}, because it cannot show that an earlier chain there is its own. Such chains are never removed`,
       );
+    await this.#recordHistory(begun, attempt);
+  }
+
+  /** Comes before each upload. Resolves with false if the chain has turned out to be of another history. */
+  async #recordHistory({ id: { chain } }: OwnChain, attempt: Attempt): Promise<boolean> {
+    await this.#histories.record(chain, attempt);
+    if (!this.#histories.isOfOther(chain)) return true;
+    this.#finder.own.delete(chain);
+    if (this.#isShipping && this.#chain?.id.chain === chain)
+      this.#giveUp('a cluster with another history id has continued it');
+    return false;
   }
 
   #giveUp(reason: string): void {
@@ -422,6 +442,7 @@ export class Shipper implements Feature {
   /** Resolves with whether the chain has grown. */
   async #sendSegment(chain: OwnChain, attempt: Attempt): Promise<boolean> {
     const { segmentMaxBytes } = this.#limits;
+    if (!(await this.#recordHistory(chain, attempt))) return false;
     await this.#date.refresh();
     attempt.progressed();
     const state = this.#state;

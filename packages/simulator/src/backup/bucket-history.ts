@@ -1,4 +1,11 @@
-import { type BackupObject, parseObjectName, replaces, type Span, spansOf } from '@quorate/backup/internal';
+import {
+  type BackupObject,
+  parseHistoryRecord,
+  parseObjectName,
+  replaces,
+  type Span,
+  spansOf,
+} from '@quorate/backup/internal';
 import type { Violation } from '../cluster/run-observer.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
 import type { BucketChange } from './simulated-bucket.ts';
@@ -74,6 +81,7 @@ export function checkRemovals(
 ): Violation | null {
   const objects = new Map<string, BackupObject>();
   for (const { atUs, name, bytes } of changes) {
+    if (parseHistoryRecord(name) !== null) continue;
     const object = parseObjectName(name);
     if (object === null)
       return { property: 'backup-names', explanation: `${name} is not the name of a backup` };

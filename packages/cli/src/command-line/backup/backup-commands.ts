@@ -25,7 +25,7 @@ export async function listBackup(url: string, options: ReadOptions, cli: Invocat
   const reader = await openReader(url, options, cli.context, cli.context.signal);
   const chains = reader.chains().toSorted((a, b) => compareNames(a.chain, b.chain));
   await warnOfChoice(reader, cli);
-  const rows = chains.flatMap(({ clusterId, chain, spans }) =>
+  const rows = chains.flatMap(({ clusterId, historyId, chain, spans }) =>
     spans.map(({ start, end, snapshots, segments }) => [
       formatId(clusterId),
       chain,
@@ -34,10 +34,11 @@ export async function listBackup(url: string, options: ReadOptions, cli: Invocat
       `${start.revision}-${end.revision}`,
       String(snapshots.length),
       String(segments.length),
+      historyId === undefined ? '-' : formatId(historyId),
     ]),
   );
   const table = formatTable(
-    ['CLUSTER', 'CHAIN', 'FROM', 'TO', 'REVISIONS', 'SNAPSHOTS', 'SEGMENTS'],
+    ['CLUSTER', 'CHAIN', 'FROM', 'TO', 'REVISIONS', 'SNAPSHOTS', 'SEGMENTS', 'HISTORY'],
     rows,
     5,
   );
@@ -65,6 +66,7 @@ export async function listBackup(url: string, options: ReadOptions, cli: Invocat
   const json = chains.map((chain) => ({
     clusterId: formatId(chain.clusterId),
     chain: chain.chain,
+    historyId: chain.historyId === undefined ? null : formatId(chain.historyId),
     sizeBytes: chain.sizeBytes,
     spans: chain.spans.map(({ start, end, snapshots, segments }) => ({
       from: pointJson(start),

@@ -1,0 +1,41 @@
+import { type ChainId, clusterPrefix } from './object-name.ts';
+
+/** Says which history a chain holds. Its name is all that it has (FORMAT.md, "Histories"). */
+export type HistoryRecord = ChainId & { readonly historyId: bigint };
+
+const pattern = /^([0-9a-f]{16})\/histories\/(\d{8}T\d{9}Z-[0-9a-f]{8})-([0-9a-f]{16})\.history$/;
+
+export function historiesPrefix(clusterId: bigint): string {
+  return `${clusterPrefix(clusterId)}histories/`;
+}
+
+export function historyRecordName({ clusterId, chain, historyId }: HistoryRecord): string {
+  return `${historiesPrefix(clusterId)}${chain}-${historyId.toString(16).padStart(16, '0')}.history`;
+}
+
+/** Returns null for a name that `historyRecordName` does not make. */
+export function parseHistoryRecord(name: string): HistoryRecord | null {
+  const [, cluster, chain, history] = pattern.exec(name) ?? [];
+  if (chain === undefined) return null;
+  return { clusterId: BigInt(`0x${cluster}`), chain, historyId: BigInt(`0x${history}`) };
+}
+
+/**
+ * The history of a chain. Undefined without a record, as below cluster version 5, and if records disagree: a cluster and its copy
+ * were then raised at the same time, and only the links tell their objects apart.
+ */
+export function historyOf(
+  records: readonly HistoryRecord[],
+  { clusterId, chain }: ChainId,
+): bigint | undefined {
+  const [only, other] = records.filter((record) => record.clusterId === clusterId && record.chain === chain);
+  return other === undefined ? only?.historyId : undefined;
+}
+
+/** Whether the ids show that two chains or snapshots are of different histories. Equal ids prove nothing: a copy has the same. */
+export function haveOtherHistories(
+  one: { readonly historyId?: bigint | undefined },
+  other: { readonly historyId?: bigint | undefined },
+): boolean {
+  return one.historyId !== undefined && other.historyId !== undefined && one.historyId !== other.historyId;
+}
