@@ -1,3 +1,5 @@
+import { shellWord } from './findings/shell-word.ts';
+
 /** What the command and the library say differently. Options have the names of their flags, and ids are hexadecimal. */
 export type Term =
   | { readonly kind: 'flag' | 'setting'; readonly name: string }
@@ -10,6 +12,15 @@ export type Term =
   | { readonly kind: 'find-data-or-rejoin'; readonly id: string }
   | { readonly kind: 'keep-name'; readonly name: string }
   | { readonly kind: 'restore-etcd-data'; readonly path: string }
+  | {
+      readonly kind: 'restore-backup';
+      readonly from: 'url' | 'file';
+      readonly source: string;
+      /** Null if the source has no other. */
+      readonly cluster: string | null;
+      /** The flags of the member that a restore needs. */
+      readonly member: Readonly<Record<string, string>>;
+    }
   | { readonly kind: 'rejoin' | 'list-members' | 'correct-members' | 'restore' | 'free-port' };
 
 /** The words of the command, which messages and the log have unless the library puts its own. */
@@ -39,6 +50,12 @@ export function commandWords(term: Term): string {
       return 'change that back, or choose another data directory';
     case 'restore-etcd-data':
       return `run "quorate snapshot restore ${term.path} --data-dir NEW" with the --name, --initial-cluster, --initial-cluster-token and --initial-advertise-peer-urls of this member`;
+    case 'restore-backup': {
+      const values = { ...(term.cluster !== null && { cluster: term.cluster }), ...term.member };
+      const given = Object.entries(values).map(([name, value]) => `--${name} ${shellWord(value)}`);
+      const command = `quorate ${term.from === 'url' ? 'backup' : 'snapshot'} restore ${shellWord(term.source)}`;
+      return `run "${command} ${given.join(' ')} --bump-revision 1000000"`;
+    }
     case 'rejoin':
       return 'add it as a new member and start it with an empty data directory';
     case 'list-members':

@@ -26,6 +26,7 @@ import { Fronts } from './fronts/fronts.ts';
 import { WaitingPorts, type WaitingPortsOptions } from './fronts/waiting/waiting-ports.ts';
 import { announce, announceReady } from './lifecycle/announce.ts';
 import { BackupSchedule } from './lifecycle/backup/backup-schedule.ts';
+import type { FoundingGuard, FoundingGuardOptions } from './lifecycle/backup/founding-guard.ts';
 import type { MemberBackup } from './lifecycle/backup/member-backup.ts';
 import { type MemberHost, openConfiguredMember } from './lifecycle/configured-member.ts';
 import { discoverMembers } from './lifecycle/discovery/discover-members.ts';
@@ -131,7 +132,10 @@ async function start(
   const network = { peerListener, links: security.links };
   const shared = { ...options, logger, fileSystem, clock, random, metrics, signal };
   const { waiting, onWaiting } = serveWaiting(configuration, { ...shared, ...memory, ports }, parts);
-  const host = { ...shared, ...network, ...memory, onWaiting, backup: backup?.options };
+  const backups = { backup: backup?.options };
+  const foundingGuard = await loadFoundingGuard({ ...shared, ...backups, configuration, founders });
+  const objectToFounding = async () => foundingGuard?.objection() ?? null;
+  const host = { ...shared, ...network, ...memory, ...backups, onWaiting, objectToFounding };
   // These can refuse the start, so they come before the data is touched.
   const keys = { current: () => replica.store.auth.tokenKey };
   const tokens = await openTokens(configuration, keys, clock, logger);
@@ -140,12 +144,14 @@ async function start(
   const replica: Replica = await openConfiguredMember(configuration, founders, host);
   parts.defer(async () => replica.close());
   await fileSystem.watch();
+  parts.defer(() => foundingGuard?.stop());
+  await foundingGuard?.watch(replica);
   await recordStart(replica, configuration);
   throwIfCancelled(signal);
   const audit = await openAuditLog(configuration, host, parts);
   const mistakes = findMistakes(configuration, replica, logger);
 
-  const services = { security, backup, tokens, audit };
+  const services = { security, backup, foundingGuard, tokens, audit };
   const running = { configuration, replica, host, warnings, mistakes, parts, ...services };
   const api = await serveClients(running, ports, waiting);
   const ready = publish(running, api, clientListener.urls);
@@ -153,7 +159,17 @@ async function start(
   // This runs first when the server closes, while it still serves.
   parts.defer(async () => handOver(running));
   announce(configuration, replica.status(), ports, host);
+  return { ...handleOf(running, ports, api, ready), ...endings(replica, fileSystem, parts.move(), logger) };
+}
 
+/** What callers see of a member that runs. */
+function handleOf(
+  { replica, host: { metrics } }: RunningMember,
+  ports: Ports,
+  api: Api,
+  ready: Promise<void>,
+): Omit<RunningServer, 'failed' | 'close'> {
+  const { listenClientUrls: clientListener, listenPeerUrls: peerListener } = ports;
   return {
     clientUrls: clientListener.urls,
     metricsUrls: ports.listenMetricsUrls.urls,
@@ -163,7 +179,6 @@ async function start(
     methods: api.methods,
     status: () => replica.status(),
     peers: () => metrics.peers(),
-    ...endings(replica, fileSystem, parts.move(), logger),
   };
 }
 
@@ -231,6 +246,7 @@ type RunningMember = {
   readonly warnings: StandingWarnings;
   readonly mistakes: () => readonly string[];
   readonly backup: MemberBackup | undefined;
+  readonly foundingGuard: FoundingGuard | undefined;
   readonly tokens: Tokens;
   readonly audit: AuditLog | undefined;
   readonly parts: CleanupStack;
@@ -416,4 +432,10 @@ async function loadBackup(
   if (continuousBackup === undefined) return undefined;
   const { openMemberBackup } = await import('./lifecycle/backup/member-backup.ts');
   return openMemberBackup(continuousBackup, logger.child({ component: 'backup' }));
+}
+
+async function loadFoundingGuard(options: FoundingGuardOptions): Promise<FoundingGuard | undefined> {
+  if (options.backup === undefined && options.configuration.backupDir === null) return undefined;
+  const guard = await import('./lifecycle/backup/founding-guard.ts');
+  return new guard.FoundingGuard({ ...options, logger: options.logger.child({ component: 'backup' }) });
 }

@@ -30,6 +30,7 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   leaderPriority: must('a whole number', isScalar),
   memoryBudgetBytes: must('a number of bytes', isScalar),
   backupUrl: must("a URL, such as 's3://bucket/prefix'", (value) => isText(value) || value instanceof URL),
+  startEmpty: must('true or false', (value) => typeof value === 'boolean'),
   user: must(
     '{ name, password }',
     (value) =>

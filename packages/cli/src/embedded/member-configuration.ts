@@ -81,6 +81,7 @@ function toFlags(options: OpenMemberOptions, secretFile: string | undefined): Fl
     'leader-priority': options.leaderPriority,
     'memory-budget-bytes': options.memoryBudgetBytes,
     'backup-url': options.backupUrl?.toString(),
+    'start-empty': options.startEmpty,
   };
 }
 

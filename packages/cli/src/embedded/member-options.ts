@@ -58,6 +58,11 @@ export type OpenMemberOptions = {
    * takes the other options, such as `backup-key-file`. Default: there is no continuous backup.
    */
   readonly backupUrl?: string | URL;
+  /**
+   * True to begin with an empty store although `backupUrl` or `settings['backup-dir']` has a backup of this cluster. Otherwise such
+   * a start fails with the code `backup-exists`. Set it for one start only. It never deletes data. Default false.
+   */
+  readonly startEmpty?: boolean;
   /** The user for whom `client` makes its calls, if the cluster wants logins. */
   readonly user?: UserOptions;
   /**
@@ -122,6 +127,6 @@ export type RestoredMoment = {
   readonly revision: number;
   /** When the old cluster recorded this state, or the last one before it. */
   readonly time: Date;
-  /** Names the moment exactly. Restore the other members with it. */
+  /** Names the moment exactly, for a restore of further members. They need none: they can join with an empty `dataDir`. */
   readonly sameMoment: BackupMoment;
 };

@@ -28,6 +28,7 @@ export const optionOfFlag: Readonly<Record<string, string>> = {
   'leader-priority': 'leaderPriority',
   'memory-budget-bytes': 'memoryBudgetBytes',
   'backup-url': 'backupUrl',
+  'start-empty': 'startEmpty',
 };
 
 export const flagNames: readonly string[] = [...Object.values(options), configFileOption].map(
@@ -128,6 +129,11 @@ export class OptionWords {
         return `a member keeps its name, so open it with name: '${term.name}' and call it so in members, or give this member a dataDir of its own`;
       case 'restore-etcd-data':
         return `give ${term.path} to restoreMember, with the options of this member and a new dataDir`;
+      case 'restore-backup': {
+        const cluster = term.cluster === null ? '' : `, cluster: '${term.cluster}'`;
+        const source = `${term.from}: '${term.source.replaceAll(/['\\]/g, String.raw`\$&`)}'`;
+        return `call ${term.from === 'url' ? 'restoreMemberAt' : 'restoreMember'}(options, { ${source}${cluster}, bumpRevision: 1_000_000 }) with the options of this member`;
+      }
       case 'rejoin':
         return `let a running member call ${rejoin} and an empty dataDir`;
       case 'list-members':

@@ -390,6 +390,14 @@ export const options = {
     summary: 'Keeps this many of the newest snapshots in `backup-dir`.',
     reason: 'Each is as large as the data. The member removes only its own files.',
   }),
+  startEmpty: derivedOption({
+    name: 'start-empty',
+    type: trueOrFalse,
+    derivedDefault: '`false`',
+    summary: 'Bootstraps an empty cluster although its backup has data.',
+    reason:
+      'Without it, members without data [refuse to start](../operating/restore.md#members-refuse-to-start-empty) beside their backup in `backup-url` or `backup-dir`. Give it for one start only: `quorate doctor` warns while it is set. It never deletes data.',
+  }),
   clientSnapshotFormat: derivedOption({
     name: 'client-snapshot-format',
     type: choice(['quorate', 'etcd']),

@@ -39,6 +39,7 @@ export type ServerConfiguration = Required<
     | 'passwordHash'
     | 'bcryptCost'
     | 'clientSnapshotFormat'
+    | 'startEmpty'
     | 'auditLog'
     | 'autoCompactionMode'
     | 'autoCompactionRetention'
@@ -77,6 +78,8 @@ export type ServerConfiguration = Required<
   readonly backupDir: string | null;
   /** Default: there is no continuous backup. */
   readonly continuousBackup?: ContinuousBackup;
+  /** Whether the member founds an empty cluster although that has a backup with data. Default false. */
+  readonly startEmpty?: boolean;
   /** How passwords that are set at this member are hashed. Default: `scrypt`. */
   readonly passwordHash?: 'scrypt' | 'bcrypt';
   /** The cost of new bcrypt hashes. Default: 10. */
@@ -144,6 +147,7 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     ...completeSecurity(stated, values, problems),
     backupDir: stated.backupDir ?? null,
     ...continuousBackupOf(stated),
+    ...(stated.startEmpty === true && { startEmpty: true }),
     ...(clientSnapshotFormat !== undefined && { clientSnapshotFormat }),
     auditLog: stated.auditLog ?? null,
   };

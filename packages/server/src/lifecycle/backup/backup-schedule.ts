@@ -157,7 +157,8 @@ function fileName(name: string, wallMs: number): string {
   return `${name}-${time.replaceAll(/[-:]/g, '')}.snapshot`;
 }
 
-function madeAt(name: string, file: string): number | null {
+/** When the member `name` saved a file. Null if its schedule has not named it. */
+export function madeAt(name: string, file: string): number | null {
   if (!file.startsWith(`${name}-`)) return null;
   const stamp = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.snapshot$/.exec(file.slice(name.length + 1));
   if (stamp === null) return null;

@@ -16,6 +16,7 @@ type CheckedMember = {
   readonly warnings: StandingWarnings;
   /** What the start has warned about in the configuration, as far as it still holds. */
   readonly mistakes: () => readonly string[];
+  readonly foundingGuard?: { concerns(): readonly diagnostics.Concern[] } | undefined;
 };
 
 /** What a member knows about its own settings and troubles. Call `stop` at the end. */
@@ -59,9 +60,10 @@ export class Checkup {
         initialClusterState === 'auto' &&
         isListedAlone &&
         replica.status().configuration.addresses.length > 1,
+      startsEmpty: configuration.startEmpty === true,
       warnings: [...this.#member.mistakes(), ...warnings.list()],
     });
-    return [...present, ...this.#trends.concerns()];
+    return [...present, ...(this.#member.foundingGuard?.concerns() ?? []), ...this.#trends.concerns()];
   }
 
   stop(): void {

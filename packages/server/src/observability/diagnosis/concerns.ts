@@ -1,4 +1,5 @@
 import type { diagnostics } from '@quorate/protocol';
+import { setting } from '@quorate/protocol/internal';
 import type { Expiry } from '../../network/tls/credentials.ts';
 
 export type Condition = {
@@ -9,6 +10,8 @@ export type Condition = {
   readonly isRotating: boolean;
   /** Whether it would look for its cluster after losing its data, but its list names none of the other members. */
   readonly listsNoPeer?: boolean;
+  /** Whether it has the option `start-empty`. */
+  readonly startsEmpty?: boolean;
   /** What the member keeps warning about. */
   readonly warnings: readonly string[];
 };
@@ -38,6 +41,13 @@ const loneList: diagnostics.Concern = {
   advice: 'Name all members in its configuration, and restart it.',
 };
 
+const emptyStart: diagnostics.Concern = {
+  check: 'settings',
+  isFailure: false,
+  text: `has the option ${String(setting('start-empty'))}: after a loss of all data, it would serve an empty store although there is a backup`,
+  advice: 'Remove the option, and restart the member. Only the first start needs it.',
+};
+
 /** What is wrong with a member right now, by its own knowledge. */
 export function concernsOf({
   nowMs,
@@ -45,6 +55,7 @@ export function concernsOf({
   isIsolated,
   isRotating,
   listsNoPeer = false,
+  startsEmpty = false,
   warnings,
 }: Condition): diagnostics.Concern[] {
   const ending = expiries.filter(({ untilMs }) => untilMs - nowMs <= expiryWarningMs);
@@ -52,6 +63,7 @@ export function concernsOf({
     ...(isIsolated ? [isolation] : []),
     ...(isRotating ? [rotation] : []),
     ...(listsNoPeer ? [loneList] : []),
+    ...(startsEmpty ? [emptyStart] : []),
     ...ending.map(({ file, untilMs }) => ({
       check: 'certificate',
       isFailure: untilMs <= nowMs,

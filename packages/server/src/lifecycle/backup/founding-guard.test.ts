@@ -1,0 +1,166 @@
+import assert from 'node:assert/strict';
+import { mkdtempDisposable } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { historyRecordName, newChainName, objectName, recordName } from '@quorate/backup/internal';
+import { createSealer } from '@quorate/backup/internal/node';
+import { MemoryBucket } from '@quorate/backup/testing';
+import type { Replica } from '@quorate/replica';
+import { ManualClock, silentLogger } from '@quorate/replica/testing';
+import { SnapshotEncoder } from '@quorate/storage';
+import { NodeFileSystem } from '@quorate/storage/node';
+import { foundingConfiguration } from '../../configuration/cluster-identity.ts';
+import { parseConfiguration } from '../../configuration/parse-configuration.ts';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+import { FoundingGuard } from './founding-guard.ts';
+
+const sealer = createSealer(null);
+
+function configure(hosts: string, ...flags: string[]): ServerConfiguration {
+  const list = [...hosts].map((name) => `${name}=http://127.0.0.1:${2300 + name.charCodeAt(0)}`).join();
+  const own = [`--name=${hosts[0]}`, `--initial-cluster=${list}`, '--backup-url=file:///unused'];
+  return parseConfiguration({ flags: [...own, ...flags], environment: {}, readFile: assert.fail })
+    .configuration;
+}
+
+/** A bucket, and members that start beside it. */
+class Site {
+  readonly clock = new ManualClock();
+  readonly bucket = new MemoryBucket(this.clock);
+
+  /** Adds a chain of a cluster whose members are those of `founders`. */
+  async add(
+    founders: ServerConfiguration,
+    { clusterId = founders.clusterId, revision = 7, wallMs = 0 } = {},
+  ) {
+    const chain = { clusterId, chain: newChainName(wallMs, 0) };
+    const name = objectName({ ...chain, kind: 'snapshot', index: 9, revision, wallMs, link: 0 });
+    const description = { index: 9, term: 1, configuration: foundingConfiguration(founders.members) };
+    await this.bucket.create(
+      name,
+      sealer.seal(name, new SnapshotEncoder({ clusterId, description }).header()),
+    );
+    return chain;
+  }
+
+  guard(configuration: ServerConfiguration): FoundingGuard {
+    const { clock, bucket } = this;
+    const host = { clock, fileSystem: new NodeFileSystem(), logger: silentLogger, signal: undefined };
+    return new FoundingGuard({
+      ...host,
+      configuration,
+      founders: async () => configuration,
+      backup: { bucket, sealer },
+    });
+  }
+
+  async objection(configuration: ServerConfiguration): Promise<string | undefined> {
+    return (await this.guard(configuration).objection())?.message;
+  }
+
+  async until(condition: () => boolean): Promise<void> {
+    while (!condition()) {
+      await this.clock.advance(1_000);
+      await nextTurn();
+    }
+  }
+}
+
+function member({ clusterId, members }: ServerConfiguration, identity: object): Replica {
+  const status = { clusterId, historyId: 0xbn, configuration: foundingConfiguration(members) };
+  return { status: () => status, directory: { identity } } as unknown as Replica;
+}
+
+test('a backup of these founders refuses the start, and names both ways out', async () => {
+  const site = new Site();
+  const founders = configure(
+    'abc',
+    '--data-dir=/my data',
+    '--initial-cluster-token=t',
+    '--backup-key-file=/k',
+  );
+  await site.add(founders);
+  const error = await site.guard(founders).objection();
+  assert.equal(error?.code, 'backup-exists');
+  assert.match(
+    error.message,
+    /revision 7 .* run "quorate backup restore memory:\/\/bucket --name a --data-dir '\/my data' --initial-cluster a=\S+,c=\S+ --initial-cluster-token t --backup-key-file \/k --bump-revision 1000000".* --start-empty$/,
+  );
+  assert.equal(await site.objection({ ...founders, startEmpty: true }), undefined);
+});
+
+test('a backup is the own one by its founders, its members or its line', async () => {
+  const site = new Site();
+  await site.add(configure('abc'), { clusterId: 0xc1n });
+  assert.match((await site.objection(configure('abc'))) ?? '', /cluster c1 /);
+  assert.match((await site.objection(configure('dc'))) ?? '', /cluster c1 /);
+  assert.equal(await site.objection(configure('abc', '--initial-cluster-token=other')), undefined);
+  assert.equal(await site.objection(configure('de')), undefined);
+
+  await site.add(configure('xy'), { clusterId: 0xc2n });
+  assert.match((await site.objection(configure('abc'))) ?? '', /--cluster c1 /);
+  const ids = { clusterId: 0xc2n, sourceId: 0xc1n, replacedId: 0xc1n };
+  const record = {
+    ...ids,
+    startRevision: 7,
+    sourceRevision: 7,
+    wallMs: 1,
+    replacedEnd: '0',
+    isDisputed: false,
+  };
+  site.bucket.objects.set(recordName(record), new Uint8Array(0));
+  assert.match((await site.objection(configure('abc'))) ?? '', /cluster c2 .*bucket --name/);
+});
+
+test('a member whose list has changed in full finds the backup by its record', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
+  const site = new Site();
+  const [old, moved] = [configure('abc'), configure('def', `--data-dir=${folder.path}`)];
+  await site.add(old);
+  const guard = site.guard(moved);
+  await guard.watch(member(old, { joinedAt: 5 }));
+  await site.until(() => site.bucket.objects.size === 2);
+  guard.stop();
+  assert.match((await site.objection(moved)) ?? '', /has a backup/);
+});
+
+test('a backup without a write does not count, and does not hide an earlier one', async () => {
+  const site = new Site();
+  await site.add(configure('a'), { revision: 1, wallMs: 5 });
+  assert.equal(await site.objection(configure('a')), undefined);
+  await site.add(configure('a'));
+  assert.match((await site.objection(configure('a'))) ?? '', /revision 7/);
+});
+
+test('a bucket that hangs lets the member start, and what it has is reported later, until that is accepted', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
+  const site = new Site();
+  const founders = configure('a', `--data-dir=${folder.path}`);
+  await site.clock.advance(10);
+  const chain = await site.add(founders);
+  site.bucket.delayMs = 3_600_000;
+  const first = site.guard(founders);
+  assert.equal(await site.clock.finish(first.objection()), null);
+  await first.watch(member(founders, { unpublished: true }));
+  first.stop();
+
+  const restarted = site.guard(founders);
+  await restarted.watch(member(founders, {}));
+  site.bucket.delayMs = 0;
+  await site.until(() => restarted.concerns().length > 0);
+  assert.match(restarted.concerns()[0].text, /began empty beside the backup of an earlier history/);
+  // With the cluster's own id, the chain is no earlier one, whatever its date.
+  site.bucket.objects.set(historyRecordName({ ...chain, historyId: 0xbn }), new Uint8Array(0));
+  await site.until(() => restarted.concerns().length === 0);
+  restarted.stop();
+
+  for (const configuration of [{ ...founders, startEmpty: true }, founders]) {
+    const guard = site.guard(configuration);
+    const { list } = site.bucket.calls;
+    await guard.watch(member(founders, {}));
+    await site.clock.advance(60_000);
+    assert.deepEqual([guard.concerns(), site.bucket.calls.list], [[], list]);
+  }
+});

@@ -1,0 +1,38 @@
+import type { SnapshotHeader } from '@quorate/storage';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+
+/** The ids that a list of founding members and a token give. */
+export type Founders = Pick<ServerConfiguration, 'clusterId' | 'members'>;
+
+/** Whose backup is looked for. */
+export type Search = {
+  readonly founders: Founders;
+  /** Set if their cluster runs. Then only what began before it counts, and nothing with its history id. */
+  readonly running?: { readonly foundedMs: number; readonly historyId: bigint | undefined };
+  readonly signal: AbortSignal;
+};
+
+/** A backup with writes that an empty cluster of these founders lacks. */
+export type OwnBackup = {
+  readonly kind: 'url' | 'file';
+  /** Holds no secret. */
+  readonly source: string;
+  readonly clusterId: bigint;
+  /** The backup has reached at least this one. */
+  readonly revision: number;
+  /** Whether the source also has unrelated clusters, so that a restore must name this one. */
+  readonly isShared: boolean;
+};
+
+/** The revision of a store in which no key was ever written. It has given out no fencing token. */
+export const emptyRevision = 1;
+
+/**
+ * Whether a snapshot has their cluster id, or one of them as a member. A member's id follows from its name, its peer URL and
+ * the token, so it outlasts a restore, a recovery and changes to the rest of the list.
+ */
+export function isOfFounders({ clusterId, description }: SnapshotHeader, founders: Founders): boolean {
+  const isFounder = ({ id }: { readonly id: bigint }): boolean =>
+    founders.members.some((one) => one.id === id);
+  return clusterId === founders.clusterId || description.configuration.addresses.some(isFounder);
+}

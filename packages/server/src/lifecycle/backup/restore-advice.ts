@@ -1,0 +1,47 @@
+import { resolve } from 'node:path';
+import { type Advice, advice } from '@quorate/protocol/internal';
+import { options } from '../../configuration/options.ts';
+import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
+import type { OwnBackup } from './own-backup.ts';
+
+/** Such as `s3://backups has a backup of cluster c1 with revision 7 or later`. */
+export function describeBackup({ kind, source, clusterId, revision }: OwnBackup): string {
+  const cluster = `cluster ${clusterId.toString(16)}`;
+  return kind === 'url'
+    ? `${source} has a backup of ${cluster} with revision ${revision} or later`
+    : `${source} is a backup of ${cluster} at revision ${revision}`;
+}
+
+/** The step that restores a backup for this member. It names files with secrets, and has none. */
+export function restoreStep(backup: OwnBackup, configuration: ServerConfiguration): Advice {
+  const { name, dataDir, discovery, initialCluster, initialClusterToken: token } = configuration;
+  const { keyFile, bucket } = (backup.kind === 'url' && configuration.continuousBackup) || {};
+  const path = (file: string | null | undefined) =>
+    file === null || file === undefined ? null : resolve(file);
+  const given = [
+    [options.name, name],
+    [options.dataDir, resolve(dataDir)],
+    [
+      options.initialCluster,
+      discovery === null ? initialCluster.map((one) => `${one.name}=${one.peerUrl}`).join() : null,
+    ],
+    [options.discoverySrv, discovery?.domain],
+    [options.discoverySrvName, discovery?.suffix],
+    [
+      options.initialAdvertisePeerUrls,
+      discovery === null ? null : configuration.initialAdvertisePeerUrls.join(),
+    ],
+    [options.initialClusterToken, token === options.initialClusterToken.default ? null : token],
+    [options.backupKeyFile, path(keyFile)],
+    [options.backupS3Endpoint, bucket?.endpoint],
+    [options.backupS3Region, bucket?.region],
+    [options.backupS3Addressing, bucket?.addressing],
+    [options.backupCaFile, path(bucket?.caFile)],
+    [options.backupCredentialsFile, path(bucket?.credentialsFile)],
+  ] as const;
+  const member = Object.fromEntries(
+    given.flatMap(([option, value]) => (typeof value === 'string' ? [[option.name, value] as const] : [])),
+  );
+  const cluster = backup.isShared ? backup.clusterId.toString(16) : null;
+  return advice`${{ kind: 'restore-backup', from: backup.kind, source: backup.source, cluster, member }}`;
+}

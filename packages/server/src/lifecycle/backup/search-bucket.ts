@@ -1,0 +1,156 @@
+import {
+  BackupError,
+  type BackupObject,
+  type Bucket,
+  BucketError,
+  type ChainId,
+  chainPrefix,
+  chainStartMs,
+  clusterPrefix,
+  foundersPrefix,
+  historiesPrefix,
+  historyOf,
+  type ListOptions,
+  objectName,
+  parseFoundersRecord,
+  parseHistoryRecord,
+  parseObjectName,
+  parseRecordName,
+  reachable,
+  restoresPrefix,
+  type Sealer,
+  undisputed,
+} from '@quorate/backup/internal';
+import { SnapshotFileDecoder, type SnapshotHeader, StorageError } from '@quorate/storage';
+import { emptyRevision, isOfFounders, type OwnBackup, type Search } from './own-backup.ts';
+
+type Source = { readonly bucket: Bucket; readonly sealer: Sealer };
+
+/** One request to S3. A chain may have twenty times as many segments after its newest snapshot. */
+const segmentsMax = 1_000;
+/** The clusters that are examined at once. */
+const clustersAtOnce = 8;
+
+/**
+ * Looks for a backup of the founders' cluster, or of one that was restored or recovered from it (FORMAT.md of the backup,
+ * "Founders"). It never lists a whole chain, which takes seconds. Rejects with a BucketError.
+ */
+export async function searchBucket(source: Source, search: Search): Promise<OwnBackup | null> {
+  const scan = new BucketScan(source, search);
+  const { clusterId: foundersId } = search.founders;
+  const [clusters, restores, named] = await Promise.all([
+    scan.list('', parseCluster, { folders: true }),
+    scan.list(restoresPrefix, parseRecordName),
+    scan.list(foundersPrefix(foundersId), parseFoundersRecord),
+  ]);
+  const newestOf = async (ids: readonly bigint[]): Promise<OwnBackup | null> => {
+    const own = [...reachable(restores, ids, 'later')].filter((id) => clusters.includes(id));
+    const isReplaced = (id: bigint): boolean =>
+      undisputed(restores).some((record) => record.replacedId === id && own.includes(record.clusterId));
+    for (const clusterId of [...own.filter((id) => !isReplaced(id)), ...own.filter(isReplaced)]) {
+      const revision = await scan.revisionOf(clusterId);
+      if (revision <= emptyRevision) continue;
+      const related = reachable(restores, [clusterId], 'both');
+      const isShared = clusters.some((id) => !related.has(id));
+      return { kind: 'url', source: source.bucket.url, clusterId, revision, isShared };
+    }
+    return null;
+  };
+  const known = [foundersId, ...named.map(({ clusterId }) => clusterId)];
+  let found = await newestOf(known);
+  const others = clusters.filter((id) => !known.includes(id));
+  for (let at = 0; found === null && at < others.length; at += clustersAtOnce) {
+    const some = others.slice(at, at + clustersAtOnce);
+    const verdicts = await Promise.all(some.map(async (id) => scan.hasFounder(id)));
+    found = await newestOf(some.filter((_, index) => verdicts[index]));
+  }
+  return found;
+}
+
+function parseCluster(name: string): bigint | null {
+  return /^[0-9a-f]{16}\/$/.test(name) ? BigInt(`0x${name.slice(0, -1)}`) : null;
+}
+
+class BucketScan {
+  readonly #source: Source;
+  readonly #search: Search;
+
+  constructor(source: Source, search: Search) {
+    this.#source = source;
+    this.#search = search;
+  }
+
+  async list<Item>(
+    prefix: string,
+    parse: (name: string) => Item | null,
+    { max = Infinity, ...options }: ListOptions & { readonly max?: number } = {},
+  ): Promise<Item[]> {
+    const items: Item[] = [];
+    for await (const { name } of this.#source.bucket.list(prefix, options, this.#search.signal)) {
+      const item = parse(name);
+      if (item !== null && items.push(item) >= max) break;
+    }
+    return items;
+  }
+
+  /** A revision that the newest chain with writes has reached, or `emptyRevision`. */
+  async revisionOf(clusterId: bigint): Promise<number> {
+    for (const chain of await this.#chainsOf(clusterId)) {
+      const snapshot = await this.#newestSnapshot(chain);
+      const prefix = chainPrefix(chain, 'segment');
+      const after = prefix + String(snapshot?.index ?? 0).padStart(16, '0');
+      const segments = await this.list(prefix, parseObjectName, { after, max: segmentsMax });
+      const { revision = emptyRevision } = segments.at(-1) ?? snapshot ?? {};
+      if (revision > emptyRevision) return revision;
+    }
+    return emptyRevision;
+  }
+
+  /** Whether the newest snapshot of a cluster has one of the founders as a member. */
+  async hasFounder(clusterId: bigint): Promise<boolean> {
+    for (const chain of await this.#chainsOf(clusterId)) {
+      const snapshot = await this.#newestSnapshot(chain);
+      if (snapshot === undefined) continue;
+      const header = await this.#headerOf(objectName(snapshot));
+      return header !== null && isOfFounders(header, this.#search.founders);
+    }
+    return false;
+  }
+
+  /** The chains that count, the newest first. */
+  async #chainsOf(clusterId: bigint): Promise<readonly ChainId[]> {
+    const prefix = clusterPrefix(clusterId);
+    const folders = await this.list(prefix, (name) => name.slice(prefix.length, -1), { folders: true });
+    const chains = folders
+      .filter((chain) => !Number.isNaN(chainStartMs(chain)))
+      .map((chain) => ({ clusterId, chain }))
+      .reverse();
+    const { running } = this.#search;
+    if (running === undefined) return chains;
+    const earlier = chains.filter(({ chain }) => chainStartMs(chain) < running.foundedMs);
+    if (earlier.length === 0 || running.historyId === undefined) return earlier;
+    const records = await this.list(historiesPrefix(clusterId), parseHistoryRecord);
+    return earlier.filter((chain) => historyOf(records, chain) !== running.historyId);
+  }
+
+  async #newestSnapshot(chain: ChainId): Promise<BackupObject | undefined> {
+    return (await this.list(chainPrefix(chain, 'snapshot'), parseObjectName)).at(-1);
+  }
+
+  /** Null if this member cannot read it. Other clusters in a shared bucket may have their own keys, rights and releases. */
+  async #headerOf(name: string): Promise<SnapshotHeader | null> {
+    const { bucket, sealer } = this.#source;
+    const decoder = new SnapshotFileDecoder(name);
+    try {
+      for await (const bytes of sealer.open(name, bucket.read(name, this.#search.signal))) {
+        decoder.push(bytes);
+        if (decoder.header !== null) break;
+      }
+      return decoder.header;
+    } catch (error) {
+      const isRefused = error instanceof BucketError && error.code !== 'unavailable';
+      if (isRefused || error instanceof BackupError || error instanceof StorageError) return null;
+      throw error;
+    }
+  }
+}
