@@ -92,7 +92,7 @@ async function restoreByTheGuide(host: PrivateHost): Promise<void> {
   await host.succeed('chown', 'quorate', file);
   await host.succeed('quorate', '--timeout=120s', 'del', 'color');
   await host.succeed('systemctl', 'stop', 'quorate');
-  const restore = new Guide('docs/operating/restore.md').block('runuser');
+  const restore = new Guide('docs/operating/restore.md').blocks('mv -T', 'runuser').join('');
   await host.succeed('sh', '-ec', restore.replace('s3://backups/quorate', file));
   await host.succeed('systemctl', 'start', 'quorate');
 }

@@ -190,7 +190,7 @@ test('operate a cluster', async () => {
     eventually('the data is there', async () =>
       assert.equal(await guide.succeeds('quorate get --all'), 'color\tblue\n'),
     );
-  // n3 is the host that is gone.
+  // n3 is the host that is gone, so a majority is restored.
   for (const name of ['n1', 'n2']) await guide.succeeds(here(restore).replaceAll(/n1(?!=)/g, name));
   const running = [serve(1), serve(2)];
   guide.useEndpoint(`127.0.0.1:${base + 11}`);

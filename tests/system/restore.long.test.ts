@@ -166,8 +166,10 @@ test('the guide restores an embedded member, and the members of compose.yaml', a
   const read = (file: string) => readFile(join(import.meta.dirname, '../..', file), 'utf8');
   const [shared, ...services] = (await read('compose.yaml')).split(/^ {2}(?=n\d:)/m);
   const calls = await guide.succeeds(`docker() { echo "$*"; }\n${script}`);
-  const clusters: string[] = [];
-  for (const [, name, command] of calls.matchAll(/sh (\w+) -c .* quorate (.*)/g)) {
+  const emptied = [...calls.matchAll(/sh (\w+) -c rm -rf/g)].map(([, name]) => name);
+  assert.deepEqual(emptied, ['n1', 'n2', 'n3']);
+  const restored: string[] = [];
+  for (const [, name, command] of calls.matchAll(/sh (\w+) -c quorate (.*)/g)) {
     const text = [await read('Dockerfile'), shared, services.find((each) => each.startsWith(name))].join(
       '\n',
     );
@@ -177,7 +179,7 @@ test('the guide restores an embedded member, and the members of compose.yaml', a
       directory: directory.path,
       environment,
     });
-    clusters.push(new RegExp(`member ${name} of cluster (\\w+)`).exec(stdout)?.[1] ?? assert.fail(stderr));
+    restored.push(/member (\w+) of cluster[^]*then the others/.exec(stdout)?.[1] ?? assert.fail(stderr));
   }
-  assert.deepEqual(clusters, Array(3).fill(clusters[0]));
+  assert.deepEqual(restored, ['n1']);
 });

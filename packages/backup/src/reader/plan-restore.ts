@@ -44,7 +44,7 @@ export function planRestore(catalog: Catalog, request: RestoreRequest): RestoreP
   const highest = lineage.clusters.reduce((a, b) => (b.revision > a.revision ? b : a));
   const unknown = latest.find(({ chains, revision }) => chains.length === 0 && revision >= start);
   const enough = suggestedBump * stepsBeyond(highest.revision - request.revision, suggestedBump);
-  const remedy = advice`restore every member with ${flags({ 'bump-revision': enough })}`;
+  const remedy = advice`restore again with ${flags({ 'bump-revision': enough })}`;
   const warnings: Wording[] = [];
   if (running !== undefined) {
     warnings.push(

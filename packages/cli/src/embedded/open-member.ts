@@ -17,8 +17,9 @@ export async function openMember(options: OpenMemberOptions): Promise<EmbeddedMe
 }
 
 /**
- * Creates the `dataDir` of a member of a new cluster from a backup. The directory must be missing or empty. Restore the same
- * file with the same `members` and `bumpRevision` for every member, and then open each with the same `member` options.
+ * Creates the `dataDir` of a member of a new cluster from a backup. The directory must be missing or empty. Restore one
+ * member and open it with the same `member` options. Then open the others with an empty `dataDir`: they get the data from it. The
+ * same file may also be restored for every member, with the same `members` and `bumpRevision`.
  *
  * Rejects with a `ConfigurationError` or a `ServerError`, and then leaves the directory as it was.
  */
@@ -28,7 +29,7 @@ export async function restoreMember(member: OpenMemberOptions, backup: RestoreOp
 }
 
 /**
- * Like `restoreMember`, but from a moment of a continuous backup. Restore the other members with `sameMoment` of the result.
+ * Like `restoreMember`, but from a moment of a continuous backup. To restore further members, use `sameMoment` of the result.
  * The state is built in the system's temporary directory. Warnings go to `process.emitWarning`.
  */
 export async function restoreMemberAt(

@@ -71,7 +71,7 @@ export async function restore(
   }
   if (initialClusterState === 'existing') {
     options.warn(
-      `${name} is configured to join, but now founds a cluster of ${founders}: restore each with that same list`,
+      `${name} is configured to join, but now founds a cluster of ${founders}: start the others with that same list and without data`,
     );
   }
   const isNew = !existsSync(dataDir);

@@ -6,7 +6,7 @@ import { declareRestore } from './snapshot.ts';
 
 const listDescription = `Lists what a continuous backup can restore: any point in time between FROM and TO on each line.
 
-A chain is one history of a cluster. The cluster begins a new one when it cannot continue the last. An idle cluster uploads nothing, so TO is about the time of its last write. The command reads only the names of the objects, and needs no key.`;
+A chain is an unbroken part of one history of a cluster. The cluster begins a new one when it cannot continue the last. HISTORY is the random id that each bootstrap, restore and forced recovery gets, or "-" below cluster version 5. An idle cluster uploads nothing, so TO is about the time of its last write. The command reads only the names of the objects, and needs no key.`;
 
 const restoreDescription = `Creates the data directory of a member of a new cluster, with the keys, leases, users and revisions from a point in time. Without --at, --revision or --index it restores the newest state. It prints the point that it chose.
 
@@ -14,7 +14,7 @@ TIME is for example "2026-12-26 14:05", "2026-12-26T13:05:30Z", "14:05 Europe/Be
 
 The command reads the configuration as "quorate serve" does: --config-file, variables, and any of its flags after the URL.
 
-For a cluster of several members the command prints the options that select exactly this point. Restore every other member with those, and with the same --initial-cluster, --initial-cluster-token and --bump-revision. Then start each with "quorate serve". The new cluster has a new id. "quorate snapshot restore --help" says when --bump-revision is needed.
+Restore one member, with the --initial-cluster of the whole cluster. Start it with "quorate serve", and then the others, with empty data directories: they get the data from this one. The new cluster has a new id. "quorate snapshot restore --help" says when --bump-revision is needed, and how to restore every member instead. For that, this command prints the options that select exactly this point.
 
 The state is built in the temporary directory (TMPDIR), which needs room for it. If a needed object is missing or damaged, the command writes nothing, and says what can still be restored.`;
 

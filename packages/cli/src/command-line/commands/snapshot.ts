@@ -26,7 +26,9 @@ const restoreDescription = `Creates the data directory of a member of a new clus
 
 The command reads the configuration as "quorate serve" does: --config-file, variables, and any of its flags after the file.
 
-Restore the same file for every member of the new cluster, with the same --initial-cluster, --initial-cluster-token and --bump-revision, but with a different --name. Then start each member with "quorate serve" and the same options. The new cluster has a new id. It refuses members of the old cluster, and members that were started without the snapshot.
+Restore one member, with the --initial-cluster of the whole cluster. Start it with "quorate serve" and the same options, and then the others, with empty data directories: they get the data from this one. With a cluster secret or --initial-cluster-state auto, they may start in any order. The new cluster has a new id, and refuses members with the data of the old one.
+
+You can also restore the same file for every member, with the same --initial-cluster, --initial-cluster-token and --bump-revision, but with a different --name. Then no member has to fetch the data.
 
 Clients may remember revisions, for example to resume a watch. A revision must never stand for two different states. If the old cluster accepted writes after the snapshot, set --bump-revision to more than the number of those writes. Revisions then continue after them, and a watch that starts at an older revision fails because that revision is compacted.`;
 

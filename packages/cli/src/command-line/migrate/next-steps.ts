@@ -24,7 +24,7 @@ export function describeNextSteps(
   const steps = [
     snapshot === null
       ? `Nothing was created. Without --dry-run, ${options.outputDir} gets a data directory for each member.`
-      : `${options.outputDir} has the snapshot, and a data directory for each member. Copy each to its host.`,
+      : `${options.outputDir} has the snapshot, and a data directory for each member. Copy each to its host.${members.length > 1 ? ' One is enough if its member starts first: the others then join without data.' : ''}`,
     replaces
       ? 'The new members have the URLs of etcd. Stop etcd, and then start them:'
       : 'Start the members:',

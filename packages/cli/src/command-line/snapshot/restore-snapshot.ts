@@ -25,6 +25,9 @@ export type RestoreOptions = SourceOptions & {
   readonly markCompacted?: boolean;
 };
 
+const othersJoin =
+  'Start this member, and then the others as usual, with empty data directories: they get the data from this one.';
+
 /** `quorate snapshot restore` and `quorate backup restore`. The arguments are the source, and other flags of `serve`. */
 export async function restoreSnapshot(
   [name = '', ...flags]: readonly string[],
@@ -60,7 +63,7 @@ export async function restoreSnapshot(
       lines.push(`The revision rose by ${raisedBump}, to stay above those of earlier restores.`);
     if (bumpRevision === 0 && facts.isNewest)
       lines.push('Without --bump-revision, their revisions and fencing tokens are reused.');
-    const rest = `Restore every other member before you start any of them, and select the same point with: ${facts.sameMoment}\n`;
+    const rest = `${othersJoin}\nTo restore another member too, select the same point with: ${facts.sameMoment}\n`;
     await cli.print(options, { ...json, ...facts }, [done, ...lines, isAlone ? '' : rest].join('\n'));
     return;
   }
@@ -69,7 +72,7 @@ export async function restoreSnapshot(
     context.stderr.write(
       `If the old cluster or an earlier restore went beyond revision ${revision}, restore with a larger --bump-revision, or fencing tokens are reused.\n`,
     );
-  const rest = isAlone ? '' : ' Restore the same file for every other member before you start any of them.';
+  const rest = isAlone ? '' : `\n${othersJoin}`;
   const text = `${done}${rest}\n${etcd === undefined ? '' : describeEtcdData(etcd)}`;
   await cli.print(options, { ...json, file: source.name }, text);
 }
