@@ -18,6 +18,8 @@ async function write(cluster: BackedUpCluster, segments: number): Promise<void> 
 test('an idle cluster with sessions uploads nothing and is not late, also with a new leader and after a restart', async () => {
   await using cluster = await BackedUpCluster.begin();
   await cluster.propose(grant);
+  // The first session raises the cluster version, upon which the chain gets the record of its history.
+  await cluster.propose({ $case: 'openSession', openSession: { id: 8n, idleMs: 60_000 } });
   await cluster.clock.advance(200);
   const { create } = cluster.bucket.calls;
   for (let id = 1n; id < 8n; id += 1n)
