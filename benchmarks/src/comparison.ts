@@ -15,7 +15,10 @@ async function buildSystems(run: Run, { backup, against, etcd }: ComparisonOptio
   const quorate = await buildQuorate(run, thisCheckout);
   if (backup !== undefined) {
     return [
-      { ...(await buildQuorate(run, thisCheckout, [`--backup-url=${backup}`])), name: 'quorate, backup' },
+      {
+        ...(await buildQuorate(run, thisCheckout, [`--backup-url=${backup}`, '--start-empty'])),
+        name: 'quorate, backup',
+      },
       quorate,
     ];
   }
