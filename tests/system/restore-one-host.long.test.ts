@@ -79,7 +79,7 @@ test('doctor reports a backup that was not mounted at the first start, until the
   guide.useEndpoint(`127.0.0.1:${base}`);
   const urls = `--listen-client-urls http://127.0.0.1:${base} --listen-peer-urls http://127.0.0.1:${base + 1}`;
   const serve = (flags: string) =>
-    guide.start(`quorate serve ${urls} --backup-url ${pathToFileURL(bucket)} ${flags}`);
+    guide.start(`quorate serve ${urls} --backup-url ${pathToFileURL(bucket).href} ${flags}`);
   {
     await using lost = serve('--data-dir lost');
     await lost.prints(/ready to serve/);

@@ -24,8 +24,12 @@ export async function chooseSnapshot(fileSystem: FileSystem, path: string): Prom
   for (const name of names.filter((each) => /^[^.].*\.snapshot$/.test(each)).sort()) {
     try {
       const file = await openBackupFile(fileSystem, join(path, name));
-      const head = await readFileHead(file).finally(async () => file.close());
-      all.push({ ...head, name, clusterId: file.header.clusterId, index: file.header.description.index });
+      try {
+        const { clusterId, description } = file.header;
+        all.push({ ...(await readFileHead(file)), name, clusterId, index: description.index });
+      } finally {
+        await file.close();
+      }
     } catch (error) {
       if (!(error instanceof StorageError) || error.code !== 'damaged') throw error;
       damaged.set(name, error);

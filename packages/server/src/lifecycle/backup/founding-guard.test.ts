@@ -19,7 +19,7 @@ import { FoundingGuard } from './founding-guard.ts';
 const sealer = createSealer(null);
 
 function configure(hosts: string, ...flags: string[]): ServerConfiguration {
-  const list = [...hosts].map((name) => `${name}=http://127.0.0.1:${2300 + name.charCodeAt(0)}`).join();
+  const list = Array.from(hosts, (name) => `${name}=http://127.0.0.1:${2300 + name.charCodeAt(0)}`).join();
   const own = [`--name=${hosts[0]}`, `--initial-cluster=${list}`, '--backup-url=file:///unused'];
   return parseConfiguration({ flags: [...own, ...flags], environment: {}, readFile: assert.fail })
     .configuration;
