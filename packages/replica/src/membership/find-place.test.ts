@@ -107,3 +107,18 @@ test('a founding member without data joins the restored cluster that lists it', 
   assert.equal(await decide({ b: loading }, { isToldNew }), 'wait');
   assert.equal(await decide({}, { isToldNew }), 'found');
 });
+
+test('a founding member joins a restored cluster whose members have their configuration from a later snapshot', async () => {
+  const restored = {
+    ...running([a, b, c]),
+    clusterId: 8n,
+    started: [b.id, c.id],
+    restoredFrom: [7n],
+    history: history(1n),
+  };
+  const changed = { ...restored, settled: running([successor, b, c]).settled };
+  assert.equal(await decide({ b: restored, c: restored }), 'join');
+  assert.equal(await decide({ b: restored }, { isToldNew: true }), 'join');
+  assert.equal(await decide({ b: changed, c: changed }), 'voter for 4');
+  assert.equal(await decide({ b: restored, c: changed }), 'voter for 1');
+});

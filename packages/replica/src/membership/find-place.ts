@@ -6,6 +6,7 @@ import {
   type LogIndex,
   type MemberAddress,
   type MemberId,
+  toLogIndex,
 } from '@quorate/raft';
 import type { Identity } from '@quorate/storage';
 import { areOfOtherHistories, claimOf, type HistoryClaim } from '../identity/history-claim.ts';
@@ -163,12 +164,14 @@ function placeAmong(seeker: Seeker, asked: readonly Asked[], running: readonly R
  */
 function joinRestored(seeker: Seeker, asked: readonly Asked[], running: readonly Running[]): Place | null {
   const restored = running.find((each) => each.restoredFrom !== undefined);
-  const own = restored?.settled.index === foundingIndex ? findOwn(restored, seeker.peerUrl) : null;
+  const own = restored === undefined ? null : findOwn(restored, seeker.peerUrl);
   if (restored === undefined || own?.address.name !== seeker.name || seeker.former !== null) return null;
   const { id } = own.address;
-  const isKnown = running.some(
-    ({ started, settled }) => started.includes(id) || settled.index > foundingIndex,
-  );
+  // A configuration that comes from a snapshot has the index of that snapshot, so a higher index need not mean a change.
+  const listsFounder = (each: Running): boolean =>
+    findOwn(each, seeker.peerUrl)?.address.id === id &&
+    (id === seeker.founder?.memberId || each.settled.index === foundingIndex);
+  const isKnown = running.some((each) => each.started.includes(id) || !listsFounder(each));
   // A leader of an earlier release would send its log, which lacks the restored state.
   const hasOldRelease = running.some(({ history }) => history === undefined);
   if (isKnown || hasOldRelease || findConflict(restored, running, seeker) !== null) return null;
@@ -188,7 +191,8 @@ function joinRestored(seeker: Seeker, asked: readonly Asked[], running: readonly
   const [sourceId, ...replaces] = restored.restoredFrom ?? [];
   const revisions = running.find((each) => each.restoredRevisions)?.restoredRevisions;
   const origin = sourceId !== undefined && revisions && { origin: { sourceId, ...revisions, replaces } };
-  return { kind: 'join', joined: { ...joinedAs(own, restored, running), ...origin, unpublished: true } };
+  const joined = joinedAs({ ...own, index: toLogIndex(foundingIndex) }, restored, running);
+  return { kind: 'join', joined: { ...joined, ...origin, unpublished: true } };
 }
 
 function joinedAs(own: Found, { clusterId }: Running, running: readonly Running[]): Joined {
