@@ -19,6 +19,13 @@ import type { OwnHistory } from './own-history.ts';
 const peersMax = 64;
 
 /**
+ * A founding member publishes itself only when it has a leader's first entry. The greeting tells an empty directory that its
+ * member has published, but a peer that has just started accepts the connection before it has applied that. So its messages say
+ * it too, by this index. A member that has joined may publish with an empty log, so only unpublished directories heed it.
+ */
+const publishedIndex = 2;
+
+/**
  * Notices that this member's disk was set back, as to a snapshot of its virtual machine. It has forgotten entries and maybe
  * votes (Raft, figure 2: "persistent state"), so it is treated like a member with a damaged log. Each member remembers how far
  * its peers have had the committed entries on their disks, and tells them in its messages.
@@ -42,7 +49,8 @@ export class RollbackGuard implements Feature {
   drops(message: StampedMessage): boolean {
     if (this.#stopping !== null) return true;
     const { from, history, receiverCommit = 0 } = message;
-    if (receiverCommit > this.#driver.core.state.log.lastIndex) {
+    const isMissing = receiverCommit > this.#driver.core.state.log.lastIndex;
+    if (isMissing && (receiverCommit > publishedIndex || this.#isUnpublished)) {
       this.#lose(from, toLogIndex(receiverCommit));
       return true;
     }
@@ -64,9 +72,15 @@ export class RollbackGuard implements Feature {
     await this.#stopping;
   }
 
+  get #isUnpublished(): boolean {
+    return this.#driver.options.data?.directory.identity.unpublished === true;
+  }
+
   #stamp(message: StampedMessage): void {
     const heard = this.#heard.get(message.to);
-    const told = heard?.id === this.#own.claim.id ? heard.durableCommit : 0;
+    const claimed = heard?.id === this.#own.claim.id ? heard.durableCommit : 0;
+    const hasMore = claimed < publishedIndex && this.#driver.store.memberAttributes().has(message.to);
+    const told = hasMore ? publishedIndex : claimed;
     // The commit index in a heartbeat is at most what the receiver has acknowledged.
     const hadIndex = message.type === 'heartbeat-request' ? Math.max(told, message.commit) : told;
     if (hadIndex > impliedIndex(message)) message.receiverCommit = hadIndex;
@@ -76,7 +90,7 @@ export class RollbackGuard implements Feature {
     const { options, core } = this.#driver;
     const directory = options.data?.directory;
     // The directory is new, so the member has run with another one.
-    if (directory?.identity.unpublished === true) return this.#membership.knownBefore(witness);
+    if (this.#isUnpublished) return this.#membership.knownBefore(witness);
     const { memberId } = options;
     const [peerUrl = 'URL'] = core.configuration.addresses.find(({ id }) => id === memberId)?.peerUrls ?? [];
     const name = this.#driver.nameOf(memberId);
