@@ -36,6 +36,11 @@ export class KeptCopies {
     for (const [key, index] of writes) this.#logged.set(key, index);
   }
 
+  /** The process has ended, and its disk had not confirmed the entries after this index. They were no copies yet. */
+  crash(durableIndex: number): void {
+    for (const [key, index] of this.#logged) if (index > durableIndex) this.#logged.delete(key);
+  }
+
   /** The state machine has these writes. It may be behind what it had before, because it is being rebuilt. */
   observe(appliedIndex: number, keys: readonly string[]): void {
     const present = new Set(keys);

@@ -1,5 +1,5 @@
 import { decodeCommand, type Store, thisMember } from '@quorate/kv';
-import { type Entry, type MemberId, membersOf, type RaftCore } from '@quorate/raft';
+import { type Entry, type LoggedConfiguration, type MemberId, membersOf, type RaftCore } from '@quorate/raft';
 import { type Replica, ReplicaError } from '@quorate/replica';
 import { type Identity, StorageError } from '@quorate/storage';
 import { CoreInvariants } from '../checkers/core-invariants.ts';
@@ -13,8 +13,11 @@ import type { Volume } from './volume.ts';
 /** What the judge knows of one volume. */
 type Dossier = {
   readonly copies: KeptCopies;
-  /** The members that have run on it. */
+  /** The members that have run on it, and the last of them. */
   readonly memberIds: Set<MemberId>;
+  memberId: MemberId | null;
+  /** The last committed configuration that one of them knew. */
+  committed: LoggedConfiguration | null;
   /** The members that its log has ever named, and those of them that a later configuration lacks. */
   readonly namedIds: Set<MemberId>;
   readonly removedIds: Set<MemberId>;
@@ -51,10 +54,23 @@ export class SlipJudge implements VolumeWatcher {
     ];
   }
 
-  /** For each host that has had a volume with writes of this history, the one that ran last. */
+  /**
+   * The right volumes of a history. For each host, that is the one with its present member, which may have replaced an earlier
+   * one and have no write yet. Without such a volume, it is the last one that ran with writes of this history.
+   */
   volumesOf(history: string): readonly Volume[] {
-    const volumes = [...this.#dossiers.keys()].filter((volume) => this.#historyOf(volume) === history);
-    return [...new Map(volumes.map((volume) => [volume.founder.host, volume])).values()];
+    const dossiers = [...this.#dossiers];
+    const own = dossiers.filter(([, { copies }]) => copies.history === history);
+    const [latest] = own
+      .flatMap(([, { committed }]) => committed ?? [])
+      .toSorted((one, other) => other.index - one.index);
+    const members = latest === undefined ? [] : membersOf(latest.configuration);
+    const present = dossiers.filter(([{ founder }, { copies, memberId }]) => {
+      // Founding members have the same ids in every history.
+      const isOwn = copies.history === history || memberId !== founder.id;
+      return isOwn && members.some((id) => id === memberId);
+    });
+    return [...new Map([...own, ...present].map(([volume]) => [volume.founder.host, volume])).values()];
   }
 
   /** The volumes on which a member has stopped with this code. */
@@ -67,12 +83,17 @@ export class SlipJudge implements VolumeWatcher {
     this.#dossiers.delete(volume);
     this.#dossiers.set(volume, dossier);
     dossier.memberIds.add(owner.memberId);
+    dossier.memberId = owner.memberId;
     dossier.neighbours = new Set(this.#hosts.flatMap((other) => other.volume ?? []));
     for (const neighbour of dossier.neighbours) this.#dossierOf(neighbour).neighbours.add(volume);
     let observedIndex = 0;
+    let durableIndex = Infinity;
     const observer: RunObserver = {
       coreRestored: (_member, core) => noteMembers(dossier, core),
+      processDied: () => dossier.copies.crash(durableIndex),
       coreStepped: (_member, core, input, { persist, events }) => {
+        ({ durableIndex } = core.state.persistence);
+        dossier.committed = core.committedConfiguration ?? dossier.committed;
         if (events.some(({ type }) => type === 'configuration-changed')) noteMembers(dossier, core);
         const [first] = persist?.entries ?? [];
         if (persist !== null && first !== undefined)
@@ -146,6 +167,8 @@ export class SlipJudge implements VolumeWatcher {
     const dossier = this.#dossiers.get(volume) ?? {
       copies: new KeptCopies(this.#report, volume.name, this.histories),
       memberIds: new Set(),
+      memberId: null,
+      committed: null,
       namedIds: new Set(),
       removedIds: new Set(),
       neighbours: new Set(),
