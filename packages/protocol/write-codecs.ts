@@ -37,6 +37,9 @@ const lateFields: ReadonlySet<string> = new Set([
   'MemberState.plaintextUrls',
 ]);
 
+/** Optional fields that a message has only when they are set, so that it still equals one of an earlier release. */
+const sparseFields: ReadonlySet<string> = new Set(['ResponseHeader.historyId']);
+
 /** Returns the path and the text of each module, with the types, codecs and services of one file. */
 export function writeCodecs({ file: files }: DescriptorSet): readonly (readonly [string, string])[] {
   const modules = new Map<string, string>();
@@ -154,7 +157,10 @@ class FileWriter {
         '  decode(input, length) {',
         '    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);',
         '    const end = reader.enter(length);',
-        `    const message: ${type} = { ${members.map((member) => `${member.property}: ${this.#initial(member)}`).join(', ')} };`,
+        `    const message: ${type} = { ${members
+          .filter((member) => !isSparse(type, member))
+          .map((member) => `${member.property}: ${this.#initial(member)}`)
+          .join(', ')} };`,
         '    while (reader.pos < end) {',
         '      const tag = reader.uint32();',
         '      switch (tag) {',
@@ -168,7 +174,7 @@ class FileWriter {
         '  },',
         `  create(${members.length === 0 ? '' : 'base = {}'}) {`,
         '    return {',
-        ...members.map((member) => `      ${member.property}: ${this.#copy(member)},`),
+        ...members.map((member) => `      ${this.#created(type, member)},`),
         '    };',
         '  },',
         `  fromPartial: (base) => ${type}.create(base),`,
@@ -252,6 +258,13 @@ class FileWriter {
   #initial(member: Member): string {
     if (member.kind === 'repeated') return '[]';
     return member.kind === 'single' ? (this.#kind(member.field).initial ?? 'undefined') : 'undefined';
+  }
+
+  #created(type: string, member: Member): string {
+    const property = `${member.property}: ${this.#copy(member)}`;
+    return isSparse(type, member)
+      ? `...(base.${member.property} !== undefined && { ${property} })`
+      : property;
   }
 
   /** Returns an expression for a member of a new message: its value in `base`, or the default. */
@@ -442,4 +455,8 @@ function tagOf({ number }: FieldDescriptor, { wireType }: Kind): number {
 /** The tag of a packed list, which has all its numbers in one field of bytes. */
 function packedTagOf({ number }: FieldDescriptor): number {
   return number * 8 + 2;
+}
+
+function isSparse(type: string, { property }: Member): boolean {
+  return sparseFields.has(`${type}.${property}`);
 }

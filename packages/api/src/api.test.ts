@@ -122,7 +122,7 @@ function transaction(...operations: Parameters<typeof RequestOp.create>[0][]): T
 }
 
 describe('every response has a header', () => {
-  const expected = { clusterId: 0xc1n, memberId: 0xabcn, raftTerm: 7, historyId: undefined };
+  const expected = { clusterId: 0xc1n, memberId: 0xabcn, raftTerm: 7 };
 
   test('with the revision that the request created or read', async () => {
     const api = new TestApi();

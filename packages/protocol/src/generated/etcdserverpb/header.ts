@@ -30,7 +30,7 @@ export const ResponseHeader: MessageCodec<ResponseHeader> = {
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0, historyId: undefined };
+    const message: ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -62,7 +62,7 @@ export const ResponseHeader: MessageCodec<ResponseHeader> = {
       memberId: ifPresent(base.memberId, BigInt) ?? 0n,
       revision: base.revision ?? 0,
       raftTerm: base.raftTerm ?? 0,
-      historyId: ifPresent(base.historyId, BigInt),
+      ...(base.historyId !== undefined && { historyId: ifPresent(base.historyId, BigInt) }),
     };
   },
   fromPartial: (base) => ResponseHeader.create(base),
