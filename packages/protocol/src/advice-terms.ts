@@ -21,7 +21,7 @@ export type Term =
       /** The flags of the member that a restore needs. */
       readonly member: Readonly<Record<string, string>>;
     }
-  | { readonly kind: 'rejoin' | 'list-members' | 'correct-members' | 'restore' | 'free-port' };
+  | { readonly kind: 'rejoin' | 'list-members' | 'correct-members' | 'restore' | 'recover' | 'free-port' };
 
 /** The words of the command, which messages and the log have unless the library puts its own. */
 export function commandWords(term: Term): string {
@@ -64,6 +64,8 @@ export function commandWords(term: Term): string {
       return 'correct it, or leave it out';
     case 'restore':
       return 'quorate snapshot restore';
+    case 'recover':
+      return 'run "quorate recover --force-new-cluster" on it';
     case 'free-port':
       return 'stop it, or choose another port';
   }

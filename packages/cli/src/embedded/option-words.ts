@@ -142,6 +142,8 @@ export class OptionWords {
         return 'correct it';
       case 'restore':
         return 'restoreMember';
+      case 'recover':
+        return 'run "npx quorate recover --force-new-cluster" on it';
       case 'free-port':
         return `stop it, or choose another port. ${sharing}`;
     }

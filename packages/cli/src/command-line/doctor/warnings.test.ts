@@ -50,11 +50,13 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'server/src/lifecycle/backup/founding-guard.ts': ['backup', 'backup'],
   'server/src/lifecycle/joining/replace-member.ts': [down, event],
   'server/src/lifecycle/repairing-server.ts': [down, down, down],
+  'server/src/network/listen/descriptor-reserve.ts': [recurs],
   'server/src/network/listen/refusal-log.ts': [recurs],
   'server/src/network/peer/peer-channel.ts': ['peers', 'peers', 'peers'],
   'server/src/network/peer/tcp-peer-transport.ts': [recurs, 'peers'],
   'server/src/network/tls/current-credentials.ts': ['certificate'],
   'server/src/observability/audit-log.ts': [down, event],
+  'server/src/platform/guarded-file-system.ts': [down],
   'server/src/server.ts': ['log'],
 };
 
