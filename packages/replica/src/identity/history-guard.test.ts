@@ -98,3 +98,19 @@ test('a recovered member keeps its whole log, and a restored one gives up the en
     assert.equal((await cluster.open(cluster.ids[0])).status().firstIndex, firstIndex);
   }
 });
+
+test('a candidate that lacks the id passes on its term, and gets no vote even with a log that looks later', async () => {
+  await using cluster = await bootstrap(100, 1, { raft: { preVote: false, checkQuorum: false } });
+  const [from, to, other] = cluster.ids;
+  for (const id of [from, other]) cluster.disconnect(id);
+  const core = cluster.coreOf(to);
+  const history = { id: 0n, index: 0, isCommitted: false, durableCommit: 1 };
+  const campaign = async (term: number, lastTerm: number) => {
+    const request = { type: 'vote-request', lastIndex: 2, leadershipTransfer: true };
+    cluster.eventsOf(to).receive({ ...request, from, to, term, lastTerm, history });
+    await cluster.clock.settle();
+    return [core.term, core.state.vote];
+  };
+  assert.deepEqual(await campaign(50, 1), [50, null]);
+  assert.deepEqual(await campaign(60, 55), [50, null]);
+});

@@ -6,6 +6,7 @@ import {
   type Message,
   type MonotonicMs,
   type Output,
+  type RaftCore,
   toLogIndex,
 } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
@@ -18,16 +19,6 @@ import type { OwnHistory } from './own-history.ts';
 
 /** For so many election timeouts, a member that has met another history waits for its first leader. */
 const leaderlessTimeouts = 5;
-
-/** The messages by which the sender could come to decide what the receiver's log has. */
-const claimsToLead: ReadonlySet<Message['type']> = new Set([
-  'pre-vote-request',
-  'vote-request',
-  'append-request',
-  'heartbeat-request',
-  'snapshot-request',
-  'timeout-now',
-]);
 
 /**
  * Keeps the messages of other histories from the core, and stops a member that is left without peers of its own history.
@@ -75,9 +66,8 @@ export class HistoryGuard implements Feature {
       return true;
     }
     // The sender lacks a committed entry, so in this history it cannot be elected, or was deposed (Raft, section 5.4.1).
-    if (!own.isCommitted || !claimsToLead.has(message.type)) return false;
-    const leadsNow = message.type === 'heartbeat-request' && message.term >= core.term;
-    if (leadsNow && core.commit >= own.index) this.#suspect(from);
+    if (!own.isCommitted || !couldLead(message, core)) return false;
+    if (message.type === 'heartbeat-request' && core.commit >= own.index) this.#suspect(from);
     return true;
   }
 
@@ -173,3 +163,24 @@ export class HistoryGuard implements Feature {
 function standingOf(peer: MemberId): string {
   return `history-${peer.toString(16)}`;
 }
+
+/**
+ * Whether the core could vote for the sender, or follow it. Other messages must reach the core, which refuses them itself: without
+ * their terms and its answers, a candidate that is behind could stay ahead in terms and prevent every election.
+ */
+function couldLead(message: Message, core: RaftCore): boolean {
+  const { type, term } = message;
+  if (type === 'pre-vote-request' || type === 'vote-request') {
+    const { lastIndex } = core.state.log;
+    const lastTerm = core.termAt(lastIndex) ?? 0;
+    return message.lastTerm > lastTerm || (message.lastTerm === lastTerm && message.lastIndex >= lastIndex);
+  }
+  return leaderMessages.has(type) && term >= core.term;
+}
+
+const leaderMessages: ReadonlySet<Message['type']> = new Set([
+  'append-request',
+  'heartbeat-request',
+  'snapshot-request',
+  'timeout-now',
+]);
