@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { PutRequest } from '@quorate/protocol';
 import { MemoryFileSystem } from '@quorate/storage/testing';
 import { ReplicaCluster, type ReplicaClusterOptions } from '../testing/replica-cluster.ts';
+import { historyTalkOf } from './history-talk.ts';
 
 const callOf = ({ clock }: ReplicaCluster) => ({ deadlineMs: clock.monotonicMs() + 5_000 });
 
@@ -113,4 +114,22 @@ test('a candidate that lacks the id passes on its term, and gets no vote even wi
   };
   assert.deepEqual(await campaign(50, 1), [50, null]);
   assert.deepEqual(await campaign(60, 55), [50, null]);
+});
+
+test('a peer that connects again with the right data no longer counts against a member', async () => {
+  await using cluster = await bootstrap(100, 1);
+  const [own, one, other] = cluster.ids;
+  cluster.disconnect(own);
+  const events = cluster.eventsOf(own);
+  const failures: Error[] = [];
+  void cluster.member(1).failed.then((failure) => failures.push(failure));
+  historyTalkOf(events).met(one, 'other data');
+  events.connected(one);
+  await cluster.clock.settle();
+  historyTalkOf(events).met(other, 'other data');
+  await cluster.clock.advance(1_000);
+  assert.deepEqual(failures, []);
+  historyTalkOf(events).met(one, 'other data');
+  await cluster.clock.until(() => failures.length > 0);
+  assert.equal(failures[0].code, 'other-history');
 });
