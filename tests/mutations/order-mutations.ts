@@ -1,6 +1,6 @@
 import { type Mutation, simulate, tests } from './mutation.ts';
 
-const unit = tests('packages/client/src/calls/write-order.test.ts');
+const unit = tests('packages/client/src/sessions/write-order.test.ts');
 const reserved = tests('packages/adapters/src/reservation.test.ts');
 const bursts = simulate(40, '--counters');
 
@@ -11,7 +11,7 @@ export const orderMutations: readonly Mutation[] = [
     fault: 'a transaction is sent right behind a put to its key, and overtakes it',
     edits: [
       {
-        file: 'packages/client/src/calls/write-order.ts',
+        file: 'packages/client/src/sessions/write-order.ts',
         find: 'if (ticket.lane === null || earlier.lane !== ticket.lane) return false;',
         replace: '',
       },
@@ -23,7 +23,7 @@ export const orderMutations: readonly Mutation[] = [
     fault: 'the deletion of a range has no order with the writes to its keys',
     edits: [
       {
-        file: 'packages/client/src/calls/write-order.ts',
+        file: 'packages/client/src/sessions/write-order.ts',
         find: 'if (ticket.barrier !== null) return false;',
         replace: '',
       },

@@ -2,7 +2,7 @@ export type { Alarm, AlarmName } from './administration/alarm.ts';
 export type { Authentication } from './administration/authentication.ts';
 export type { Bytes } from './bytes.ts';
 export type { CallOptions } from './calls/call-options.ts';
-export type { QuorateClientOptions } from './calls/client-options.ts';
+export type { QuorateClientOptions } from './client-options.ts';
 export {
   type ConnectResult,
   type Connection,
@@ -37,7 +37,7 @@ export type { JobRules } from './jobs/job-definition.ts';
 export type { RunRecord, RunState } from './jobs/job-records.ts';
 export type { Jobs, JobStatus } from './jobs/jobs.ts';
 export { KeyValue, type KeyValueJson } from './keys/key-value.ts';
-export type { UserOptions } from './calls/login.ts';
+export type { UserOptions } from './sessions/login.ts';
 export type { Leader, Leadership } from './coordination/election.ts';
 export type { Lease, LeaseOptions, LeaseStatus } from './keys/lease.ts';
 export type { Lock, TryLockOptions } from './coordination/lock.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { compare, exists, missing } from './keys/compare.ts';
-import type { QuorateClientOptions } from './calls/client-options.ts';
+import type { QuorateClientOptions } from './client-options.ts';
 import { operation } from './keys/operation.ts';
 import { QuorateClient } from './quorate-client.ts';
 import { FakeMember } from './testing/fake-member.ts';

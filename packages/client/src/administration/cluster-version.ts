@@ -1,7 +1,7 @@
 import { diagnosticsService, type GetVersionsResponse } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import type { Route } from '../calls/endpoint-set.ts';
+import type { Route } from '../endpoints/endpoint-set.ts';
 import { QuorateError } from '../quorate-error.ts';
 
 /** The cluster version, and what the members understand. docs/operating/upgrades.md lists the versions with their releases. */

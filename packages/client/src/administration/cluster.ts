@@ -9,8 +9,8 @@ import {
 } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import type { Route } from '../calls/endpoint-set.ts';
-import type { UnaryMethod } from '../calls/prepared-call.ts';
+import type { Route } from '../endpoints/endpoint-set.ts';
+import type { UnaryMethod } from '../transport/ask-once.ts';
 import { QuorateError } from '../quorate-error.ts';
 
 /** An entry in the cluster's list of members. */

@@ -1,7 +1,7 @@
 import { maintenanceService } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import type { Route } from '../calls/endpoint-set.ts';
+import type { Route } from '../endpoints/endpoint-set.ts';
 import { natural } from '../keys/read-options.ts';
 
 /** A checksum of a member's history. Quorate and etcd compute different numbers for the same history. */

@@ -1,6 +1,6 @@
 import { maintenanceService } from '@quorate/protocol/internal';
-import type { Route } from '../calls/endpoint-set.ts';
-import { loginsMax } from '../calls/login.ts';
+import type { Route } from '../endpoints/endpoint-set.ts';
+import { loginsMax } from '../sessions/login.ts';
 import { decodeAnswer } from '../calls/prepared-call.ts';
 import type { Sender } from '../calls/sender.ts';
 import { openStream, streamFailed } from '../calls/streams.ts';

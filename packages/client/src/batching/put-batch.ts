@@ -7,11 +7,12 @@ import {
   PutRequest,
   type PutResponse,
 } from '@quorate/protocol/internal';
-import type { WriteId } from '../calls/client-session.ts';
-import { attemptTimeoutMs, PreparedCall, type Sendable, type TimeLimit } from '../calls/prepared-call.ts';
-import type { Route } from '../calls/endpoint-set.ts';
-import type { WriteOrder } from '../calls/write-order.ts';
-import type { WriteTicket } from '../calls/write-ticket.ts';
+import type { WriteId } from '../sessions/client-session.ts';
+import { attemptTimeoutMs, PreparedCall, type TimeLimit } from '../calls/prepared-call.ts';
+import type { Sendable } from '../endpoints/sendable.ts';
+import type { Route } from '../endpoints/endpoint-set.ts';
+import type { WriteOrder } from '../sessions/write-order.ts';
+import type { WriteTicket } from '../sessions/write-ticket.ts';
 import type { PutResult } from '../keys/operation.ts';
 import { answerMarginMs } from '../transport/answer-margin.ts';
 import type { UnaryAttempt } from '../transport/connection.ts';

@@ -6,7 +6,7 @@ import {
   type RecordResponse,
 } from '@quorate/protocol/internal';
 import type { Caller } from '../calls/caller.ts';
-import type { ClientSession, WriteId } from '../calls/client-session.ts';
+import type { ClientSession, WriteId } from '../sessions/client-session.ts';
 import type { PreparedCall } from '../calls/prepared-call.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { operationsMax, requestsMaxBytes } from '../transport/operation-message.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { Caller } from '../calls/caller.ts';
-import { toSettings } from '../calls/client-options.ts';
+import { toSettings } from '../client-options.ts';
 import { systemClock } from '../clock.ts';
 import { ScriptedVoters } from '../testing/scripted-voters.ts';
 import { VoterTracker } from './voter-tracker.ts';

@@ -1,8 +1,8 @@
 import { fastWritesService } from '@quorate/protocol/internal';
 import type { Caller } from '../calls/caller.ts';
-import type { Settings } from '../calls/client-options.ts';
-import type { EndpointSet, Route } from '../calls/endpoint-set.ts';
-import { askOnce } from '../calls/prepared-call.ts';
+import type { Settings } from '../client-options.ts';
+import type { EndpointSet, Route } from '../endpoints/endpoint-set.ts';
+import { askOnce } from '../transport/ask-once.ts';
 import type { Connection } from '../transport/connection.ts';
 import { parseEndpoint } from '../transport/endpoint.ts';
 import { Patience } from './patience.ts';

@@ -1,10 +1,10 @@
 import { authService } from '@quorate/protocol/internal';
 import { QuorateError } from '../quorate-error.ts';
-import type { CallFailure } from './call-failure.ts';
-import { loginsMax } from './login.ts';
+import type { CallFailure } from '../transport/call-failure.ts';
+import { loginsMax } from '../sessions/login.ts';
 import { PreparedCall, timeLimitOf } from './prepared-call.ts';
 import { RetryPolicy } from './retry-policy.ts';
-import type { Route } from './route.ts';
+import type { Route } from '../endpoints/route.ts';
 import type { Sender } from './sender.ts';
 
 /** Six logins, the last of whose tokens is tried more often than a cluster has members. */

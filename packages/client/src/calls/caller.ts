@@ -2,15 +2,16 @@ import { clusterService, type Member } from '@quorate/protocol/internal';
 import { cancelled, QuorateError, rejected } from '../quorate-error.ts';
 import { CallLimiter } from './call-limiter.ts';
 import type { CallOptions } from './call-options.ts';
-import type { Settings } from './client-options.ts';
+import type { Settings } from '../client-options.ts';
 import { ClientSessions } from './client-sessions.ts';
-import type { MemberLister } from './discovery.ts';
+import type { MemberLister } from '../endpoints/discovery.ts';
 import { FullDatabase } from './full-database.ts';
-import { PreparedCall, timeLimitOf, type UnaryCall, type UnaryMethod } from './prepared-call.ts';
+import { PreparedCall, timeLimitOf, type UnaryCall } from './prepared-call.ts';
+import type { UnaryMethod } from '../transport/ask-once.ts';
 import { attemptWithLogin, tryUntilDone } from './retries.ts';
 import { type EndedAttempt, Sender } from './sender.ts';
-import type { WriteTicket } from './write-ticket.ts';
-import { writtenKeysOf } from './written-keys.ts';
+import type { WriteTicket } from '../sessions/write-ticket.ts';
+import { writtenKeysOf } from '../sessions/written-keys.ts';
 
 /** Writes that wait for the end of the turn, to travel together. */
 export type HeldWrites = { sendIndividually(): void };

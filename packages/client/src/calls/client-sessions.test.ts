@@ -9,8 +9,8 @@ import type { Fault } from '../testing/fake-member.ts';
 import { SharedApi } from '../testing/shared-api.ts';
 import { startClient } from '../testing/start-client.ts';
 import { Caller } from './caller.ts';
-import { toSettings } from './client-options.ts';
-import { ClientSession } from './client-session.ts';
+import { toSettings } from '../client-options.ts';
+import { ClientSession } from '../sessions/client-session.ts';
 
 const answerLost: Fault = { kind: 'disconnect', when: 'after' };
 const noLeader: Fault = { kind: 'status', code: 14, details: 'etcdserver: no leader', outcome: 'none' };

@@ -1,7 +1,8 @@
 import { sessionsService } from '@quorate/protocol/internal';
 import { QuorateError } from '../quorate-error.ts';
-import { ClientSession, type WriteId } from './client-session.ts';
-import { askOnce, PreparedCall } from './prepared-call.ts';
+import { ClientSession, type WriteId } from '../sessions/client-session.ts';
+import { askOnce } from '../transport/ask-once.ts';
+import { PreparedCall } from './prepared-call.ts';
 import { type SessionRenewer, tryUntilDone } from './retries.ts';
 import type { Sender } from './sender.ts';
 

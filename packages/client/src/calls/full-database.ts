@@ -1,6 +1,6 @@
 import { browseService, describeUsage } from '@quorate/protocol/internal';
 import { QuorateError } from '../quorate-error.ts';
-import type { Settings } from './client-options.ts';
+import type { Settings } from '../client-options.ts';
 import { PreparedCall, timeLimitOf } from './prepared-call.ts';
 import { tryUntilDone } from './retries.ts';
 import type { Sender } from './sender.ts';

@@ -1,5 +1,5 @@
 import { NetworkConnection } from '../transport/network-connection.ts';
-import { type QuorateClientOptions, toSettings } from './client-options.ts';
+import { type QuorateClientOptions, toSettings } from '../client-options.ts';
 
 /**
  * What a client with these options does without the option `connect`, for a `connect` that handles only some endpoints

@@ -9,24 +9,19 @@ import {
   WireError,
 } from '@quorate/protocol/internal';
 import { answerMarginMs } from '../transport/answer-margin.ts';
-import type { CallKind } from './call-failure.ts';
+import type { CallKind } from '../transport/call-failure.ts';
 import type { CallOptions } from './call-options.ts';
-import { integer, type Settings } from './client-options.ts';
-import type { WriteId } from './client-session.ts';
-import { noHistory } from './cluster-guard.ts';
-import type { Connection, UnaryAnswer, UnaryAttempt } from '../transport/connection.ts';
-import type { Route } from './endpoint-set.ts';
+import { integer, type Settings } from '../client-options.ts';
+import type { WriteId } from '../sessions/client-session.ts';
+import { noHistory } from '../endpoints/cluster-guard.ts';
+import type { UnaryMethod } from '../transport/ask-once.ts';
+import type { UnaryAnswer, UnaryAttempt } from '../transport/connection.ts';
+import type { Sendable } from '../endpoints/sendable.ts';
+import type { Route } from '../endpoints/endpoint-set.ts';
 import { operationMethodOf } from '../transport/operation-stream.ts';
 import { type Outcome, QuorateError } from '../quorate-error.ts';
-import type { WriteOrder } from './write-order.ts';
-import type { WriteTicket } from './write-ticket.ts';
-
-/** A method of the API with one request and one response. */
-export type UnaryMethod<Request, Response> = {
-  readonly path: string;
-  readonly request: Codec<Request>;
-  readonly response: Codec<Response>;
-};
+import type { WriteOrder } from '../sessions/write-order.ts';
+import type { WriteTicket } from '../sessions/write-ticket.ts';
 
 export type UnaryCall<Request, Response> = {
   readonly method: UnaryMethod<Request, Response>;
@@ -35,24 +30,6 @@ export type UnaryCall<Request, Response> = {
   /** `leader`: the leader if it is known, else any member. `any`: the members in turn. Otherwise only this endpoint. */
   readonly to: 'leader' | 'any' | Route;
 };
-
-/** A request that can be sent to any endpoint, and more than once: a call, or a batch of puts. */
-export interface Sendable {
-  readonly path: string;
-  readonly kind: CallKind;
-  readonly to: 'leader' | 'any' | Route;
-  readonly deadlineMs: number;
-  /** No further attempt begins if less time than this is left. */
-  readonly retryMinMs: number;
-  readonly signal: AbortSignal | undefined;
-  /** Whether it travels on the stream of operations, if the server has one. */
-  readonly isOperation: boolean;
-  /** The next attempt, if there are so many endpoints. */
-  attempt(nowMs: number, endpoints: number): UnaryAttempt;
-  /** Whether it would overtake no earlier write if it were sent there now. */
-  maySend(order: WriteOrder, route: Route): boolean;
-  noteSent(order: WriteOrder, route: Route): void;
-}
 
 /** When a call ends, by the client's clock, and how much time it had at first. */
 export type TimeLimit = { readonly deadlineMs: number; readonly timeoutMs: number };
@@ -239,24 +216,5 @@ class Attempt implements UnaryAttempt {
     this.session = call.writeId?.stamp() ?? null;
     this.operation = operation;
     this.isForAnyCluster = call.isForAnyCluster;
-  }
-}
-
-/** Sends a request of the client's own, which it can do without. Resolves to null if that fails, for whatever reason. */
-export async function askOnce<Request, Response>(
-  connection: Connection,
-  method: UnaryMethod<Request, Response>,
-  request: Request,
-  timeoutMs: number,
-): Promise<Response | null> {
-  const body = method.request.encode(request).finish();
-  const attempt = { path: method.path, body, timeoutMs, signal: undefined, session: null, operation: null };
-  const result = await connection.unary(attempt);
-  try {
-    return result.ok ? method.response.decode(result.body) : null;
-  } catch (error) {
-    // Ordinary calls to this endpoint report a malformed answer.
-    if (error instanceof WireError) return null;
-    throw error;
   }
 }

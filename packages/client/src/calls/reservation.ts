@@ -2,7 +2,7 @@ import { type Bytes, toBytes } from '../bytes.ts';
 import type { CallOptions } from './call-options.ts';
 import { timeLimitOf } from './prepared-call.ts';
 import type { Sender } from './sender.ts';
-import type { WriteTicket } from './write-ticket.ts';
+import type { WriteTicket } from '../sessions/write-ticket.ts';
 
 /** Keys, and ranges without their end. */
 export type ReservedKeys = readonly (Bytes | { readonly key: Uint8Array; readonly rangeEnd: Uint8Array })[];

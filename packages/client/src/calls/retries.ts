@@ -5,7 +5,7 @@ import {
   versionsService,
 } from '@quorate/protocol/internal';
 import { keepsToken, logIn, mayLogInAgain, refusalsMax } from './authenticator.ts';
-import { noRoutes, type Route } from './endpoint-set.ts';
+import { noRoutes, type Route } from '../endpoints/endpoint-set.ts';
 import type { PreparedCall } from './prepared-call.ts';
 import { RetryPolicy } from './retry-policy.ts';
 import type { EndedAttempt, Sender } from './sender.ts';

@@ -1,9 +1,9 @@
 import { grpcStatus } from '@quorate/grpc/client';
 import { backoffDelayMs } from '../backoff.ts';
 import { QuorateError } from '../quorate-error.ts';
-import { type CallFailure, refusesAllAttempts } from './call-failure.ts';
-import type { Settings } from './client-options.ts';
-import { type EndpointSet, noRoutes, type Route } from './endpoint-set.ts';
+import { type CallFailure, refusesAllAttempts } from '../transport/call-failure.ts';
+import type { Settings } from '../client-options.ts';
+import { type EndpointSet, noRoutes, type Route } from '../endpoints/endpoint-set.ts';
 import type { PreparedCall } from './prepared-call.ts';
 
 /**

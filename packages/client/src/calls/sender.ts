@@ -1,21 +1,22 @@
 import { grpcStatus } from '@quorate/grpc/client';
 import { QuorateError, rejected } from '../quorate-error.ts';
 import type { UnaryAnswer, UnaryResult } from '../transport/connection.ts';
-import { type CallFailure, type CallKind, judgeFailure } from './call-failure.ts';
-import type { Settings } from './client-options.ts';
-import { ClusterGuard } from './cluster-guard.ts';
-import { Discovery, type MemberLister } from './discovery.ts';
-import { EndpointSet, noRoutes, type Route } from './endpoint-set.ts';
-import { promptMethods } from './hedged-methods.ts';
-import { Hedger, type LegSender } from './hedger.ts';
-import { LeaderTracker } from './leader-tracker.ts';
-import { Pauses } from './pauses.ts';
-import { PreparedCall, type Sendable } from './prepared-call.ts';
-import { Delivery, type Race } from './race.ts';
-import { RouteRepair } from './route-repair.ts';
+import { type CallFailure, type CallKind, judgeFailure } from '../transport/call-failure.ts';
+import type { Settings } from '../client-options.ts';
+import { ClusterGuard } from '../endpoints/cluster-guard.ts';
+import { Discovery, type MemberLister } from '../endpoints/discovery.ts';
+import { EndpointSet, noRoutes, type Route } from '../endpoints/endpoint-set.ts';
+import { promptMethods } from '../endpoints/hedged-methods.ts';
+import { Hedger, type LegSender } from '../endpoints/hedger.ts';
+import { LeaderTracker } from '../endpoints/leader-tracker.ts';
+import { Pauses } from '../endpoints/pauses.ts';
+import { PreparedCall } from './prepared-call.ts';
+import type { Sendable } from '../endpoints/sendable.ts';
+import { Delivery, type Race } from '../endpoints/race.ts';
+import { RouteRepair } from '../endpoints/route-repair.ts';
 import { type TransportFailure, unsent } from '../transport/transport-failure.ts';
-import { WriteOrder } from './write-order.ts';
-import type { WriteTicket } from './write-ticket.ts';
+import { WriteOrder } from '../sessions/write-order.ts';
+import type { WriteTicket } from '../sessions/write-ticket.ts';
 
 /** How an attempt at an endpoint has ended, and the token that it had. */
 export type EndedAttempt = { readonly route: Route; readonly token: string | null } & (
@@ -75,7 +76,8 @@ export class Sender implements LegSender {
     if (route.isRetired) route = this.pick(call.to, tried);
     while (call.ticket !== null && !call.maySend(order, route)) {
       const { ticket } = call;
-      const followed = order.before(ticket)?.route ?? route;
+      const earlier = order.before(ticket)?.route;
+      const followed = this.endpoints.routes.find((each) => each === earlier) ?? route;
       // A round of retries that came back to an endpoint would never reach its pause.
       if (!tried.has(followed) && order.maySend(ticket, followed)) {
         route = followed;

@@ -2,8 +2,8 @@ import { grpcStatus } from '@quorate/grpc/client';
 import type { MessageStream } from '../transport/connection.ts';
 import type { TransportFailure } from '../transport/transport-failure.ts';
 import { keepsToken, logIn, mayLogInAgain } from './authenticator.ts';
-import type { CallFailure } from './call-failure.ts';
-import type { Route } from './endpoint-set.ts';
+import type { CallFailure } from '../transport/call-failure.ts';
+import type { Route } from '../endpoints/endpoint-set.ts';
 import type { Sender } from './sender.ts';
 
 /** A stream to an endpoint, with the token of its user, or the reason why it could not be opened. */

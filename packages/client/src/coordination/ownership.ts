@@ -1,7 +1,7 @@
 import { type Bytes, toBytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { integer } from '../calls/client-options.ts';
+import { integer } from '../client-options.ts';
 import type { Clock } from '../clock.ts';
 import { compare, type Comparison, missing } from '../keys/compare.ts';
 import type { KeyRange } from '../keys/key-range.ts';

@@ -1,4 +1,4 @@
-import { integer } from '../calls/client-options.ts';
+import { integer } from '../client-options.ts';
 import { DueTimes } from './due-times.ts';
 import { QuorateError } from '../quorate-error.ts';
 

@@ -1,7 +1,7 @@
 import type { Caller } from '../calls/caller.ts';
 import { decodeText } from '../bytes.ts';
 import { afterPrefix, nextKey } from '../keys/key-range.ts';
-import { integer } from '../calls/client-options.ts';
+import { integer } from '../client-options.ts';
 import { defineJob, type JobDefinition, nextDueMs } from './job-definition.ts';
 import { JobRecords, jobsPrefix, type RunRecord } from './job-records.ts';
 import { noOptions, OptionNames } from '../options/option-names.ts';

@@ -1,5 +1,5 @@
 import type { Caller } from '../calls/caller.ts';
-import { integer } from '../calls/client-options.ts';
+import { integer } from '../client-options.ts';
 import type { Comparison } from '../keys/compare.ts';
 import {
   type JobDefinition,

@@ -2,7 +2,7 @@ import { type LeaseKeepAliveResponse, leaseService } from '@quorate/protocol/int
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Clock } from '../clock.ts';
-import { integer } from '../calls/client-options.ts';
+import { integer } from '../client-options.ts';
 import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 
 export type LeaseOptions = {

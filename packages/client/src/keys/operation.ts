@@ -11,7 +11,7 @@ import {
 } from '@quorate/protocol/internal';
 import { type Bytes, toBytes } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
-import { integer } from '../calls/client-options.ts';
+import { integer } from '../client-options.ts';
 import type { Comparison } from './compare.ts';
 import { checkRangeCall, insteadOfPrefix, type KeyRange, toWireRange } from './key-range.ts';
 import { KeyValue } from './key-value.ts';

@@ -29,7 +29,7 @@ import {
   sessionsService,
   watchService,
 } from '@quorate/protocol';
-import { probeRequest } from '../calls/probe.ts';
+import { probeRequest } from '../endpoints/probe.ts';
 import { FakeWatch } from './fake-watch.ts';
 import { incomingCall, SharedApi } from './shared-api.ts';
 

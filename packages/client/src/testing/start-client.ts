@@ -1,5 +1,5 @@
 import type { TestContext } from 'node:test';
-import type { QuorateClientOptions } from '../calls/client-options.ts';
+import type { QuorateClientOptions } from '../client-options.ts';
 import { networkConnector } from '../calls/network-connector.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { FakeCluster } from './fake-cluster.ts';

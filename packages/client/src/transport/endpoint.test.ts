@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { toSettings } from '../calls/client-options.ts';
+import { toSettings } from '../client-options.ts';
 import { parseEndpoint, parseEndpoints } from './endpoint.ts';
 
 test('parses endpoints with and without a scheme, with host names and IP addresses', () => {

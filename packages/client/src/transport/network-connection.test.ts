@@ -10,7 +10,7 @@ import {
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import test, { type TestContext } from 'node:test';
 import { OperationMethod } from '@quorate/protocol';
-import { type Settings, toSettings } from '../calls/client-options.ts';
+import { type Settings, toSettings } from '../client-options.ts';
 import type { UnaryResult } from './connection.ts';
 import { renewalPath } from './first-answer.ts';
 import { NetworkConnection } from './network-connection.ts';

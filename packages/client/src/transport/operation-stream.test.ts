@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
 import { kvService, OperationBatch, OperationMethod, PutRequest, ResultBatch } from '@quorate/protocol';
-import { judgeFailure } from '../calls/call-failure.ts';
+import { judgeFailure } from './call-failure.ts';
 import { systemClock } from '../clock.ts';
 import { failedStream, type MessageStream } from './connection.ts';
 import { OperationStream, streamRetryMs } from './operation-stream.ts';

@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import type { Bytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { integer } from '../calls/client-options.ts';
+import { integer } from '../client-options.ts';
 import { isLockAmongValues } from '../coordination/candidates.ts';
 import { type KeyRange, toWireRange } from '../keys/key-range.ts';
 import { KeyValue } from '../keys/key-value.ts';

@@ -1,6 +1,6 @@
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { integer } from '../calls/client-options.ts';
+import { integer } from '../client-options.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { defer } from '../clock.ts';
 import { LinkedSignal } from '../linked-signal.ts';

@@ -2,7 +2,7 @@ import { backoffDelayMs } from '../backoff.ts';
 import type { Bytes } from '../bytes.ts';
 import { type CallOptions, callNames, callOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { integer } from '../calls/client-options.ts';
+import { integer } from '../client-options.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { isLockAmongValues } from '../coordination/candidates.ts';
 import { compare, missing } from '../keys/compare.ts';

@@ -1,4 +1,4 @@
-import type { EndpointSet } from '../../calls/endpoint-set.ts';
+import type { EndpointSet } from '../../endpoints/endpoint-set.ts';
 import type { Clock } from '../../clock.ts';
 import type { WatchStream } from './watch-stream.ts';
 

@@ -1,10 +1,10 @@
 import { grpcStatus } from '@quorate/grpc/client';
 import { watchService } from '@quorate/protocol/internal';
 import { refusalsMax } from '../../calls/authenticator.ts';
-import { type CallFailure, isStreamLimit } from '../../calls/call-failure.ts';
+import { type CallFailure, isStreamLimit } from '../../transport/call-failure.ts';
 import type { Caller } from '../../calls/caller.ts';
-import type { Route } from '../../calls/endpoint-set.ts';
-import { loginsMax } from '../../calls/login.ts';
+import type { Route } from '../../endpoints/endpoint-set.ts';
+import { loginsMax } from '../../sessions/login.ts';
 import { type OpenedStream, openStream, streamFailed } from '../../calls/streams.ts';
 import { QuorateError, type QuorateErrorCode } from '../../quorate-error.ts';
 import type { TransportFailure } from '../../transport/transport-failure.ts';

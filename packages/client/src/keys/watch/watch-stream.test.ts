@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { WatchCreateRequest, WatchRequest, WatchResponse } from '@quorate/protocol';
 import { Caller } from '../../calls/caller.ts';
-import { toSettings } from '../../calls/client-options.ts';
+import { toSettings } from '../../client-options.ts';
 import { toPut } from '../../testing/fake-watch.ts';
 import { failedStream, type MessageStream } from '../../transport/connection.ts';
 import { unsent } from '../../transport/transport-failure.ts';

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { WatchRequest, WatchResponse } from '@quorate/protocol/internal';
 import type { Caller } from '../../calls/caller.ts';
-import { noHistory } from '../../calls/cluster-guard.ts';
+import { noHistory } from '../../endpoints/cluster-guard.ts';
 import { decodeAnswer } from '../../calls/prepared-call.ts';
 import type { OpenedStream } from '../../calls/streams.ts';
 import type { MessageStream } from '../../transport/connection.ts';

@@ -1,8 +1,8 @@
 import { maintenanceService, type ResponseHeader, type StatusResponse } from '@quorate/protocol/internal';
-import type { Settings } from './client-options.ts';
+import type { Settings } from '../client-options.ts';
 import { areDifferent, noHistory } from './cluster-guard.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
-import { askOnce } from './prepared-call.ts';
+import { askOnce } from '../transport/ask-once.ts';
 
 /** The shortest interval between two searches, and the time limit of one status request. */
 const searchIntervalMs = 1_000;

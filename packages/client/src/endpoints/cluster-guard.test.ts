@@ -8,7 +8,7 @@ import { warningsOf } from '../testing/warnings.ts';
 import { parseEndpoint } from '../transport/endpoint.ts';
 import { otherCluster, toFailure } from '../transport/transport-failure.ts';
 import { ClusterGuard, noHistory } from './cluster-guard.ts';
-import { Login } from './login.ts';
+import { Login } from '../sessions/login.ts';
 
 const known = parseEndpoint('127.0.0.1:1');
 const other = parseEndpoint('127.0.0.1:2');

@@ -1,6 +1,6 @@
 import type { UnaryResult } from '../transport/connection.ts';
 import type { Route } from './endpoint-set.ts';
-import type { Sendable } from './prepared-call.ts';
+import type { Sendable } from './sendable.ts';
 
 /** The most copies of one attempt. */
 const copiesMax = 4;

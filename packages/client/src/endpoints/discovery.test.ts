@@ -9,7 +9,7 @@ import { QuorateError } from '../quorate-error.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { serveByTls } from '../testing/serve-by-tls.ts';
 import { parseEndpoint } from '../transport/endpoint.ts';
-import { type QuorateClientOptions, toSettings } from './client-options.ts';
+import { type QuorateClientOptions, toSettings } from '../client-options.ts';
 import { Discovery, type MemberLister } from './discovery.ts';
 import { EndpointSet } from './endpoint-set.ts';
 

@@ -1,7 +1,7 @@
 import { health, healthService, kvService, OperationMethod } from '@quorate/protocol/internal';
 import type { Connection } from '../transport/connection.ts';
 import { isForUser, wantsLogin } from '../transport/transport-failure.ts';
-import { askOnce } from './prepared-call.ts';
+import { askOnce } from '../transport/ask-once.ts';
 
 const probeTimeoutMs = 1_000;
 const { path, request } = kvService.methods.range;

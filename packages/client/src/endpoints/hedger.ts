@@ -2,14 +2,14 @@ import { authService } from '@quorate/protocol/internal';
 import { rejected } from '../quorate-error.ts';
 import type { UnaryResult } from '../transport/connection.ts';
 import type { TransportFailure } from '../transport/transport-failure.ts';
-import { type CallFailure, type CallKind, refusesAllAttempts } from './call-failure.ts';
-import type { Settings } from './client-options.ts';
+import { type CallFailure, type CallKind, refusesAllAttempts } from '../transport/call-failure.ts';
+import type { Settings } from '../client-options.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import { HedgeLimits, tickMs } from './hedge-limits.ts';
 import { discardSpare } from './hedged-methods.ts';
-import type { Sendable } from './prepared-call.ts';
+import type { Sendable } from './sendable.ts';
 import { Delivery, Leg, LegList, Race } from './race.ts';
-import type { WriteOrder } from './write-order.ts';
+import type { WriteOrder } from '../sessions/write-order.ts';
 
 /** What the hedger needs of the sender. */
 export interface LegSender {

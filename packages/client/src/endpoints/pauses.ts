@@ -1,6 +1,6 @@
 import { backoffDelayMs } from '../backoff.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
-import type { Settings } from './client-options.ts';
+import type { Settings } from '../client-options.ts';
 
 /** The pauses of a client's calls, which end early when it is closed. */
 export class Pauses {

@@ -1,14 +1,15 @@
-import { defer } from '../clock.ts';
+import { type Clock, defer } from '../clock.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
-import type { Settings } from './client-options.ts';
-import type { EndpointSet, Route } from './endpoint-set.ts';
 import { KeyQueues } from './key-queues.ts';
-import { KeyLink, WriteTicket } from './write-ticket.ts';
+import { type Destination, KeyLink, WriteTicket } from './write-ticket.ts';
 import { WaitTimer, WriteWait } from './write-wait.ts';
 import { hashOf, isRange, type Lane, type Span } from './written-keys.ts';
 
 /** A range is compared with every earlier write. So beyond this many, it first waits for the range so many before it. */
 const rangesMax = 128;
+
+type OrderSettings = { readonly clock: Clock; readonly callsMax: number; readonly queuedCallsMax: number };
+type Explainer = { waitedTooLong(message: string): QuorateError };
 
 /**
  * Keeps the writes of a client to each key in the order of their calls.
@@ -20,8 +21,8 @@ const rangesMax = 128;
 export class WriteOrder {
   /** While a `Reservation` makes a call: its ticket, and whether other writes may travel with that call. */
   reserved: { readonly ticket: WriteTicket; readonly isLast: boolean } | null = null;
-  readonly #settings: Settings;
-  readonly #endpoints: EndpointSet;
+  readonly #settings: OrderSettings;
+  readonly #endpoints: Explainer;
   readonly #queues = new KeyQueues();
   readonly #withRanges = new Set<WriteTicket>();
   readonly #latestRanges: WriteTicket[] = [];
@@ -34,7 +35,7 @@ export class WriteOrder {
   #isTurnEnding = false;
   #isClosed = false;
 
-  constructor(settings: Settings, endpoints: EndpointSet) {
+  constructor(settings: OrderSettings, endpoints: Explainer) {
     this.#settings = settings;
     this.#endpoints = endpoints;
   }
@@ -101,7 +102,7 @@ export class WriteOrder {
   }
 
   /** Whether a write may be sent now to `route`, or with null to some member. `batch` is the one that carries it. */
-  maySend(ticket: WriteTicket, route: Route | null, batch: object | null = null): boolean {
+  maySend(ticket: WriteTicket, route: Destination | null, batch: object | null = null): boolean {
     if (ticket.barrier !== null) return false;
     // A batch is first sent just after the turn in which it was filled.
     const turn = batch !== null && ticket.route === null ? ticket.sentTurn : this.#turn;
@@ -124,7 +125,7 @@ export class WriteOrder {
   }
 
   /** Lets the next writes follow this one. `route` is null while it waits in a batch. */
-  sent(ticket: WriteTicket, route: Route | null): void {
+  sent(ticket: WriteTicket, route: Destination | null): void {
     ticket.sentTurn = this.#turn;
     ticket.route = route;
     this.#endTurnSoon();

@@ -1,5 +1,5 @@
 import { backoffDelayMs, type BackoffPolicy } from '../backoff.ts';
-import type { Settings } from './client-options.ts';
+import type { Settings } from '../client-options.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import type { Pauses } from './pauses.ts';
 import { probe } from './probe.ts';

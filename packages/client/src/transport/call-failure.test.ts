@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { grpcStatus } from '@quorate/grpc/client';
 import { judgeFailure } from './call-failure.ts';
-import type { TransportFailure } from '../transport/transport-failure.ts';
+import type { TransportFailure } from './transport-failure.ts';
 
 function failure(grpcCode: number, details: string, rest: Partial<TransportFailure> = {}): TransportFailure {
   return { grpcCode, details, isStated: true, statedOutcome: null, neverSent: false, ...rest };

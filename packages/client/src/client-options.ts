@@ -1,12 +1,12 @@
-import type { BackoffPolicy } from '../backoff.ts';
-import type { Connection, Credentials } from '../transport/connection.ts';
-import { type Clock, type Random, systemClock } from '../clock.ts';
-import { type Endpoint, parseEndpoints } from '../transport/endpoint.ts';
-import { Login, type UserOptions } from './login.ts';
-import type { NetworkSettings } from '../transport/network-settings.ts';
-import { OptionNames } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
-import { TlsConnector, type TlsOptions } from '../transport/tls-connector.ts';
+import type { BackoffPolicy } from './backoff.ts';
+import type { Connection, Credentials } from './transport/connection.ts';
+import { type Clock, type Random, systemClock } from './clock.ts';
+import { type Endpoint, parseEndpoints } from './transport/endpoint.ts';
+import { Login, type UserOptions } from './sessions/login.ts';
+import type { NetworkSettings } from './transport/network-settings.ts';
+import { OptionNames } from './options/option-names.ts';
+import { QuorateError } from './quorate-error.ts';
+import { TlsConnector, type TlsOptions } from './transport/tls-connector.ts';
 
 /** The options of a client. Durations are in milliseconds. */
 export type QuorateClientOptions = {

@@ -1,6 +1,8 @@
 import type { QuorateError } from '../quorate-error.ts';
-import type { Route } from './endpoint-set.ts';
 import { covers, hashOf, type Span } from './written-keys.ts';
+
+/** Where writes are sent. */
+export type Destination = { readonly connection: { readonly isReady: boolean } };
 
 /** The entry of a write in the queue of one key. */
 export class KeyLink {
@@ -41,7 +43,7 @@ export class WriteTicket {
   lane: string | null = null;
   /** The turn of the event loop in which it was last sent or put into a batch, and where. */
   sentTurn = -1;
-  route: Route | null = null;
+  route: Destination | null = null;
   batch: object | null = null;
   /** The call, and the reservation if it has one. The ticket ends with the last of them. */
   users = 1;

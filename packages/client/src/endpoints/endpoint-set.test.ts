@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { toSettings } from './client-options.ts';
+import { toSettings } from '../client-options.ts';
 import { EndpointSet } from './endpoint-set.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 

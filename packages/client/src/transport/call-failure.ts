@@ -1,13 +1,8 @@
 import { grpcStatus } from '@quorate/grpc/client';
-import type { MemberCondition } from '../transport/connection.ts';
+import type { MemberCondition } from './connection.ts';
 import { type Outcome, QuorateError, type QuorateErrorCode } from '../quorate-error.ts';
 import { refusalMessage } from './refusal-message.ts';
-import {
-  loginWanted,
-  otherCluster,
-  type TransportFailure,
-  wantsLogin,
-} from '../transport/transport-failure.ts';
+import { loginWanted, otherCluster, type TransportFailure, wantsLogin } from './transport-failure.ts';
 
 /**
  * - `read`: it may always be retried.

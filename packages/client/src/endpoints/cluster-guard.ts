@@ -1,7 +1,7 @@
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
 import type { Endpoint } from '../transport/endpoint.ts';
 import { otherCluster, toFailure, type TransportFailure } from '../transport/transport-failure.ts';
-import type { Login } from './login.ts';
+import type { Login } from '../sessions/login.ts';
 
 /** A history of a cluster, as a response header names it. Servers tell no history id below cluster version 5. */
 export type History = { readonly clusterId: bigint; historyId?: bigint | undefined };

@@ -1,6 +1,6 @@
 import type { ResponseHeader } from '@quorate/protocol';
 import { backoffDelayMs, type BackoffPolicy } from '../backoff.ts';
-import type { Settings } from './client-options.ts';
+import type { Settings } from '../client-options.ts';
 import type { Connection } from '../transport/connection.ts';
 import { type Endpoint, parseEndpoint } from '../transport/endpoint.ts';
 import { NetworkConnection } from '../transport/network-connection.ts';

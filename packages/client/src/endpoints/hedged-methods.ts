@@ -9,7 +9,8 @@ import {
   WireError,
 } from '@quorate/protocol/internal';
 import type { Connection } from '../transport/connection.ts';
-import { askOnce, type Sendable } from './prepared-call.ts';
+import { askOnce } from '../transport/ask-once.ts';
+import type { Sendable } from './sendable.ts';
 
 const { range, put, deleteRange, txn } = kvService.methods;
 const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive } = leaseService.methods;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
-import type { QuorateClientOptions } from './client-options.ts';
+import type { QuorateClientOptions } from '../client-options.ts';
 import { systemClock } from '../clock.ts';
 import { Login, loginsMax } from './login.ts';
-import { networkConnector } from './network-connector.ts';
+import { networkConnector } from '../calls/network-connector.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { FakeCluster } from '../testing/fake-cluster.ts';

@@ -5,7 +5,7 @@ import type { Member } from '@quorate/protocol/internal';
 import { systemClock } from '../clock.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { type Endpoint, parseEndpoint } from '../transport/endpoint.ts';
-import type { Settings } from './client-options.ts';
+import type { Settings } from '../client-options.ts';
 import type { EndpointSet } from './endpoint-set.ts';
 
 /** The interval between refreshes, and the one while an endpoint fails. */
