@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { QuorateClient } from '@quorate/client';
 import { quorate } from './harness/command.ts';
-import { eventually } from './harness/eventually.ts';
+import { eventually, rejectsWithCode } from './harness/eventually.ts';
 import { freePorts } from './harness/free-ports.ts';
 import { MemberProcess } from './harness/member-process.ts';
 import { requestTimeoutMs, TestCluster } from './harness/test-cluster.ts';
@@ -63,7 +63,13 @@ test('a client of a lone member refuses its empty twin, and status and doctor sh
   assert.equal(twin.clusterId, real.clusterId);
   await eventually('the client has connected', () => client.status(member.endpoint));
   await assert.rejects(client.put('key', 'lost'), { code: 'wrong-cluster', outcome: 'none' });
-  await assert.rejects(client.set('fast', 'lost'), { code: 'wrong-cluster' });
+  let attempts = 20;
+  // The outcome is unknown whenever the refusal of the voter comes later than the client waits for it.
+  while (
+    (await rejectsWithCode(client.set('fast', 'lost'), 'wrong-cluster', 'unknown-outcome')) !==
+    'wrong-cluster'
+  )
+    assert((attempts -= 1) > 0, 'the write is never refused as one for another history');
   assert.deepEqual([await ofTwin.get('key'), await ofTwin.get('fast')], [null, null]);
 
   // The real data runs beside the twin, at other ports.

@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import test from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { grpcStatus } from '@quorate/grpc/client';
 import { QuorateClient } from '../quorate-client.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { ScriptedVoters } from '../testing/scripted-voters.ts';
+import { otherCluster, refusalOf } from '../transport/transport-failure.ts';
 
 /** Lets the client do all that needs no time. */
 async function settle(): Promise<void> {
@@ -21,6 +23,7 @@ async function start(context: TestContext, isOffered = true, count: 3 | 5 = 3) {
     connect: ({ address }) => voters.connect(address),
     preferLeader: false,
     hedging: false,
+    retry: { retriesMax: 0 },
     timeoutMs: 60_000,
     clock,
   });
@@ -93,6 +96,17 @@ test('a write that is cancelled leaves its batch, and may take effect', async (c
   await other;
   assert.deepEqual(voters.atLeader, []);
 });
+
+for (const [message, expected] of [
+  [`${otherCluster} 2, not to 1`, { code: 'wrong-cluster', outcome: 'none' }],
+  ['the member is stopping', { code: 'unknown-outcome', outcome: 'unknown' }],
+] as const) {
+  test(`a write has the outcome ${expected.outcome} if the voters end their streams with "${message}"`, async (context) => {
+    const { client, voters } = await start(context);
+    voters.failure = refusalOf({ code: grpcStatus.unavailable, message, mayHaveEffect: false });
+    await assert.rejects(client.set('a', ''), expected);
+  });
+}
 
 test('writes wait for the one on their key that is with the voters, and go to the leader together', async (context) => {
   const { client, voters } = await start(context);

@@ -102,11 +102,11 @@ export class RecordBatch implements RecordListener {
     for (const stream of streams) stream.send(request, this);
   }
 
-  answered(response: RecordResponse | null): void {
+  answered(response: RecordResponse | 'refused' | 'lost'): void {
     if (this.#isComplete) return;
     this.#unanswered -= 1;
-    this.#isUncertain ||= response === null || response.mayHaveOthers;
-    if (response !== null) this.#answers.push(response);
+    this.#isUncertain ||= typeof response === 'string' ? response === 'lost' : response.mayHaveOthers;
+    if (typeof response !== 'string') this.#answers.push(response);
     const hasAll = ({ acknowledged }: RecordResponse): boolean => acknowledged.length === this.#size;
     if (this.#areEnough(this.#answers.filter(hasAll))) {
       this.#isComplete = true;

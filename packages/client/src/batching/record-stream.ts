@@ -1,14 +1,15 @@
 import { fastWritesService, RecordResponse } from '@quorate/protocol/internal';
 import type { Clock } from '../clock.ts';
 import type { Connection, MessageStream } from '../transport/connection.ts';
+import { isRefusedUnseen } from '../transport/transport-failure.ts';
 
 const connectMs = 1_000;
 
 export type RecordListener = {
   /** From this time on, the answer is late. */
   readonly lateAtMs: number;
-  /** Gets a voter's answer to one message, or null if the stream ended without it. */
-  answered(response: RecordResponse | null): void;
+  /** Gets a voter's answer to one message. If the stream ended without one, the voter has `refused` it unseen, or it is `lost`. */
+  answered(response: RecordResponse | 'refused' | 'lost'): void;
 };
 
 /** Sends messages with writes to the durability log of one voter. */
@@ -37,7 +38,7 @@ export class RecordStream {
 
   /** Sends an encoded RecordRequest. */
   send(request: Uint8Array, listener: RecordListener): void {
-    if (this.#isClosed) return listener.answered(null);
+    if (this.#isClosed) return listener.answered('lost');
     this.#listeners.push(listener);
     this.#openStream().send(request);
   }
@@ -64,12 +65,16 @@ export class RecordStream {
   }
 
   async #receive(stream: MessageStream): Promise<void> {
+    const messages = stream.messages();
+    let end: 'refused' | 'lost' = 'lost';
     try {
-      for await (const message of stream.messages()) {
-        const response = RecordResponse.decode(message);
+      let next = await messages.next();
+      for (; next.done !== true; next = await messages.next()) {
+        const response = RecordResponse.decode(next.value);
         this.#listeners.shift()?.answered(response);
         if (this.#listeners.length === 0) stream.setIdle(true);
       }
+      if (next.value !== null && isRefusedUnseen(next.value)) end = 'refused';
     } catch {
       // A malformed answer says nothing. The writes go to the leader.
       stream.cancel();
@@ -77,6 +82,6 @@ export class RecordStream {
     this.#stream = null;
     const listeners = this.#listeners;
     this.#listeners = [];
-    for (const listener of listeners) listener.answered(null);
+    for (const listener of listeners) listener.answered(end);
   }
 }

@@ -10,11 +10,17 @@ import {
   sessionsService,
 } from '@quorate/protocol/internal';
 import { decodeText } from '../bytes.ts';
-import type { Connection, MessageStream, UnaryAttempt } from '../transport/connection.ts';
-import { toFailure } from '../transport/transport-failure.ts';
+import {
+  type Connection,
+  failedStream,
+  type MessageStream,
+  type UnaryAttempt,
+} from '../transport/connection.ts';
+import { toFailure, type TransportFailure } from '../transport/transport-failure.ts';
 
 const { describe } = fastWritesService.methods;
 const { open } = sessionsService.methods;
+const cancelled = toFailure(localStatus(grpcStatus.cancelled, 'the call was cancelled'));
 
 /**
  * Three or five voters without a network, of which the first leads. They store nothing, and list the writes of each message as
@@ -29,6 +35,8 @@ export class ScriptedVoters {
   refuses: (key: string, member: bigint) => boolean = () => false;
   /** The voter that takes messages with writes and never answers, and how many it has taken. */
   readonly silent = { member: 0n, messages: 0 };
+  /** If set, the voters end each stream of writes with this failure, and the leader refuses each write with it. */
+  failure: TransportFailure | null = null;
   #held = Promise.resolve();
 
   constructor(count: 3 | 5 = 3) {
@@ -49,11 +57,14 @@ export class ScriptedVoters {
       takesPutMany: true,
       connect: async () => 'ready',
       forgetFailure: () => undefined,
-      unary: async (attempt) =>
-        attempt.signal?.aborted === true
-          ? { ok: false, failure: toFailure(localStatus(grpcStatus.cancelled, 'the call was cancelled')) }
-          : { ok: true, body: this.#answer(attempt) },
-      openStream: () => this.#openRecord(BigInt(this.endpoints.indexOf(address) + 1)),
+      unary: async (attempt) => {
+        const failure = attempt.signal?.aborted === true ? cancelled : this.failure;
+        return failure === null ? { ok: true, body: this.#answer(attempt) } : { ok: false, failure };
+      },
+      openStream: () =>
+        this.failure === null
+          ? this.#openRecord(BigInt(this.endpoints.indexOf(address) + 1))
+          : failedStream(this.failure),
       close: () => undefined,
     };
   }

@@ -4,7 +4,7 @@ import { type Clock, defer, systemClock } from '../clock.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
 import { OperationMessage, operationsMax } from './operation-message.ts';
 import { askInOwnCall } from './own-operations.ts';
-import { isForHistory, isForUser, refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
+import { isRefusedUnseen, refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
 import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 
 const { methods } = kvService;
@@ -207,11 +207,10 @@ export class OperationStream {
   #fail(ended: TransportFailure): void {
     const isUnknownService = ended.grpcCode === grpcStatus.unimplemented;
     if (isUnknownService) this.#retryAtMs = this.#clock.nowMs() + streamRetryMs;
-    // A member that refuses the user or the history has looked at no request. It ends streams that it has served as unavailable.
-    const isUnseen =
-      ended.grpcCode === grpcStatus.unavailable ? isForHistory(ended.details) : isForUser(ended.details);
     const failure: TransportFailure =
-      isUnseen || isUnknownService ? ended : { ...ended, isStated: false, statedOutcome: 'unknown' };
+      isRefusedUnseen(ended) || isUnknownService
+        ? ended
+        : { ...ended, isStated: false, statedOutcome: 'unknown' };
     this.#setTimer(Infinity);
     for (const { attempt, resolve } of this.#waiting.takeAll()) {
       const goesAlone = isUnknownService && attempt.operation !== OperationMethod.PUT_MANY;

@@ -51,7 +51,7 @@ export function refusalOf({
 export const otherCluster = 'quorate: the member belongs to cluster';
 
 /** Whether a member refused something because it is not of the history that the request named, or cannot tell yet. */
-export function isForHistory(message: string): boolean {
+function isForHistory(message: string): boolean {
   return message.startsWith(otherCluster) || message.startsWith('quorate: the member knows no history id');
 }
 
@@ -66,6 +66,11 @@ export const loginWanted: readonly string[] = [
 /** Whether a member refused something only because of the token. */
 export function wantsLogin(message: string): boolean {
   return loginWanted.includes(message.replace(/^etcdserver: /, ''));
+}
+
+/** Whether a member that ended a stream has looked at none of its messages. It ends streams that it has served as unavailable. */
+export function isRefusedUnseen({ grpcCode, details }: TransportFailure): boolean {
+  return grpcCode === grpcStatus.unavailable ? isForHistory(details) : isForUser(details);
 }
 
 /** Whether a member refused something because of its user. */
