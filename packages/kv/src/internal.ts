@@ -23,3 +23,4 @@ export { ownOperationsOf, ownOperationsVersion } from './commands/own-operations
 export { marksMax, Timeline } from './time/timeline.ts';
 export { historyStartIn } from './commands/history-start.ts';
 export { readSnapshotHead } from './snapshot/snapshot-head.ts';
+export { type SessionWrites, sessionWritesIn } from './sessions/predecessors.ts';

@@ -25,6 +25,7 @@
  * - `session-exists`: a session with this id exists already.
  * - `session-shared`: another request of the session has the same number, so two clients use one session.
  * - `request-finished`: the client has said that it no longer awaits the answer to this request.
+ * - `out-of-order`: a write that this one names as its predecessor has not been executed.
  * - `too-many-sessions`: the cluster keeps as many sessions as it can.
  * - `too-many-answers`: the client must receive answers before it sends more, or all clients together must.
  * - `permission-denied`: the user may not do this.
@@ -65,6 +66,7 @@ const messages = {
   'session-exists': 'a session with this id exists already',
   'session-shared': 'another request has the same number in this session: each client needs its own session',
   'request-finished': 'the client no longer awaits the answer to this request',
+  'out-of-order': 'an earlier write of the session, which must come first, has not been executed',
   'too-many-sessions':
     'the cluster keeps as many sessions as it can: close some, or wait until idle ones end',
   'too-many-answers': 'too many answers are kept for the client: it must say which ones it has received',

@@ -36,6 +36,7 @@ import { SharedTransport } from './peers/shared-transport.ts';
 import type { Clock, Logger } from './ports.ts';
 import type { ReadTurns } from './reads/read-turns.ts';
 import { Reports, type ReportSource } from './reports/reports.ts';
+import { PredecessorGate } from './sessions/predecessor-gate.ts';
 import { SessionService } from './sessions/session-service.ts';
 import { chainCheckers } from './shipper/chain-check.ts';
 import { Shipper } from './shipper/shipper.ts';
@@ -166,6 +167,7 @@ export class Replica {
     if (options.retention !== undefined)
       driver.add(new HistoryRetention(driver, this.#times, options.retention));
     driver.add(this.clusterVersion);
+    driver.add(new PredecessorGate(driver));
     if (this.#shipper !== null) driver.add(this.#shipper);
     if (this.#shipper !== null) chainCheckers.set(this, this.#shipper);
   }

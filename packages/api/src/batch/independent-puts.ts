@@ -12,15 +12,20 @@ import { type BatchParts, operationsMax, toOperationFailure } from './batch-part
 
 /** Throws `invalid-argument` if there are more than `putsMax` puts, the lists do not match, or a sequence number makes no sense. */
 export function checkPuts(request: PutManyRequest, putsMax: number): void {
-  const { keys, values, sequences, nonces } = request;
+  const { keys, values, sequences, nonces, predecessors } = request;
   if (keys.length > putsMax) {
     const message = `the PUT_MANY of a message may have at most ${operationsMax} puts together`;
     throw new ApiError('invalid-argument', message, 'none');
   }
-  if (keys.length === 0 || [values, sequences, nonces].some(({ length }) => length !== keys.length)) {
+  if (
+    keys.length === 0 ||
+    [values, sequences, nonces, predecessors?.sequences ?? keys].some(({ length }) => length !== keys.length)
+  ) {
     const message = 'the lists of a PUT_MANY must have the same length, and must not be empty';
     throw new ApiError('invalid-argument', message, 'none');
   }
+  if (predecessors?.sequences.some((each, index) => each >= (sequences[index] as number)) === true)
+    throw new ApiError('invalid-argument', 'the predecessor of a put must be an earlier write', 'none');
   stampOf(request, { sequence: sequences.reduce((first, each) => Math.min(first, each)), nonce: 0 });
 }
 

@@ -12,6 +12,7 @@ import type { StreamContext } from '../calls/stream-context.ts';
 import { ApiError } from '../errors/api-error.ts';
 import { noRoomForAnswer, replicaFailure } from '../errors/error-table.ts';
 import { deleteRange, put, range, txn } from '../kv/kv-methods.ts';
+import { expiringPut } from '../lease/lease-methods.ts';
 import type { UnaryMethod } from '../method.ts';
 import { decodeRequest } from '../pipeline/pipeline.ts';
 import { type BatchParts, operationsMax, toOperationFailure } from './batch-parts.ts';
@@ -74,6 +75,8 @@ export class OperationExecutor {
         return this.#enter(put, decodeRequest(put.rpc, bytes), this.#context(operation));
       case OperationMethod.DELETE_RANGE:
         return this.#enter(deleteRange, decodeRequest(deleteRange.rpc, bytes), this.#context(operation));
+      case OperationMethod.EXPIRING_PUT:
+        return this.#enter(expiringPut, decodeRequest(expiringPut.rpc, bytes), this.#context(operation));
       case OperationMethod.PUT_MANY: {
         const request = decodeRequest(putsRpc, bytes);
         checkPuts(request, this.#roomForPuts);

@@ -24,6 +24,9 @@ export class SharedWork implements Batch {
   readonly #entryMaxBytes: number;
   #writes: Waiting[] = [];
   #bytes = 0;
+  /** Whether the writes that wait have consecutive sequence numbers, and the number that would follow. */
+  #isConsecutive = true;
+  #nextSequence = 0;
   #linearized: Promise<void> | null = null;
 
   /** An entry of several writes stays below `requestMaxBytes`, so that it is not refused for its size. */
@@ -36,14 +39,18 @@ export class SharedWork implements Batch {
   propose(body: CommandBody, call: Call): Promise<CommandResponse> {
     if (!isLight(body)) return this.#member.propose(body, call);
     if (!this.#mayShare(body, call)) {
-      this.flush(); // Clients rely on the order of light writes.
+      this.flush(); // Below cluster version 5, clients rely on the order of light writes.
       return this.#member.propose(body, call);
     }
     const bytes = contentBytesOf(body) + overheadBytes + Buffer.byteLength(call.author?.user ?? '');
-    if (this.#bytes + bytes > this.#entryMaxBytes) this.flush();
+    if (this.#bytes + bytes > this.#entryMaxBytes || this.#mayWaitInCircle(call)) this.flush();
     const { promise, resolve, reject } = Promise.withResolvers<CommandResponse>();
     this.#writes.push({ promise, resolve, reject, call, body });
     this.#bytes += bytes;
+    const sequence = call.session?.sequence ?? 0;
+    this.#isConsecutive =
+      this.#writes.length === 1 || (this.#isConsecutive && sequence === this.#nextSequence);
+    this.#nextSequence = sequence + 1;
     return promise;
   }
 
@@ -67,6 +74,15 @@ export class SharedWork implements Batch {
       this.#proposeTogether(waiting, first.call).catch((error: unknown) =>
         waiting.forEach(({ reject }) => reject(error)),
       );
+  }
+
+  /**
+   * An entry waits for the predecessors of all its writes. A write that is missing between them may be such a predecessor,
+   * and itself wait for the entry.
+   */
+  #mayWaitInCircle({ session }: Call): boolean {
+    if (session?.predecessors === undefined) return false;
+    return !this.#isConsecutive || session.sequence !== this.#nextSequence;
   }
 
   async #proposeTogether(waiting: readonly Waiting[], first: Call): Promise<void> {

@@ -4,7 +4,9 @@ import { ApiError } from '../errors/api-error.ts';
 /** The metadata with the stamp of a write in its client session. `quorate/v1/sessions.proto` describes it. */
 const sessionKey = 'quorate-session';
 
-const form = /^(\d{1,20}) (\d{1,16}) (\d{1,16}) (\d{1,10})$/;
+const predecessorsMax = 128;
+
+const form = /^(\d{1,20}) (\d{1,16}) (\d{1,16}) (\d{1,10})((?: \d{1,16}){0,128})$/;
 
 /**
  * Reads the stamp of a call's write. Returns undefined if the client uses none. Throws
@@ -13,33 +15,43 @@ const form = /^(\d{1,20}) (\d{1,16}) (\d{1,16}) (\d{1,10})$/;
 export function sessionOf(call: { metadata(name: string): string | null }): SessionStamp | undefined {
   const value = call.metadata(sessionKey);
   if (value === null) return undefined;
-  const [, id, sequence, firstIncomplete, nonce] = form.exec(value) ?? [];
+  const [, id, sequence, firstIncomplete, nonce, rest = ''] = form.exec(value) ?? [];
   return checked({
     session: BigInt(id ?? 0),
     sequence: Number(sequence),
     firstIncomplete: Number(firstIncomplete),
     nonce: Number(nonce),
+    predecessors: rest === '' ? undefined : { sequences: rest.slice(1).split(' ').map(Number) },
   });
 }
 
 /** The stamp of a write in a message with many. Throws `invalid-argument` if it makes no sense. */
 export function stampOf(
   { session, firstIncomplete }: Pick<SessionStamp, 'session' | 'firstIncomplete'>,
-  { sequence, nonce }: Pick<SessionStamp, 'sequence' | 'nonce'>,
+  { sequence, nonce, predecessors }: Pick<SessionStamp, 'sequence' | 'nonce' | 'predecessors'>,
 ): SessionStamp {
-  return checked({ session, sequence, firstIncomplete: Math.min(firstIncomplete, sequence), nonce });
+  return checked({
+    session,
+    sequence,
+    firstIncomplete: Math.min(firstIncomplete, sequence),
+    nonce,
+    predecessors,
+  });
 }
 
 function checked(stamp: SessionStamp): SessionStamp {
-  const { session, sequence, firstIncomplete, nonce } = stamp;
+  const { session, sequence, firstIncomplete, nonce, predecessors } = stamp;
+  const isEarlier = (each: number): boolean => each >= 1 && each < sequence;
   const isValid =
     session > 0n &&
     session < 2n ** 64n &&
     Number.isSafeInteger(sequence) &&
     firstIncomplete >= 1 &&
     firstIncomplete <= sequence &&
-    nonce < 2 ** 32;
+    nonce < 2 ** 32 &&
+    (predecessors === undefined ||
+      (predecessors.sequences.length <= predecessorsMax && predecessors.sequences.every(isEarlier)));
   if (isValid) return stamp;
-  const message = `the place of a write in a session must be "SESSION SEQUENCE FIRST_INCOMPLETE NONCE" in decimal numbers, as in the metadata ${sessionKey}`;
+  const message = `the place of a write in a session must be "SESSION SEQUENCE FIRST_INCOMPLETE NONCE" in decimal numbers, and then at most ${predecessorsMax} earlier sequence numbers, as in the metadata ${sessionKey}`;
   throw new ApiError('invalid-argument', message, 'none');
 }

@@ -45,6 +45,7 @@ session-expired | failed-precondition | quorate: the session has ended, or never
 session-exists | failed-precondition | quorate: the session already exists | none
 session-shared | failed-precondition | quorate: another request has this number in the session; each client needs a session of its own | none
 request-finished | failed-precondition | quorate: the client has said that it no longer awaits the answer to this request | unknown
+out-of-order | failed-precondition | quorate: a predecessor of the write has not been executed | none
 too-many-sessions | resource-exhausted | quorate: too many sessions are open | none
 too-many-answers | resource-exhausted | quorate: too many answers are kept for this client; say which ones it has received | none
 permission-denied | permission-denied | etcdserver: permission denied | none

@@ -61,6 +61,7 @@ export const storeErrors: Readonly<Record<StoreErrorCode, WireError>> = {
     message: 'quorate: the client has said that it no longer awaits the answer to this request',
     outcome: 'unknown',
   },
+  'out-of-order': refused('failed-precondition', 'quorate: a predecessor of the write has not been executed'),
   'too-many-sessions': refused('resource-exhausted', 'quorate: too many sessions are open'),
   'too-many-answers': refused(
     'resource-exhausted',

@@ -9,7 +9,7 @@ import {
   PutRequest,
 } from '@quorate/protocol';
 import { mayReadKey, renewableLeases, visibleLeases } from '../auth/lease-rights.ts';
-import { batchStream, unary, type Method } from '../method.ts';
+import { batchStream, unary, type Method, type UnaryMethod } from '../method.ts';
 import { changesData, readsData } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
 import { completeHeader, currentHeader, type Member } from '../member.ts';
@@ -20,6 +20,19 @@ import type { StreamContext } from '../calls/stream-context.ts';
 const renewalsMax = 256;
 
 const { methods } = leaseService;
+
+export const expiringPut: UnaryMethod = unary({
+  rpc: expiringService.methods.put,
+  ...changesData,
+  metric: 'Put',
+  routes: [],
+  handle: async ({ member }, { key, value, ttl, lease, prevKv }, context) => {
+    const put = PutRequest.create({ key, value, lease, prevKv });
+    const granted = await member.leases.putWithTtl(put, ttl, context);
+    const { header, prevKv: previous } = completeHeader(member, granted.putWithTtl);
+    return { header, lease: granted.lease, ttl: granted.ttl, prevKv: previous };
+  },
+});
 
 /** etcd's Lease service, and Quorate's own Expiring service for keys with a time to live. Handlers check the keys of leases. */
 export const leaseMethods: readonly Method[] = [
@@ -64,18 +77,7 @@ export const leaseMethods: readonly Method[] = [
       return { header: currentHeader(member), leases: ids.map((ID) => ({ ID })) };
     },
   }),
-  unary({
-    rpc: expiringService.methods.put,
-    ...changesData,
-    metric: 'Put',
-    routes: [],
-    handle: async ({ member }, { key, value, ttl, lease, prevKv }, context) => {
-      const put = PutRequest.create({ key, value, lease, prevKv });
-      const granted = await member.leases.putWithTtl(put, ttl, context);
-      const { header, prevKv: previous } = completeHeader(member, granted.putWithTtl);
-      return { header, lease: granted.lease, ttl: granted.ttl, prevKv: previous };
-    },
-  }),
+  expiringPut,
 ];
 
 /**

@@ -1,11 +1,5 @@
 import assert from 'node:assert/strict';
-import {
-  PutRequest,
-  RangeResponse,
-  type ResponseOp,
-  type TxnRequest,
-  type TxnResponse,
-} from '@quorate/protocol';
+import { RangeResponse, type ResponseOp, type TxnRequest, type TxnResponse } from '@quorate/protocol';
 import type { CommandAnswer } from './command-answer.ts';
 import { executeIncrement, type Sum, sumOf } from './increment.ts';
 import { holds } from '../reads/comparison.ts';
@@ -15,7 +9,8 @@ import { responseHeader } from '../response-header.ts';
 import { readAtOnce, type SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
-import { checkPut, executeDeleteRange, executePut } from './write.ts';
+import { putOf } from '../commands/own-operations.ts';
+import { checkPut, checkPutTo, executeDeleteRange, executePut } from './write.ts';
 
 /**
  * Executes a valid transaction atomically. It evaluates all comparisons and checks all operations before it executes
@@ -90,6 +85,7 @@ function check(map: VersionedMap, plan: Plan, checked: Checked): void {
         break;
       case 'requestPutWithTtl':
         checkNewLease(map, step.requestPutWithTtl.lease, checked);
+        checkPutTo(map, putOf(step.requestPutWithTtl));
         break;
       case 'requestIncrement': {
         const sum = sumOf(map, step.requestIncrement);
@@ -137,9 +133,9 @@ function* execute(
         break;
       }
       case 'requestPutWithTtl': {
-        const { key, value, ttl, lease, prevKv } = step.requestPutWithTtl;
+        const { ttl, lease } = step.requestPutWithTtl;
         map.leases.grant(lease, ttl, 'key');
-        const responsePut = executePut(map, PutRequest.create({ key, value, lease, prevKv }), answer);
+        const responsePut = executePut(map, putOf(step.requestPutWithTtl), answer);
         responses.push(respond({ $case: 'responsePut', responsePut }));
         break;
       }

@@ -8,7 +8,7 @@ import {
 } from '@quorate/protocol';
 import { validateAlarm } from '../cluster/alarm-table.ts';
 import type { CommandBody } from '../commands/command.ts';
-import type { OwnOperation } from '../commands/own-operations.ts';
+import { type OwnOperation, putOf } from '../commands/own-operations.ts';
 import { checkDuplicateKeys } from './duplicate-keys.ts';
 import { leaseTtlMaxSeconds } from '../leases/lease-table.ts';
 import { StoreError } from '../store-error.ts';
@@ -185,7 +185,7 @@ function validateOperation({ request }: RequestOp): void {
       if (request.requestIncrement.ttl > 0) validateNewLease(request.requestIncrement);
       return;
     case 'requestPutWithTtl':
-      requireKey(request.requestPutWithTtl.key);
+      validatePut(putOf(request.requestPutWithTtl));
       validateNewLease(request.requestPutWithTtl);
       return;
     case 'requestDeleteRange':

@@ -1,7 +1,7 @@
 import type { Author, Command, SessionStamp } from '@quorate/protocol';
 import { bcryptCostOf, bcryptVersion } from './bcrypt-format.ts';
 import { datedLeasesVersion } from './dated-commands.ts';
-import { ownOperationsOf, ownOperationsVersion } from './own-operations.ts';
+import { type OwnOperation, ownOperationsOf, ownOperationsVersion } from './own-operations.ts';
 import { thisMember } from './this-member.ts';
 
 type CommandBody = NonNullable<Command['body']>;
@@ -20,6 +20,9 @@ export const firstRaisedVersion = 3;
 
 /** The cluster version from which on a history has an id. */
 export const historyIdVersion = 5;
+
+/** The cluster version from which on a write can name its predecessors, and a put with a TTL can keep the value. */
+const checkedOrderVersion = 5;
 
 /** The cluster version from which on each kind of command may be proposed. */
 export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
@@ -58,16 +61,29 @@ export type CommandEnvelope = {
  * because it means nothing without users.
  */
 export function versionOfCommand(body: CommandBody, { session, author, dateMs }: CommandEnvelope): number {
+  const own = ownOperationsOf(body);
+  if (namesPredecessors(body, session) || own.some(keepsValue)) return checkedOrderVersion;
   const isForKeys = body.$case === 'leaseGrant' && body.leaseGrant.forKeys !== undefined;
   if (dateMs !== undefined || isForKeys) return datedLeasesVersion;
   const hasSession = session !== undefined && session !== null;
   const hasUser = author !== undefined && author !== null && author !== thisMember;
-  if (ownOperationsOf(body).length > 0) return ownOperationsVersion;
+  if (own.length > 0) return ownOperationsVersion;
   if (body.$case === 'raiseVersion' && body.raiseVersion.historyStart !== undefined) return historyIdVersion;
   if (body.$case === 'raiseVersion' && body.raiseVersion.hasDefaultRetention === true)
     return versionOfKind.markTimes;
   if (setsBcryptHash(body)) return bcryptVersion;
   return Math.max(versionOfKind[body.$case], hasSession || hasUser ? 2 : 1);
+}
+
+function namesPredecessors(body: CommandBody, session: CommandEnvelope['session']): boolean {
+  if (session?.predecessors !== undefined) return true;
+  if (body.$case === 'putMany') return body.putMany.predecessors !== undefined;
+  if (body.$case !== 'writeBatch') return false;
+  return body.writeBatch.writes.some((write) => write.session?.predecessors !== undefined);
+}
+
+function keepsValue(operation: OwnOperation): boolean {
+  return !('by' in operation) && operation.ignoreValue !== undefined;
 }
 
 function setsBcryptHash(body: CommandBody): boolean {

@@ -1,4 +1,4 @@
-import type { Command, IncrementRequest, PutWithTtlRequest, TxnRequest } from '@quorate/protocol';
+import type { Command, IncrementRequest, PutRequest, PutWithTtlRequest, TxnRequest } from '@quorate/protocol';
 
 /** An operation of a transaction that etcd does not have. With a positive `ttl` it may grant `lease`. */
 export type OwnOperation = IncrementRequest | PutWithTtlRequest;
@@ -19,6 +19,11 @@ export function ownOperationsOf(body: Command['body']): readonly OwnOperation[] 
     }
   }
   return found;
+}
+
+/** The put that follows the grant of the lease. */
+export function putOf({ key, value, lease, prevKv, ignoreValue = false }: PutWithTtlRequest): PutRequest {
+  return { key, value, lease, prevKv, ignoreValue, ignoreLease: false };
 }
 
 function collect({ success, failure }: TxnRequest, found: OwnOperation[]): void {

@@ -7,6 +7,7 @@ import { firstOf, type SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import { AnswerList } from './answer-list.ts';
 import { type Answer, fromKeptAnswer, fullOutcome, shortOutcome, toKeptAnswer } from './kept-answer.ts';
+import { predecessorsOfPuts } from './predecessors.ts';
 
 /** The most memory for the data in one answer that is kept. A larger answer is not kept. */
 export const keptAnswerMaxBytes = 64 * 1024;
@@ -94,10 +95,7 @@ export class SessionTable {
   /** Whether a write was executed, or is refused because the client no longer awaits it. False without the session. */
   isFinished(id: bigint, sequence: number): boolean {
     const session = this.#sessions.get(id);
-    return (
-      session !== undefined &&
-      (sequence < session.firstIncomplete || session.answers.get(sequence) !== undefined)
-    );
+    return session !== undefined && hasFinished(session, sequence);
   }
 
   /**
@@ -156,12 +154,12 @@ export class SessionTable {
 
   /**
    * Returns the first answer if the write was executed already, or null if it must be executed now. Throws
-   * `session-expired`, `request-finished`, `session-shared`, `too-many-answers`, or `answer-lost` if the write was
-   * executed, but its answer was too large to be kept. The limits do not concern a write that its client already knows to
-   * be durable.
+   * `session-expired`, `request-finished`, `session-shared`, `out-of-order`, `too-many-answers`, or `answer-lost` if
+   * the write was executed, but its answer was too large to be kept. The limits do not concern a write that its client
+   * already knows to be durable.
    */
   recall(
-    { session: id, sequence, firstIncomplete, nonce }: SessionStamp,
+    { session: id, sequence, firstIncomplete, nonce, predecessors }: SessionStamp,
     isAcknowledged = false,
   ): CommandOutcome | null {
     const session = this.#use(id, Math.min(firstIncomplete, sequence));
@@ -172,6 +170,8 @@ export class SessionTable {
       if (answer.outcome === null) throw new StoreError('answer-lost');
       return fullOutcome(answer.outcome);
     }
+    if (predecessors?.sequences.every((each) => hasFinished(session, each)) === false)
+      throw new StoreError('out-of-order');
     if (!isAcknowledged && this.#isTooMuch(sequence, session.firstIncomplete))
       throw new StoreError('too-many-answers');
     return null;
@@ -198,8 +198,12 @@ export class SessionTable {
     this.#add(session, answer);
   }
 
-  /** Whether these puts are in order and newer than all writes of their session, and there is room for their answers. */
-  admitsAll({ session: id, firstIncomplete, keys, values, sequences, nonces }: PutManyRequest): boolean {
+  /**
+   * Whether these puts are in order, behind their predecessors and newer than all writes of their session, and there is room for
+   * their answers.
+   */
+  admitsAll(request: PutManyRequest): boolean {
+    const { session: id, firstIncomplete, keys, values, sequences, nonces } = request;
     const session = this.#sessions.get(id);
     const count = keys.length;
     if (session === undefined || count === 0) return false;
@@ -210,6 +214,8 @@ export class SessionTable {
       if (sequence <= last) return false;
       last = sequence;
     }
+    if (!predecessorsOfPuts(request).every((each) => each < first || hasFinished(session, each)))
+      return false;
     return this.#heldBytes + count * answerOverheadBytes <= answersMaxBytes && last - first < windowMax;
   }
 
@@ -284,6 +290,10 @@ export class SessionTable {
     session.answers.add(answer);
     this.#heldBytes += answerOverheadBytes + answer.dataBytes;
   }
+}
+
+function hasFinished({ firstIncomplete, answers }: Session, sequence: number): boolean {
+  return sequence < firstIncomplete || answers.get(sequence) !== undefined;
 }
 
 function entryName(id: bigint): string {

@@ -89,7 +89,14 @@ const increment: fc.Arbitrary<RequestOp['request']> = fc
   .map((requestIncrement) => ({ $case: 'requestIncrement', requestIncrement }));
 
 const putWithTtlOperation: fc.Arbitrary<RequestOp['request']> = fc
-  .record({ key: maybeEmptyKey, value, ttl, lease: leaseId, prevKv: fc.boolean() })
+  .record({
+    key: maybeEmptyKey,
+    value,
+    ttl,
+    lease: leaseId,
+    prevKv: fc.boolean(),
+    ignoreValue: fc.constantFrom(undefined, undefined, true),
+  })
   .map((requestPutWithTtl) => ({ $case: 'requestPutWithTtl', requestPutWithTtl }));
 
 const comparison: fc.Arbitrary<Compare> = fc.record({
@@ -224,11 +231,19 @@ const sessionId = fc.constantFrom(21n, 22n);
 const clientCommand = commandBody.filter(
   ({ $case }) => $case !== 'publishMember' && $case !== 'leaseCheckpoint' && $case !== 'expireLeases',
 );
+const sequenceNumber = fc.integer({ min: 1, max: 6 });
 const sessionStamp = fc.record({
   session: sessionId,
-  sequence: fc.integer({ min: 1, max: 6 }),
+  sequence: sequenceNumber,
   firstIncomplete: fc.constantFrom(1, 1, 1, 2, 4),
   nonce: fc.constantFrom(5, 5, 5, 6),
+  predecessors: fc.oneof(
+    { weight: 3, arbitrary: fc.constant(undefined) },
+    {
+      weight: 1,
+      arbitrary: fc.record({ sequences: fc.array(sequenceNumber, { minLength: 1, maxLength: 2 }) }),
+    },
+  ),
 });
 
 const writeBatch = fc
@@ -257,7 +272,9 @@ const putMany = fc
       sequences: puts.map(([, , { sequence }]) => sequence),
       nonces: puts.map(([, , { nonce }]) => nonce),
     };
-    return { $case: 'putMany', putMany: { session, firstIncomplete, ...lists } };
+    const sequences = puts.map(([, , stamp]) => stamp.predecessors?.sequences[0] ?? 0);
+    const predecessors = sequences.some((each) => each > 0) ? { sequences } : undefined;
+    return { $case: 'putMany', putMany: { session, firstIncomplete, ...lists, predecessors } };
   });
 
 const sessionChange: fc.Arbitrary<CommandBody> = fc.oneof(

@@ -272,6 +272,7 @@ export const messageShapes: MessageShapes = {
     {"name":"ttl","property":"ttl","isRepeated":false,"oneof":null,"type":"int64","js":"number"},
     {"name":"lease","property":"lease","isRepeated":false,"oneof":null,"type":"int64","js":"bigint"},
     {"name":"prev_kv","property":"prevKv","isRepeated":false,"oneof":null,"type":"bool"},
+    {"name":"ignore_value","property":"ignoreValue","isRepeated":false,"oneof":null,"isOptional":true,"type":"bool"},
   ],
   "etcdserverpb.ResponseOp": [
     {"name":"response_range","property":"responseRange","isRepeated":false,"oneof":"response","type":"message","message":"etcdserverpb.RangeResponse"},

@@ -69,6 +69,7 @@ export class Driver {
     dateOf: [],
     admit: [],
     holds: [],
+    queued: [],
     delays: [],
     settles: [],
     drops: [],
@@ -417,6 +418,7 @@ export class Driver {
     const isHeld = this.isHeld(body, request.data.length);
     const answer = this.#requests.write(request, call, repeats, answerBytes);
     if (isHeld) this.#requests.writes.hold(request.sequence, body);
+    for (const feature of this.#with.queued) feature.queued?.(body, call, answer);
     this.wake();
     return answer;
   }

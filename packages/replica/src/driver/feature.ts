@@ -11,8 +11,8 @@ export const noKeys: ReadKeys = () => [];
 
 /**
  * A part of a member that the driver does not know. It is created with the driver, added to it, and implements the
- * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `dateOf`, `admit`, `holds`, `stop` and
- * `close` are called within a turn.
+ * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `dateOf`, `admit`, `holds`, `queued`,
+ * `stop` and `close` are called within a turn.
  */
 export interface Feature {
   /** The handlers of peers' requests, by type. A rejection becomes a refusal with the error's code. */
@@ -25,6 +25,8 @@ export interface Feature {
   admit?(body: CommandBody, bytes: number): void;
   /** Whether a write of this size must wait. The feature then releases or refuses it in `Driver.writes`. */
   holds?(body: CommandBody, bytes: number): boolean;
+  /** A write has its place in the queue for the log. `answer` settles when it has left that queue, applied or not. */
+  queued?(body: CommandBody, call: Call, answer: Promise<unknown>): void;
   /**
    * Whether the core must get this input later. It is offered again in every turn. The feature may first step the core
    * with an input of its own.

@@ -10,6 +10,7 @@ const sessionErrors = {
   'session-expired':
     'Open another session. Retry there only if no earlier attempt may have had an effect: else the outcome is unknown.',
   'answer-lost': 'The write has taken effect. Do not retry it.',
+  'out-of-order': 'Retry behind the retry of the predecessor, or without naming one that has ended.',
   'too-many-answers': 'Wait for earlier answers, raise `FIRST_INCOMPLETE`, and retry.',
   'too-many-sessions': 'Retry `Open` later, and close sessions that you do not need.',
   'request-finished': 'Fix the client: it sent a write below its own `FIRST_INCOMPLETE`.',

@@ -192,8 +192,12 @@ function isRaise(data: Uint8Array): boolean {
 /** The field `by_member` does not count: version 1 skips it, and it means nothing without users. */
 function versionOf(data: Uint8Array): number {
   const { body, session, author, dateMs } = Command.decode(data);
-  if (dateMs !== undefined) return 4;
-  return Math.max(versionOfBody(body), session === undefined && author === undefined ? 1 : 2);
+  if (session?.predecessors !== undefined) return 5;
+  return Math.max(
+    versionOfBody(body),
+    dateMs === undefined ? 1 : 4,
+    session === undefined && author === undefined ? 1 : 2,
+  );
 }
 
 /** The workloads nest no transactions. */
@@ -203,10 +207,18 @@ function versionOfBody(body: Command['body']): number {
     if (body.raiseVersion.historyStart !== undefined) return 5;
     return Math.max(body.raiseVersion.version, body.raiseVersion.hasDefaultRetention === undefined ? 3 : 4);
   }
+  if (body?.$case === 'putMany' && body.putMany.predecessors !== undefined) return 5;
   if (body?.$case === 'writeBatch') {
+    if (body.writeBatch.writes.some(({ session }) => session?.predecessors !== undefined)) return 5;
     return Math.max(2, ...body.writeBatch.writes.map(({ operation }) => versionOfBody(operation)));
   }
   if (body?.$case === 'txn') {
+    const [first] = body.txn.success;
+    if (
+      first?.request?.$case === 'requestPutWithTtl' &&
+      first.request.requestPutWithTtl.ignoreValue !== undefined
+    )
+      return 5;
     const kinds = new Set(body.txn.success.map(({ request }) => request?.$case));
     if (kinds.has('requestIncrement') || kinds.has('requestPutWithTtl')) return 3;
   }

@@ -15,6 +15,7 @@ const sessionRefusals: ReadonlySet<StoreErrorCode | null> = new Set([
   'session-expired',
   'session-shared',
   'request-finished',
+  'out-of-order',
   'too-many-answers',
 ] as const);
 

@@ -35,7 +35,7 @@ export class ModelSessions {
 
   /** Runs a write, or returns its first outcome. A refusal because of an old login is not kept. */
   once(
-    { session: id, sequence, firstIncomplete, nonce }: SessionStamp,
+    { session: id, sequence, firstIncomplete, nonce, predecessors }: SessionStamp,
     refusal: StoreErrorCode | null,
     run: () => ModelOutcome,
   ): ModelOutcome {
@@ -46,6 +46,8 @@ export class ModelSessions {
     if (sequence < session.finishedBefore) return 'request-finished';
     const first = session.outcomes.get(sequence);
     if (first !== undefined) return first.nonce === nonce ? first.outcome : 'session-shared';
+    for (const each of predecessors?.sequences ?? [])
+      if (each >= session.finishedBefore && !session.outcomes.has(each)) return 'out-of-order';
     if (refusal === 'auth-revision-old') return refusal;
     const outcome = refusal ?? run();
     session.outcomes.set(sequence, { nonce, outcome });

@@ -60,13 +60,19 @@ export class ModelStore {
       return { $case: 'writeBatch', outcomes };
     }
     if (body.$case === 'putMany') {
-      const { session: id, firstIncomplete, keys, values, sequences, nonces } = body.putMany;
+      const { session: id, firstIncomplete, keys, values, sequences, nonces, predecessors } = body.putMany;
       const outcomes = keys.map((key, place) => {
         const put = PutRequest.create({ key, value: values[place] as Uint8Array });
         const [sequence, nonce] = [sequences[place] as number, nonces[place] as number];
         const outcome = this.execute(
           { $case: 'put', put },
-          { session: id, sequence, firstIncomplete, nonce },
+          {
+            session: id,
+            sequence,
+            firstIncomplete,
+            nonce,
+            predecessors: { sequences: [predecessors?.sequences[place] ?? 0] },
+          },
           author,
         );
         if (typeof outcome === 'string') return outcome;
@@ -333,7 +339,11 @@ function checkTransaction(request: TxnRequest): void {
     if (op.$case === 'requestPut') checkPut(op.requestPut);
     if (op.$case === 'requestDeleteRange') checkKey(op.requestDeleteRange.key);
     if (op.$case === 'requestIncrement') checkNewLease(op.requestIncrement, op.requestIncrement.ttl > 0);
-    if (op.$case === 'requestPutWithTtl') checkNewLease(op.requestPutWithTtl, true);
+    if (op.$case === 'requestPutWithTtl') {
+      const { key, value, ignoreValue = false } = op.requestPutWithTtl;
+      checkPut(PutRequest.create({ key, value, ignoreValue }));
+      checkNewLease(op.requestPutWithTtl, true);
+    }
     if (op.$case === 'requestTxn') checkTransaction(op.requestTxn);
   }
 }

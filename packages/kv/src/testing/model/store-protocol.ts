@@ -142,8 +142,8 @@ function toTransactionOperation({ request }: RequestOp): TransactionOperation {
     case 'requestPut':
       return toPut(request.requestPut);
     case 'requestPutWithTtl': {
-      const { ttl, ...put } = request.requestPutWithTtl;
-      return { ...toPut({ ...put, ignoreValue: false, ignoreLease: false }), ttlSeconds: ttl };
+      const { ttl, ignoreValue = false, ...put } = request.requestPutWithTtl;
+      return { ...toPut({ ...put, ignoreValue, ignoreLease: false }), ttlSeconds: ttl };
     }
     case 'requestIncrement': {
       const { key, by, min = null, max = null, ttl, lease } = request.requestIncrement;

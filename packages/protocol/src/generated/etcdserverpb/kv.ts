@@ -639,6 +639,8 @@ export type PutWithTtlRequest = {
   /** The id of the lease. The server sets it. */
   lease: bigint;
   prevKv: boolean;
+  /** As in a PutRequest: the key must exist, and keeps its value. Needs cluster version 5. */
+  ignoreValue?: boolean | undefined;
 };
 
 export const PutWithTtlRequest: MessageCodec<PutWithTtlRequest> = {
@@ -648,12 +650,13 @@ export const PutWithTtlRequest: MessageCodec<PutWithTtlRequest> = {
     if (message.ttl !== 0) writer.uint32(24).int64(message.ttl);
     if (message.lease !== 0n) writer.uint32(32).int64(message.lease);
     if (message.prevKv) writer.uint32(40).bool(message.prevKv);
+    if (message.ignoreValue !== undefined) writer.uint32(48).bool(message.ignoreValue);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: PutWithTtlRequest = { key: noBytes, value: noBytes, ttl: 0, lease: 0n, prevKv: false };
+    const message: PutWithTtlRequest = { key: noBytes, value: noBytes, ttl: 0, lease: 0n, prevKv: false, ignoreValue: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -672,6 +675,9 @@ export const PutWithTtlRequest: MessageCodec<PutWithTtlRequest> = {
         case 40:
           message.prevKv = reader.bool();
           break;
+        case 48:
+          message.ignoreValue = reader.bool();
+          break;
         default:
           reader.skip(tag);
       }
@@ -686,6 +692,7 @@ export const PutWithTtlRequest: MessageCodec<PutWithTtlRequest> = {
       ttl: base.ttl ?? 0,
       lease: ifPresent(base.lease, BigInt) ?? 0n,
       prevKv: base.prevKv ?? false,
+      ignoreValue: base.ignoreValue ?? undefined,
     };
   },
   fromPartial: (base) => PutWithTtlRequest.create(base),

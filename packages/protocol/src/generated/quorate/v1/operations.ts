@@ -5,7 +5,7 @@ import { type MessageCodec, ifPresent, noBytes } from '../../../wire/message-cod
 import { ResponseHeader } from '../../etcdserverpb/header.ts';
 import { TxnRequest, TxnResponse } from '../../etcdserverpb/kv.ts';
 
-/** The methods of etcd's KV service that can be batched, and one of our own. */
+/** The methods of etcd's KV service that can be batched, and two of our own. */
 export const OperationMethod = {
   RANGE: 0,
   PUT: 1,
@@ -13,6 +13,8 @@ export const OperationMethod = {
   TXN: 3,
   /** The request is a PutManyRequest, and the response a PutManyResponse, of any size. */
   PUT_MANY: 4,
+  /** `Expiring/Put`. The members of a cluster of version 5 have it. */
+  EXPIRING_PUT: 5,
 } as const;
 export type OperationMethod = (typeof OperationMethod)[keyof typeof OperationMethod];
 export declare namespace OperationMethod {
@@ -21,6 +23,7 @@ export declare namespace OperationMethod {
   export type DELETE_RANGE = 2;
   export type TXN = 3;
   export type PUT_MANY = 4;
+  export type EXPIRING_PUT = 5;
 }
 
 export type OperationBatch = {
@@ -97,6 +100,8 @@ export type Operation = {
   /** The place of a write in the session. 0 without one. */
   sequence: number;
   nonce: number;
+  /** The writes that must be finished before this one is executed (sessions.proto). */
+  predecessors?: Predecessors | undefined;
 };
 
 export const Operation: MessageCodec<Operation> = {
@@ -106,12 +111,13 @@ export const Operation: MessageCodec<Operation> = {
     if (message.request.length > 0) writer.uint32(26).bytes(message.request);
     if (message.sequence !== 0) writer.uint32(32).uint64(message.sequence);
     if (message.nonce !== 0) writer.uint32(40).uint32(message.nonce);
+    if (message.predecessors !== undefined) Predecessors.encode(message.predecessors, writer.uint32(50).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Operation = { id: 0, method: 0, request: noBytes, sequence: 0, nonce: 0 };
+    const message: Operation = { id: 0, method: 0, request: noBytes, sequence: 0, nonce: 0, predecessors: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -130,6 +136,9 @@ export const Operation: MessageCodec<Operation> = {
         case 40:
           message.nonce = reader.uint32();
           break;
+        case 50:
+          message.predecessors = Predecessors.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -144,9 +153,52 @@ export const Operation: MessageCodec<Operation> = {
       request: base.request ?? noBytes,
       sequence: base.sequence ?? 0,
       nonce: base.nonce ?? 0,
+      predecessors: ifPresent(base.predecessors, Predecessors.create),
     };
   },
   fromPartial: (base) => Operation.create(base),
+};
+
+/** Earlier writes of the same session. They need cluster version 5. */
+export type Predecessors = {
+  sequences: number[];
+};
+
+export const Predecessors: MessageCodec<Predecessors> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.sequences.length > 0) {
+      writer.uint32(10).fork();
+      for (const each of message.sequences) writer.uint64(each);
+      writer.join();
+    }
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: Predecessors = { sequences: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.sequences.push(reader.uint64Number());
+          break;
+        case 10:
+          for (const last = reader.packedEnd(); reader.pos < last; ) message.sequences.push(reader.uint64Number());
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      sequences: base.sequences?.slice() ?? [],
+    };
+  },
+  fromPartial: (base) => Predecessors.create(base),
 };
 
 /**
@@ -165,6 +217,8 @@ export type PutManyRequest = {
   values: Uint8Array[];
   sequences: number[];
   nonces: number[];
+  /** Absent, or the predecessor of each put. 0 means that it has none. */
+  predecessors?: Predecessors | undefined;
 };
 
 export const PutManyRequest: MessageCodec<PutManyRequest> = {
@@ -183,12 +237,13 @@ export const PutManyRequest: MessageCodec<PutManyRequest> = {
       for (const each of message.nonces) writer.uint32(each);
       writer.join();
     }
+    if (message.predecessors !== undefined) Predecessors.encode(message.predecessors, writer.uint32(58).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: PutManyRequest = { session: 0n, firstIncomplete: 0, keys: [], values: [], sequences: [], nonces: [] };
+    const message: PutManyRequest = { session: 0n, firstIncomplete: 0, keys: [], values: [], sequences: [], nonces: [], predecessors: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -216,6 +271,9 @@ export const PutManyRequest: MessageCodec<PutManyRequest> = {
         case 50:
           for (const last = reader.packedEnd(); reader.pos < last; ) message.nonces.push(reader.uint32());
           break;
+        case 58:
+          message.predecessors = Predecessors.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -231,6 +289,7 @@ export const PutManyRequest: MessageCodec<PutManyRequest> = {
       values: base.values?.slice() ?? [],
       sequences: base.sequences?.slice() ?? [],
       nonces: base.nonces?.slice() ?? [],
+      predecessors: ifPresent(base.predecessors, Predecessors.create),
     };
   },
   fromPartial: (base) => PutManyRequest.create(base),

@@ -4,7 +4,7 @@ import { BinaryWriter } from '../../../../wire/binary-writer.ts';
 import { type MessageCodec, createCase, ifPresent } from '../../../../wire/message-codec.ts';
 import { CompactionRequest, DeleteRangeRequest, PutRequest, TxnRequest } from '../../../etcdserverpb/kv.ts';
 import { LeaseGrantRequest } from '../../../etcdserverpb/lease.ts';
-import { PutManyRequest } from '../../v1/operations.ts';
+import { Predecessors, PutManyRequest } from '../../v1/operations.ts';
 import { AlarmRequest } from '../../../etcdserverpb/maintenance.ts';
 import { AuthDisableRequest, AuthEnableRequest, AuthRoleAddRequest, AuthRoleDeleteRequest, AuthRoleGrantPermissionRequest, AuthRoleRevokePermissionRequest, AuthUserAddRequest, AuthUserChangePasswordRequest, AuthUserDeleteRequest, AuthUserGrantRoleRequest, AuthUserRevokeRoleRequest } from '../../../etcdserverpb/auth.ts';
 
@@ -919,6 +919,8 @@ export type SessionStamp = {
    * shows that two clients use the session.
    */
   nonce: number;
+  /** The write is refused unless each of these was executed, or is below the session's `first_incomplete`. */
+  predecessors?: Predecessors | undefined;
 };
 
 export const SessionStamp: MessageCodec<SessionStamp> = {
@@ -927,12 +929,13 @@ export const SessionStamp: MessageCodec<SessionStamp> = {
     if (message.sequence !== 0) writer.uint32(16).uint64(message.sequence);
     if (message.firstIncomplete !== 0) writer.uint32(24).uint64(message.firstIncomplete);
     if (message.nonce !== 0) writer.uint32(32).uint32(message.nonce);
+    if (message.predecessors !== undefined) Predecessors.encode(message.predecessors, writer.uint32(42).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: SessionStamp = { session: 0n, sequence: 0, firstIncomplete: 0, nonce: 0 };
+    const message: SessionStamp = { session: 0n, sequence: 0, firstIncomplete: 0, nonce: 0, predecessors: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -948,6 +951,9 @@ export const SessionStamp: MessageCodec<SessionStamp> = {
         case 32:
           message.nonce = reader.uint32();
           break;
+        case 42:
+          message.predecessors = Predecessors.decode(reader, reader.uint32());
+          break;
         default:
           reader.skip(tag);
       }
@@ -961,6 +967,7 @@ export const SessionStamp: MessageCodec<SessionStamp> = {
       sequence: base.sequence ?? 0,
       firstIncomplete: base.firstIncomplete ?? 0,
       nonce: base.nonce ?? 0,
+      predecessors: ifPresent(base.predecessors, Predecessors.create),
     };
   },
   fromPartial: (base) => SessionStamp.create(base),

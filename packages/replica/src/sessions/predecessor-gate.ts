@@ -1,0 +1,110 @@
+import { type CommandBody, StoreError } from '@quorate/kv';
+import { type SessionWrites, sessionWritesIn } from '@quorate/kv/internal';
+import type { MonotonicMs } from '@quorate/raft';
+import type { Call } from '../call.ts';
+import type { Driver } from '../driver/driver.ts';
+import type { Feature } from '../driver/feature.ts';
+
+/**
+ * How long a write waits for its predecessor, up to the next tick. One that takes longer was probably refused or lost, and
+ * only the client knows whether it will come again.
+ */
+export const predecessorWaitMs = 100;
+
+type Waiter = { readonly untilMs: MonotonicMs; readonly end: (failure?: Promise<never>) => void };
+
+/** The writes of one client session at this member. */
+class SessionQueue {
+  /** The sequence numbers of each command that is on its way to the log. */
+  readonly commands: (readonly number[])[] = [];
+  /** By the sequence number of the predecessor for which they wait. */
+  waiters: Map<number, Waiter[]> | null = null;
+}
+
+/**
+ * Proposes a write behind the predecessors that it names. Requests overtake each other on their way here: a small call passes
+ * a large one, and a put passes a transaction that is being weighed. The state machine would refuse such a write and all
+ * that follow it.
+ *
+ * The order does not depend on this gate, only the rate does. The writes that wait count among the calls of their connection,
+ * which bounds them.
+ */
+export class PredecessorGate implements Feature {
+  readonly #driver: Pick<Driver, 'store' | 'clock' | 'checkCall'>;
+  readonly #sessions = new Map<bigint, SessionQueue>();
+
+  constructor(driver: Pick<Driver, 'store' | 'clock' | 'checkCall'>) {
+    this.#driver = driver;
+  }
+
+  /** Rejects with `out-of-order`. The driver asks again after the wait, so one missing predecessor is enough to look at. */
+  prepares(body: CommandBody, call: Call): Promise<void> | null {
+    const writes = sessionWritesIn(body, call.session);
+    const missing = writes?.predecessors.find((sequence) => this.#isMissing(writes, sequence));
+    if (writes === null || missing === undefined) return null;
+    this.#driver.checkCall(call);
+    const waiters = (this.#queueOf(writes.session).waiters ??= new Map<number, Waiter[]>());
+    const untilMs = Math.min(call.deadlineMs, this.#driver.clock.monotonicMs() + predecessorWaitMs);
+    return new Promise((end) => {
+      const others = waiters.get(missing);
+      if (others === undefined) waiters.set(missing, [{ untilMs, end }]);
+      else others.push({ untilMs, end });
+    });
+  }
+
+  queued(body: CommandBody, call: Call, answer: Promise<unknown>): void {
+    const writes = sessionWritesIn(body, call.session);
+    if (writes === null) return;
+    const { sequences } = writes;
+    const { commands, waiters } = this.#queueOf(writes.session);
+    commands.push(sequences);
+    // The caller of the write gets its error.
+    const remove = (): void => void commands.splice(commands.indexOf(sequences), 1);
+    answer.then(remove, remove);
+    if (waiters === null || waiters.size === 0) return;
+    for (const sequence of sequences) {
+      for (const { end } of waiters.get(sequence) ?? []) end();
+      waiters.delete(sequence);
+    }
+  }
+
+  ticked(nowMs: MonotonicMs): void {
+    for (const [session, { commands, waiters }] of this.#sessions) {
+      if (waiters !== null) this.#endWaits(session, waiters, nowMs);
+      if (commands.length + (waiters?.size ?? 0) === 0) this.#sessions.delete(session);
+    }
+  }
+
+  /** The driver refuses the writes that go on. */
+  stop(): void {
+    for (const { waiters } of this.#sessions.values())
+      for (const { end } of [...(waiters?.values() ?? [])].flat()) end();
+    this.#sessions.clear();
+  }
+
+  /** A predecessor that came through another member is noticed here. */
+  #endWaits(session: bigint, waiters: Map<number, Waiter[]>, nowMs: MonotonicMs): void {
+    for (const [sequence, list] of waiters) {
+      const isFinished = this.#driver.store.sessions.isFinished(session, sequence);
+      if (!isFinished && list.every(({ untilMs }) => nowMs < untilMs)) continue;
+      waiters.delete(sequence);
+      for (const { end } of list)
+        end(isFinished ? undefined : Promise.reject(new StoreError('out-of-order')));
+    }
+  }
+
+  #isMissing({ session, firstIncomplete }: SessionWrites, sequence: number): boolean {
+    const { sessions } = this.#driver.store;
+    // The state machine tells a write that its session has ended.
+    if (sequence < firstIncomplete || !sessions.has(session) || sessions.isFinished(session, sequence))
+      return false;
+    const has = (sequences: readonly number[]): boolean => sequences.includes(sequence);
+    return this.#sessions.get(session)?.commands.findLast(has) === undefined;
+  }
+
+  #queueOf(session: bigint): SessionQueue {
+    let queue = this.#sessions.get(session);
+    if (queue === undefined) this.#sessions.set(session, (queue = new SessionQueue()));
+    return queue;
+  }
+}
