@@ -51,6 +51,11 @@ export type QuorateClientOptions = {
   readonly callsMax?: number;
   /** The length of that queue. Further calls reject with `client-overloaded`. Default 16,384. */
   readonly queuedCallsMax?: number;
+  /**
+   * Keep the writes to each key in the order of their calls. At etcd and below cluster version 5 that costs round trips, which
+   * limits the rate of one key. With false, writes that are under way together may take effect in any order. Default true.
+   */
+  readonly orderWrites?: boolean;
   /** The largest request in bytes. A larger one is not sent, and rejects with `request-too-large`. Default 2 MiB. */
   readonly requestMaxBytes?: number;
   /** The largest answer in bytes. Default 64 MiB. */
@@ -115,6 +120,7 @@ export const clientOptions = new OptionNames<QuorateClientOptions>(
     ),
     callsMax: true,
     queuedCallsMax: true,
+    orderWrites: true,
     requestMaxBytes: true,
     responseMaxBytes: true,
     preferLeader: true,
@@ -167,6 +173,7 @@ export type Settings = NetworkSettings & {
   readonly backoff: BackoffPolicy;
   readonly callsMax: number;
   readonly queuedCallsMax: number;
+  readonly orderWrites: boolean;
   readonly requestMaxBytes: number;
   readonly preferLeader: boolean;
   readonly hedging: boolean;
@@ -197,6 +204,7 @@ export function toSettings(options: QuorateClientOptions): Settings {
     keepaliveTimeoutMs: integer('keepalive.timeoutMs', keepalive.timeoutMs ?? 5_000, 1),
     callsMax: integer('callsMax', options.callsMax ?? 1_024, 1),
     queuedCallsMax: integer('queuedCallsMax', options.queuedCallsMax ?? 16_384, 0),
+    orderWrites: options.orderWrites ?? true,
     requestMaxBytes: integer('requestMaxBytes', options.requestMaxBytes ?? 2 * 1024 * 1024, 1),
     responseMaxBytes: integer('responseMaxBytes', options.responseMaxBytes ?? 64 * 1024 * 1024, 1),
     preferLeader: options.preferLeader ?? true,

@@ -82,7 +82,8 @@ export class FastWriter {
     const caller = this.#caller;
     caller.heldWrites?.sendIndividually();
     const id = (call.writeId = caller.sessions.next());
-    if (id === null) return caller.begin(call, () => undefined);
+    // The voters check no predecessors.
+    if (id === null || call.ticket?.blocker != null) return caller.begin(call, () => undefined);
     if (this.#batch?.takes(call, id) === false) this.#send();
     if (this.#batch === null) {
       const voters = this.#voters.ready();

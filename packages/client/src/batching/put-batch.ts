@@ -95,12 +95,12 @@ export class PutBatch implements Sendable {
   }
 
   /** Each put has its id in the client session, and the batch has none. No put may be added afterwards. */
-  attempt(nowMs: number, endpoints: number): UnaryAttempt {
+  attempt(nowMs: number, endpoints: number, order: WriteOrder): UnaryAttempt {
     const { path, signal } = this;
     const timeoutMs = attemptTimeoutMs(this.deadlineMs - nowMs, endpoints === 1);
     return {
       path,
-      body: this.finish(),
+      body: this.#finish(order),
       timeoutMs,
       signal,
       session: null,
@@ -109,11 +109,14 @@ export class PutBatch implements Sendable {
   }
 
   maySend(order: WriteOrder, route: Route): boolean {
-    return this.puts.every(({ ticket }) => order.maySend(ticket, route, this));
+    return this.puts.every(
+      ({ ticket, writeId: id }) =>
+        ticket.blocker === null || order.maySend(ticket, { route, id, batch: this }),
+    );
   }
 
   noteSent(order: WriteOrder, route: Route): void {
-    for (const { ticket } of this.puts) order.sent(ticket, route);
+    for (const { ticket, writeId } of this.puts) order.sent(ticket, writeId, route);
   }
 
   /** Whether a put fits, is of the same session, and has a similar deadline, because the server gives all the same time. */
@@ -127,35 +130,36 @@ export class PutBatch implements Sendable {
   add({ key, value }: Entry, put: BatchedPut): void {
     put.valueAt = this.#writer.uint32(batchTags.key).bytes(key).length;
     put.end = this.#writer.uint32(batchTags.value).bytes(value).length;
-    put.ticket.batch = this;
     this.puts.push(put);
     this.deadlineMs = Math.min(this.deadlineMs, put.deadlineMs);
   }
 
   /** The encoded PutManyRequest. No put may be added afterwards. */
-  finish(): Uint8Array {
+  #finish(order: WriteOrder): Uint8Array {
     if (this.#body !== null) return this.#body;
+    // A put with a barrier is in no batch, so each has at most one predecessor.
+    const sequences = this.puts.map(({ ticket, writeId }) => order.predecessors(ticket, writeId)?.[0] ?? 0);
     const rest = PutManyRequest.create({
       ...this.puts[0]?.writeId.stamp(),
       sequences: this.puts.map(({ writeId }) => writeId.sequence),
       nonces: this.puts.map(({ writeId }) => writeId.nonce),
+      predecessors: sequences.some((each) => each !== 0) ? { sequences } : undefined,
     });
     return (this.#body = PutManyRequest.encode(rest, this.#writer).finish());
   }
 
   /** One of the puts as a call of its own, without encoding it again. No put may be added afterwards. */
-  callAt(index: number): PreparedCall<PutResponse> {
+  callAt(index: number, order: WriteOrder): PreparedCall<PutResponse> {
     const put = this.puts[index] as BatchedPut;
     const start = index === 0 ? 0 : (this.puts[index - 1] as BatchedPut).end;
     // A lone put is never sent as a batch, so it needs no copy.
-    const body = this.puts.length === 1 ? this.#writer.finish() : this.finish().slice(start, put.end);
+    const body = this.puts.length === 1 ? this.#writer.finish() : this.#finish(order).slice(start, put.end);
     body[0] = putTags.key;
     body[put.valueAt - start] = putTags.value;
     const call = new PreparedCall(anyPut, put, undefined, Infinity, body);
     call.writeId = put.writeId;
     call.ticket = put.ticket;
-    put.ticket.batch = null;
-    put.ticket.sentTurn = -1;
+    order.unsent(put.ticket);
     return call;
   }
 }

@@ -128,7 +128,7 @@ test('the plain puts of a turn travel as one operation, also beside reads', asyn
   );
   const nonces = [2 ** 30, 2 ** 30];
   assert.deepEqual(member.batches, [
-    { session: 1n, firstIncomplete: 2, keys, values, sequences: [2, 3], nonces },
+    { session: 1n, firstIncomplete: 2, keys, values, sequences: [2, 3], nonces, predecessors: undefined },
   ]);
   await world.putAll('c', 'd');
   assert.equal(member.batches[1]?.firstIncomplete, 4, 'the cluster may forget the answers');

@@ -53,7 +53,7 @@ export class PutBatcher implements HeldWrites {
   #wait(put: WaitingPut): void {
     const { order } = this.#caller.sender;
     order.beginWait(put.ticket, put.deadlineMs, (failure) => {
-      if (failure !== undefined) put.resolve(failure.finally(() => order.leave(put.ticket)));
+      if (failure !== undefined) put.resolve(failure.finally(() => order.leave(put.ticket, null)));
       else if (this.#woken.push(put) === 1) void Promise.resolve().then(() => this.#admitWoken());
     });
   }
@@ -90,8 +90,9 @@ export class PutBatcher implements HeldWrites {
   #add(request: Entry, ticket: WriteTicket, limit: TimeLimit, resolve: BatchedPut['resolve']): void {
     const writeId = this.#caller.sessions.next();
     const { order } = this.#caller.sender;
-    // A put stays in the message of the write that it follows.
-    if (writeId === null || order.before(ticket)?.batch === null || !order.maySend(ticket, null)) {
+    // Unless the cluster checks the order, a put stays in the message of the write that it follows.
+    const goesAlone = ticket.barrier !== null || (ticket.blocker?.batch === null && !order.isChecked);
+    if (writeId === null || goesAlone || !order.maySend(ticket, null)) {
       const call = new PreparedCall(putCall(PutRequest.create(request)), limit, undefined, Infinity);
       call.writeId = writeId;
       call.ticket = ticket;
@@ -100,7 +101,7 @@ export class PutBatcher implements HeldWrites {
     if (this.#batch?.takes(request.key.length + request.value.length, writeId, limit) === false) this.#send();
     const batch = (this.#batch ??= this.#open());
     batch.add(request, new BatchedPut(writeId, ticket, limit, resolve));
-    order.sent(ticket, null);
+    order.batched(ticket, writeId, batch);
     // A full batch does not wait, so that the member works on it while the callers make more puts.
     if (batch.isFull) this.#send();
   }
@@ -130,7 +131,10 @@ export class PutBatcher implements HeldWrites {
   }
 
   #beginEach(batch: PutBatch): void {
-    batch.puts.forEach((put, index) => put.resolve(this.#caller.begin(batch.callAt(index), toPutResult)));
+    const { order } = this.#caller.sender;
+    batch.puts.forEach((put, index) =>
+      put.resolve(this.#caller.begin(batch.callAt(index, order), toPutResult)),
+    );
   }
 
   async #attempt(batch: PutBatch, first: Route): Promise<void> {
@@ -147,7 +151,7 @@ export class PutBatcher implements HeldWrites {
     }
     const { route, token, result, hasOpenCopy } = delivery;
     const continueAlone = (put: BatchedPut, index: number, failure: TransportFailure): void => {
-      const call = batch.callAt(index);
+      const call = batch.callAt(index, sender.order);
       const ended = sender.judge(call, new Delivery(route, token, { ok: false, failure }, hasOpenCopy));
       put.resolve(this.#caller.complete(call, ended).then(toPutResult));
     };

@@ -1,10 +1,8 @@
-import { QuorateError } from '../quorate-error.ts';
 import type { Clock } from '../clock.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { Backlog } from '../waiting/backlog.ts';
 
-type Waiter = {
-  /** Ends the wait: null gives the call its slot, an error rejects it. */
-  readonly settle: (failure: QuorateError | null) => void;
-};
+const hint = 'Make fewer calls at once, or raise timeoutMs. If the cluster is idle, raise callsMax.';
 
 /**
  * Limits the calls in flight and the calls in the queue, which is first in, first out.
@@ -15,7 +13,7 @@ export class CallLimiter {
   readonly #callsMax: number;
   readonly #queuedMax: number;
   readonly #clock: Clock;
-  readonly #waiters = new Set<Waiter>();
+  readonly #backlog: Backlog;
   readonly #idleWaiters = new Set<() => void>();
   #active = 0;
   #closed = false;
@@ -24,6 +22,18 @@ export class CallLimiter {
     this.#callsMax = callsMax;
     this.#queuedMax = queuedMax;
     this.#clock = clock;
+    const refusal = (message: string): QuorateError =>
+      new QuorateError('deadline-exceeded', message, { hint });
+    this.#backlog = new Backlog(clock, {
+      late: () =>
+        refusal(
+          `no answer in time: ${this.#active} calls were in flight before this one, which was not sent`,
+        ),
+      hopeless: (ahead, perSecond) =>
+        refusal(
+          `the call cannot be sent in time: ${this.#active} calls are in flight, ${ahead} wait before it, and about ${perSecond} are answered in a second`,
+        ),
+    });
   }
 
   /**
@@ -37,19 +47,26 @@ export class CallLimiter {
       this.#active += 1;
       return null;
     }
-    if (this.#waiters.size >= this.#queuedMax) {
-      const message = `${this.#active} calls are in flight and ${this.#waiters.size} wait`;
+    if (this.#backlog.size >= this.#queuedMax) {
+      const message = `${this.#active} calls are in flight and ${this.#backlog.size} wait`;
       return Promise.reject(new QuorateError('client-overloaded', message));
     }
-    return this.#wait(deadlineMs, signal);
+    return new Promise((resolve) => {
+      const wait = this.#backlog.add(deadlineMs, resolve);
+      if (signal !== undefined) wait.endWith(signal);
+    });
   }
 
-  release(): void {
-    const next = this.#waiters.size === 0 ? undefined : this.#waiters.values().next().value;
-    if (next !== undefined) {
+  /** `isAnswered`: the cluster has answered the call, also if it was with a refusal. */
+  release(isAnswered = true): void {
+    const backlog = this.#backlog;
+    if (backlog.size > 0) {
+      // By Little's law, that is how long a call is in flight.
+      backlog.noteEnd(isAnswered, this.#active * backlog.intervalMs);
+      const nowMs = this.#clock.nowMs();
       // The next call takes over the slot, so `#active` does not change.
-      next.settle(null);
-      return;
+      for (let next = backlog.first; next !== undefined; next = backlog.first)
+        if (backlog.release(next, nowMs)) return;
     }
     this.#active -= 1;
     if (this.#active === 0) {
@@ -61,39 +78,12 @@ export class CallLimiter {
   /** Refuses new and queued calls. Resolves when the calls in flight have settled. */
   async close(): Promise<void> {
     this.#closed = true;
-    for (const waiter of this.#waiters) {
-      waiter.settle(new QuorateError('client-closed', 'the client was closed while the call was queued'));
-    }
+    this.#backlog.refuseAll(
+      () => new QuorateError('client-closed', 'the client was closed while the call was queued'),
+    );
     if (this.#active === 0) return;
     await new Promise<void>((resolve) => {
       this.#idleWaiters.add(resolve);
-    });
-  }
-
-  async #wait(deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
-    await new Promise<void>((resolve, reject) => {
-      const waiter: Waiter = {
-        settle: (failure) => {
-          this.#waiters.delete(waiter);
-          cancelTimer();
-          signal?.removeEventListener('abort', onAbort);
-          if (failure === null) resolve();
-          else reject(failure);
-        },
-      };
-      const onAbort = (): void => {
-        waiter.settle(
-          new QuorateError('cancelled', 'cancelled while the call was queued', {
-            cause: signal?.reason,
-          }),
-        );
-      };
-      const cancelTimer = this.#clock.setTimer(Math.max(0, deadlineMs - this.#clock.nowMs()), () => {
-        const message = `no answer in time: ${this.#active} calls were in flight before this one`;
-        waiter.settle(new QuorateError('deadline-exceeded', message));
-      });
-      signal?.addEventListener('abort', onAbort);
-      this.#waiters.add(waiter);
     });
   }
 }

@@ -10,6 +10,7 @@ import { PreparedCall, timeLimitOf, type UnaryCall } from './prepared-call.ts';
 import type { UnaryMethod } from '../transport/ask-once.ts';
 import { attemptWithLogin, tryUntilDone } from './retries.ts';
 import { type EndedAttempt, Sender } from './sender.ts';
+import { laneOf } from '../sessions/lanes.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { writtenKeysOf } from '../sessions/written-keys.ts';
 
@@ -98,8 +99,9 @@ export class Caller implements MemberLister {
     const limit = timeLimitOf(options, this.settings);
     if (signal?.aborted === true) throw cancelled(signal, 'none');
     const call = new PreparedCall(unary, limit, signal, this.settings.requestMaxBytes);
-    const written = unary.kind === 'read' ? null : writtenKeysOf(call.path, unary.request, call.body.length);
-    if (written !== null) call.ticket = this.sender.order.enter(written.spans, written.lane);
+    const spans = unary.kind === 'read' ? null : writtenKeysOf(call.path, unary.request);
+    if (spans !== null)
+      call.ticket = this.sender.order.enter(spans, laneOf(call.path, unary.request, call.body.length));
     return call;
   }
 
@@ -127,7 +129,7 @@ export class Caller implements MemberLister {
   }
 
   #refuse(ticket: WriteTicket, error: unknown): never {
-    this.sender.order.leave(ticket);
+    this.sender.order.leave(ticket, null);
     throw error;
   }
 
@@ -166,21 +168,23 @@ export class Caller implements MemberLister {
     call: PreparedCall<Response>,
     first: EndedAttempt | Promise<EndedAttempt | null>,
   ): Promise<Response> {
+    let isAnswered = true;
     try {
       return await tryUntilDone(this.sender, call, await first, this.sessions);
     } catch (error) {
+      isAnswered = !(error instanceof QuorateError && error.isOutage);
       const isFull = error instanceof QuorateError && error.code === 'database-full';
       throw isFull ? await this.#full.explain(error, call.deadlineMs) : error;
     } finally {
-      this.end(call);
+      this.end(call, isAnswered);
     }
   }
 
   /** Gives back the id, the ticket and the slot of a call. */
-  end({ writeId, ticket }: Pick<PreparedCall, 'writeId' | 'ticket'>): void {
+  end({ writeId, ticket }: Pick<PreparedCall, 'writeId' | 'ticket'>, isAnswered = true): void {
     writeId?.release();
-    if (ticket !== null) this.sender.order.leave(ticket);
-    this.limiter.release();
+    if (ticket !== null) this.sender.order.leave(ticket, isAnswered);
+    this.limiter.release(isAnswered);
   }
 
   /** Closes all connections. Calls in flight and later calls reject with `client-closed`. */

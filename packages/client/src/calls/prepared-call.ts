@@ -29,6 +29,8 @@ export type UnaryCall<Request, Response> = {
   readonly kind: CallKind;
   /** `leader`: the leader if it is known, else any member. `any`: the members in turn. Otherwise only this endpoint. */
   readonly to: 'leader' | 'any' | Route;
+  /** By which it travels on the stream of operations, for a method that not every member has there. */
+  readonly operation?: OperationMethod | undefined;
 };
 
 /** When a call ends, by the client's clock, and how much time it had at first. */
@@ -82,7 +84,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
 
   /** `body` is the request if it is encoded already. Throws `request-too-large`. */
   constructor(
-    { method, request, kind, to }: UnaryCall<Request, Response>,
+    { method, request, kind, to, operation }: UnaryCall<Request, Response>,
     { deadlineMs, timeoutMs }: TimeLimit,
     signal: AbortSignal | undefined,
     requestMaxBytes: number,
@@ -95,7 +97,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
     this.signal = signal;
     this.#method = method;
     this.#kind = kind;
-    this.#operation = operationMethodOf(method.path, request);
+    this.#operation = operation ?? operationMethodOf(method.path, request);
     this.body = body;
     if (this.body.length > requestMaxBytes) {
       const message = `the request is too large: ${this.body.length} bytes, and at most ${requestMaxBytes} are sent`;
@@ -131,7 +133,8 @@ export class PreparedCall<Response extends object = object, Request extends obje
   }
 
   maySend(order: WriteOrder, route: Route): boolean {
-    return this.ticket === null || order.maySend(this.ticket, route);
+    const { ticket, writeId: id } = this;
+    return ticket === null || ticket.blocker === null || order.maySend(ticket, { route, id, batch: null });
   }
 
   /**
@@ -140,7 +143,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
    */
   noteSent(order: WriteOrder, route: Route): void {
     if (!this.isOperation && route.connection.spreadsCalls === true) return;
-    if (this.ticket !== null && this.writeId !== null) order.sent(this.ticket, route);
+    if (this.ticket !== null && this.writeId !== null) order.sent(this.ticket, this.writeId, route);
   }
 
   /** The request, for the message of an error. It is empty if it is nested too deep for anybody to decode it. */
@@ -170,11 +173,13 @@ export class PreparedCall<Response extends object = object, Request extends obje
   }
 
   /** The next attempt. A call that may be retried leaves time for another one of so many endpoints. */
-  attempt(nowMs: number, endpoints: number): UnaryAttempt {
+  attempt(nowMs: number, endpoints: number, order: WriteOrder): UnaryAttempt {
+    const { ticket, writeId } = this;
+    const stamp = writeId?.stamp(ticket === null ? undefined : order.predecessors(ticket, writeId)) ?? null;
     const isLast = typeof this.to !== 'string' || endpoints === 1 || this.kind === 'write';
     const timeoutMs = attemptTimeoutMs(this.deadlineMs - nowMs, isLast);
     // When a member stops, the writes on its stream have an unknown outcome. A call of its own is finished or refused.
-    return new Attempt(this, timeoutMs, this.kind === 'write' ? null : this.#operation);
+    return new Attempt(this, timeoutMs, stamp, this.kind === 'write' ? null : this.#operation);
   }
 }
 
@@ -208,12 +213,17 @@ class Attempt implements UnaryAttempt {
   readonly operation: OperationMethod | null;
   readonly isForAnyCluster: boolean;
 
-  constructor(call: PreparedCall, timeoutMs: number, operation: OperationMethod | null) {
+  constructor(
+    call: PreparedCall,
+    timeoutMs: number,
+    session: SessionStamp | null,
+    operation: OperationMethod | null,
+  ) {
     this.path = call.path;
     this.body = call.body;
     this.timeoutMs = timeoutMs;
     this.signal = call.signal;
-    this.session = call.writeId?.stamp() ?? null;
+    this.session = session;
     this.operation = operation;
     this.isForAnyCluster = call.isForAnyCluster;
   }

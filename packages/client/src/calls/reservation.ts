@@ -14,6 +14,8 @@ export type ReservedKeys = readonly (Bytes | { readonly key: Uint8Array; readonl
  */
 export class Reservation implements Disposable {
   readonly #sender: Sender;
+  /** False inside a reservation that makes further calls. */
+  readonly #mayBeLast: boolean;
   #ticket: WriteTicket | null;
 
   constructor(sender: Sender, keys: ReservedKeys) {
@@ -21,29 +23,30 @@ export class Reservation implements Disposable {
     const spans = keys.map((key) =>
       typeof key === 'object' && 'rangeEnd' in key ? key : { key: toBytes(key) },
     );
-    this.#ticket = sender.order.enter(spans, null);
+    ({ ticket: this.#ticket, isLast: this.#mayBeLast } = sender.order.reserve(spans));
   }
 
   /** Resolves when all earlier writes to its keys have ended. Rejects like a call that waits. */
   async reached(options: CallOptions = {}): Promise<void> {
     const { order, settings } = this.#sender;
     if (this.#ticket !== null)
-      await order.admit(this.#ticket, timeLimitOf(options, settings).deadlineMs, options.signal);
+      await order.reach(this.#ticket, timeLimitOf(options, settings).deadlineMs, options.signal);
   }
 
-  /** `call` must begin one write at once. With `isLast`, later writes may be sent right behind that one. */
+  /**
+   * `call` should begin one write at once. With `isLast`, later writes may be sent behind that one.
+   *
+   * A program may have wrapped the client's method so that it awaits something first. The write would then wait for its own
+   * reservation, so that ends here.
+   */
   write<Result>(call: () => Result, isLast = false): Result {
-    const { order } = this.#sender;
-    if (this.#ticket !== null) order.reserved = { ticket: this.#ticket, isLast };
-    try {
-      return call();
-    } finally {
-      order.reserved = null;
-    }
+    if (this.#ticket === null) return call();
+    const offer = { ticket: this.#ticket, isLast: isLast && this.#mayBeLast };
+    return this.#sender.order.offer(offer, call, () => this[Symbol.dispose]());
   }
 
   [Symbol.dispose](): void {
-    if (this.#ticket !== null) this.#sender.order.leave(this.#ticket);
+    if (this.#ticket !== null) this.#sender.order.unreserve(this.#ticket);
     this.#ticket = null;
   }
 }

@@ -4,6 +4,7 @@ import { QuorateError } from '../quorate-error.ts';
 import { type CallFailure, refusesAllAttempts } from '../transport/call-failure.ts';
 import type { Settings } from '../client-options.ts';
 import { type EndpointSet, noRoutes, type Route } from '../endpoints/endpoint-set.ts';
+import { earlierWriteIsLate } from '../sessions/write-order.ts';
 import type { PreparedCall } from './prepared-call.ts';
 
 /**
@@ -31,6 +32,11 @@ export class RetryPolicy {
   pauseAfter(route: Route, { error, advice }: CallFailure): number | null {
     const { backoff, clock, random, retriesMax } = this.#settings;
     const { deadlineMs, differsByRelease, retryMinMs, to, uncertain } = this.#call;
+    if (advice === 'follow') {
+      // The write waits for its predecessor before the next attempt, and the endpoint is not at fault.
+      if (clock.nowMs() < deadlineMs - retryMinMs) return null;
+      throw uncertain ?? this.#mostUseful ?? this.#endpoints.waitedTooLong(earlierWriteIsLate);
+    }
     if (error.code === 'unimplemented' && differsByRelease) advice = 'next-endpoint';
     // A call to one given endpoint is not retried.
     if (advice === 'give-up' || advice === 'log-in' || typeof to !== 'string') {

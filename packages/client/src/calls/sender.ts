@@ -76,10 +76,10 @@ export class Sender implements LegSender {
     if (route.isRetired) route = this.pick(call.to, tried);
     while (call.ticket !== null && !call.maySend(order, route)) {
       const { ticket } = call;
-      const earlier = order.before(ticket)?.route;
+      const earlier = order.routeToFollow(ticket);
       const followed = this.endpoints.routes.find((each) => each === earlier) ?? route;
       // A round of retries that came back to an endpoint would never reach its pause.
-      if (!tried.has(followed) && order.maySend(ticket, followed)) {
+      if (!tried.has(followed) && call.maySend(order, followed)) {
         route = followed;
       } else {
         await this.#awaitEarlier(call, ticket);
@@ -139,7 +139,7 @@ export class Sender implements LegSender {
     if (route.connection.isReady) request.noteSent(this.order, route);
     const nowMs = this.settings.clock.nowMs();
     this.discovery.refreshIfDue(nowMs);
-    return route.connection.unary(request.attempt(nowMs, this.endpoints.routes.length));
+    return route.connection.unary(request.attempt(nowMs, this.endpoints.routes.length, this.order));
   }
 
   async #connectAndAsk(request: Sendable, route: Route, race: Race | null): Promise<UnaryResult> {
@@ -158,7 +158,7 @@ export class Sender implements LegSender {
       if (call.isOperation && call.to === 'leader') route.served += 1;
       return { route, token, answer: result, failure: null };
     }
-    if (call.ticket !== null) call.ticket.sentTurn = -1;
+    if (call.ticket !== null) this.order.unsent(call.ticket);
     this.noteFailure(route, result.failure);
     if (hasOpenCopy) {
       const message = 'a member did not answer a write, which may or may not have taken effect';

@@ -15,7 +15,7 @@ export interface Sendable {
   /** Whether it travels on the stream of operations, if the server has one. */
   readonly isOperation: boolean;
   /** The next attempt, if there are so many endpoints. */
-  attempt(nowMs: number, endpoints: number): UnaryAttempt;
+  attempt(nowMs: number, endpoints: number, order: WriteOrder): UnaryAttempt;
   /** Whether it would overtake no earlier write if it were sent there now. */
   maySend(order: WriteOrder, route: Route): boolean;
   noteSent(order: WriteOrder, route: Route): void;

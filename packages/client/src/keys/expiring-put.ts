@@ -1,4 +1,4 @@
-import { expiringService } from '@quorate/protocol/internal';
+import { expiringService, OperationMethod } from '@quorate/protocol/internal';
 import type { Bytes } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
@@ -13,6 +13,12 @@ export async function putExpiring(
   options: PutOptions & CallOptions,
 ): Promise<PutResult> {
   const request = toExpiringPut(key, value, ttlSeconds, options);
-  const answer = await caller.write(expiringService.methods.put, request, options);
+  // A proxy keeps the stream at one member, which then sees the write together with its predecessors.
+  const operation = caller.sender.order.isChecked ? OperationMethod.EXPIRING_PUT : undefined;
+  const method = expiringService.methods.put;
+  const answer = await caller.call(
+    { method, request, kind: 'session-write', to: 'leader', operation },
+    options,
+  );
   return { ...toPutResult(answer), lease: answer.lease };
 }

@@ -1,6 +1,6 @@
-import { leaseService } from '@quorate/protocol/internal';
+import { leaseService, type RequestOp } from '@quorate/protocol/internal';
 import type { Bytes } from '../bytes.ts';
-import type { CallOptions } from '../calls/call-options.ts';
+import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { timeLimitOf } from '../calls/prepared-call.ts';
 import { Reservation } from '../calls/reservation.ts';
@@ -8,7 +8,7 @@ import { QuorateError } from '../quorate-error.ts';
 import { exists } from './compare.ts';
 import { readPage } from './key-calls.ts';
 import { createLease, readLeaseStatus } from './lease-calls.ts';
-import { toPutRequest } from './operation.ts';
+import { toExpiringPut, toPutRequest } from './operation.ts';
 import { Transaction } from './transaction.ts';
 
 /** The whole seconds that a key has left: Infinity without a lease, and null without the key. */
@@ -34,18 +34,41 @@ export async function changeTtl(
   ttlSeconds: number,
   options: CallOptions,
 ): Promise<boolean> {
+  if (ttlSeconds === Infinity) return putIfExists(caller, key, keepingValue(key, 0n), options);
+  // A cluster that checks the order has version 5, and so can grant the lease in the same write.
+  if (!caller.sender.order.isChecked) return moveToNewLease(caller, key, ttlSeconds, options);
+  const requestPutWithTtl = { ...toExpiringPut(key, '', ttlSeconds, {}), ignoreValue: true };
+  return putIfExists(caller, key, { $case: 'requestPutWithTtl', requestPutWithTtl }, options);
+}
+
+function keepingValue(key: Bytes, lease: bigint): RequestOp['request'] {
+  return { $case: 'requestPut', requestPut: { ...toPutRequest(key, '', { lease }), ignoreValue: true } };
+}
+
+async function putIfExists(
+  caller: Caller,
+  key: Bytes,
+  request: RequestOp['request'],
+  options: CallOptions,
+): Promise<boolean> {
+  const transaction = new Transaction(caller).if(exists(key)).then({ wire: { request }, isRead: false });
+  return (await transaction.commit(toCallOptions(options))).succeeded;
+}
+
+/** Grants the lease with a request of its own. Later writes to the key wait until all is done. */
+async function moveToNewLease(
+  caller: Caller,
+  key: Bytes,
+  ttlSeconds: number,
+  options: CallOptions,
+): Promise<boolean> {
   const remaining = sharedLimit(caller, options);
   using reservation = new Reservation(caller.sender, [key]);
-  const attach = async (lease: bigint): Promise<boolean> => {
-    const requestPut = { ...toPutRequest(key, '', { lease }), ignoreValue: true };
-    const put = { wire: { request: { $case: 'requestPut', requestPut } }, isRead: false } as const;
-    const transaction = new Transaction(caller).if(exists(key)).then(put);
-    return (await reservation.write(() => transaction.commit(remaining()))).succeeded;
-  };
+  const attach = (lease: bigint): Promise<boolean> =>
+    reservation.write(() => putIfExists(caller, key, keepingValue(key, lease), remaining()));
   // If the revocation fails, the empty lease expires.
   const discard = (ID: bigint): Promise<unknown> =>
     Promise.allSettled([caller.write(leaseService.methods.leaseRevoke, { ID }, remaining())]);
-  if (ttlSeconds === Infinity) return await attach(0n);
   for (;;) {
     const { id } = await createLease(caller, { ...remaining(), ttlSeconds, forKeys: true });
     try {

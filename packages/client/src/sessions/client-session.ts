@@ -59,8 +59,8 @@ export class WriteId {
   }
 
   /** What an attempt must send. */
-  stamp(): SessionStamp {
-    return new Stamp(this);
+  stamp(predecessors?: number[]): SessionStamp {
+    return new Stamp(this, predecessors);
   }
 
   release(): void {
@@ -74,11 +74,13 @@ class Stamp implements SessionStamp {
   readonly sequence: number;
   readonly firstIncomplete: number;
   readonly nonce: number;
+  declare readonly predecessors?: { sequences: number[] };
 
-  constructor({ session, sequence, nonce }: WriteId) {
+  constructor({ session, sequence, nonce }: WriteId, sequences: number[] | undefined) {
     this.session = session.id;
     this.sequence = sequence;
     this.firstIncomplete = session.firstIncomplete;
     this.nonce = nonce;
+    if (sequences !== undefined) this.predecessors = { sequences };
   }
 }

@@ -1,98 +1,103 @@
 import { type Clock, defer } from '../clock.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
+import type { Credentials } from '../transport/connection.ts';
+import { Backlog, type QueueErrors } from '../waiting/backlog.ts';
+import type { Settle, Wait } from '../waiting/wait.ts';
+import type { WriteId } from './client-session.ts';
+import { type Departure, isBefore, mayFollowChecked, mayFollowInLane, predecessorsOf } from './following.ts';
 import { KeyQueues } from './key-queues.ts';
+import type { Lane } from './lanes.ts';
 import { type Destination, KeyLink, WriteTicket } from './write-ticket.ts';
-import { WaitTimer, WriteWait } from './write-wait.ts';
-import { hashOf, isRange, type Lane, type Span } from './written-keys.ts';
+import { hashOf, isRange, type Span } from './written-keys.ts';
 
 /** A range is compared with every earlier write. So beyond this many, it first waits for the range so many before it. */
 const rangesMax = 128;
 
-type OrderSettings = { readonly clock: Clock; readonly callsMax: number; readonly queuedCallsMax: number };
-type Explainer = { waitedTooLong(message: string): QuorateError };
+export const earlierWriteIsLate = 'no answer in time to an earlier write to the same key';
+const uncheckedHint =
+  'Below cluster version 5, and at etcd, the order of writes to one key costs round trips. Write the key less often, or give up the order with orderWrites: false.';
+const checkedHint = 'Write the key less often, or raise timeoutMs.';
+
+type OrderSettings = {
+  readonly clock: Clock;
+  readonly callsMax: number;
+  readonly queuedCallsMax: number;
+  readonly orderWrites: boolean;
+  readonly login: Credentials;
+};
+
+/** The position that a `Reservation` offers to the call that it makes, and whether that is its last call. */
+export type Offer = { readonly ticket: WriteTicket; readonly isLast: boolean };
 
 /**
- * Keeps the writes of a client to each key in the order of their calls.
- *
- * One rule holds for first attempts, retries and hedged copies: a write is sent when the write before it has ended, or
- * right behind that write: in the same turn of the event loop, to the same member, and in the same `Lane`. So all writes
- * that have waited for a hot key leave together.
+ * Keeps the writes of a client to each key in the order of their calls. It owns their tickets: others report what happens to
+ * a write, and ask whether it may be sent. A write is sent when those before it have ended, or behind them by the rules of
+ * `following.ts`.
  */
-export class WriteOrder {
-  /** While a `Reservation` makes a call: its ticket, and whether other writes may travel with that call. */
-  reserved: { readonly ticket: WriteTicket; readonly isLast: boolean } | null = null;
+export class WriteOrder implements QueueErrors {
   readonly #settings: OrderSettings;
-  readonly #endpoints: Explainer;
+  readonly #waitedTooLong: (message: string) => QuorateError;
   readonly #queues = new KeyQueues();
   readonly #withRanges = new Set<WriteTicket>();
   readonly #latestRanges: WriteTicket[] = [];
   /** The keys whose queue of several writes has ended in this turn. Their callers are likely to write again. */
   readonly #hot = new Set<number>();
+  #offer: Offer | null = null;
   #last: WriteTicket | null = null;
-  #timer: WaitTimer | null = null;
   #tickets = 0;
+  #attempts = 0;
   #turn = 0;
   #isTurnEnding = false;
   #isClosed = false;
 
-  constructor(settings: OrderSettings, endpoints: Explainer) {
+  constructor(settings: OrderSettings, endpoints: { waitedTooLong(message: string): QuorateError }) {
     this.#settings = settings;
-    this.#endpoints = endpoints;
+    this.#waitedTooLong = (message) => endpoints.waitedTooLong(message);
+  }
+
+  /** Whether the cluster checks the order. It gets that ability together with its history id, at cluster version 5. */
+  get isChecked(): boolean {
+    return this.#settings.login.historyId !== undefined;
   }
 
   /** Queues a write. `leave` must follow. */
   enter(spans: readonly Span[], lane: Lane | null): WriteTicket {
-    if (this.reserved !== null) {
-      const { ticket, isLast } = this.reserved;
-      this.reserved = null;
-      ticket.users += 1;
-      // An adapter writes again if its lease has ended, so only a write that would fail alike may follow.
-      const leased = spans.find(({ lease = 0n }) => lease !== 0n);
-      if (!isLast || lane === null) ticket.lane = null;
-      else ticket.lane = leased === undefined ? lane : `${lane} ${leased.lease}`;
-      return ticket;
-    }
-    const ticket = new WriteTicket();
-    ticket.lane = lane;
-    for (const span of spans) {
-      if (isRange(span))
-        (ticket.ranges ??= []).push({
-          key: new Uint8Array(span.key),
-          rangeEnd: new Uint8Array(span.rangeEnd),
-        });
-      else this.#queues.append((ticket.links = new KeyLink(ticket, span.key)));
-    }
-    ticket.earlier = this.#last;
-    if (this.#last !== null) this.#last.later = ticket;
-    this.#last = ticket;
-    this.#tickets += 1;
-    if (ticket.ranges !== null) this.#withRanges.add(ticket);
-    if (this.#withRanges.size > 0) this.#placeAmongRanges(ticket);
+    const offer = this.#takeOffer(spans);
+    const ticket = offer?.ticket ?? this.#append(spans);
+    ticket.lane = offer?.isLast === false ? null : lane;
+    if (offer === null) return ticket;
+    ticket.isLastCall = offer.isLast;
+    ticket.lease = spans.find(({ lease = 0n }) => lease !== 0n)?.lease ?? 0n;
     return ticket;
   }
 
-  leave(ticket: WriteTicket): void {
-    ticket.sentTurn = -1;
-    if ((ticket.users -= 1) > 0) return;
-    const { earlier, later } = ticket;
-    if (earlier !== null) earlier.later = later;
-    if (later === null) this.#last = earlier;
-    else later.earlier = earlier;
-    ticket.earlier = ticket.later = null;
-    this.#tickets -= 1;
-    if (ticket.ranges !== null) {
-      this.#withRanges.delete(ticket);
-      if (this.#withRanges.size === 0) this.#latestRanges.length = 0;
+  /** Queues a reservation, or lets it share the position of the one that is making it. `unreserve` must follow. */
+  reserve(spans: readonly Span[]): Offer {
+    return this.#takeOffer(spans) ?? { ticket: this.#append(spans), isLast: true };
+  }
+
+  /** Offers a position to the write that `call` begins. Calls `untaken` if it begins none for these keys before it returns. */
+  offer<Result>(offer: Offer, call: () => Result, untaken: () => void): Result {
+    this.#offer = offer;
+    try {
+      return call();
+    } finally {
+      if (this.#offer === offer) untaken();
+      this.#offer = null;
     }
-    ticket.barrier?.barred?.delete(ticket);
-    for (let link = ticket.links; link !== null; link = link.sibling) this.#remove(link);
-    if (ticket.barred === null) return;
-    for (const barred of ticket.barred) {
-      const from = barred.isPostponed ? barred.earlier : earlier;
-      this.#bar(barred, this.#withRanges.size > 0 ? from : null);
-      this.#wake(barred);
-    }
-    ticket.barred = null;
+  }
+
+  /** Ends a write. `isAnswered`: the cluster has answered it, also if it was with a refusal. */
+  leave(ticket: WriteTicket, isAnswered: boolean | null): void {
+    this.unsent(ticket);
+    if (isAnswered !== null && ticket.releasedMs > 0)
+      ticket.backlog?.noteEnd(isAnswered, this.#settings.clock.nowMs() - ticket.releasedMs);
+    this.unreserve(ticket);
+  }
+
+  unreserve(ticket: WriteTicket): void {
+    if ((ticket.users -= 1) === 0) this.#remove(ticket);
+    else if (ticket.state !== 'unsent') this.#wakeFollowers(ticket);
   }
 
   /** Whether a key has a write under way, or has just had several. */
@@ -101,36 +106,49 @@ export class WriteOrder {
     return this.#queues.last(hash) !== null || this.#hot.has(hash);
   }
 
-  /** Whether a write may be sent now to `route`, or with null to some member. `batch` is the one that carries it. */
-  maySend(ticket: WriteTicket, route: Destination | null, batch: object | null = null): boolean {
-    if (ticket.barrier !== null) return false;
-    // A batch is first sent just after the turn in which it was filled.
-    const turn = batch !== null && ticket.route === null ? ticket.sentTurn : this.#turn;
-    for (let link = ticket.links; link !== null; link = link.sibling) {
-      const earlier = link.earlier?.ticket;
-      if (earlier === undefined || (batch !== null && earlier.batch === batch)) continue;
-      if (ticket.lane === null || earlier.lane !== ticket.lane) return false;
-      if (earlier.sentTurn < turn || earlier.route?.connection.isReady === false) return false;
-      if (route !== null && earlier.route !== route) return false;
-      route = earlier.route;
-    }
-    return true;
+  /** Whether a write may be sent now like this, or with null to some member. */
+  maySend(ticket: WriteTicket, departure: Departure | null): boolean {
+    if (ticket.blocker === null) return true;
+    if (ticket.readsFirst) return false;
+    return this.isChecked
+      ? mayFollowChecked(ticket, departure)
+      : mayFollowInLane(ticket, departure, this.#turn);
   }
 
-  /** An unfinished write right before this one, on one of its keys. */
-  before(ticket: WriteTicket): WriteTicket | null {
-    for (let link = ticket.links; link !== null; link = link.sibling)
-      if (link.earlier !== null) return link.earlier.ticket;
-    return null;
+  /**
+   * Where the write before this one has just been sent. A later write does not go there against the choice of the endpoints,
+   * or a key that always has a write under way would never leave that member.
+   */
+  routeToFollow({ blocker }: WriteTicket): Destination | null {
+    return blocker?.state === 'sent' && blocker.turn === this.#turn ? blocker.route : null;
   }
 
-  /** Lets the next writes follow this one. `route` is null while it waits in a batch. */
-  sent(ticket: WriteTicket, route: Destination | null): void {
-    ticket.sentTurn = this.#turn;
-    ticket.route = route;
-    this.#endTurnSoon();
-    for (let link = ticket.links; link !== null; link = link.sibling)
-      if (link.later !== null) this.#wake(link.later.ticket);
+  /** The sequence numbers that an attempt names as its predecessors. Undefined if there are none, or nobody would check them. */
+  predecessors(ticket: WriteTicket, id: WriteId): number[] | undefined {
+    if (ticket.blocker === null || !this.isChecked) return undefined;
+    const sequences: number[] = [];
+    // One that is not before it has left a session that has expired, where this attempt will be refused.
+    for (const earlier of predecessorsOf(ticket) ?? [])
+      if (isBefore(earlier.id, id)) sequences.push(earlier.id.sequence);
+    return sequences.length === 0 ? undefined : sequences;
+  }
+
+  batched(ticket: WriteTicket, id: WriteId, batch: object): void {
+    ticket.state = 'batched';
+    ticket.batch = batch;
+    this.#depart(ticket, id, null);
+  }
+
+  sent(ticket: WriteTicket, id: WriteId, route: Destination): void {
+    ticket.state = 'sent';
+    ticket.attempt = this.#attempts += 1;
+    this.#depart(ticket, id, route);
+  }
+
+  /** Its attempt has failed, or it has left its batch. */
+  unsent(ticket: WriteTicket): void {
+    ticket.state = 'unsent';
+    ticket.batch = null;
   }
 
   /**
@@ -151,9 +169,12 @@ export class WriteOrder {
     return !this.maySend(ticket, null) && !this.#isFull && !this.#isClosed;
   }
 
-  /** Like `wait`, without a promise. `resolve` is called amid a change of the queues, so it must not write at once. */
-  beginWait(ticket: WriteTicket, deadlineMs: number, resolve: (failure?: Promise<never>) => void): WriteWait {
-    return new WriteWait(ticket, deadlineMs, this.#timerFor(Math.ceil(deadlineMs)), resolve);
+  /** Like `wait`, without a promise. `settle` is called amid a change of the queues, so it must not write at once. */
+  beginWait(ticket: WriteTicket, deadlineMs: number, settle: Settle): Wait {
+    const blocker = ticket.blocker ?? ticket;
+    // The writes that wait for each other share a backlog.
+    ticket.backlog ??= blocker.backlog ??= new Backlog(this.#settings.clock, this);
+    return (ticket.wait = ticket.backlog.add(deadlineMs, settle));
   }
 
   /** The first wait of a write, or null if it need not wait. Also rejects with `client-overloaded`. */
@@ -163,6 +184,23 @@ export class WriteOrder {
     return Promise.reject(
       new QuorateError('client-overloaded', `${this.#tickets - 1} writes are in flight or wait`),
     );
+  }
+
+  /** Like `admit`, but waits until all earlier writes to the keys have ended. */
+  reach(ticket: WriteTicket, deadlineMs: number, signal: AbortSignal | undefined): Promise<void> | null {
+    ticket.readsFirst = true;
+    return this.admit(ticket, deadlineMs, signal);
+  }
+
+  late(): QuorateError {
+    return this.#waitedTooLong(earlierWriteIsLate);
+  }
+
+  hopeless(ahead: number, perSecond: number): QuorateError {
+    const message = `the write cannot be sent in time: ${ahead} earlier writes to the same key wait before it, and about ${perSecond} are answered in a second`;
+    return new QuorateError('deadline-exceeded', message, {
+      hint: this.isChecked ? checkedHint : uncheckedHint,
+    });
   }
 
   /** Rejects the writes that wait. */
@@ -175,38 +213,98 @@ export class WriteOrder {
     return this.#tickets > this.#settings.callsMax + this.#settings.queuedCallsMax;
   }
 
-  #timerFor(dueMs: number): WaitTimer {
-    if (this.#timer?.dueMs === dueMs && this.#timer.isRunning) return this.#timer;
-    return (this.#timer = new WaitTimer(this.#settings.clock, dueMs, () =>
-      this.#endpoints.waitedTooLong('no answer in time to an earlier write to the same key'),
-    ));
+  /** A program that wraps the methods of the client may write other keys first. */
+  #takeOffer(spans: readonly Span[]): Offer | null {
+    const offer = this.#offer;
+    if (offer === null || (spans.length > 0 && !spans.some(({ key }) => offer.ticket.has(key)))) return null;
+    this.#offer = null;
+    offer.ticket.users += 1;
+    return offer;
   }
 
-  #wake(ticket: WriteTicket): void {
-    const { wait } = ticket;
-    if (wait !== null && this.maySend(ticket, null) && this.#settings.clock.nowMs() < wait.deadlineMs)
-      wait.end(null);
-  }
-
-  #placeAmongRanges(ticket: WriteTicket): void {
-    if (this.#isFull) {
-      // It is about to be refused, so the search would be in vain.
-      const [oldest = ticket] = this.#withRanges;
-      if (oldest !== ticket) return ticket.waitFor(oldest, true);
+  #append(spans: readonly Span[]): WriteTicket {
+    const ticket = new WriteTicket();
+    for (const span of this.#settings.orderWrites ? spans : []) {
+      if (isRange(span))
+        (ticket.ranges ??= []).push({
+          key: new Uint8Array(span.key),
+          rangeEnd: new Uint8Array(span.rangeEnd),
+        });
+      else this.#queues.append((ticket.links = new KeyLink(ticket, span.key)));
     }
-    if (ticket.ranges === null) return this.#bar(ticket, this.#lastRangeOver(ticket));
-    const old = this.#latestRanges.push(ticket) > rangesMax ? this.#latestRanges.shift() : undefined;
-    if (old !== undefined && old.users > 0 && this.#withRanges.size > rangesMax) ticket.waitFor(old, true);
-    else this.#bar(ticket, ticket.earlier);
+    ticket.earlier = this.#last;
+    if (this.#last !== null) this.#last.later = ticket;
+    this.#last = ticket;
+    this.#tickets += 1;
+    if (ticket.ranges !== null) this.#withRanges.add(ticket);
+    if (this.#withRanges.size > 0) this.#placeAmongRanges(ticket);
+    return ticket;
   }
 
-  #remove(link: KeyLink): void {
+  #remove(ticket: WriteTicket): void {
+    const { earlier, later } = ticket;
+    if (earlier !== null) earlier.later = later;
+    if (later === null) this.#last = earlier;
+    else later.earlier = earlier;
+    ticket.earlier = ticket.later = null;
+    this.#tickets -= 1;
+    if (ticket.ranges !== null) {
+      this.#withRanges.delete(ticket);
+      if (this.#withRanges.size === 0) this.#latestRanges.length = 0;
+    }
+    ticket.barrier?.barred?.delete(ticket);
+    // All queues change before a write is woken, because it may have this one as a predecessor in several ways.
+    const barred = ticket.barred;
+    ticket.barred = null;
+    for (const each of barred ?? []) {
+      const from = each.isPostponed ? each.earlier : earlier;
+      this.#bar(each, this.#withRanges.size > 0 ? from : null);
+    }
+    for (let link = ticket.links; link !== null; link = link.sibling) this.#removeLink(link);
+    for (const each of barred ?? []) this.#wake(each);
+  }
+
+  #removeLink(link: KeyLink): void {
     const { later } = link;
     this.#queues.remove(link);
     if (later !== null) this.#wake(later.ticket);
     if (later !== null || !link.wasBehind) return;
     this.#hot.add(link.hash);
     this.#endTurnSoon();
+  }
+
+  #depart(ticket: WriteTicket, id: WriteId, route: Destination | null): void {
+    ticket.id = id;
+    ticket.route = route;
+    ticket.turn = this.#turn;
+    this.#endTurnSoon();
+    this.#wakeFollowers(ticket);
+  }
+
+  #wakeFollowers(ticket: WriteTicket): void {
+    for (let link = ticket.links; link !== null; link = link.sibling)
+      if (link.later !== null) this.#wake(link.later.ticket);
+    if (ticket.barred !== null) for (const barred of ticket.barred) this.#wake(barred);
+  }
+
+  #wake(ticket: WriteTicket): void {
+    const { wait } = ticket;
+    if (wait?.isOpen !== true || !this.maySend(ticket, null)) return;
+    ticket.releasedMs = this.#settings.clock.nowMs();
+    ticket.backlog?.release(wait, ticket.releasedMs);
+  }
+
+  #placeAmongRanges(ticket: WriteTicket): void {
+    if (this.#isFull) {
+      // It is about to be refused, so the search would be in vain.
+      const [oldest = ticket] = this.#withRanges;
+      if (oldest !== ticket) return setBarrier(ticket, oldest, true);
+    }
+    if (ticket.ranges === null) return this.#bar(ticket, this.#lastRangeOver(ticket));
+    const old = this.#latestRanges.push(ticket) > rangesMax ? this.#latestRanges.shift() : undefined;
+    if (old !== undefined && old.users > 0 && this.#withRanges.size > rangesMax)
+      setBarrier(ticket, old, true);
+    else this.#bar(ticket, ticket.earlier);
   }
 
   #lastRangeOver(ticket: WriteTicket): WriteTicket | null {
@@ -218,7 +316,7 @@ export class WriteOrder {
   /** Finds the barrier of a write, from `other` backwards. */
   #bar(ticket: WriteTicket, other: WriteTicket | null): void {
     while (other !== null && !other.covers(ticket) && !ticket.covers(other)) other = other.earlier;
-    ticket.waitFor(other, false);
+    setBarrier(ticket, other, false);
   }
 
   #endTurnSoon(): void {
@@ -230,6 +328,12 @@ export class WriteOrder {
       if (this.#hot.size > 0) this.#hot.clear();
     });
   }
+}
+
+function setBarrier(ticket: WriteTicket, barrier: WriteTicket | null, isPostponed: boolean): void {
+  ticket.barrier = barrier;
+  ticket.isPostponed = isPostponed;
+  if (barrier !== null) (barrier.barred ??= new Set()).add(ticket);
 }
 
 function closed(): QuorateError {

@@ -1,5 +1,7 @@
-import type { QuorateError } from '../quorate-error.ts';
-import { covers, hashOf, type Span } from './written-keys.ts';
+import type { Backlog } from '../waiting/backlog.ts';
+import type { Wait } from '../waiting/wait.ts';
+import type { WriteId } from './client-session.ts';
+import { covers, coversRange, hashOf, type Span } from './written-keys.ts';
 
 /** Where writes are sent. */
 export type Destination = { readonly connection: { readonly isReady: boolean } };
@@ -26,34 +28,64 @@ export class KeyLink {
   }
 }
 
-/** The position of a write among the unfinished writes of its client. A class: see `PreparedCall`. */
+/**
+ * Where a write is. Later writes to its keys may follow it unless it is `unsent`.
+ *
+ * - `unsent`: it waits for earlier writes, a slot, a connection or its retry, or is with the voters of a nilext write.
+ * - `batched`: it is in the batch of puts that leaves at the end of this turn.
+ * - `sent`: an attempt is under way.
+ *
+ * The transitions are `unsent` to `batched` or `sent`, `batched` to `sent`, `sent` to `sent` by a hedged copy, and both
+ * back to `unsent`. A ticket can end in each state.
+ */
+export type WriteState = 'unsent' | 'batched' | 'sent';
+
+/**
+ * The position of a write among the unfinished writes of its client. Only `WriteOrder` changes it. A class: see
+ * `PreparedCall`.
+ */
 export class WriteTicket {
   links: KeyLink | null = null;
   ranges: Span[] | null = null;
   /** Its neighbours among all tickets. */
   earlier: WriteTicket | null = null;
   later: WriteTicket | null = null;
-  /** An earlier write that must end first, because a range of one of the two has a key of the other. */
+  /** The nearest earlier write that it must not pass, because a range of one of the two has a key of the other. */
   barrier: WriteTicket | null = null;
   /** Whether `barrier` only delays the search for such a write. */
   isPostponed = false;
   /** The writes whose barrier it is. */
   barred: Set<WriteTicket> | null = null;
-  /** Null if it neither follows a write nor is followed by one before its end. */
+  /** Where the cluster does not check the order. Null if it neither follows a write nor is followed by one before its end. */
   lane: string | null = null;
-  /** The turn of the event loop in which it was last sent or put into a batch, and where. */
-  sentTurn = -1;
+
+  state: WriteState = 'unsent';
+  /** Its id, place and turn of the event loop when it was last batched or sent. */
+  id: WriteId | null = null;
   route: Destination | null = null;
   batch: object | null = null;
-  /** The call, and the reservation if it has one. The ticket ends with the last of them. */
-  users = 1;
-  /** Set while the write waits. */
-  wait: { readonly deadlineMs: number; end(error: QuorateError | null): void } | null = null;
+  turn = 0;
+  /** Orders the latest attempts of all tickets. 0 before the first one. */
+  attempt = 0;
 
-  waitFor(barrier: WriteTicket | null, isPostponed: boolean): void {
-    this.barrier = barrier;
-    this.isPostponed = isPostponed;
-    if (barrier !== null) (barrier.barred ??= new Set()).add(this);
+  /** The call, and the reservations if it has some. The ticket ends with the last of them. */
+  users = 1;
+  /** Whether its reservations make no further call, unless this one fails because its `lease` has ended. */
+  isLastCall = true;
+  lease = 0n;
+  /** Whether it follows no unfinished write, because its reservation reads the keys first. */
+  readsFirst = false;
+
+  /** The queue in which it waits or has waited, and when its latest wait ended. */
+  backlog: Backlog | null = null;
+  wait: Wait | null = null;
+  releasedMs = 0;
+
+  /** The write for which it would wait. If there are several, it is one of them. */
+  get blocker(): WriteTicket | null {
+    for (let link = this.links; link !== null; link = link.sibling)
+      if (link.earlier !== null) return link.earlier.ticket;
+    return this.barrier;
   }
 
   /** Whether one of its ranges has a key of the other write, or the beginning of one of its ranges. */
@@ -66,5 +98,23 @@ export class WriteTicket {
       if (other.ranges?.some(({ key }) => covers(range, key)) === true) return true;
     }
     return false;
+  }
+
+  /** Whether its ranges have all keys of the other write. */
+  contains(other: WriteTicket): boolean {
+    const { ranges } = this;
+    if (ranges === null) return false;
+    for (let link = other.links; link !== null; link = link.sibling) {
+      const { key, hash } = link;
+      if (hashOf(key) !== hash || !ranges.some((range) => covers(range, key))) return false;
+    }
+    return (other.ranges ?? []).every((each) => ranges.some((range) => coversRange(range, each)));
+  }
+
+  /** Whether it was made for this key. */
+  has(key: Uint8Array): boolean {
+    const hash = hashOf(key);
+    for (let link = this.links; link !== null; link = link.sibling) if (link.hash === hash) return true;
+    return this.ranges?.some((range) => covers(range, key)) === true;
   }
 }

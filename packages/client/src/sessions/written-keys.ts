@@ -1,68 +1,16 @@
-import {
-  type DeleteRangeRequest,
-  expiringService,
-  kvService,
-  type PutRequest,
-  type TxnRequest,
-} from '@quorate/protocol/internal';
+import { expiringService, kvService, type TxnRequest } from '@quorate/protocol/internal';
 
 /** A key, or with a `rangeEnd` that is not empty a range, as in the API. */
 export type Span = { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array; readonly lease?: bigint };
 
-/**
- * A member executes the writes of one lane in the order in which it gets them. The `light` writes of a message share an
- * entry of the log, each `heavy` one has an earlier entry, and an `expiring` put is a gRPC call of its own.
- */
-export type Lane = 'light' | 'heavy' | 'expiring';
-
-export type WrittenKeys = { readonly spans: readonly Span[]; readonly lane: Lane | null };
-
-/** A larger request may leave the stream of operations, and a larger call may need several frames. Both can be overtaken. */
-const operationMaxBytes = 256 * 1024;
-const callMaxBytes = 8 * 1024;
-/** So can a transaction that reads a range or more keys than this, while the member finds out what it costs. */
-const readKeysMax = 16;
-
 const { put, deleteRange, txn } = kvService.methods;
 
-/** What a request of so many bytes may change. Null if it names no keys. */
-export function writtenKeysOf(path: string, request: object, bytes: number): WrittenKeys | null {
-  if (path === expiringService.methods.put.path)
-    return { spans: [request as Span], lane: bytes > callMaxBytes ? null : 'expiring' };
-  if (path === put.path || path === deleteRange.path) {
-    const write = request as PutRequest | DeleteRangeRequest;
-    return { spans: [write], lane: laneOf(!write.prevKv && !isRange(write), bytes) };
-  }
-  if (path !== txn.path) return null;
-  const { compare, success, failure } = request as TxnRequest;
-  const isSingle = compare.length + failure.length === 0 && success.length === 1;
-  const isIncrement = isSingle && success[0]?.request?.$case === 'requestIncrement';
-  const readsMuch = !isIncrement && keysReadBy(request as TxnRequest) > readKeysMax;
-  return { spans: spansOf(request as TxnRequest), lane: readsMuch ? null : laneOf(isIncrement, bytes) };
-}
-
-/** Counts comparisons, reads and previous values in both branches, as a member does. */
-function keysReadBy({ compare, success, failure }: TxnRequest): number {
-  let keys = 0;
-  for (const comparison of compare) keys += keysIn(comparison);
-  for (const { request } of failure.length === 0 ? success : [...success, ...failure]) {
-    if (request?.$case === 'requestRange') keys += keysIn(request.requestRange);
-    else if (request?.$case === 'requestTxn') keys += keysReadBy(request.requestTxn);
-    else if (request?.$case === 'requestPut' && request.requestPut.prevKv) keys += 1;
-    else if (request?.$case === 'requestPutWithTtl' && request.requestPutWithTtl.prevKv) keys += 1;
-    else if (request?.$case === 'requestDeleteRange' && request.requestDeleteRange.prevKv)
-      keys += keysIn(request.requestDeleteRange);
-  }
-  return keys;
-}
-
-function keysIn(span: Span): number {
-  return isRange(span) ? Infinity : 1;
-}
-
-function laneOf(isLight: boolean, bytes: number): Lane | null {
-  if (bytes > operationMaxBytes) return null;
-  return isLight ? 'light' : 'heavy';
+/** What a request may change. Null if it names no keys. */
+export function writtenKeysOf(path: string, request: object): readonly Span[] | null {
+  if (path === txn.path) return spansOf(request as TxnRequest);
+  const isOneSpan =
+    path === put.path || path === deleteRange.path || path === expiringService.methods.put.path;
+  return isOneSpan ? [request as Span] : null;
 }
 
 function spansOf({ success, failure }: TxnRequest, spans: Span[] = []): Span[] {
@@ -83,7 +31,17 @@ export function isRange(span: Span): span is Span & { readonly rangeEnd: Uint8Ar
 /** Whether a range has the key. The end "\0" means that it has no upper bound. */
 export function covers(range: Span, key: Uint8Array): boolean {
   if (!isRange(range) || isBelow(key, range.key)) return false;
-  return (range.rangeEnd.length === 1 && range.rangeEnd[0] === 0) || isBelow(key, range.rangeEnd);
+  return hasNoEnd(range.rangeEnd) || isBelow(key, range.rangeEnd);
+}
+
+/** Whether a range has all keys of another one. */
+export function coversRange(range: Span, other: Span): boolean {
+  if (!isRange(range) || !isRange(other) || !covers(range, other.key)) return false;
+  return hasNoEnd(range.rangeEnd) || (!hasNoEnd(other.rangeEnd) && !isBelow(range.rangeEnd, other.rangeEnd));
+}
+
+function hasNoEnd(rangeEnd: Uint8Array): boolean {
+  return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }
 
 /** `Buffer.compare` would first move each short key out of V8's heap. */

@@ -18,8 +18,9 @@ export type CallKind = 'read' | 'write' | 'session-write';
  * - `next-endpoint`: send the request to another endpoint at once.
  * - `pause`: send the request again after a pause.
  * - `log-in`: log in again, and then send the request again.
+ * - `follow`: the write has overtaken its predecessor. Send it again behind that one.
  */
-export type Advice = 'give-up' | 'next-endpoint' | 'pause' | 'log-in';
+export type Advice = 'give-up' | 'next-endpoint' | 'pause' | 'log-in' | 'follow';
 
 export type CallFailure = { readonly error: QuorateError; readonly advice: Advice };
 
@@ -128,6 +129,8 @@ const codeOfMessage: ReadonlyMap<string, QuorateErrorCode> = new Map([
 
 /** The message of a server that refused a request because of overload, before the request had any effect. */
 const overloadedMessage = 'etcdserver: too many requests';
+
+const outOfOrderMessage = 'quorate: a predecessor of the write has not been executed';
 
 /** The rest of this message is advice, which the error has as its hint. */
 const versionTooLow = 'quorate: the cluster version is too low';
@@ -250,6 +253,7 @@ function outcomeOfWrite(failure: TransportFailure, code: QuorateErrorCode): Outc
 function adviceFor(code: QuorateErrorCode, failure: TransportFailure): Advice {
   if (code === 'unavailable' || failure.connectionCode !== undefined) return 'next-endpoint';
   if (wantsLogin(failure.details)) return 'log-in';
+  if (failure.details === outOfOrderMessage) return 'follow';
   if (code === 'corrupt' || code === 'learner') return 'next-endpoint';
   if (code === 'no-leader' || code === 'leader-changed' || code === 'overloaded') return 'pause';
   if (code === 'session-expired') return 'pause';

@@ -38,8 +38,9 @@ export type OperationAttempt = UnaryAttempt & { readonly operation: OperationMet
 /** The metadata that carries the id of a write in the client session (`quorate/v1/sessions.proto`). */
 export const sessionKey = 'quorate-session';
 
-export function toSessionMetadata({ session, sequence, firstIncomplete, nonce }: SessionStamp): string {
-  return `${session} ${sequence} ${firstIncomplete} ${nonce}`;
+export function toSessionMetadata(stamp: SessionStamp): string {
+  const id = `${stamp.session} ${stamp.sequence} ${stamp.firstIncomplete} ${stamp.nonce}`;
+  return stamp.predecessors === undefined ? id : [id, ...stamp.predecessors.sequences].join(' ');
 }
 
 /** The encoded response. */

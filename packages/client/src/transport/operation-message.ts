@@ -1,4 +1,9 @@
-import { type Operation, OperationBatch, OperationMethod } from '@quorate/protocol/internal';
+import {
+  type Operation,
+  OperationBatch,
+  OperationMethod,
+  type SessionStamp,
+} from '@quorate/protocol/internal';
 import { answerMarginMs } from './answer-margin.ts';
 import type { OperationAttempt } from './connection.ts';
 
@@ -9,6 +14,9 @@ import type { OperationAttempt } from './connection.ts';
 export const operationsMax = 256;
 /** The most bytes of requests in a message. With what surrounds them they stay within the 512 KiB that every member takes. */
 export const requestsMaxBytes = 480 * 1024;
+const sequenceMaxBytes = 8;
+
+const noStamp: Partial<SessionStamp> = {};
 
 /** Collects the operations of one message. */
 export class OperationMessage {
@@ -35,8 +43,9 @@ export class OperationMessage {
   }
 
   add(id: number, { body: request, session: stamp, timeoutMs, operation: method }: OperationAttempt): void {
-    this.#operations.push({ id, method, request, sequence: stamp?.sequence ?? 0, nonce: stamp?.nonce ?? 0 });
-    this.#bytes += request.length;
+    const { sequence = 0, nonce = 0, predecessors } = stamp ?? noStamp;
+    this.#operations.push({ id, method, request, sequence, nonce, predecessors });
+    this.#bytes += request.length + sequenceMaxBytes * (predecessors?.sequences.length ?? 0);
     this.#timeoutMs = Math.min(this.#timeoutMs, timeoutMs);
     if (stamp !== null) ({ session: this.#session, firstIncomplete: this.#firstIncomplete } = stamp);
   }

@@ -153,7 +153,10 @@ export class Values<Input = unknown, Output = Input> {
     const whole = this.#whole(key);
     using reservation = new Reservation(this.#caller.sender, [whole]);
     const { text } = await this.#codec.encode(whole, value);
-    const { revision, lease } = await reservation.write(() => this.#client.put(whole, text, options), true);
+    const written = reservation.write(() => this.#client.put(whole, text, options), true);
+    // The put has the position now. A wrapper that makes it again must not wait for the reservation.
+    reservation[Symbol.dispose]();
+    const { revision, lease } = await written;
     return { revision, lease };
   }
 

@@ -1,12 +1,14 @@
 import type { Clock } from '../clock.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { cancelled, type QuorateError } from '../quorate-error.ts';
-import type { WriteTicket } from './write-ticket.ts';
 
-/** One timer for waits that end in the same millisecond, as those for a hot key do. It ends with the last of them. */
+/** Gets nothing if the call may go on, and else a promise that is rejected with its error. */
+export type Settle = (failure?: Promise<never>) => void;
+
+/** One timer for waits that end in the same millisecond, as those of a burst do. It ends with the last of them. */
 export class WaitTimer {
   readonly dueMs: number;
-  readonly #waits: WriteWait[] = [];
+  readonly #waits: Wait[] = [];
   readonly #cancel: () => void;
   #open = 0;
 
@@ -21,7 +23,7 @@ export class WaitTimer {
     return this.#open > 0;
   }
 
-  add(wait: WriteWait): void {
+  add(wait: Wait): void {
     this.#waits.push(wait);
     this.#open += 1;
   }
@@ -33,43 +35,42 @@ export class WaitTimer {
   }
 }
 
-/** The wait of a write for earlier ones. A class: see `PreparedCall`. */
-export class WriteWait {
+/** The wait of a call in a queue. A class: see `PreparedCall`. */
+export class Wait {
+  readonly sinceMs: number;
   readonly deadlineMs: number;
-  readonly #ticket: WriteTicket;
+  readonly #queue: Set<Wait>;
   readonly #timer: WaitTimer;
-  readonly #resolve: (result?: Promise<never>) => void;
+  readonly #settle: Settle;
   #linked: LinkedSignal | null = null;
+  #isOpen = true;
 
-  constructor(
-    ticket: WriteTicket,
-    deadlineMs: number,
-    timer: WaitTimer,
-    resolve: (result?: Promise<never>) => void,
-  ) {
+  constructor(queue: Set<Wait>, sinceMs: number, deadlineMs: number, timer: WaitTimer, settle: Settle) {
+    this.sinceMs = sinceMs;
     this.deadlineMs = deadlineMs;
-    this.#ticket = ticket;
+    this.#queue = queue.add(this);
     this.#timer = timer;
-    this.#resolve = resolve;
-    ticket.wait = this;
+    this.#settle = settle;
     timer.add(this);
   }
 
   get isOpen(): boolean {
-    return this.#ticket.wait === this;
+    return this.#isOpen;
   }
 
   endWith(signal: AbortSignal): void {
-    // One signal with the listeners of many writes would warn of a leak.
+    if (signal.aborted) return this.end(cancelled(signal, 'none'));
+    // One signal with the listeners of many calls would warn of a leak.
     this.#linked = new LinkedSignal(signal);
     this.#linked.signal.addEventListener('abort', () => this.end(cancelled(signal, 'none')));
   }
 
   end(error: QuorateError | null): void {
-    if (!this.isOpen) return;
-    this.#ticket.wait = null;
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    this.#queue.delete(this);
     this.#timer.release();
     this.#linked?.[Symbol.dispose]();
-    this.#resolve(error === null ? undefined : Promise.reject(error));
+    this.#settle(error === null ? undefined : Promise.reject(error));
   }
 }
