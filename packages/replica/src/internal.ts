@@ -24,3 +24,6 @@ export {
   type StampedRequest,
 } from './identity/history-claim.ts';
 export { type HistoryTalk, historyTalkOf } from './identity/history-talk.ts';
+export { CallStages, type Stage, type StageSources, type StageTimes } from './timing/call-stages.ts';
+export { logTimes } from './timing/log-times.ts';
+export { LoopStalls } from './timing/loop-stalls.ts';

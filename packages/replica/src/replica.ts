@@ -41,6 +41,7 @@ import { SessionService } from './sessions/session-service.ts';
 import { chainCheckers } from './shipper/chain-check.ts';
 import { Shipper } from './shipper/shipper.ts';
 import { Snapshots } from './snapshot/snapshots.ts';
+import { LogTimes, logTimes } from './timing/log-times.ts';
 import { ClusterVersion } from './version/cluster-version.ts';
 
 /** One member of a cluster. It combines the driver with the features. */
@@ -124,6 +125,9 @@ export class Replica {
     this.logger = driver.logger;
     this.readTurns = driver.readTurns;
     this.failed = driver.failed;
+    const times = new LogTimes(driver);
+    logTimes.set(this, times);
+    driver.add(times);
 
     this.#shipper = options.backup === undefined ? null : new Shipper(driver, options.backup);
     const snapshots = new Snapshots(driver, this.#shipper);

@@ -7,6 +7,7 @@ import type { PendingReads } from './pending-reads.ts';
 import type { PendingWrites } from './pending-writes.ts';
 import { ReplicaError } from '../replica-error.ts';
 import type { ReplicaOptions } from '../options/replica-options.ts';
+import { Periods } from '../timing/periods.ts';
 
 /** etcd's default for a slow apply, in milliseconds. All other work waits for an apply. */
 const slowBatchMs = 100;
@@ -19,6 +20,8 @@ type ApplierOptions = Pick<ReplicaOptions, 'memberId' | 'store' | 'limits'> & {
 export class Applier implements AnswerReceiver {
   /** Commands that need not be decoded again. */
   readonly decoded = new DecodedCommands();
+  /** When applying has held up all other work. */
+  readonly longApplies = new Periods();
   readonly #options: ApplierOptions;
   readonly #writes: PendingWrites;
   readonly #reads: PendingReads;
@@ -79,7 +82,9 @@ export class Applier implements AnswerReceiver {
       decoded: entry.kind === 'command' ? this.decoded.take(entry.data) : undefined,
     }));
     const results = store.applySlice(this.#begun, this);
-    if (clock.monotonicMs() - startMs > slowBatchMs) this.#slowCount += 1;
+    const endMs = clock.monotonicMs();
+    if (endMs - startMs > slowBatchMs) this.#slowCount += 1;
+    this.longApplies.add(startMs, endMs);
     const last = entries.findLast(({ index }) => index <= store.appliedIndex);
     if (last === undefined) return null;
     if (last === entries.at(-1)) {
@@ -88,9 +93,9 @@ export class Applier implements AnswerReceiver {
     } else if (store.appliedIndex === appliedIndex) {
       return null;
     }
-    for (const { requestId, outcome } of results) {
+    for (const { requestId, outcome, index } of results) {
       if (requestId?.member === memberId) {
-        this.#writes.settle(requestId.sequence, outcome);
+        this.#writes.settle(requestId.sequence, outcome, index);
       }
     }
     if (last.term > this.#appliedTerm) {

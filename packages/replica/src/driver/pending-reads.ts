@@ -1,6 +1,7 @@
 import type { LogIndex, MonotonicMs } from '@quorate/raft';
 import { ReplicaError, type ReplicaErrorCode } from '../replica-error.ts';
 import type { Call, CancelSignal } from '../call.ts';
+import { type CallStages, stagesOf } from '../timing/call-stages.ts';
 
 /** Who wants a read: a client, or the member for its background work. */
 export type ReadOwner = 'client' | 'member';
@@ -12,6 +13,7 @@ type Reader = {
   readonly reject: (error: Error) => void;
   readonly signal: CancelSignal | undefined;
   readonly cancel: () => void;
+  readonly stages: CallStages | undefined;
   settled: boolean;
 };
 
@@ -85,8 +87,12 @@ export class PendingReads {
       reject,
       signal,
       cancel,
+      stages: stagesOf(call),
       settled: false,
     };
+    // Behind a request that is under way, the read waits for the peers already.
+    if (this.#asking > 0) reader.stages?.awaitLog('read');
+    else reader.stages?.enter('queue');
     signal?.addEventListener('abort', cancel, once);
     counts[owner] += 1;
     this.#unasked.push(reader);
@@ -104,6 +110,7 @@ export class PendingReads {
     if (readers.length === 0) {
       return null;
     }
+    for (const { stages } of readers) stages?.awaitLog('read');
     const id = this.#nextId;
     this.#nextId += 1;
     this.#batches.set(id, { readers, askedMs: nowMs, index: null });
@@ -120,6 +127,7 @@ export class PendingReads {
       return; // It was requested again meanwhile.
     }
     batch.index = index;
+    for (const { stages } of batch.readers) stages?.awaitEntry(index);
     this.#asking -= 1;
     this.applied(appliedIndex);
   }

@@ -2,6 +2,7 @@ import type { ApplyResult, CommandBody, CommandResponse, StoreErrorCode } from '
 import type { MonotonicMs, Proposal, RefusalReason, Term } from '@quorate/raft';
 import { ReplicaError, type ReplicaErrorCode } from '../replica-error.ts';
 import type { Call, CancelSignal } from '../call.ts';
+import { type CallStages, stagesOf } from '../timing/call-stages.ts';
 
 type PendingWrite = {
   readonly sequence: number;
@@ -16,6 +17,7 @@ type PendingWrite = {
   readonly repeats: WriteRepeats;
   readonly precondition: Call['precondition'];
   readonly isInSession: boolean;
+  readonly stages: CallStages | undefined;
   /** Whether a snapshot that was installed may hold the write. Only a write of a session is proposed again then. */
   mayBeApplied: boolean;
   /** The size of the write and of its expected response. */
@@ -157,9 +159,11 @@ export class PendingWrites {
       repeats,
       precondition: call.precondition,
       isInSession: call.session !== undefined,
+      stages: stagesOf(call),
       mayBeApplied: false,
       heldBytes,
     };
+    write.stages?.enter('queue');
     this.#pending.set(sequence, write);
     this.#waiting.add(write);
     this.#bytes += heldBytes;
@@ -190,6 +194,7 @@ export class PendingWrites {
       }
       this.#waiting.delete(write);
       write.proposedTerm = term;
+      write.stages?.awaitLog('write');
       batch.push({ id: write.sequence, data: write.data });
       bytes += write.data.length;
     }
@@ -212,13 +217,14 @@ export class PendingWrites {
     this.#backToWaiting(write);
   }
 
-  /** Called when the state machine has applied a command of this member, or to refuse a held write. */
-  settle(sequence: number, outcome: ApplyResult['outcome']): void {
+  /** Called when the state machine has applied a command of this member at `index`, or to refuse a held write. */
+  settle(sequence: number, outcome: ApplyResult['outcome'], index?: number): void {
     const write = this.#pending.get(sequence);
     if (write === undefined) {
       return; // Its caller has an answer already.
     }
     this.#remove(write);
+    if (index !== undefined) write.stages?.awaitEntry(index);
     if (outcome.ok) {
       write.resolve(outcome.response);
     } else if (write.mayBeApplied && answerForgotten.has(outcome.error.code)) {

@@ -1,5 +1,6 @@
 import type { Call } from '../call.ts';
 import { ReplicaError } from '../replica-error.ts';
+import { stagesOf } from '../timing/call-stages.ts';
 
 /**
  * The requests that wait for the present leader. A leader that hangs refuses nothing, so without this they would wait
@@ -19,6 +20,7 @@ export class LeaderWaits {
     if (signal?.aborted === true) cancel();
     signal?.addEventListener('abort', cancel, { once: true });
     this.#running.add(controller);
+    stagesOf(call)?.enter('replication');
     try {
       return await wait({ deadlineMs, signal: controller.signal, author, ...(caller && { caller }) });
     } catch (error) {

@@ -9,6 +9,7 @@ import { type LogPosition, PeerRefused } from '../peers/peer-call.ts';
 import type { Timer } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { stepMaxMs } from '../sessions/session-service.ts';
+import { stagesOf } from '../timing/call-stages.ts';
 import type { DurabilityLog } from './durability-log.ts';
 import { firstOf, type HeldWrite, HeldWrites, keyOf, type Settlement, sizeOf } from './held-writes.ts';
 import { LogCollection } from './log-collection.ts';
@@ -159,18 +160,20 @@ export class FastWrites implements Feature {
    * Resolves when the writes on these keys that were complete before this call are applied. Null if there are none. Only
    * the leader must wait: it is the leader that answers for the others.
    */
-  settles(keys: ReadKeys, { deadlineMs }: Call): Promise<void> | null {
+  settles(keys: ReadKeys, call: Call): Promise<void> | null {
     if (this.#log === null || this.#driver.core.role !== 'leader') return null;
     const conflicting = this.#held.within(keys === 'everything' ? keys : keys());
     if (conflicting.length === 0) return null;
     this.#mustOrder = true;
     this.#driver.wake();
+    stagesOf(call)?.awaitLog('ordering');
     return new Promise((resolve, reject) => {
       const settlement = this.#held.await(conflicting, () => {
         this.#waitingReads.delete(waiting);
+        stagesOf(call)?.awaitEntry(this.#driver.store.appliedIndex);
         resolve();
       });
-      const waiting = { deadlineMs, settlement, reject };
+      const waiting = { deadlineMs: call.deadlineMs, settlement, reject };
       this.#waitingReads.add(waiting);
     });
   }

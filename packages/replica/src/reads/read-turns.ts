@@ -2,6 +2,7 @@ import type { DiskWait, SlicedRead } from '@quorate/kv';
 import type { Call } from '../call.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
+import { stagesOf } from '../timing/call-stages.ts';
 import { Rotation } from './rotation.ts';
 
 /** The time for new reads in one turn, in milliseconds. A single step may exceed it. */
@@ -44,6 +45,7 @@ export class ReadTurns {
    */
   async run<Result>(read: SlicedRead<Result>, call: Call, wait?: DiskWait): Promise<Result> {
     const caller = call.caller ?? read;
+    stagesOf(call)?.enter('apply');
     try {
       if (this.#isStopped || this.#arrived.size > 0 || this.#arrivalsMs >= arrivalsMaxMs) {
         await this.#turn((wake) => this.#arrived.add(caller, wake));
