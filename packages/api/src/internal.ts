@@ -56,3 +56,5 @@ export { ReadyGate } from './pipeline/ready-gate.ts';
 export { ClusterReports } from './reports/cluster-reports.ts';
 export { hungDiskProblem } from './reports/hung-disk.ts';
 export { followSignals } from './calls/follow-signals.ts';
+export type { RequestSummary } from './slow/recent-requests.ts';
+export { SlowRequests } from './slow/slow-requests.ts';

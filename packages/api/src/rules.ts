@@ -44,6 +44,11 @@ export type Rules = {
   readonly starting: 'serves' | 'serves-without-leader' | 'waits' | 'waits-also-in-elections';
   /** The limit that a call counts against. `waiting` is for calls that end only when another client acts. */
   readonly pool: 'calls' | 'waiting' | 'streams';
+  /**
+   * What a member does if a call takes long. It is `expected` of one that waits for another client, hashes a password, or goes
+   * through all data. A stream is never logged, but the operations on it are.
+   */
+  readonly slowness: 'logged' | 'expected';
   /** The label `type` of `etcd_server_request_duration_seconds`. Null: only the metrics `grpc_server_*` have the method. */
   readonly metric: string | null;
 };
@@ -56,11 +61,17 @@ export const readsData: Rules & { readonly pool: 'calls' } = {
   corrupt: 'refuses',
   starting: 'waits',
   pool: 'calls',
+  slowness: 'logged',
   metric: null,
 };
 export const changesData: typeof readsData = { ...readsData, effect: 'changes' };
 /** For operators, who must be able to repair a member. */
-export const administers: typeof readsData = { ...changesData, access: root, corrupt: 'serves' };
+export const administers: typeof readsData = {
+  ...changesData,
+  access: root,
+  corrupt: 'serves',
+  slowness: 'expected',
+};
 /** Tells about a member in whatever state it is. */
 export const describesMember: typeof readsData = {
   ...readsData,
@@ -68,4 +79,5 @@ export const describesMember: typeof readsData = {
   learner: 'serves',
   corrupt: 'serves',
   starting: 'serves',
+  slowness: 'expected',
 };

@@ -7,6 +7,7 @@ import { callTimes } from './calls/call-context.ts';
 import { Publication } from './cluster/publication.ts';
 import { ApiError } from './errors/api-error.ts';
 import { CallStatistics } from './metrics/call-statistics.ts';
+import type { SlowRequests } from './slow/slow-requests.ts';
 
 export type SimulatedApiOptions = {
   readonly member: Replica;
@@ -36,6 +37,7 @@ const tokenTtlMs = 5 * 60 * 1000;
 export function startSimulatedApi(
   options: SimulatedApiOptions,
   logins: Pick<Authentication, 'passwords' | 'randomBytes'>,
+  slowRequests?: SlowRequests,
 ): Api {
   const { member, clock, version } = options;
   const times = callTimes(options.tickMs, options.electionTimeoutMs);
@@ -48,6 +50,7 @@ export function startSimulatedApi(
   const api = new Api({
     ...options,
     times,
+    slowRequests,
     requestMaxBytes: options.requestMaxBytes ?? requestMaxBytes,
     watchProgressIntervalMs: options.watchProgressIntervalMs ?? watchProgressIntervalMs,
     statistics: new CallStatistics(),

@@ -8,6 +8,7 @@ import {
   LoginAttempts,
   PasswordHashes,
   Publication,
+  SlowRequests,
   type Tokens,
 } from '@quorate/api/internal';
 import type { BackupState } from '@quorate/protocol';
@@ -19,7 +20,7 @@ import { BcryptThreads } from './authentication/bcrypt-threads.ts';
 import { openTokens } from './authentication/open-tokens.ts';
 import { defaultBudgetBytes, divideBudget } from './configuration/memory-budget.ts';
 import { networkUrls } from './configuration/network-address.ts';
-import { defaultBcryptCost, frontOptions } from './configuration/options.ts';
+import { defaultBcryptCost, defaultSlowRequestThresholdMs, frontOptions } from './configuration/options.ts';
 import { retentionOf } from './configuration/retention.ts';
 import type { ServerConfiguration } from './configuration/server-configuration.ts';
 import { Fronts } from './fronts/fronts.ts';
@@ -341,7 +342,9 @@ async function openAuditLog(
 }
 
 /** Connects the metrics, the reports and the diagnosis to the member. */
-function observe(running: RunningMember): Pick<ApiOptions, 'statistics' | 'diagnosis' | 'reports'> {
+function observe(
+  running: RunningMember,
+): Pick<ApiOptions, 'statistics' | 'slowRequests' | 'diagnosis' | 'reports'> {
   const { configuration, replica: member, host, security, parts } = running;
   const { fileSystem, clock, version, metrics } = host;
   const { dataDir: dataDirectory, plaintextUrls = [] } = configuration;
@@ -358,7 +361,8 @@ function observe(running: RunningMember): Pick<ApiOptions, 'statistics' | 'diagn
   });
   parts.defer(() => history.stop());
   const backup = (): BackupState | undefined => running.backup?.report(member.backupStatus());
-  const checkup = new Checkup(running, statistics, metrics.logFlushes);
+  const slowRequests = timeRequests(running);
+  const checkup = new Checkup({ ...running, slowRequests }, statistics, metrics.logFlushes);
   parts.defer(() => checkup.stop());
   const own = new OwnState({ member, checkup, history, version, space, security, plaintextUrls, backup });
   member.reportFrom(own);
@@ -374,7 +378,24 @@ function observe(running: RunningMember): Pick<ApiOptions, 'statistics' | 'diagn
     bucket: running.backup,
     history: () => historyState(member.store, retentionOf(configuration)),
   });
-  return { statistics, diagnosis, reports: new ClusterReports({ member, own }) };
+  return { statistics, slowRequests, diagnosis, reports: new ClusterReports({ member, own }) };
+}
+
+function timeRequests({
+  configuration,
+  replica: member,
+  host,
+  parts,
+}: RunningMember): SlowRequests | undefined {
+  const { slowRequestThreshold: thresholdMs = defaultSlowRequestThresholdMs } = configuration;
+  if (thresholdMs === 0) return undefined;
+  const slowRequests = new SlowRequests({
+    member,
+    thresholdMs,
+    logger: host.logger.child({ component: 'api' }),
+  });
+  parts.defer(() => slowRequests.stop());
+  return slowRequests;
 }
 
 function scheduleBackups({ configuration, replica: member, host, parts }: RunningMember): void {

@@ -4,6 +4,7 @@ import { ApiError } from '../errors/api-error.ts';
 import { statusNumbers } from '../errors/status-numbers.ts';
 import type { MemberParts } from '../method.ts';
 import type { Pipeline } from '../pipeline/pipeline.ts';
+import type { SlowRequests } from '../slow/slow-requests.ts';
 
 /** What the methods need whose messages carry many requests. */
 export type BatchParts = MemberParts & {
@@ -12,6 +13,7 @@ export type BatchParts = MemberParts & {
   readonly memory: FairPool;
   /** The largest command that the member proposes, in bytes. */
   readonly requestMaxBytes: number;
+  readonly slowRequests?: SlowRequests | undefined;
 };
 
 /** The most requests in a message, and the most puts in all of its PUT_MANY. */

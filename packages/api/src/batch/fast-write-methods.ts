@@ -59,7 +59,7 @@ function describe(member: Member): DescribeFastWritesResponse {
  * once. The client sends the others to the leader as operations, which count then.
  */
 async function record(
-  { member, pipeline }: BatchParts,
+  { member, pipeline, slowRequests }: BatchParts,
   request: RecordRequest,
   context: StreamContext,
 ): Promise<RecordResponse> {
@@ -70,17 +70,22 @@ async function record(
   }
   checkCount(request.writes, 'writes');
   const startedMs = member.clock.monotonicMs();
+  const stages = slowRequests?.begin(startedMs, context.connection);
+  stages?.enter('flush');
   const writes = request.writes.flatMap((write) => toDurableWrite(request, write, context.author) ?? []);
   const { term, leads, acknowledged, mayHaveOthers } = await member.fastWrites.record(
     request.voters.map(toMemberId),
     writes,
   );
+  // Every member times the message, because the client waits for the disks of all.
+  slowRequests?.end(methods.record.path, 'ok', { startedMs, stages }, member.clock.monotonicMs());
   if (leads || pipeline.isAudited) {
+    const untimed = { startedMs, stages: undefined };
     const recorded = new Set(acknowledged);
     for (const { sequence, operation } of request.writes) {
       if (operation === undefined || !recorded.has(sequence)) continue;
       const method = operation.$case === 'put' ? put : deleteRange;
-      if (leads) pipeline.count(method, 'ok', startedMs, 1);
+      if (leads) pipeline.count(method, 'ok', untimed, 1);
       pipeline.audit(
         method,
         context,

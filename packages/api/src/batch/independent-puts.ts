@@ -42,7 +42,7 @@ export async function executePuts(
     ({ outcomes } = await execute(member, { $case: 'putMany', putMany: request }, context));
   } catch (error) {
     const failure = pipeline.translate(put, error);
-    pipeline.count(put, failure.status, context.startedMs, keys.length);
+    pipeline.count(put, failure.status, context, keys.length);
     // Without an effect they have one line, like a transaction, because not each of the keys is the reason.
     const puts = pipeline.isAudited ? keys.map((key) => ({ key })) : [];
     for (const each of failure.outcome === 'unknown' ? puts : [puts])
@@ -54,11 +54,11 @@ export async function executePuts(
     const failure = typeof outcome === 'number' ? null : pipeline.translate(put, outcome);
     if (pipeline.isAudited) pipeline.audit(put, context, { key: keys[index] }, failure?.status ?? 'ok');
     if (failure === null) return outcome as number;
-    pipeline.count(put, failure.status, context.startedMs, 1);
+    pipeline.count(put, failure.status, context, 1);
     failures.push({ place: index, failure: toOperationFailure(failure) });
     return 0;
   });
-  pipeline.count(put, 'ok', context.startedMs, keys.length - failures.length);
+  pipeline.count(put, 'ok', context, keys.length - failures.length);
   const response = { header: headerAt(member, 0), revisions, failures };
   return PutManyResponse.encode(tellHistory(member, context, response)).finish();
 }

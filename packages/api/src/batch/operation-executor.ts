@@ -106,7 +106,11 @@ export class OperationExecutor {
   async #readAll(): Promise<void> {
     const context = this.#context(null);
     for (const { id, method, request } of [...this.#serializable, ...this.#linearizable]) {
-      if (!this.#results.hasRoom) await this.#results.room();
+      if (!this.#results.hasRoom) {
+        context.stages?.enter('admission');
+        await this.#results.room();
+        context.stages?.enter('queue');
+      }
       await this.#answer(id, this.#enter(method, request, context), noRoomForRead);
     }
   }
@@ -115,6 +119,7 @@ export class OperationExecutor {
   #context(write: Operation | null): CallContext {
     const context = this.#stream.operation(this.#message.timeoutMs || null, this.#startedMs);
     context.batch = this.#shared;
+    context.stages = this.#parts.slowRequests?.begin(this.#startedMs, context.connection);
     if (write !== null && write.sequence !== 0) context.session = stampOf(this.#message, write);
     return context;
   }

@@ -7,6 +7,7 @@ import type { Batch } from '../calls/call-context.ts';
 import { isRefusal } from '../catch-up.ts';
 import { keysOf } from '../kv/kv-reads.ts';
 import type { Member } from '../member.ts';
+import { shareStages } from '../slow/share-stages.ts';
 
 /** The most bytes of requests in one entry of the log. One request may be larger. */
 const entryMaxBytes = 1024 * 1024;
@@ -96,6 +97,7 @@ export class SharedWork implements Batch {
       author,
       ...(signal && { signal }),
       ...(caller && { caller }),
+      ...shareStages(waiting),
     });
     assert(response.$case === 'writeBatch', 'a command is answered in kind');
     waiting.forEach(({ resolve, reject }, index) => {

@@ -1,5 +1,6 @@
 import type { Author, SessionStamp } from '@quorate/protocol';
 import type { Replica, Call, CancelSignal } from '@quorate/replica';
+import type { CallStages } from '@quorate/replica/internal';
 import type { Connection } from './fair-pool.ts';
 import { sessionOf } from './session-metadata.ts';
 
@@ -63,6 +64,8 @@ export class CallContext implements Call {
   batch: Batch | undefined = undefined;
   /** The user who calls. Known before the handler runs, and undefined if nobody has to log in. */
   author: Author | undefined = undefined;
+  /** Where the call waits. Undefined if it is not timed. */
+  stages: CallStages | undefined = undefined;
   readonly #incoming: IncomingCall;
 
   /** Throws `invalid-argument` if the metadata of the client's session is malformed. */
@@ -112,11 +115,13 @@ export class CallContext implements Call {
 class PatientCall implements Call {
   readonly deadlineMs: number;
   readonly author: Author | undefined;
+  readonly stages: CallStages | undefined;
   readonly #context: CallContext;
 
   constructor(context: CallContext) {
     this.deadlineMs = context.clientDeadlineMs;
     this.author = context.author;
+    this.stages = context.stages;
     this.#context = context;
   }
 

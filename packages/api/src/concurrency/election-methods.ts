@@ -24,6 +24,7 @@ export const electionMethods: readonly Method<WaitingParts>[] = [
     rpc: methods.campaign,
     ...changesData,
     pool: 'waiting',
+    slowness: 'expected',
     routes: ['/v3/election/campaign'],
     handle: async ({ member, waitingCalls }, request, context) =>
       campaign(member, request, waitingCalls.begin(context)),

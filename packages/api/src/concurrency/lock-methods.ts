@@ -15,6 +15,7 @@ export const lockMethods: readonly Method<WaitingParts>[] = [
     rpc: methods.lock,
     ...changesData,
     pool: 'waiting',
+    slowness: 'expected',
     routes: ['/v3/lock/lock'],
     handle: async ({ member, waitingCalls }, request, context) =>
       lock(member, request, waitingCalls.begin(context)),

@@ -15,6 +15,7 @@ export const browseMethods: readonly Method[] = [
   unary({
     rpc: methods.list,
     ...readsData,
+    slowness: 'expected',
     routes: ['/v3/quorate/browse/list'],
     handle: ({ member }, request, context) =>
       answer(member, context, ({ author }) => member.store.reads.folders(request, author)),
@@ -29,6 +30,7 @@ export const browseMethods: readonly Method[] = [
   unary({
     rpc: methods.deleted,
     ...readsData,
+    slowness: 'expected',
     routes: ['/v3/quorate/browse/deleted'],
     handle: ({ member }, request, context) =>
       answer(member, context, ({ author }) => member.store.reads.deleted(request, author)),
@@ -36,6 +38,7 @@ export const browseMethods: readonly Method[] = [
   unary({
     rpc: methods.usage,
     ...readsData,
+    slowness: 'expected',
     routes: ['/v3/quorate/browse/usage'],
     handle: ({ member }, request, context) =>
       answer(member, context, ({ author }) => {
@@ -47,6 +50,7 @@ export const browseMethods: readonly Method[] = [
   unary({
     rpc: methods.largest,
     ...readsData,
+    slowness: 'expected',
     routes: ['/v3/quorate/browse/largest'],
     handle: async ({ member }, _request, context) => {
       await member.linearize(context);

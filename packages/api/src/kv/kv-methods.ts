@@ -76,6 +76,7 @@ export const kvMethods: readonly Method[] = [
     rpc: methods.compact,
     ...changesData,
     access: root,
+    slowness: 'expected',
     metric: 'Compaction',
     routes: ['/v3/kv/compaction'],
     handle: async ({ member }, request, context) =>

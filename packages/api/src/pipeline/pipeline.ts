@@ -14,6 +14,7 @@ import { replicaFailure, toApiError } from '../errors/error-table.ts';
 import type { Member } from '../member.ts';
 import type { ApiMethod, Method, StreamMethod, UnaryMethod } from '../method.ts';
 import { type CallStatistics, countEnd } from '../metrics/call-statistics.ts';
+import type { SlowRequests, TimedRequest } from '../slow/slow-requests.ts';
 import { AccessControl, type AccessControlOptions } from './access-control.ts';
 import { checkExpectedCluster } from './expected-cluster.ts';
 import { LeaderlessStreams } from './leaderless-streams.ts';
@@ -33,6 +34,8 @@ export type PipelineOptions = {
   readonly poolSizes?: Partial<PoolSizes>;
   /** Undefined: there is no audit log. */
   readonly audit?: Auditor | undefined;
+  /** Undefined: requests are not timed. */
+  readonly slowRequests?: SlowRequests | undefined;
 };
 
 type Status = StatusName | 'ok';
@@ -113,7 +116,7 @@ export class Pipeline {
       status = failure.status;
       throw failure;
     } finally {
-      this.count(method, status, context.startedMs, 1);
+      this.count(method, status, context, 1);
       this.audit(method, context, request, status);
     }
   }
@@ -137,11 +140,13 @@ export class Pipeline {
   }
 
   /** Counts operations of a stream that have ended alike, as so many calls of `method`. */
-  count(method: AnyMethod, status: Status, startedMs: number, operations: number): void {
-    const { statistics, clock } = this.#options;
+  count(method: AnyMethod, status: Status, timed: TimedRequest, operations: number): void {
+    const { statistics, clock, slowRequests } = this.#options;
     const count = statistics.of(method);
+    const nowMs = clock.monotonicMs();
     count.started += operations;
-    countEnd(count, status, clock.monotonicMs() - startedMs, operations);
+    countEnd(count, status, nowMs - timed.startedMs, operations);
+    if (operations > 0) slowRequests?.end(method.rpc.path, status, timed, nowMs, operations);
   }
 
   audit({ rpc }: AnyMethod, caller: Caller, request: unknown, status: Status): void {
@@ -175,7 +180,7 @@ export class Pipeline {
     decode: () => unknown,
     encode: (method: AnyMethod, response: unknown) => Response,
   ): Promise<Response> {
-    const { member, clock, times, statistics } = this.#options;
+    const { member, clock, times, statistics, slowRequests } = this.#options;
     const { gate, pools, access } = this;
     const count = statistics.of(method);
     const startedMs = clock.monotonicMs();
@@ -186,6 +191,7 @@ export class Pipeline {
     count.started += 1;
     try {
       context = new CallContext(call, startedMs, times);
+      if (method.slowness === 'logged') context.stages = slowRequests?.begin(startedMs, call.connection);
       checkExpectedCluster(member, call);
       if (gate.holds(method, context)) await gate.passCall(context);
       pools.beginCall(method.pool, call.connection);
@@ -193,9 +199,15 @@ export class Pipeline {
       this.admit(method, requiresLeader(context), () => (request = decode()));
       const isOpen = access.isOpen(method.access);
       // The request of an unauthenticated caller is not decoded, because that may take much time and many times its size.
-      if (!isOpen) await access.identify(method.access, context, context);
+      if (!isOpen) {
+        context.stages?.enter('login');
+        await access.identify(method.access, context, context);
+      }
       request ??= decode();
-      if (!isOpen) await access.authorize(method.access, context.author, context);
+      if (!isOpen) {
+        await access.authorize(method.access, context.author, context);
+        context.stages?.enter('queue');
+      }
       try {
         return encode(method, tellHistory(member, call, await method.handle(parts, request, context)));
       } catch (error) {
@@ -209,7 +221,9 @@ export class Pipeline {
       status = failure.status;
       throw failure;
     } finally {
-      countEnd(count, status, clock.monotonicMs() - startedMs, 1);
+      const nowMs = clock.monotonicMs();
+      countEnd(count, status, nowMs - startedMs, 1);
+      if (context !== null) slowRequests?.end(method.rpc.path, status, context, nowMs);
       this.audit(method, context ?? { author: undefined, connection: call.connection }, request, status);
       if (isPooled) pools.endCall(method.pool, call.connection);
     }

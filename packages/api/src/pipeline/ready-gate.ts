@@ -83,10 +83,12 @@ export class ReadyGate {
    */
   async passCall(context: CallContext): Promise<void> {
     const untilMs = Number.isFinite(context.clientDeadlineMs) ? context.clientDeadlineMs : context.deadlineMs;
+    context.stages?.enter('admission');
     await this.#wait(context, untilMs - this.#clock.monotonicMs(), () =>
       this.#member.status().leader === null ? replicaFailure('no-leader') : notReady(),
     );
     context.resume(this.#clock.monotonicMs());
+    context.stages?.enter('queue');
   }
 
   /**

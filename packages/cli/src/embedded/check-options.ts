@@ -29,6 +29,7 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   electionTimeoutMinMs: must('a number of milliseconds', isScalar),
   leaderPriority: must('a whole number', isScalar),
   memoryBudgetBytes: must('a number of bytes', isScalar),
+  slowRequestThresholdMs: must('a number of milliseconds', isScalar),
   backupUrl: must("a URL, such as 's3://bucket/prefix'", (value) => isText(value) || value instanceof URL),
   startEmpty: must('true or false', (value) => typeof value === 'boolean'),
   user: must(

@@ -80,6 +80,7 @@ function toFlags(options: OpenMemberOptions, secretFile: string | undefined): Fl
     'election-timeout-min': options.electionTimeoutMinMs,
     'leader-priority': options.leaderPriority,
     'memory-budget-bytes': options.memoryBudgetBytes,
+    'slow-request-threshold': options.slowRequestThresholdMs,
     'backup-url': options.backupUrl?.toString(),
     'start-empty': options.startEmpty,
   };

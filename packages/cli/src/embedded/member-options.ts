@@ -53,6 +53,8 @@ export type OpenMemberOptions = {
    * quarter of what the container or the machine has beyond 320 MiB, and at most 1 GiB.
    */
   readonly memoryBudgetBytes?: number;
+  /** `logger` is warned of a request that takes more milliseconds, with the time of each stage. 0 turns that off. Default 100. */
+  readonly slowRequestThresholdMs?: number;
   /**
    * Backs up every change within seconds, to `file:///FOLDER` or `s3://BUCKET/PREFIX`. Give all members the same. `settings`
    * takes the other options, such as `backup-key-file`. Default: there is no continuous backup.

@@ -27,6 +27,7 @@ export const optionOfFlag: Readonly<Record<string, string>> = {
   'election-timeout-min': 'electionTimeoutMinMs',
   'leader-priority': 'leaderPriority',
   'memory-budget-bytes': 'memoryBudgetBytes',
+  'slow-request-threshold': 'slowRequestThresholdMs',
   'backup-url': 'backupUrl',
   'start-empty': 'startEmpty',
 };

@@ -24,6 +24,8 @@ import {
 /** As in etcd. */
 export const defaultBcryptCost = 10;
 
+export const defaultSlowRequestThresholdMs = 100;
+
 export const quotaWarnBytes = 8 * 1024 * 1024 * 1024;
 export const quotaMaxBytes = 1024 * 1024 * 1024 * 1024;
 
@@ -452,6 +454,14 @@ export const options = {
     summary:
       'Records writes, logins, administration and refused calls (`changes`), or reads as well (`all`).',
     reason: 'With `all`, the file grows by some hundred bytes with each read.',
+  }),
+  slowRequestThreshold: derivedOption({
+    name: 'slow-request-threshold',
+    type: duration({ minMs: 0, maxMs: 60_000, plainUnit: 'ms' }),
+    derivedDefault: `\`${defaultSlowRequestThresholdMs}ms\``,
+    summary: 'Logs a request that takes longer, with the time of each stage; 0 turns this off.',
+    reason:
+      'The [lines](../operating/troubleshooting.md#requests-are-slow) are rate-limited, and have no keys and no values. Raise it if the members are so far apart that every write takes longer.',
   }),
   logLevel: option({
     name: 'log-level',

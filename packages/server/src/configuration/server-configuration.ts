@@ -40,6 +40,7 @@ export type ServerConfiguration = Required<
     | 'bcryptCost'
     | 'clientSnapshotFormat'
     | 'startEmpty'
+    | 'slowRequestThreshold'
     | 'auditLog'
     | 'autoCompactionMode'
     | 'autoCompactionRetention'
@@ -86,6 +87,8 @@ export type ServerConfiguration = Required<
   readonly bcryptCost?: number;
   /** The format in which clients of etcd get snapshots. Default: `quorate`. */
   readonly clientSnapshotFormat?: 'quorate' | 'etcd';
+  /** A request that takes more milliseconds is logged. 0 turns that off. Default 100. */
+  readonly slowRequestThreshold?: number;
   /** Null: there is no audit log. */
   readonly auditLog: string | null;
   /** Null: the URLs that the member listens on. */
@@ -126,7 +129,7 @@ const heartbeatsPerSilenceMin = 3;
 export function completeConfiguration(stated: StatedOptions): ServerConfiguration {
   const problems: Problem[] = [];
   const values = withDefaults(stated);
-  const { memoryBudgetBytes, clientSnapshotFormat } = stated;
+  const { memoryBudgetBytes, clientSnapshotFormat, slowRequestThreshold } = stated;
   const { name, listenClientUrls, listenPeerUrls } = values;
   const { url: peerUrl, alias } = ownPeerUrl(stated, name, listenPeerUrls, problems);
   const initialCluster = withOneUrlEach(stated.initialCluster ?? [{ name, peerUrl }]);
@@ -149,6 +152,7 @@ export function completeConfiguration(stated: StatedOptions): ServerConfiguratio
     ...continuousBackupOf(stated),
     ...(stated.startEmpty === true && { startEmpty: true }),
     ...(clientSnapshotFormat !== undefined && { clientSnapshotFormat }),
+    ...(slowRequestThreshold !== undefined && { slowRequestThreshold }),
     auditLog: stated.auditLog ?? null,
   };
   checkTiming(complete.heartbeatInterval, complete.electionTimeout, problems);

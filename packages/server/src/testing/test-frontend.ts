@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { RecordingLogger, soloApiOptions, SoloMember } from '@quorate/api/testing';
-import { type AuditEvent, CallStatistics } from '@quorate/api/internal';
+import { type AuditEvent, CallStatistics, type SlowRequests } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
 import { divideBudget } from '../configuration/memory-budget.ts';
 import { completeConfiguration } from '../configuration/server-configuration.ts';
@@ -28,14 +28,22 @@ export class TestFrontend implements AsyncDisposable {
   readonly audited: AuditEvent[] = [];
   readonly #sockets: Socket[] = [];
 
-  static async open(clock: Clock = new SystemClock(), webAccess = anyHost): Promise<TestFrontend> {
-    const frontend = await TestFrontend.starting(clock, webAccess);
+  static async open(
+    clock: Clock = new SystemClock(),
+    webAccess = anyHost,
+    slowRequests?: SlowRequests,
+  ): Promise<TestFrontend> {
+    const frontend = await TestFrontend.starting(clock, webAccess, slowRequests);
     frontend.clients.api.caughtUp();
     return frontend;
   }
 
   /** One that is not ready before `clients.api.caughtUp` is called. */
-  static async starting(clock: Clock, webAccess = anyHost): Promise<TestFrontend> {
+  static async starting(
+    clock: Clock,
+    webAccess = anyHost,
+    slowRequests?: SlowRequests,
+  ): Promise<TestFrontend> {
     const urls = ['http://127.0.0.1:0'];
     const listener = await Listener.open({
       urls,
@@ -43,10 +51,15 @@ export class TestFrontend implements AsyncDisposable {
       connectionsMax: 100,
       clock: new SystemClock(),
     });
-    return new TestFrontend(clock, listener, webAccess);
+    return new TestFrontend(clock, listener, webAccess, slowRequests);
   }
 
-  private constructor(clock: Clock, listener: Listener, webAccess: WebAccessOptions) {
+  private constructor(
+    clock: Clock,
+    listener: Listener,
+    webAccess: WebAccessOptions,
+    slowRequests?: SlowRequests,
+  ) {
     const { allowedOrigins, allowedHosts } = webAccess;
     this.clock = clock;
     this.listener = listener;
@@ -55,6 +68,7 @@ export class TestFrontend implements AsyncDisposable {
       ...soloApiOptions(this.member),
       logger: this.logger,
       statistics: this.statistics,
+      slowRequests,
       metrics: async () => this.metrics.read(),
       budget: divideBudget(4 * 1024 ** 3),
       configuration: completeConfiguration({ cors: allowedOrigins, hostWhitelist: allowedHosts }),

@@ -204,7 +204,7 @@ describe('backups', () => {
     const wrong = findings.filter(({ severity }) => severity !== 'ok').map(({ check }) => check);
     // The speed and the free space of this machine's disk must not decide the test.
     assert.deepEqual(
-      wrong.filter((check) => !['flush', 'disk'].includes(check)),
+      wrong.filter((check) => !['flush', 'disk', 'slow requests'].includes(check)),
       ['quorum'],
     );
     assert.ok(code === 0 || wrong.length > 1);

@@ -20,6 +20,7 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'api/src/maintenance/backup-stream.ts': [recurs],
   'api/src/maintenance/free-space.ts': [event],
   'api/src/pipeline/pipeline.ts': [recurs],
+  'api/src/slow/slow-log.ts': ['slow requests'],
   'backup/src/etcd/export-stream.ts': [event],
   'cli/src/command-line/commands/serve.ts': ['log', down],
   'cli/src/command-line/serve/logged-warnings.ts': [event],

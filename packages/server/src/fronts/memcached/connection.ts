@@ -146,7 +146,7 @@ export class Connection implements IncomingCall {
   async #run({ commands, readKeys }: CommandWave): Promise<void> {
     this.#stopTimer();
     const { items, executor } = this.#service;
-    const caughtUp = readKeys.length === 0 ? Promise.resolve() : items.catchUp(readKeys);
+    const caughtUp = readKeys.length === 0 ? Promise.resolve() : items.catchUp(readKeys, this);
     caughtUp.catch(() => undefined); // Each command that waits for it reports the error.
     const started = commands.map((command) => {
       if (!startsEarly(command)) return null;

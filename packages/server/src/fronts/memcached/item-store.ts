@@ -6,6 +6,7 @@ import {
   type IncomingCall,
   type Member,
   Reservation,
+  type SlowRequests,
   toApiError,
 } from '@quorate/api/internal';
 import { type KeyRange, type SlicedRead, StoreError, toBytes, toKeyRange } from '@quorate/kv';
@@ -26,7 +27,6 @@ import {
   type RequestOp,
   TxnRequest,
 } from '@quorate/protocol';
-import type { Call } from '@quorate/replica';
 import type { StoredExpiry } from './expiry.ts';
 import { decodeContent, encodeContent, type Item, type ItemContent, plainContent } from './item.ts';
 import { incrementItem } from './item-increment.ts';
@@ -41,6 +41,7 @@ export type ItemStoreOptions = {
   readonly methods: ReadonlyMap<string, ApiMethod>;
   /** The memory that clients share. A connection pays for the items that its commands hold. */
   readonly memory: FairPool;
+  readonly slowRequests: SlowRequests | undefined;
   /** Items have keys that begin with it. */
   readonly prefix: string;
   /** The longest time of a read in milliseconds. */
@@ -85,8 +86,8 @@ export class ItemStore {
   }
 
   /** After this, `read` finds everything that was acknowledged before the call. */
-  async catchUp(keys: readonly string[]): Promise<void> {
-    await this.#linearize(() => keys.map((key) => toKeyRange(this.#keyOf(key), noBytes)));
+  async catchUp(keys: readonly string[], call: IncomingCall): Promise<void> {
+    await this.#linearize(() => keys.map((key) => toKeyRange(this.#keyOf(key), noBytes)), call);
   }
 
   /**
@@ -215,7 +216,7 @@ export class ItemStore {
       const attempted = write === null ? null : await this.#replace(key, found, write, call);
       if (attempted?.isWritten === true) return { result, item: attempted.item };
       if (attempted === null && isLatest) return { result, item: found };
-      if (attempted === null) await this.catchUp([key]);
+      if (attempted === null) await this.catchUp([key], call);
       found = attempted === null ? await this.read(key, call) : attempted.item;
       isLatest = true;
     }
@@ -240,7 +241,7 @@ export class ItemStore {
   async deleteAll(call: IncomingCall): Promise<void> {
     const rangeEnd = this.#prefixEnd();
     let key = toBytes(this.#prefix);
-    await this.#linearize(() => [toKeyRange(key, rangeEnd)]);
+    await this.#linearize(() => [toKeyRange(key, rangeEnd)], call);
     for (;;) {
       const request = { key, rangeEnd, limit: deletionMaxItems, keysOnly: true, serializable: true };
       const { kvs } = await this.#call(range, RangeRequest.create(request), call);
@@ -343,10 +344,21 @@ export class ItemStore {
     }
   }
 
-  async #linearize(ranges: () => readonly KeyRange[]): Promise<void> {
-    const { member, timeoutMaxMs } = this.#options;
-    const call: Call = { deadlineMs: member.clock.monotonicMs() + timeoutMaxMs };
-    await member.linearize(call, ranges);
+  /** It is no method of the API, so it is timed here, as the range that it is for. */
+  async #linearize(ranges: () => readonly KeyRange[], { connection }: IncomingCall): Promise<void> {
+    const { member, timeoutMaxMs, slowRequests } = this.#options;
+    const startedMs = member.clock.monotonicMs();
+    const stages = slowRequests?.begin(startedMs, connection);
+    const call = { deadlineMs: startedMs + timeoutMaxMs, startedMs, stages };
+    let status = 'ok';
+    try {
+      await member.linearize(call, ranges);
+    } catch (error) {
+      status = toApiError(error)?.status ?? 'internal';
+      throw error;
+    } finally {
+      slowRequests?.end(range.path, status, call, member.clock.monotonicMs());
+    }
   }
 
   async #call<Request, Response>(

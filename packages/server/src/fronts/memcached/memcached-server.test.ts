@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { SlowRequests } from '@quorate/api/internal';
+import { RecordingLogger } from '@quorate/api/testing';
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
 import { auth as authMessages, AuthUserAddRequest, PutRequest, RangeRequest } from '@quorate/protocol';
@@ -301,4 +303,23 @@ test('pipelined changes of large items take turns, and are refused together if t
   assert.equal((await replies).match(/^SERVER_ERROR/gm)?.length, commands.length);
   assert.equal(member.proposals.length, proposals + 8, 'no change waits for a timeout of its own');
   assert.equal(clients.api.memory.taken, 0);
+});
+
+test('a get that waits long for its read index is logged as a slow range', async () => {
+  const clock = new ManualClock();
+  const logger = new RecordingLogger();
+  await using cache = await TestCache.open(
+    clock,
+    new SlowRequests({ member: { clock }, logger, thresholdMs: 100 }),
+  );
+  const { member } = cache.frontend;
+  const client = await cache.connect();
+  const { promise, resolve } = Promise.withResolvers<void>();
+  member.gate = promise;
+  const reply = client.ask('get a\r\n');
+  while (member.reads.length === 0) await setImmediate();
+  await clock.advance(300);
+  resolve();
+  assert.equal(await reply, 'END\r\n');
+  assert.equal(logger.count('slow request: KV/Range took 300 ms'), 1);
 });

@@ -21,10 +21,17 @@ export class MemcachedServer implements Front {
   #isStopping = false;
 
   constructor(context: FrontContext) {
-    const { member, api, clock, logger, connections, configuration, times } = context;
+    const { member, api, clock, logger, connections, configuration, times, slowRequests } = context;
     const { methods, memory } = api;
     const statistics = new Statistics();
-    const items = new ItemStore({ member, methods, memory, prefix: configuration.memcachedPrefix, ...times });
+    const items = new ItemStore({
+      member,
+      methods,
+      memory,
+      slowRequests,
+      prefix: configuration.memcachedPrefix,
+      ...times,
+    });
     const valueMaxBytes = Math.max(0, context.requestMaxBytes - overheadBytes);
     this.#shares = connections;
     this.#service = {

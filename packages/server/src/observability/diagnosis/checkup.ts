@@ -1,4 +1,4 @@
-import type { CallStatistics, Histogram, Tokens } from '@quorate/api/internal';
+import type { CallStatistics, Histogram, SlowRequests, Tokens } from '@quorate/api/internal';
 import type { diagnostics, Settings } from '@quorate/protocol';
 import type { Replica } from '@quorate/replica';
 import type { ServerConfiguration } from '../../configuration/server-configuration.ts';
@@ -6,6 +6,7 @@ import type { MemberSecurity } from '../../network/member-security.ts';
 import type { StandingWarnings } from '../logging/standing-warnings.ts';
 import { concernsOf } from './concerns.ts';
 import { settingsOf, type Trust } from './settings.ts';
+import { slowStageConcerns } from './slow-stage.ts';
 import { readCounts, Trends } from './trends.ts';
 
 type CheckedMember = {
@@ -16,6 +17,7 @@ type CheckedMember = {
   readonly warnings: StandingWarnings;
   /** What the start has warned about in the configuration, as far as it still holds. */
   readonly mistakes: () => readonly string[];
+  readonly slowRequests: SlowRequests | undefined;
   readonly foundingGuard?: { concerns(): readonly diagnostics.Concern[] } | undefined;
 };
 
@@ -48,7 +50,7 @@ export class Checkup {
   }
 
   concerns(): readonly diagnostics.Concern[] {
-    const { configuration, replica, security, warnings } = this.#member;
+    const { configuration, replica, security, warnings, slowRequests } = this.#member;
     const { initialClusterState, initialCluster, discovery, name } = configuration;
     const isListedAlone = discovery === null && initialCluster.every((member) => member.name === name);
     const present = concernsOf({
@@ -63,7 +65,9 @@ export class Checkup {
       startsEmpty: configuration.startEmpty === true,
       warnings: [...this.#member.mistakes(), ...warnings.list()],
     });
-    return [...present, ...(this.#member.foundingGuard?.concerns() ?? []), ...this.#trends.concerns()];
+    const slow = slowRequests && slowStageConcerns(slowRequests.lastMinute(), slowRequests.thresholdMs);
+    const founding = this.#member.foundingGuard?.concerns();
+    return [...present, ...(founding ?? []), ...this.#trends.concerns(), ...(slow ?? [])];
   }
 
   stop(): void {

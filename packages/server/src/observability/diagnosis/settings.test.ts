@@ -28,7 +28,7 @@ function differences(...all: ReturnType<typeof settings>[]): string[] {
 test('every option is shared, or known to be a matter of one member', () => {
   const own = [
     /^(name|data-dir|engine|force-new-cluster|start-empty|leader-priority|memory-budget-bytes|memcached-url|allow-plaintext)$/,
-    /^(listen|advertise|initial|discovery|snapshot|log|peer-client)-|^(peer-)?key-file$|cluster-version/,
+    /^(listen|advertise|initial|discovery|snapshot|slow|log|peer-client)-|^(peer-)?key-file$|cluster-version/,
     /^(election-timeout-min|corruption-check-interval|watch-progress-notify-interval|self-signed-cert-validity)$/,
   ];
   const shared = new Set(settings(tls).map(({ name }) => name));

@@ -52,8 +52,8 @@ export class StandingWarnings {
 
   #record(fields: object, message: string): void {
     if ('standing' in fields) return setNewest(this.#standing, fields.standing, message);
-    // The diagnosis examines peers and expiry dates itself, and so knows at once when they are in order again.
-    if ('peer' in fields || 'until' in fields) return;
+    // The diagnosis examines peers, expiry dates and slow requests itself, and so knows when they are in order again.
+    if ('peer' in fields || 'until' in fields || 'stage' in fields) return;
     const kind = message
       .split(/\W/)
       .filter((word) => !/\d/.test(word))

@@ -1,3 +1,4 @@
+import type { SlowRequests } from '@quorate/api/internal';
 import type { Clock } from '@quorate/replica';
 import { SystemClock } from '../../../platform/system-clock.ts';
 import { Listener } from '../../../network/listen/listener.ts';
@@ -13,8 +14,8 @@ export class TestCache implements AsyncDisposable {
   readonly #listener: Listener;
   readonly #clients: RawClient[] = [];
 
-  static async open(clock?: Clock): Promise<TestCache> {
-    const frontend = await TestFrontend.open(clock);
+  static async open(clock?: Clock, slowRequests?: SlowRequests): Promise<TestCache> {
+    const frontend = await TestFrontend.open(clock, undefined, slowRequests);
     const options = { option: 'test', connectionsMax: 100, clock: new SystemClock() };
     return new TestCache(frontend, await Listener.open({ urls: ['memcached://127.0.0.1:0'], ...options }));
   }

@@ -1,0 +1,11 @@
+import type { Call } from '@quorate/replica';
+import type { CallStages } from '@quorate/replica/internal';
+
+type TimedCall = Call & { stages?: CallStages | undefined };
+
+/** Gives the writes of one entry the stages of the first. Returns the field for the call that proposes the entry. */
+export function shareStages(writes: readonly { readonly call: TimedCall }[]): Pick<TimedCall, 'stages'> {
+  const stages = writes[0]?.call.stages;
+  for (const { call } of writes) call.stages = stages;
+  return { stages };
+}

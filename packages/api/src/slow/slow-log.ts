@@ -1,0 +1,95 @@
+import type { Clock, Logger, Timer } from '@quorate/replica';
+import type { Stage, StageTimes } from '@quorate/replica/internal';
+
+/** What the log says about a slow request. It has nothing that a client has sent. */
+export type SlowRequest = {
+  /** The path of the method. */
+  readonly path: string;
+  readonly status: string;
+  readonly tookMs: number;
+  /** Whether `tookMs` includes a time for which the request only may have waited. */
+  readonly isUpperBound: boolean;
+  /** The longest stage. */
+  readonly stage: Stage;
+  readonly times: Readonly<StageTimes>;
+};
+
+/** The time after a line, in which the requests with the same longest stage are held back. */
+type Pause = { readonly timer: Timer; slowest: SlowRequest | null; count: number };
+
+/** The pause doubles while requests stay slow. */
+const pauseMinMs = 10_000;
+const pauseMaxMs = 60_000;
+
+/**
+ * Writes the first slow request of a stage at once, and then the slowest one of each pause, with the number of the others.
+ * Each stage has its own pauses, so that one cause does not hide another. Call `stop` at the end.
+ */
+export class SlowLog {
+  readonly #clock: Clock;
+  readonly #logger: Pick<Logger, 'warn'>;
+  readonly #pauses = new Map<Stage, Pause>();
+
+  constructor(clock: Clock, logger: Pick<Logger, 'warn'>) {
+    this.#clock = clock;
+    this.#logger = logger;
+  }
+
+  /** Adds so many requests that have ended alike. */
+  add(request: SlowRequest, count: number): void {
+    const pause = this.#pauses.get(request.stage);
+    if (pause === undefined) {
+      this.#write(request, count - 1);
+      this.#pause(request.stage, pauseMinMs);
+      return;
+    }
+    pause.count += count;
+    if (request.tookMs > (pause.slowest?.tookMs ?? 0))
+      pause.slowest = { ...request, times: { ...request.times } };
+  }
+
+  /** Writes what is held back. */
+  stop(): void {
+    for (const { timer, slowest, count } of this.#pauses.values()) {
+      timer.cancel();
+      if (slowest !== null) this.#write(slowest, count - 1);
+    }
+    this.#pauses.clear();
+  }
+
+  #pause(stage: Stage, pauseMs: number): void {
+    const timer = this.#clock.setTimer(pauseMs, () => {
+      this.#pauses.delete(stage);
+      if (pause.slowest === null) return;
+      this.#write(pause.slowest, pause.count - 1);
+      this.#pause(stage, Math.min(2 * pauseMs, pauseMaxMs));
+    });
+    const pause: Pause = { timer, slowest: null, count: 0 };
+    this.#pauses.set(stage, pause);
+  }
+
+  #write({ path, status, tookMs, isUpperBound, stage, times }: SlowRequest, leftOut: number): void {
+    const method = path.slice(path.lastIndexOf('.') + 1);
+    const took = `${isUpperBound ? 'up to ' : ''}${Math.round(tookMs)} ms`;
+    const end = status === 'ok' ? `took ${took}` : `failed with ${status} after ${took}`;
+    const stages = Object.entries(times).map(([name, ms]) => `${name} ${Math.round(ms)}`);
+    const others = leftOut === 0 ? '' : `; ${leftOut} more like it left out`;
+    this.#logger.warn(
+      {
+        method,
+        status,
+        stage,
+        tookMs: Math.round(tookMs),
+        admissionMs: Math.round(times.admission),
+        loginMs: Math.round(times.login),
+        queueMs: Math.round(times.queue),
+        flushMs: Math.round(times.flush),
+        replicationMs: Math.round(times.replication),
+        applyMs: Math.round(times.apply),
+        eventLoopMs: Math.round(times['event-loop']),
+        leftOut,
+      },
+      `slow request: ${method} ${end}, mostly in ${stage} (${stages.join(', ')} ms)${others}`,
+    );
+  }
+}

@@ -1,0 +1,78 @@
+import type { Clock, Logger } from '@quorate/replica';
+import {
+  CallStages,
+  logTimes,
+  LoopStalls,
+  type Stage,
+  type StageSources,
+  type StageTimes,
+} from '@quorate/replica/internal';
+import type { Connection } from '../calls/fair-pool.ts';
+import { RecentRequests, type RequestSummary } from './recent-requests.ts';
+import { SlowLog } from './slow-log.ts';
+
+export type SlowRequestsOptions = {
+  /** The replica itself, not a copy of its members. */
+  readonly member: { readonly clock: Clock };
+  readonly logger: Pick<Logger, 'warn'>;
+  /** A request that takes longer is slow. More than 0. */
+  readonly thresholdMs: number;
+};
+
+/** A request that is timed if it has `stages`. */
+export type TimedRequest = { readonly startedMs: number; readonly stages: CallStages | undefined };
+
+/** The event loop is probed so often within the threshold, so that a stall which makes a request slow is its longest stage. */
+const probesPerThreshold = 5;
+
+/** Times the requests of a member, logs the slow ones with their stages, and counts them. Call `stop` at the end. */
+export class SlowRequests {
+  readonly thresholdMs: number;
+  readonly #sources: StageSources;
+  readonly #stalls: LoopStalls;
+  readonly #log: SlowLog;
+  readonly #recent = new RecentRequests();
+  #isStopped = false;
+
+  constructor({ member, logger, thresholdMs }: SlowRequestsOptions) {
+    const { clock } = member;
+    this.thresholdMs = thresholdMs;
+    this.#stalls = new LoopStalls(clock, thresholdMs / probesPerThreshold);
+    this.#sources = { clock, log: logTimes.get(member), stalls: this.#stalls };
+    this.#log = new SlowLog(clock, logger);
+  }
+
+  /** The replica records the waits of a call that has the result as its `stages`. */
+  begin(startedMs: number, connection: Connection): CallStages {
+    const unreadMs = this.#stalls.arrived(startedMs);
+    // A caller in this process cannot have called while the event loop was blocked.
+    const hasWaited = unreadMs > 0 && connection.remoteAddress !== undefined;
+    return new CallStages(this.#sources, startedMs, hasWaited ? unreadMs : 0);
+  }
+
+  /** Ends so many requests of a method, which have shared their stages. */
+  end(path: string, status: string, { startedMs, stages }: TimedRequest, nowMs: number, count = 1): void {
+    if (stages === undefined || this.#isStopped) return;
+    const tookMs = nowMs - startedMs + stages.unreadMs;
+    if (tookMs <= this.thresholdMs) return this.#recent.add(nowMs, tookMs, count, null);
+    const times = stages.read(nowMs);
+    const stage = longestOf(times);
+    this.#recent.add(nowMs, tookMs, count, stage);
+    this.#log.add({ path, status, tookMs, isUpperBound: stages.unreadMs > 0, stage, times }, count);
+  }
+
+  lastMinute(): RequestSummary {
+    return this.#recent.summary(this.#sources.clock.monotonicMs());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#stalls.stop();
+    this.#log.stop();
+  }
+}
+
+function longestOf(times: Readonly<StageTimes>): Stage {
+  const stages = Object.keys(times) as Stage[];
+  return stages.reduce((longest, stage) => (times[stage] > times[longest] ? stage : longest));
+}
