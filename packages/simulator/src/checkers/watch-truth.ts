@@ -24,6 +24,10 @@ export class WatchTruth {
     return this.#last;
   }
 
+  get events(): readonly ToldEvent[] {
+    return this.#events;
+  }
+
   /** The highest compacted revision. */
   get compactedRevision(): number {
     return this.#compacted;

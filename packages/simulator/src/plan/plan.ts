@@ -162,6 +162,20 @@ export type ProgressPlan = {
   readonly leaders?: readonly { readonly atMs: number; readonly hosts: readonly number[] }[];
 };
 
+/** Programs that write at three times the capacity, from `fromMs` until the faults end. */
+export type OverloadPlan = {
+  readonly fromMs: number;
+  readonly forMs: number;
+  readonly clients: number;
+  /** The keys of each client. */
+  readonly keys: number;
+  /** The writes of all clients that the cluster, or the round trip, allows. */
+  readonly capacityPerSecond: number;
+  readonly timeoutMs: number;
+  /** The times in which no rate is demanded. */
+  readonly failovers: readonly { readonly atMs: number; readonly forMs: number }[];
+};
+
 /** A period in which the bucket fails for one host, or for all. With `late-effects` a request fails, and takes effect afterwards. */
 export type BucketFault = {
   readonly kind: 'down' | 'slow' | 'hanging' | 'full' | 'lost-answers' | 'late-effects';
@@ -252,6 +266,8 @@ export type RunPlan = ClusterPlan & {
   readonly jobs: JobPlan;
   /** Default: progress is demanded only after the faults. */
   readonly progress?: ProgressPlan | undefined;
+  /** Default: clients wait for their answers. */
+  readonly overload?: OverloadPlan | undefined;
   /** The number of programs that increment counters. Default 0. */
   readonly counters?: number | undefined;
   /** Default: the live data fits into the quota. */

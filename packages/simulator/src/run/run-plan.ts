@@ -35,6 +35,7 @@ import { type LockFigures, LockWorkload } from './lock-workload.ts';
 import { LogReplay } from './log-replay.ts';
 import { judgeProcessEnd } from './process-ends.ts';
 import { OrderWorkload } from './order-workload.ts';
+import { OverloadWorkload } from './overload-workload.ts';
 import { ProgressWorkload } from './progress-workload.ts';
 import { Recovery } from './recovery.ts';
 import { SnapshotCounts, type SnapshotFigures } from './snapshot-counts.ts';
@@ -182,6 +183,7 @@ class Run {
     this.#undo = this.#backup === null ? null : new UndoWorkload(this.#backup, parts);
     this.#workloads = [
       new OrderWorkload(plan, parts),
+      ...(plan.overload === undefined ? [] : [new OverloadWorkload(plan.overload, parts)]),
       new WatchWorkload(plan, parts),
       new LeaseWorkload(plan, parts, leaseEnds),
       this.#locks,

@@ -13,6 +13,7 @@ import { largeState } from './large-state.ts';
 import { illFavourite, leaderPriority } from './leader-priority.ts';
 import { leaderChangeDuringTransfer } from './leader-change-during-transfer.ts';
 import { misdirectedRepair } from './misdirected-repair.ts';
+import { overloadScenarios } from './overload.ts';
 import { overwrittenConfiguration } from './overwritten-configuration.ts';
 import { pausedLeader } from './paused-leader.ts';
 import { powerLossAfterRename } from './power-loss-after-rename.ts';
@@ -55,6 +56,7 @@ export const scenarios: readonly Scenario[] = [
   illFavourite,
   ...balancerScenarios,
   ...backupScenarios,
+  ...overloadScenarios,
 ];
 
 /** Throws a RangeError for an unknown name. */

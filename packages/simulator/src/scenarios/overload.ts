@@ -1,0 +1,32 @@
+import { drawPlan } from '../plan/draw-plan.ts';
+import { type OverloadShape, quietChoices, withOverload } from '../plan/overload-plan.ts';
+import type { Scenario } from './scenario.ts';
+
+/** A minute with the client's default timeout, in which one leader crashes and another loses power. */
+const minute = {
+  timeoutMs: 5000,
+  periods: 12,
+  failovers: [
+    { kind: 'crash', period: 4 },
+    { kind: 'power-loss', period: 8 },
+  ],
+} as const;
+
+function overload(name: string, target: OverloadShape['target'], isVersion4: boolean): Scenario {
+  return {
+    name,
+    plan: (seed) => {
+      const mode = seed % 2 === 0 ? 'nilext' : 'pipelined';
+      return withOverload(drawPlan(seed, quietChoices), { ...minute, target, isVersion4, mode });
+    },
+    signs: [/succeeded\/refused\/late: .* \d+\/[1-9]\d+\//],
+  };
+}
+
+/** At three times the capacity, writes succeed at a steady rate and in their order, and the others are refused early. */
+export const overloadScenarios: readonly Scenario[] = [
+  overload('busy-key', 'key', false),
+  overload('busy-key-version-4', 'key', true),
+  overload('busy-cluster', 'cluster', false),
+  overload('busy-cluster-version-4', 'cluster', true),
+];
