@@ -1,7 +1,8 @@
 import { type Mutation, simulate, tests } from './mutation.ts';
 
 const client = 'packages/client/src';
-const hedger = `${client}/calls/hedger.ts`;
+const hedger = `${client}/endpoints/hedger.ts`;
+const health = `${client}/endpoints/route-health.ts`;
 
 function mutation(
   name: string,
@@ -15,7 +16,7 @@ function mutation(
     name,
     fault,
     edits: [{ file, find, replace }],
-    detectors: [tests(`${client}/calls/${test}.test.ts`)],
+    detectors: [tests(`${client}/endpoints/${test}.test.ts`)],
   };
 }
 
@@ -24,7 +25,7 @@ export const hedgingMutations: readonly Mutation[] = [
   mutation(
     'copy-without-session',
     'the client copies a write that has no client session, so it takes effect twice',
-    `${client}/calls/race.ts`,
+    `${client}/endpoints/race.ts`,
     "request.kind === 'write' ? 0 : copiesMax",
     'copiesMax',
   ),
@@ -54,20 +55,20 @@ export const hedgingMutations: readonly Mutation[] = [
     fault: 'a member with a lower limit refuses a copy, and the client says that the write had no effect',
     edits: [
       {
-        file: `${client}/calls/call-failure.ts`,
+        file: `${client}/transport/call-failure.ts`,
         find: '// No member takes such a request.',
         replace: "'too-many-operations',",
       },
     ],
     detectors: [
       simulate(20, '--member-limits', '--counters', '--members', '3', '--faults', 'pause,stutter,reset'),
-      tests(`${client}/calls/hedger.test.ts`),
+      tests(`${client}/endpoints/hedger.test.ts`),
     ],
   },
   mutation(
     'copies-without-budget',
     'the client goes on sending copies that do not help',
-    `${client}/calls/hedge-limits.ts`,
+    `${client}/endpoints/hedge-limits.ts`,
     'if (this.#budget < 1) return false;',
     '',
   ),
@@ -75,41 +76,41 @@ export const hedgingMutations: readonly Mutation[] = [
     'many-trials-at-once',
     'the client copies several requests of a member before it knows that a copy helps',
     hedger,
-    'route.silence.trial = race;',
+    'route.health.noteTrial(race);',
     '',
   ),
   mutation(
     'answering-member-proven-silent',
     'one quick copy moves all requests away from a member that is only busy',
-    hedger,
-    ' && beaten.silence.answeredTick < overdueTick',
+    health,
+    'if (this.#answeredTick < overdueTick) ',
     '',
   ),
   mutation(
     'delay-not-learnt',
     'the client copies as early in a slow cluster as in a quick one',
-    `${client}/calls/hedge-limits.ts`,
+    `${client}/endpoints/hedge-limits.ts`,
     'learningRate * (ticks - this.#usualTicks)',
     '-learningRate * this.#usualTicks',
   ),
   mutation(
     'silent-member-still-chosen',
     'new calls go to a member whose answers are overdue',
-    `${client}/calls/endpoint-set.ts`,
-    'first.failures === 0 && first.silence.overdue === 0',
-    'first.failures === 0',
+    `${client}/endpoints/endpoint-set.ts`,
+    "first.health.state === 'healthy'",
+    "first.health.state !== 'failing'",
   ),
   mutation(
     'recovered-member-avoided',
     'the client never returns to a member that was silent',
     hedger,
-    'if (leg.overdueTick !== null) route.silence.overdue -= 1;',
+    'if (leg.overdueTick !== null) route.health.noteOverdueEnded();',
     '',
   ),
   mutation(
     'given-lease-discarded',
     'the late answer of a copy makes the client revoke a lease that its program uses',
-    `${client}/calls/hedged-methods.ts`,
+    `${client}/endpoints/hedged-methods.ts`,
     " && kind === 'read'",
     '',
   ),
@@ -124,7 +125,7 @@ export const hedgingMutations: readonly Mutation[] = [
   mutation(
     'connection-storm',
     'the client connects after every failure during an outage',
-    `${client}/calls/route-repair.ts`,
+    `${client}/endpoints/route-repair.ts`,
     'await this.#pauses.wait(waitMs);',
     ';',
     'route-repair',
@@ -132,15 +133,15 @@ export const hedgingMutations: readonly Mutation[] = [
   mutation(
     'serving-connection-replaced',
     'a slow request makes the client replace a good connection',
-    `${client}/calls/route-repair.ts`,
-    "if (found === 'serves' || (found === 'alive' && !route.hasRefused)) route.served += 1;",
+    `${client}/endpoints/route-repair.ts`,
+    'route.health.noteProbe(found);',
     '',
     'route-repair',
   ),
   mutation(
     'replaced-connection-closed-early',
     'the calls on a replaced connection are broken off',
-    `${client}/calls/route.ts`,
+    `${client}/endpoints/route.ts`,
     'if (this.#users === 0) this',
     'this',
     'route-repair',
@@ -148,7 +149,7 @@ export const hedgingMutations: readonly Mutation[] = [
   mutation(
     'replaced-connection-leaks',
     'a replaced connection stays open',
-    `${client}/calls/hedger.ts`,
+    `${client}/endpoints/hedger.ts`,
     'route.release();',
     '',
     'route-repair',
@@ -172,7 +173,7 @@ export const hedgingMutations: readonly Mutation[] = [
   mutation(
     'followed-without-tls',
     'a client with TLS follows a member without it',
-    `${client}/calls/discovery.ts`,
+    `${client}/endpoints/discovery.ts`,
     '(isSecure || !needsTls)',
     'true',
     'discovery',

@@ -25,16 +25,14 @@ export const retryMutations: readonly Mutation[] = [
   {
     name: 'call-stays-with-a-member-without-logins',
     fault: 'a call fails at a learner with a wrong date, although the voters accept its token',
-    edits: [
-      { file: `${client}/calls/retries.ts`, find: 'sender.loginRefusals.get(route)', replace: 'undefined' },
-    ],
+    edits: [{ file: `${client}/calls/retries.ts`, find: 'route.health.loginRefusal', replace: 'null' }],
     detectors: [tests(`${client}/calls/login.test.ts`)],
   },
   {
     name: 'health-check-outweighs-a-refusal',
     fault: 'behind a balancer, a client without a valid token stays at a learner for ever',
-    edits: [{ file: `${client}/calls/route-repair.ts`, find: ' && !route.hasRefused', replace: '' }],
-    detectors: [tests(`${client}/calls/route-repair.test.ts`)],
+    edits: [{ file: `${client}/endpoints/route-health.ts`, find: ' && !this.#hasRefused', replace: '' }],
+    detectors: [tests(`${client}/endpoints/route-repair.test.ts`)],
   },
   {
     name: 'token-gets-one-try-behind-a-proxy',

@@ -165,7 +165,7 @@ export class PutBatcher implements HeldWrites {
     const foreign = sender.cluster.check(route.endpoint, response.header, named);
     if (foreign !== null) return puts.forEach((put, index) => continueAlone(put, index, foreign));
     endpoints.succeeded(route);
-    if (response.failures.length < puts.length) route.served += 1;
+    if (response.failures.length < puts.length) route.health.noteServed();
     leader.observe(route, response);
     const failures = new Map(response.failures.map(({ place: index, failure }) => [index, failure]));
     puts.forEach((put, index) => {

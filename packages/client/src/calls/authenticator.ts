@@ -74,10 +74,8 @@ async function authenticate(sender: Sender, name: string, password: string): Pro
   try {
     for (let next = first; ; next = sender.pick(call.to, policy.tried)) {
       const { route, answer, failure } = await sender.attempt(call, next);
-      if (failure?.advice === 'next-endpoint') sender.loginRefusals.set(route, failure);
-      else sender.loginRefusals.delete(route);
+      route.health.noteLogin(failure);
       if (failure === null) return sender.decode(call, answer, route).token;
-      route.noteError(failure.error);
       sender.pauses.throwIfEnded(undefined, failure.error);
       policy.pauseAfter(route, failure);
     }

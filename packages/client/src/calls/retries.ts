@@ -58,9 +58,8 @@ export async function tryUntilDone<Response extends object>(
     if (error.outcome === 'unknown') call.uncertain = error;
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);
     // A member that accepts only its own tokens and issues none is of no use, but the others may be.
-    const loginRefusal =
-      logins > 1 && failure.advice === 'log-in' ? sender.loginRefusals.get(route) : undefined;
-    if (loginRefusal !== undefined) {
+    const loginRefusal = logins > 1 && failure.advice === 'log-in' ? route.health.loginRefusal : null;
+    if (loginRefusal !== null) {
       sender.noteUnavailable(route);
     } else if (
       logins < refusalsMax(route) &&
@@ -89,7 +88,7 @@ export async function attemptWithLogin(
   const needsLogin = !sender.settings.login.isReady && (wasRefused || !sameForAllUsers.has(call.path));
   const refusal = needsLogin ? await logIn(sender, call.deadlineMs, call.signal) : null;
   // The login may have shown that the member is silent.
-  const isLeft = needsLogin && route.silence.overdue > 0;
+  const isLeft = needsLogin && route.health.isLate;
   if (refusal === null) return sender.attempt(call, isLeft ? sender.pick(call.to) : route, tried);
   // Nobody knows yet what an earlier attempt did.
   const failure = { ...refusal, error: call.uncertain ?? refusal.error };

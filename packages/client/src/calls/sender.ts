@@ -46,8 +46,6 @@ export class Sender implements LegSender {
    * only its own tokens.
    */
   loginRoute: Route | null = null;
-  /** The members that passed their latest login on to others, as learners do, and why. */
-  readonly loginRefusals = new WeakMap<Route, CallFailure>();
 
   constructor(settings: Settings, members: MemberLister) {
     this.settings = settings;
@@ -155,7 +153,7 @@ export class Sender implements LegSender {
     if (result.ok) result = this.#checkCluster(call, route, result);
     if (result.ok) {
       this.endpoints.succeeded(route);
-      if (call.isOperation && call.to === 'leader') route.served += 1;
+      if (call.isOperation && call.to === 'leader') route.health.noteServed();
       return { route, token, answer: result, failure: null };
     }
     if (call.ticket !== null) this.order.unsent(call.ticket);
@@ -184,7 +182,7 @@ export class Sender implements LegSender {
 
   /** Translates a failure, with what the connection knows of its member. See `judgeFailure`. */
   explain(
-    { connection, endpoint, memberId, served }: Route,
+    { connection, endpoint, health }: Route,
     failure: TransportFailure,
     kind: CallKind,
     request = {},
@@ -192,8 +190,7 @@ export class Sender implements LegSender {
     this.cluster.noteFailure(endpoint, failure);
     const known = { condition: connection.condition?.(), ...failure };
     // The settings have worked, so this is a balancer without a member.
-    if (known.connectionCode === 'tls-mismatch' && (served > 0 || memberId !== 0n))
-      known.connectionCode = 'unavailable';
+    if (known.connectionCode === 'tls-mismatch' && health.hasWorked) known.connectionCode = 'unavailable';
     return judgeFailure(known, kind, endpoint.address, this.settings.responseMaxBytes, request);
   }
 

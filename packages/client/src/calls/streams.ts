@@ -45,7 +45,7 @@ export function streamFailed(
 ): CallFailure {
   const { route, token } = opened;
   const judged = sender.explain(route, failure, 'read');
-  route.noteError(judged.error);
+  route.health.noteError(judged.error);
   if (mayLogInAgain(sender, judged, token, keepsToken(route, refusals)))
     return { ...judged, advice: 'log-in' };
   if (judged.advice === 'log-in') return { ...judged, advice: 'give-up' };

@@ -1,5 +1,4 @@
 import type { ResponseHeader } from '@quorate/protocol';
-import { backoffDelayMs, type BackoffPolicy } from '../backoff.ts';
 import type { Settings } from '../client-options.ts';
 import type { Connection } from '../transport/connection.ts';
 import { type Endpoint, parseEndpoint } from '../transport/endpoint.ts';
@@ -11,9 +10,6 @@ export type { Route };
 
 /** What a call has tried before its first attempt. */
 export const noRoutes: ReadonlySet<Route> = new Set();
-
-/** How long other endpoints are preferred after a failure. */
-const avoidance: BackoffPolicy = { baseMs: 200, maxMs: 5_000 };
 
 /** So many retired routes may wait for their calls. Beyond that, the calls of the oldest fail. */
 const retiredMax = 8;
@@ -79,20 +75,20 @@ export class EndpointSet {
   }
 
   /**
-   * The endpoint for the next attempt: `preferred` or else the current one if it is healthy, else the next healthy one,
-   * else the one that fell silent last, else the one that will be healthy first. Endpoints in `tried` are chosen only if all were tried.
+   * The endpoint for the next attempt: `preferred` or else the current one if it takes calls, else the next that does,
+   * else the one that became overdue last, else the one that is avoided for the shortest time.
+   * Endpoints in `tried` are chosen only if all were tried.
    */
   pick(preferred: Route | null, tried: ReadonlySet<Route>): Route {
     const first = preferred ?? (this.routes[this.#current] as Route);
-    if (first.failures === 0 && first.silence.overdue === 0 && tried.size === 0) return first;
+    if (first.health.state === 'healthy' && tried.size === 0) return first;
     const nowMs = this.#settings.clock.nowMs();
-    if (first.avoidUntilMs <= nowMs && first.silence.overdue === 0 && !tried.has(first)) return first;
+    if (first.health.takesCalls(nowMs) && !tried.has(first)) return first;
     const rotated = [...this.routes.slice(this.#current), ...this.routes.slice(0, this.#current)];
     const untried = rotated.filter((route) => !tried.has(route));
     const candidates = untried.length > 0 ? untried : rotated;
-    const usable = candidates.filter((route) => route.avoidUntilMs <= nowMs);
-    const healthy = usable.find((route) => route.silence.overdue === 0);
-    return healthy ?? lastToFallSilent(usable) ?? soonest(candidates);
+    const usable = candidates.filter(({ health }) => !health.isAvoided(nowMs));
+    return usable.find(({ health }) => !health.isLate) ?? lastToBecomeOverdue(usable) ?? soonest(candidates);
   }
 
   /** The endpoints in turn, to spread reads that any member can answer. */
@@ -101,29 +97,26 @@ export class EndpointSet {
     return this.routes[this.#turn] as Route;
   }
 
-  /** Any open connection, preferably to a member that is not silent. */
+  /** Any open connection, preferably to a member that is not late. */
   readyConnection(): Connection | null {
     const ready = this.routes.filter(({ connection }) => connection.isReady);
-    return (ready.find(({ silence }) => silence.overdue === 0) ?? ready[0])?.connection ?? null;
+    return (ready.find(({ health }) => !health.isLate) ?? ready[0])?.connection ?? null;
   }
 
   succeeded(route: Route): void {
-    route.failures = 0;
-    route.avoidUntilMs = 0;
+    route.health.noteSuccess();
   }
 
   failed(route: Route): void {
     const { clock, random } = this.#settings;
-    route.failures += 1;
-    route.avoidUntilMs = clock.nowMs() + backoffDelayMs(route.failures, avoidance, random);
+    route.health.noteFailure(clock.nowMs(), random);
     this.#moveOn(route);
   }
 
-  /** Takes calls and streams away from a member whose silence is proven. */
+  /** Takes calls and streams away from a route that is silent or retired. */
   leave(route: Route): void {
     this.#moveOn(route);
-    for (const listener of route.silence.listeners) listener();
-    route.silence.listeners.clear();
+    route.moveStreams();
   }
 
   #moveOn(from: Route): void {
@@ -142,14 +135,16 @@ export class EndpointSet {
   }
 }
 
-/** When a leader hangs, it falls silent first. The others only wait for it, and will answer after an election. */
-function lastToFallSilent(routes: readonly Route[]): Route | undefined {
-  const suspected = routes.filter(({ silence }) => !silence.isProven);
-  return suspected.sort((a, b) => b.silence.sinceTick - a.silence.sinceTick)[0];
+/** When a leader hangs, it becomes overdue first. The others only wait for it, and will answer after an election. */
+function lastToBecomeOverdue(routes: readonly Route[]): Route | undefined {
+  const suspected = routes.filter(({ health }) => health.state === 'overdue');
+  return suspected.sort((a, b) => b.health.overdueSinceTick - a.health.overdueSinceTick)[0];
 }
 
 function soonest(routes: readonly Route[]): Route {
-  return routes.reduce((best, route) => (route.avoidUntilMs < best.avoidUntilMs ? route : best));
+  return routes.reduce((best, route) =>
+    route.health.avoidUntilMs < best.health.avoidUntilMs ? route : best,
+  );
 }
 
 /** The route to an endpoint that a program has named. Throws `invalid-argument` if the client does not have it. */

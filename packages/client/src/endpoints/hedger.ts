@@ -81,7 +81,7 @@ export class Hedger {
     const { race, route } = leg;
     this.#legs.remove(leg);
     route.release();
-    if (leg.overdueTick !== null) route.silence.overdue -= 1;
+    if (leg.overdueTick !== null) route.health.noteOverdueEnded();
     race.legs = race.legs.length === 1 ? noLegs : race.legs.filter((other) => other !== leg);
   }
 
@@ -90,8 +90,7 @@ export class Hedger {
     this.#remove(leg);
     if (result.ok) {
       this.#limits.answered(this.#tick - leg.sentTick);
-      route.silence.answeredTick = this.#tick;
-      route.silence.isProven = false;
+      route.health.noteAnswer(this.#tick);
       if (race.isOver) void discardSpare(race.request, result.body, route.latest.connection);
       else this.#finish(leg, result, true);
     } else if (race.isOver) {
@@ -105,9 +104,7 @@ export class Hedger {
       race.failedRoute = route;
       if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
       if (failure.advice === 'give-up') race.copiesLeft = 0;
-      for (const { route: waiting } of race.legs) {
-        if (waiting.silence.trial === race) waiting.silence.trial = null;
-      }
+      for (const { route: waiting } of race.legs) waiting.health.noteFailedCopy(race);
     }
   }
 
@@ -120,7 +117,7 @@ export class Hedger {
     for (const other of race.legs)
       if (other.route === route && other.sentTick < sentTick) this.#limits.refund();
     for (const { overdueTick, route: beaten } of race.legs) {
-      if (overdueTick !== null && beaten.silence.answeredTick < overdueTick) beaten.silence.isProven = true;
+      if (overdueTick !== null) beaten.health.noteOvertaken(overdueTick);
     }
   }
 
@@ -142,7 +139,7 @@ export class Hedger {
       overdue.push(leg);
     }
     for (const route of this.#sender.endpoints.routes) {
-      if (route.silence.isProven && route.silence.overdue > 0) this.#sender.endpoints.leave(route);
+      if (route.health.state === 'silent') this.#sender.endpoints.leave(route);
     }
     const suspects = new Set(overdue.filter(({ race }) => !race.isOver).map(({ route }) => route));
     for (const route of suspects) this.#sender.suspect(route);
@@ -150,18 +147,16 @@ export class Hedger {
   }
 
   #markOverdue(leg: Leg): void {
-    const { silence } = leg.route;
     leg.overdueTick = this.#tick;
-    if (silence.overdue === 0) silence.sinceTick = this.#tick;
-    silence.overdue += 1;
+    leg.route.health.noteOverdue(this.#tick);
   }
 
   #mayCopy(leg: Leg): boolean {
     const { race, route, token } = leg;
     const { login } = this.#sender.settings;
     if (race.isOver || race.copiesLeft === 0 || race.legs.at(-1) !== leg) return false;
-    const { isProven, trial } = route.silence;
-    if (!isProven && trial?.isOver === false && (trial !== race || !this.#mayShareRoute(leg))) return false;
+    const { state, trial } = route.health;
+    if (state === 'overdue' && trial !== null && (trial !== race || !this.#mayShareRoute(leg))) return false;
     // Without the token, a member could take the copy for the request of another user.
     if (!login.isReady && token !== login.token) return false;
     // A password is costly to check, and clients that start together know nothing yet about the load that they cause.
@@ -195,11 +190,11 @@ export class Hedger {
       excluded.add(race.failedRoute);
     const target = this.#sender.pick('leader', excluded);
     const isShared = target === route && this.#mayShareRoute(leg);
-    if (!isShared && (excluded.has(target) || target.avoidUntilMs > nowMs)) return;
+    if (!isShared && (excluded.has(target) || target.health.isAvoided(nowMs))) return;
     if (!race.request.maySend(this.#sender.order, target)) return;
-    if (!route.silence.isProven) {
+    if (route.health.state === 'overdue') {
       if (!this.#limits.spend(nowMs)) return;
-      route.silence.trial = race;
+      route.health.noteTrial(race);
     }
     leg.overdueTick = race.copiedTick = this.#tick;
     race.copiesLeft -= 1;

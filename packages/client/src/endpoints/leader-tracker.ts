@@ -42,7 +42,7 @@ export class LeaderTracker {
     const header = (response as { header?: ResponseHeader }).header;
     if (header === undefined) return;
     const isForeign = areDifferent(header, this.#settings.login);
-    route.memberId = isForeign ? 0n : header.memberId;
+    route.health.noteMember(isForeign ? 0n : header.memberId);
     if (isForeign) return;
     if (header.revision > 0) this.#endpoints.lastSeen = header;
     const isOtherHistory = areDifferent(header, this.#history);
@@ -79,13 +79,13 @@ export class LeaderTracker {
   async #find(): Promise<void> {
     for (const route of this.#endpoints.routes) {
       if (this.#closed) return;
-      // Skip an endpoint that has just failed or is silent: it would cost time, and is hardly the leader's.
-      if (route.avoidUntilMs > this.#settings.clock.nowMs() || route.silence.overdue > 0) continue;
+      // Skip an endpoint that has just failed or is late: it would cost time, and is hardly the leader's.
+      if (!route.health.takesCalls(this.#settings.clock.nowMs())) continue;
       const status = await this.#status(route);
       if (status === null || status.header === undefined) continue;
       this.observe(route, status);
       if (status.leader === 0n || status.raftTerm < this.#term) continue;
-      const leader = this.#endpoints.routes.find((candidate) => candidate.memberId === status.leader);
+      const leader = this.#endpoints.routes.find(({ health }) => health.memberId === status.leader);
       if (leader !== undefined) {
         this.#leader = leader;
         return;

@@ -6,6 +6,8 @@ import { askOnce } from '../transport/ask-once.ts';
 const probeTimeoutMs = 1_000;
 const { path, request } = kvService.methods.range;
 
+export type ProbeResult = 'serves' | 'alive' | 'fails';
+
 export function probeRequest(): Uint8Array {
   return request
     .encode(request.create({ key: new TextEncoder().encode('health'), countOnly: true }))
@@ -18,7 +20,7 @@ export function probeRequest(): Uint8Array {
  *
  * Without a valid token it can only find that the member is `alive`, as a learner or a member that is cut off is, too.
  */
-export async function probe(connection: Connection): Promise<'serves' | 'alive' | 'fails'> {
+export async function probe(connection: Connection): Promise<ProbeResult> {
   if (!connection.isReady) return 'fails';
   const result = await connection.unary({
     path,

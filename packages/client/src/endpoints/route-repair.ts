@@ -36,8 +36,8 @@ export class RouteRepair {
   suspect(route: Route): void {
     if (route.connection.isReplaceable !== true || this.#suspects.has(route)) return;
     // After the loss of a connection, the retry opens a new one anyway.
-    if (!route.connection.isReady && route.failures < 2 && route.silence.overdue === 0) return;
-    this.#suspects.set(route, route.served);
+    if (!route.connection.isReady && !route.health.hasLastingTrouble) return;
+    this.#suspects.set(route, route.health.served);
     if (this.#suspects.size === 1) void this.#checkAll();
   }
 
@@ -46,8 +46,9 @@ export class RouteRepair {
   }
 
   #needsRepair(route: Route): boolean {
-    if (this.#pauses.isClosed || route.isRetired || route.served !== this.#suspects.get(route)) return false;
-    return this.#endpoints.routes.every((other) => other === route || other.isTroubled);
+    if (this.#pauses.isClosed || route.isRetired) return false;
+    if (route.health.served !== this.#suspects.get(route)) return false;
+    return this.#endpoints.routes.every((other) => other === route || other.health.state !== 'healthy');
   }
 
   async #checkAll(): Promise<void> {
@@ -67,8 +68,7 @@ export class RouteRepair {
   async #check(route: Route): Promise<void> {
     const probed = new AbortController();
     void probe(route.connection).then((found) => {
-      if (found === 'serves' || (found === 'alive' && !route.hasRefused)) route.served += 1;
-      route.hasRefused = false;
+      route.health.noteProbe(found);
       probed.abort();
     });
     await this.#pauses.wait(headStartMs, probed.signal);
@@ -78,8 +78,8 @@ export class RouteRepair {
     const isBetter = (await probe(candidate.connection)) !== 'fails' && this.#needsRepair(route);
     this.#candidate = null;
     if (!isBetter) return candidate.connection.close();
-    candidate.served = 1;
-    route.silence.isProven = true;
+    candidate.health.noteServed();
+    route.health.noteReplaced();
     this.#endpoints.replace(route, candidate);
     this.#pauses.endBackoffs();
   }

@@ -168,9 +168,8 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     if (opened.stream === null) return { ...opened.failure, wasServed: false };
     const stream = new WatchStream(this.#caller, opened, this);
     this.#stream = stream;
-    const { listeners } = opened.route.silence;
     const leave = (): void => this.reopen();
-    listeners.add(leave);
+    opened.route.addStream(leave);
     const { spreadsCalls = false, isReplaceable = false } = opened.route.connection;
     const mayBeBalanced = spreadsCalls || (isReplaceable && sender.settings.endpoints.length === 1);
     if (sender.settings.hedging && mayBeBalanced) {
@@ -187,7 +186,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       return { ...this.#judge(opened, failure, stream), wasServed: stream.wasServed };
     } finally {
       this.#monitor.stop();
-      listeners.delete(leave);
+      opened.route.removeStream(leave);
       this.reopen();
     }
   }
