@@ -117,8 +117,8 @@ export const hedgingMutations: readonly Mutation[] = [
   mutation(
     'useless-connection-kept',
     'the client stays with a member that is cut off behind a balancer',
-    `${client}/calls/sender.ts`,
-    'this.repair.suspect(route);',
+    `${client}/endpoints/health-tracker.ts`,
+    'this.#repair.suspect(route);',
     '',
     'route-repair',
   ),

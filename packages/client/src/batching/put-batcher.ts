@@ -139,7 +139,7 @@ export class PutBatcher implements HeldWrites {
 
   async #attempt(batch: PutBatch, first: Route): Promise<void> {
     const { sender } = this.#caller;
-    const { endpoints, leader } = sender;
+    const { health, leader } = sender;
     const { puts } = batch;
     const named = sender.cluster.current;
     let delivery: Delivery;
@@ -164,8 +164,7 @@ export class PutBatcher implements HeldWrites {
     const response = decodeResponse(result.body);
     const foreign = sender.cluster.check(route.endpoint, response.header, named);
     if (foreign !== null) return puts.forEach((put, index) => continueAlone(put, index, foreign));
-    endpoints.succeeded(route);
-    if (response.failures.length < puts.length) route.health.noteServed();
+    health.reportSuccess(route, response.failures.length < puts.length);
     leader.observe(route, response);
     const failures = new Map(response.failures.map(({ place: index, failure }) => [index, failure]));
     puts.forEach((put, index) => {

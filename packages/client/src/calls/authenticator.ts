@@ -69,12 +69,11 @@ async function authenticate(sender: Sender, name: string, password: string): Pro
   const unary = { method, request: { name, password }, kind: 'read', to: 'leader' } as const;
   const call = new PreparedCall(unary, timeLimitOf({}, settings), undefined, settings.requestMaxBytes);
   const policy = new RetryPolicy(call, { ...settings, retriesMax: 0 }, sender.endpoints);
-  const first = sender.loginRoute ?? sender.pick(call.to);
-  sender.loginRoute = null;
+  const first = sender.health.takeLoginRoute() ?? sender.pick(call.to);
   try {
     for (let next = first; ; next = sender.pick(call.to, policy.tried)) {
       const { route, answer, failure } = await sender.attempt(call, next);
-      route.health.noteLogin(failure);
+      sender.health.reportLogin(route, failure);
       if (failure === null) return sender.decode(call, answer, route).token;
       sender.pauses.throwIfEnded(undefined, failure.error);
       policy.pauseAfter(route, failure);

@@ -60,13 +60,14 @@ export async function tryUntilDone<Response extends object>(
     // A member that accepts only its own tokens and issues none is of no use, but the others may be.
     const loginRefusal = logins > 1 && failure.advice === 'log-in' ? route.health.loginRefusal : null;
     if (loginRefusal !== null) {
-      sender.noteUnavailable(route);
+      sender.health.reportUnavailable(route);
     } else if (
       logins < refusalsMax(route) &&
       mayLogInAgain(sender, failure, token, keepsToken(route, logins))
     ) {
       logins += 1;
-      if (logins > 1) again = sender.loginRoute = route;
+      if (logins > 1) again = route;
+      if (again !== null) sender.health.reportRefusedToken(again);
       continue;
     }
     if (error.code === 'session-expired') await sessions?.renew(call);

@@ -1,4 +1,3 @@
-import { grpcStatus } from '@quorate/grpc/client';
 import { QuorateError, rejected } from '../quorate-error.ts';
 import type { UnaryAnswer, UnaryResult } from '../transport/connection.ts';
 import { type CallFailure, type CallKind, judgeFailure } from '../transport/call-failure.ts';
@@ -6,6 +5,7 @@ import type { Settings } from '../client-options.ts';
 import { ClusterGuard } from '../endpoints/cluster-guard.ts';
 import { Discovery, type MemberLister } from '../endpoints/discovery.ts';
 import { EndpointSet, noRoutes, type Route } from '../endpoints/endpoint-set.ts';
+import { HealthTracker } from '../endpoints/health-tracker.ts';
 import { promptMethods } from '../endpoints/hedged-methods.ts';
 import { Hedger, type LegSender } from '../endpoints/hedger.ts';
 import { LeaderTracker } from '../endpoints/leader-tracker.ts';
@@ -29,7 +29,7 @@ const notConnected: UnaryResult = {
   failure: unsent({ reason: 'no connection in time', code: 'unavailable' }),
 };
 
-/** Makes single attempts, and learns from their results which endpoints work and which one is the leader's. */
+/** Makes single attempts, and reports their results to those who track the health of the endpoints and the leader. */
 export class Sender implements LegSender {
   readonly settings: Settings;
   readonly endpoints: EndpointSet;
@@ -39,13 +39,9 @@ export class Sender implements LegSender {
   readonly order: WriteOrder;
   readonly repair: RouteRepair;
   readonly discovery: Discovery;
+  readonly health: HealthTracker;
   /** Null if hedging is off, or there can be no other connection. */
   readonly hedger: Hedger | null;
-  /**
-   * A member that has refused a new token, and gets the next login. If its clock differs much from the others', it accepts
-   * only its own tokens.
-   */
-  loginRoute: Route | null = null;
 
   constructor(settings: Settings, members: MemberLister) {
     this.settings = settings;
@@ -56,6 +52,7 @@ export class Sender implements LegSender {
     this.order = new WriteOrder(settings, this.endpoints);
     this.repair = new RouteRepair(settings, this.endpoints, this.pauses);
     this.discovery = new Discovery(settings, this.endpoints, members);
+    this.health = new HealthTracker(this.endpoints, this.leader, this.repair, this.discovery);
     const { routes } = this.endpoints;
     const hasChoice =
       routes.length > 1 || settings.followMembers || routes[0]?.connection.isReplaceable === true;
@@ -102,7 +99,7 @@ export class Sender implements LegSender {
   /** Resolves to a failure if connecting takes too long. If it fails, the connection tells why when it is used. */
   async connect(route: Route, waitMs: number, signal: AbortSignal | undefined): Promise<CallFailure | null> {
     if ((await route.connection.connect(waitMs, signal)) !== 'gave-up') return null;
-    this.noteUnavailable(route);
+    this.health.reportUnavailable(route);
     const endpoint = route.endpoint.address;
     const message = `${endpoint} is not available: no connection in time`;
     return { error: new QuorateError('unavailable', message, { endpoint }), advice: 'next-endpoint' };
@@ -148,23 +145,20 @@ export class Sender implements LegSender {
     return isLate || race?.isOver === true ? notConnected : this.#ask(request, route);
   }
 
-  /** Notes whether the endpoint works, and translates a failure. */
+  /** Reports the result of an attempt, and translates a failure. */
   judge(call: PreparedCall, { route, token, result, hasOpenCopy }: Delivery): EndedAttempt {
     if (result.ok) result = this.#checkCluster(call, route, result);
     if (result.ok) {
-      this.endpoints.succeeded(route);
-      if (call.isOperation && call.to === 'leader') route.health.noteServed();
+      this.health.reportSuccess(route, call.isOperation && call.to === 'leader');
       return { route, token, answer: result, failure: null };
     }
     if (call.ticket !== null) this.order.unsent(call.ticket);
-    this.noteFailure(route, result.failure);
     if (hasOpenCopy) {
       const message = 'a member did not answer a write, which may or may not have taken effect';
       call.uncertain ??= new QuorateError('unknown-outcome', message);
     }
     const failure = this.explain(route, result.failure, call.kind, call.decodeRequest());
-    // Also a learner or a corrupt member makes a connection useless.
-    if (failure.advice === 'next-endpoint') this.suspect(route);
+    this.health.reportFailure(route, result.failure, failure);
     return { route, token, answer: null, failure };
   }
 
@@ -172,12 +166,6 @@ export class Sender implements LegSender {
     if (call.isForAnyCluster) return answer;
     const failure = this.cluster.check(endpoint, call.headerOf(answer), call.named);
     return failure === null ? answer : { ok: false, failure };
-  }
-
-  noteFailure(route: Route, { grpcCode }: TransportFailure): void {
-    // Any other status is an answer, so the endpoint works.
-    if (grpcCode === grpcStatus.unavailable || grpcCode === grpcStatus.deadlineExceeded)
-      this.noteUnavailable(route);
   }
 
   /** Translates a failure, with what the connection knows of its member. See `judgeFailure`. */
@@ -199,17 +187,5 @@ export class Sender implements LegSender {
     const response = call.decodeResponse(answer, route.endpoint.address);
     this.leader.observe(route, response);
     return response;
-  }
-
-  noteUnavailable(route: Route): void {
-    this.endpoints.failed(route);
-    this.leader.lost(route);
-    this.suspect(route);
-  }
-
-  /** Looks for a better connection than this one, and for new endpoints. */
-  suspect(route: Route): void {
-    this.repair.suspect(route);
-    this.discovery.refreshEarly();
   }
 }

@@ -1,4 +1,3 @@
-import { grpcStatus } from '@quorate/grpc/client';
 import type { MessageStream } from '../transport/connection.ts';
 import type { TransportFailure } from '../transport/transport-failure.ts';
 import { keepsToken, logIn, mayLogInAgain } from './authenticator.ts';
@@ -34,7 +33,7 @@ export async function openStream(
 }
 
 /**
- * Notes that a stream has failed, and translates the failure. With the advice `log-in`, open another one. `refusals` counts
+ * Reports that a stream has failed, and translates the failure. With the advice `log-in`, open another one. `refusals` counts
  * the streams before it that ended with that advice.
  */
 export function streamFailed(
@@ -45,11 +44,9 @@ export function streamFailed(
 ): CallFailure {
   const { route, token } = opened;
   const judged = sender.explain(route, failure, 'read');
-  route.health.noteError(judged.error);
+  sender.health.reportStreamFailure(route, failure, judged);
   if (mayLogInAgain(sender, judged, token, keepsToken(route, refusals)))
     return { ...judged, advice: 'log-in' };
   if (judged.advice === 'log-in') return { ...judged, advice: 'give-up' };
-  if (failure.grpcCode === grpcStatus.unavailable) sender.noteUnavailable(route);
-  else if (judged.error.code === 'learner' || judged.error.code === 'corrupt') sender.suspect(route);
   return judged;
 }

@@ -5,6 +5,7 @@ import type { TransportFailure } from '../transport/transport-failure.ts';
 import { type CallFailure, type CallKind, refusesAllAttempts } from '../transport/call-failure.ts';
 import type { Settings } from '../client-options.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
+import type { HealthTracker } from './health-tracker.ts';
 import { HedgeLimits, tickMs } from './hedge-limits.ts';
 import { discardSpare } from './hedged-methods.ts';
 import type { Sendable } from './sendable.ts';
@@ -14,13 +15,12 @@ import type { WriteOrder } from '../sessions/write-order.ts';
 /** What the hedger needs of the sender. */
 export interface LegSender {
   readonly settings: Settings;
+  readonly health: HealthTracker;
   readonly endpoints: EndpointSet;
   readonly order: WriteOrder;
   pick(to: 'leader', tried: ReadonlySet<Route>): Route;
   transmit(request: Sendable, route: Route, race: Race): Promise<UnaryResult>;
   explain(route: Route, failure: TransportFailure, kind: CallKind): CallFailure;
-  noteFailure(route: Route, failure: TransportFailure): void;
-  suspect(route: Route): void;
 }
 
 /** A proxy may give a copy on the same connection to another member. It may also be the same, so such copies are rare. */
@@ -94,13 +94,13 @@ export class Hedger {
       if (race.isOver) void discardSpare(race.request, result.body, route.latest.connection);
       else this.#finish(leg, result, true);
     } else if (race.isOver) {
-      this.#sender.noteFailure(route, result.failure);
+      this.#sender.health.reportFailure(route, result.failure, null);
     } else if (race.legs.length === 0) {
       this.#finish(leg, result, false);
     } else {
       const failure = this.#sender.explain(route, result.failure, race.request.kind);
       if (decides(failure, race.request.kind)) return this.#finish(leg, result, true);
-      this.#sender.noteFailure(route, result.failure);
+      this.#sender.health.reportFailure(route, result.failure, null);
       race.failedRoute = route;
       if (failure.error.outcome === 'unknown') race.hasUnknownOutcome = true;
       if (failure.advice === 'give-up') race.copiesLeft = 0;
@@ -142,7 +142,7 @@ export class Hedger {
       if (route.health.state === 'silent') this.#sender.endpoints.leave(route);
     }
     const suspects = new Set(overdue.filter(({ race }) => !race.isOver).map(({ route }) => route));
-    for (const route of suspects) this.#sender.suspect(route);
+    for (const route of suspects) this.#sender.health.reportNoAnswer(route);
     for (const leg of overdue) if (leg.race.copiedTick <= latestTick && this.#mayCopy(leg)) this.#copy(leg);
   }
 

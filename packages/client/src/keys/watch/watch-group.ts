@@ -141,7 +141,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       }
       if (advice === 'give-up' || rounds >= this.#caller.sender.endpoints.routes.length) throw error;
       again = advice === 'log-in' && this.#refusals > (rounds === 0 ? 1 : 0) ? route : null;
-      if (again !== null) this.#caller.sender.loginRoute = again;
+      if (again !== null) this.#caller.sender.health.reportRefusedToken(again);
       const nowMs = this.#caller.settings.clock.nowMs();
       for (const watcher of this.#watchers) {
         watcher.unservedSinceMs ??= nowMs;
@@ -174,7 +174,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     const mayBeBalanced = spreadsCalls || (isReplaceable && sender.settings.endpoints.length === 1);
     if (sender.settings.hedging && mayBeBalanced) {
       this.#monitor.start(stream, () => {
-        sender.suspect(opened.route);
+        sender.health.reportNoAnswer(opened.route);
         // Otherwise only a new connection can reach another member.
         if (spreadsCalls || sender.endpoints.routes.length > 1) leave();
       });

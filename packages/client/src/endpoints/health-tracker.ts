@@ -1,0 +1,84 @@
+import { grpcStatus } from '@quorate/grpc/client';
+import type { CallFailure } from '../transport/call-failure.ts';
+import type { TransportFailure } from '../transport/transport-failure.ts';
+import type { Discovery } from './discovery.ts';
+import type { EndpointSet, Route } from './endpoint-set.ts';
+import type { LeaderTracker } from './leader-tracker.ts';
+import type { RouteRepair } from './route-repair.ts';
+
+/**
+ * Takes the reports of calls, batches, logins and streams. They say what they saw at a route. This class decides what that
+ * means for its `RouteHealth`, and who must act: the choice of endpoints, the search for the leader, the repair, the discovery.
+ */
+export class HealthTracker {
+  readonly #endpoints: EndpointSet;
+  readonly #leader: LeaderTracker;
+  readonly #repair: RouteRepair;
+  readonly #discovery: Discovery;
+  #loginRoute: Route | null = null;
+
+  constructor(endpoints: EndpointSet, leader: LeaderTracker, repair: RouteRepair, discovery: Discovery) {
+    this.#endpoints = endpoints;
+    this.#leader = leader;
+    this.#repair = repair;
+    this.#discovery = discovery;
+  }
+
+  /** A request was answered. `neededLeader`: it was an operation that no member can execute alone. */
+  reportSuccess(route: Route, neededLeader: boolean): void {
+    this.#endpoints.succeeded(route);
+    if (neededLeader) route.health.noteServed();
+  }
+
+  /** A request has failed. `judged` is null if it was a copy whose failure does not end its attempt. */
+  reportFailure(route: Route, { grpcCode }: TransportFailure, judged: CallFailure | null): void {
+    if (grpcCode === grpcStatus.unavailable || grpcCode === grpcStatus.deadlineExceeded)
+      this.reportUnavailable(route);
+    // Any other status is an answer, so the endpoint works. But a learner or a corrupt member makes a connection useless.
+    else if (judged?.advice === 'next-endpoint') this.#suspect(route);
+  }
+
+  /** A stream has failed. It has no deadline that a member could miss. */
+  reportStreamFailure(route: Route, { grpcCode }: TransportFailure, { error, advice }: CallFailure): void {
+    route.health.noteError(error);
+    // A healthy member ends a stream as unavailable when its login has ended, so that etcd's clients open another.
+    if (advice === 'log-in') return;
+    if (grpcCode === grpcStatus.unavailable) this.reportUnavailable(route);
+    else if (error.code === 'learner' || error.code === 'corrupt') this.#suspect(route);
+  }
+
+  /** A call cannot use the route: it does not connect in time, or its member neither accepts a token nor issues one. */
+  reportUnavailable(route: Route): void {
+    this.#endpoints.failed(route);
+    this.#leader.lost(route);
+    this.#suspect(route);
+  }
+
+  /** A call or a stream still waits for an answer that is overdue. */
+  reportNoAnswer(route: Route): void {
+    this.#suspect(route);
+  }
+
+  /** An attempt to log in has ended. `failure` is null if it succeeded. */
+  reportLogin(route: Route, failure: CallFailure | null): void {
+    route.health.noteLogin(failure);
+  }
+
+  /** A member has refused a new token. If its clock differs much from the others', it accepts only its own tokens. */
+  reportRefusedToken(route: Route): void {
+    this.#loginRoute = route;
+  }
+
+  /** The route that has refused a new token since the last login began, and so gets the next one. */
+  takeLoginRoute(): Route | null {
+    const route = this.#loginRoute;
+    this.#loginRoute = null;
+    return route;
+  }
+
+  /** Looks for a better connection than this one, and for new endpoints. */
+  #suspect(route: Route): void {
+    this.#repair.suspect(route);
+    this.#discovery.refreshEarly();
+  }
+}
