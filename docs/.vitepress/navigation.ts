@@ -35,6 +35,7 @@ const sections: readonly Section[] = [
       'docs/guides/embedded-deployment.md',
       'docs/guides/embedded-operations.md',
       'docs/guides/testing-your-code.md',
+      'docs/guides/tracing.md',
       'docs/guides/one-round-trip-writes.md',
       'docs/guides/memcached.md',
       'examples/README.md',

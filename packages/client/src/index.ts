@@ -16,6 +16,13 @@ export {
   type UnaryResult,
 } from './transport/connection.ts';
 export type { Clock, Random } from './clock.ts';
+export type {
+  BackgroundMessage,
+  EndpointMessage,
+  RetryMessage,
+  TracedCall,
+  TracedError,
+} from './diagnostics/messages.ts';
 export type { AddedMember, ClusterMember, Health, MemberStatus } from './administration/cluster.ts';
 export type { ClusterVersion, MemberVersion } from './administration/cluster-version.ts';
 export {

@@ -66,6 +66,7 @@ import type { LiveOptions } from './values/follower.ts';
 import { type Live, LiveOpener } from './values/live.ts';
 import type { StandardSchema } from './values/schema.ts';
 import { Values } from './values/values.ts';
+import { publishCalls } from './traced-classes.ts';
 
 const { memberAdd, memberRemove, memberUpdate, memberPromote } = clusterService.methods;
 
@@ -81,6 +82,7 @@ const { memberAdd, memberRemove, memberUpdate, memberPromote } = clusterService.
 export class QuorateClient implements AsyncDisposable {
   static {
     recognizeAcrossCopies(QuorateClient, 'QuorateClient');
+    publishCalls(QuorateClient);
   }
 
   readonly users: Users;
@@ -249,8 +251,7 @@ export class QuorateClient implements AsyncDisposable {
   /** Counts the keys in a range. */
   async count(range: KeyRange, options: ReadOptions & CallOptions = {}): Promise<number> {
     checkRangeCall(optionsOf.read, 'count', range, options, arguments[2]);
-    const page = await readPage(this.#caller, range, { ...options, countOnly: true });
-    return page.count;
+    return (await readPage(this.#caller, range, { ...options, countOnly: true })).count;
   }
 
   /**
@@ -296,9 +297,7 @@ export class QuorateClient implements AsyncDisposable {
     await this.#caller.write(kvService.methods.compact, request, options);
   }
 
-  /**
-   * Lists the members of the cluster. With `serializable`, any member answers from its own data, even without a leader.
-   */
+  /** Lists the members of the cluster. With `serializable`, any member answers from its own data, even without a leader. */
   async members(
     options: CallOptions & { readonly serializable?: boolean } = {},
   ): Promise<readonly ClusterMember[]> {

@@ -17,6 +17,7 @@ import type { PutResult } from '../keys/operation.ts';
 import { answerMarginMs } from '../transport/answer-margin.ts';
 import type { UnaryAttempt } from '../transport/connection.ts';
 import { operationsMax, requestsMaxBytes } from '../transport/operation-message.ts';
+import type { TracedCall } from '../diagnostics/messages.ts';
 
 /** The tags of key and value in a PutManyRequest, and in a PutRequest. Their encodings differ in nothing else. */
 const batchTags = { key: 26, value: 34 };
@@ -33,6 +34,7 @@ export class WaitingPut implements Entry, TimeLimit {
   readonly ticket: WriteTicket;
   readonly deadlineMs: number;
   readonly timeoutMs: number;
+  readonly trace: TracedCall | null;
   readonly resolve: BatchedPut['resolve'];
 
   constructor({ key, value }: Entry, ticket: WriteTicket, limit: TimeLimit, resolve: BatchedPut['resolve']) {
@@ -41,6 +43,7 @@ export class WaitingPut implements Entry, TimeLimit {
     this.ticket = ticket;
     this.deadlineMs = limit.deadlineMs;
     this.timeoutMs = limit.timeoutMs;
+    this.trace = limit.trace;
     this.resolve = resolve;
   }
 }
@@ -51,6 +54,7 @@ export class BatchedPut implements TimeLimit {
   readonly ticket: WriteTicket;
   readonly deadlineMs: number;
   readonly timeoutMs: number;
+  readonly trace: TracedCall | null;
   readonly resolve: (result: PutResult | Promise<PutResult>) => void;
   /** The offsets in the batch of the value's tag, and of the end of the value. */
   valueAt = 0;
@@ -59,13 +63,14 @@ export class BatchedPut implements TimeLimit {
   constructor(
     writeId: WriteId,
     ticket: WriteTicket,
-    { deadlineMs, timeoutMs }: TimeLimit,
+    { deadlineMs, timeoutMs, trace }: TimeLimit,
     resolve: BatchedPut['resolve'],
   ) {
     this.writeId = writeId;
     this.ticket = ticket;
     this.deadlineMs = deadlineMs;
     this.timeoutMs = timeoutMs;
+    this.trace = trace;
     this.resolve = resolve;
   }
 }
@@ -117,6 +122,10 @@ export class PutBatch implements Sendable {
 
   noteSent(order: WriteOrder, route: Route): void {
     for (const { ticket, writeId } of this.puts) order.sent(ticket, writeId, route);
+  }
+
+  tracedCalls(): readonly TracedCall[] {
+    return this.puts.flatMap(({ trace }) => trace ?? []);
   }
 
   /** Whether a put fits, is of the same session, and has a similar deadline, because the server gives all the same time. */

@@ -12,6 +12,7 @@ import { QuorateError } from '../quorate-error.ts';
 import { operationsMax, requestsMaxBytes } from '../transport/operation-message.ts';
 import type { RecordListener } from './record-stream.ts';
 import type { Voters, VoterTracker } from './voter-tracker.ts';
+import { publishRetryAtLeader } from '../diagnostics/request-events.ts';
 
 /** The tags of a write in a RecordRequest, and of its fields. */
 const tags = { write: 34, sequence: 8, nonce: 16, timestamp: 24, put: 34, deleteRange: 42 };
@@ -146,6 +147,7 @@ export class RecordBatch implements RecordListener {
       const message = 'some members did not answer a write, which may or may not have taken effect';
       write.call.uncertain = new QuorateError('unknown-outcome', message);
     }
+    if (write.call.signal?.aborted !== true) publishRetryAtLeader(write.call);
     write.resolve(this.#caller.begin(write.call, () => undefined));
   }
 

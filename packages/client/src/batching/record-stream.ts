@@ -2,6 +2,7 @@ import { fastWritesService, RecordResponse } from '@quorate/protocol/internal';
 import type { Clock } from '../clock.ts';
 import type { Connection, MessageStream } from '../transport/connection.ts';
 import { isRefusedUnseen } from '../transport/transport-failure.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 
 const connectMs = 1_000;
 
@@ -58,7 +59,7 @@ export class RecordStream {
   #openStream(): MessageStream {
     if (this.#stream === null) {
       this.#stream = this.#connection.openStream(fastWritesService.methods.record.path, false);
-      void this.#receive(this.#stream);
+      void inBackground('connection', this.#receive.bind(this, this.#stream));
     }
     this.#stream.setIdle(false);
     return this.#stream;

@@ -6,6 +6,7 @@ import { PreparedCall, timeLimitOf } from './prepared-call.ts';
 import { RetryPolicy } from './retry-policy.ts';
 import type { Route } from '../endpoints/route.ts';
 import type { Sender } from './sender.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 
 /** Six logins, the last of whose tokens is tried more often than a cluster has members. */
 const proxiedRefusalsMax = 32;
@@ -19,12 +20,13 @@ export async function logIn(
   const { clock, login } = sender.settings;
   const ended = new AbortController();
   let failure: QuorateError | null = sender.endpoints.waitedTooLong('the login took too long');
-  void login
-    .renew((name, password) => authenticate(sender, name, password))
-    .then((result) => {
-      failure = result;
-      ended.abort();
-    });
+  const renewed = inBackground('login', () =>
+    login.renew((name, password) => authenticate(sender, name, password)),
+  );
+  void renewed.then((result) => {
+    failure = result;
+    ended.abort();
+  });
   await sender.pauses.wait(deadlineMs - clock.nowMs(), ended.signal, signal);
   if (failure === null) return null;
   // The login has tried each endpoint only once. Another member than the one that refused it may soon take it.

@@ -87,11 +87,11 @@ export class ClientSessions implements SessionRenewer {
     if (settings.clock.nowMs() >= deadlineMs) throw error;
   }
 
-  async #open({ deadlineMs, signal }: PreparedCall): Promise<void> {
+  async #open({ deadlineMs, signal, trace }: PreparedCall): Promise<void> {
     const { clock, requestMaxBytes } = this.#sender.settings;
     // It does no harm to open two: a session ends when it is idle.
     const unary = { method: open, request: { idleMs: 0 }, kind: 'read', to: 'leader' } as const;
-    const limit = { deadlineMs, timeoutMs: deadlineMs - clock.nowMs() };
+    const limit = { deadlineMs, timeoutMs: deadlineMs - clock.nowMs(), trace };
     const opening = (this.#opening = new AbortController());
     try {
       const call = new PreparedCall(unary, limit, signal, requestMaxBytes);

@@ -4,6 +4,7 @@ import type { Settings } from '../client-options.ts';
 import { PreparedCall, timeLimitOf } from './prepared-call.ts';
 import { tryUntilDone } from './retries.ts';
 import type { Sender } from './sender.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 
 /** The longest delay of an error, and how long an answer is used for further errors, in milliseconds. */
 const waitMaxMs = 500;
@@ -27,7 +28,7 @@ export class FullDatabase {
     const nowMs = this.#settings.clock.nowMs();
     if (deadlineMs - nowMs < waitMaxMs) return error;
     if (this.#last === null || nowMs >= this.#last.untilMs) {
-      this.#last = { sentence: this.#ask(), untilMs: nowMs + keptMs };
+      this.#last = { sentence: inBackground('usage', () => this.#ask()), untilMs: nowMs + keptMs };
     }
     const sentence = await this.#last.sentence;
     if (sentence === '') return error;

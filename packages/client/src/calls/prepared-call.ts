@@ -22,6 +22,8 @@ import { operationMethodOf } from '../transport/operation-stream.ts';
 import { type Outcome, QuorateError } from '../quorate-error.ts';
 import type { WriteOrder } from '../sessions/write-order.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
+import { currentCall } from '../diagnostics/call-context.ts';
+import type { TracedCall } from '../diagnostics/messages.ts';
 
 export type UnaryCall<Request, Response> = {
   readonly method: UnaryMethod<Request, Response>;
@@ -34,12 +36,17 @@ export type UnaryCall<Request, Response> = {
 };
 
 /** When a call ends, by the client's clock, and how much time it had at first. */
-export type TimeLimit = { readonly deadlineMs: number; readonly timeoutMs: number };
+export type TimeLimit = {
+  readonly deadlineMs: number;
+  readonly timeoutMs: number;
+  /** The published call whose time this is. It travels here, because a queued request continues in the context of another. */
+  readonly trace: TracedCall | null;
+};
 
 /** The time limit of a call that begins now. Throws `invalid-argument`. */
 export function timeLimitOf(options: CallOptions, settings: Settings): TimeLimit {
   const timeoutMs = integer('timeoutMs', options.timeoutMs ?? settings.timeoutMs, 1);
-  return { deadlineMs: settings.clock.nowMs() + timeoutMs, timeoutMs };
+  return { deadlineMs: settings.clock.nowMs() + timeoutMs, timeoutMs, trace: currentCall() };
 }
 
 /**
@@ -65,6 +72,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
   readonly to: 'leader' | 'any' | Route;
   readonly deadlineMs: number;
   readonly retryMinMs: number;
+  readonly trace: TracedCall | null;
   readonly signal: AbortSignal | undefined;
   /** The id of a write in the client session. Null for other calls, and if the cluster has no sessions. */
   writeId: WriteId | null = null;
@@ -85,7 +93,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
   /** `body` is the request if it is encoded already. Throws `request-too-large`. */
   constructor(
     { method, request, kind, to, operation }: UnaryCall<Request, Response>,
-    { deadlineMs, timeoutMs }: TimeLimit,
+    { deadlineMs, timeoutMs, trace }: TimeLimit,
     signal: AbortSignal | undefined,
     requestMaxBytes: number,
     body: Uint8Array = method.request.encode(request).finish(),
@@ -94,6 +102,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
     this.deadlineMs = deadlineMs;
     // An attempt that runs out of time has an unknown outcome, which is worse than the known error of the last attempt.
     this.retryMinMs = kind === 'read' ? 0 : 2 * answerMarginMs(timeoutMs);
+    this.trace = trace;
     this.signal = signal;
     this.#method = method;
     this.#kind = kind;
@@ -144,6 +153,10 @@ export class PreparedCall<Response extends object = object, Request extends obje
   noteSent(order: WriteOrder, route: Route): void {
     if (!this.isOperation && route.connection.spreadsCalls === true) return;
     if (this.ticket !== null && this.writeId !== null) order.sent(this.ticket, this.writeId, route);
+  }
+
+  tracedCalls(): readonly TracedCall[] {
+    return this.trace === null ? [] : [this.trace];
   }
 
   /** The request, for the message of an error. It is empty if it is nested too deep for anybody to decode it. */

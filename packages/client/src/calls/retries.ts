@@ -9,6 +9,7 @@ import { noRoutes, type Route } from '../endpoints/endpoint-set.ts';
 import type { PreparedCall } from './prepared-call.ts';
 import { RetryPolicy } from './retry-policy.ts';
 import type { EndedAttempt, Sender } from './sender.ts';
+import { publishRetry } from '../diagnostics/request-events.ts';
 
 /**
  * etcd and earlier releases log nobody in without a majority. They still tell their state to whom they know by a certificate,
@@ -68,10 +69,12 @@ export async function tryUntilDone<Response extends object>(
       logins += 1;
       if (logins > 1) again = route;
       if (again !== null) sender.health.reportRefusedToken(again);
+      publishRetry(call, route, error, 0);
       continue;
     }
     if (error.code === 'session-expired') await sessions?.renew(call);
     const pauseMs = policy.pauseAfter(route, loginRefusal ?? failure);
+    publishRetry(call, route, error, pauseMs ?? 0);
     if (pauseMs === null) continue;
     await pauses.backOff(pauseMs, call.signal);
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);

@@ -17,6 +17,7 @@ import { RouteRepair } from '../endpoints/route-repair.ts';
 import { type TransportFailure, unsent } from '../transport/transport-failure.ts';
 import { WriteOrder } from '../sessions/write-order.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
+import { EndpointTrail } from '../diagnostics/request-events.ts';
 
 /** How an attempt at an endpoint has ended, and the token that it had. */
 export type EndedAttempt = { readonly route: Route; readonly token: string | null } & (
@@ -42,6 +43,7 @@ export class Sender implements LegSender {
   readonly health: HealthTracker;
   /** Null if hedging is off, or there can be no other connection. */
   readonly hedger: Hedger | null;
+  readonly #trail = new EndpointTrail();
 
   constructor(settings: Settings, members: MemberLister) {
     this.settings = settings;
@@ -110,6 +112,7 @@ export class Sender implements LegSender {
    * its slot. Rejects only if a connection has a fault.
    */
   send(request: Sendable, route: Route): Promise<Delivery> {
+    this.#trail.note(request, route);
     if (request instanceof PreparedCall) request.named = this.cluster.current;
     if (this.hedger !== null && typeof request.to === 'string' && promptMethods.has(request.path))
       return this.hedger.send(request, route);

@@ -5,6 +5,7 @@ import type { Comparison } from '../keys/compare.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 import { type LockOptions, own, type QueueClient } from './ownership.ts';
+import { asProgram } from '../diagnostics/call-context.ts';
 
 /** The options of `QuorateClient.lock`. */
 export type HolderOptions = LockOptions & {
@@ -36,17 +37,18 @@ export async function runLocked<Result>(
   const { fencingToken, held, lease } = ownership;
   const ended = new LinkedSignal(lease.lost);
   const lost = ended.signal;
+  const abort = (reason: unknown): void => asProgram(() => ended.abort(reason));
   // The lease does not tell that somebody has deleted the key, and tells of its revocation only at the next renewal.
-  const guarding = ownership.guard(lost).catch((error: unknown) => ended.abort(error));
+  const guarding = ownership.guard(lost).catch(abort);
   const signal = options.signal ? new LinkedSignal(lost, options.signal).signal : lost;
   const release = async (): Promise<void> => {
-    ended.abort(new QuorateError('not-owner', 'the lock was released, because its function has ended'));
+    abort(new QuorateError('not-owner', 'the lock was released, because its function has ended'));
     await guarding;
     await ownership.giveUp({});
   };
   let result: Result;
   try {
-    result = await work({ fencingToken, signal, held });
+    result = await asProgram(() => work({ fencingToken, signal, held }));
     if (lost.aborted) throw lostDuringWork(lost.reason);
     // A process that was paused has not heard of a loss yet. The deletion cannot tell: its retry finds no key either.
     await ownership.confirm(options.signal).catch((error: unknown) => {

@@ -19,6 +19,7 @@ import { readPages } from '../keys/range-pages.ts';
 import { isCandidate } from './candidates.ts';
 import { awaitEntryTurn } from './entry-turn.ts';
 import { claimKey, sweepStrayKey } from './stray-keys.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 
 /** The methods of the client that ownership needs. */
 export type QueueClient = {
@@ -246,7 +247,7 @@ export class Ownership {
       await this.#leave(options);
     } catch (error) {
       if (!mayPass(error)) throw error;
-      this.#leaving ??= this.#keepLeaving().finally(this.#endTurn);
+      this.#leaving ??= inBackground('lock', () => this.#keepLeaving().finally(this.#endTurn));
       throw withUnknownOutcome(error);
     } finally {
       if (this.#leaving === null) this.#endTurn();
@@ -343,7 +344,8 @@ export class Ownership {
       } catch (error) {
         if (error instanceof QuorateError && error.outcome === 'unknown') {
           this.#mayHaveEntered = true;
-          if (!this.#ownsLease) void sweepStrayKey(this.#caller, this.lease, this.key);
+          if (!this.#ownsLease)
+            void inBackground('lock', () => sweepStrayKey(this.#caller, this.lease, this.key));
         }
         if (!(error instanceof QuorateError && error.code === 'unknown-outcome')) throw error;
       }

@@ -7,6 +7,7 @@ import { QuorateError } from '../quorate-error.ts';
 import { type Endpoint, parseEndpoint } from '../transport/endpoint.ts';
 import type { Settings } from '../client-options.ts';
 import type { EndpointSet } from './endpoint-set.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 
 /** The interval between refreshes, and the one while an endpoint fails. */
 const intervalMs = 30_000;
@@ -42,16 +43,20 @@ export class Discovery {
   }
 
   refreshIfDue(nowMs: number): void {
-    if (nowMs - this.#refreshedMs >= intervalMs) this.#refresh();
+    if (nowMs - this.#refreshedMs >= intervalMs) this.#beginRefresh();
   }
 
   refreshEarly(): void {
-    if (this.#settings.clock.nowMs() - this.#refreshedMs >= earlyIntervalMs) this.#refresh();
+    if (this.#settings.clock.nowMs() - this.#refreshedMs >= earlyIntervalMs) this.#beginRefresh();
   }
 
   close(): void {
     this.#isClosed = true;
     clearInterval(this.#idleTimer);
+  }
+
+  #beginRefresh(): void {
+    inBackground('discovery', () => this.#refresh());
   }
 
   #refresh(): void {

@@ -11,6 +11,8 @@ import { discardSpare } from './hedged-methods.ts';
 import type { Sendable } from './sendable.ts';
 import { Delivery, Leg, LegList, Race } from './race.ts';
 import type { WriteOrder } from '../sessions/write-order.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
+import { publishHedge } from '../diagnostics/request-events.ts';
 
 /** What the hedger needs of the sender. */
 export interface LegSender {
@@ -66,7 +68,7 @@ export class Hedger {
     race.legs = race.legs.length === 0 ? [leg] : [...race.legs, leg];
     this.#legs.add(leg);
     route.use();
-    if (this.#cancelTimer === null) this.#setTimer();
+    if (this.#cancelTimer === null) this.#startTimer();
     this.#sender.transmit(race.request, route, race).then(
       (result) => this.#ended(leg, result),
       (fault: unknown) => {
@@ -119,6 +121,10 @@ export class Hedger {
     for (const { overdueTick, route: beaten } of race.legs) {
       if (overdueTick !== null) beaten.health.noteOvertaken(overdueTick);
     }
+  }
+
+  #startTimer(): void {
+    inBackground('hedging', () => this.#setTimer());
   }
 
   #setTimer(): void {
@@ -198,6 +204,7 @@ export class Hedger {
     }
     leg.overdueTick = race.copiedTick = this.#tick;
     race.copiesLeft -= 1;
+    publishHedge(race.request, route, target);
     this.#start(race, target);
   }
 }

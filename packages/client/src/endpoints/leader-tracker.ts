@@ -3,6 +3,7 @@ import type { Settings } from '../client-options.ts';
 import { areDifferent, noHistory } from './cluster-guard.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import { askOnce } from '../transport/ask-once.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 
 /** The shortest interval between two searches, and the time limit of one status request. */
 const searchIntervalMs = 1_000;
@@ -70,7 +71,7 @@ export class LeaderTracker {
     const nowMs = this.#settings.clock.nowMs();
     if (this.#search !== null || nowMs < this.#nextSearchMs) return;
     this.#nextSearchMs = nowMs + searchIntervalMs;
-    this.#search = this.#find().finally(() => {
+    this.#search = inBackground('discovery', this.#find.bind(this)).finally(() => {
       this.#search = null;
     });
   }

@@ -3,6 +3,7 @@ import type { Settings } from '../client-options.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import type { Pauses } from './pauses.ts';
 import { probe } from './probe.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 
 /** How long the old connection may take for its probe before a new one is opened. */
 const headStartMs = 100;
@@ -38,7 +39,7 @@ export class RouteRepair {
     // After the loss of a connection, the retry opens a new one anyway.
     if (!route.connection.isReady && !route.health.hasLastingTrouble) return;
     this.#suspects.set(route, route.health.served);
-    if (this.#suspects.size === 1) void this.#checkAll();
+    if (this.#suspects.size === 1) void inBackground('connection', () => this.#checkAll());
   }
 
   close(): void {

@@ -2,9 +2,10 @@ import type { WriteOrder } from '../sessions/write-order.ts';
 import type { CallKind } from '../transport/call-failure.ts';
 import type { UnaryAttempt } from '../transport/connection.ts';
 import type { Route } from './route.ts';
+import type { TracedRequest } from '../diagnostics/request-events.ts';
 
 /** A request that can be sent to any endpoint, and more than once: a call, or a batch of puts. */
-export interface Sendable {
+export interface Sendable extends TracedRequest {
   readonly path: string;
   readonly kind: CallKind;
   readonly to: 'leader' | 'any' | Route;

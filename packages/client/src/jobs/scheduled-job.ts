@@ -16,6 +16,7 @@ import type { QueueClient } from '../coordination/ownership.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
+import { asProgram, inBackground } from '../diagnostics/call-context.ts';
 
 /** What a job is told about its run. */
 export type JobRun = {
@@ -152,7 +153,7 @@ export class ScheduledJob implements AsyncDisposable {
   /** Resolves when the store has the rules of the job, or when the first attempt to write them has failed. */
   async start(): Promise<void> {
     await this.#attempt(async () => this.#register());
-    this.#ended = this.#run();
+    this.#ended = inBackground('job', () => this.#run());
   }
 
   /**
@@ -274,7 +275,7 @@ export class ScheduledJob implements AsyncDisposable {
     const { dueAt, attempt } = run;
     const held = this.#records.held(fencingToken);
     try {
-      await this.#work({ dueAt, attempt, fencingToken, held, signal });
+      await asProgram(() => this.#work({ dueAt, attempt, fencingToken, held, signal }));
       return null;
     } catch (error) {
       return { error };
@@ -334,7 +335,7 @@ export class ScheduledJob implements AsyncDisposable {
   /** Calls `onError`. The job goes on if that throws. */
   #report(error: unknown): void {
     try {
-      this.#options.onError(error);
+      asProgram(() => this.#options.onError(error));
     } catch (thrown) {
       process.emitWarning(`onError of the job ${this.name} has thrown: ${textOf(thrown)}`);
     }

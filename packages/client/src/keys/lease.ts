@@ -4,6 +4,7 @@ import type { Caller } from '../calls/caller.ts';
 import type { Clock } from '../clock.ts';
 import { integer } from '../client-options.ts';
 import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
+import { asProgram, inBackground } from '../diagnostics/call-context.ts';
 
 export type LeaseOptions = {
   /** How long the lease lasts after its last renewal, in seconds. The cluster may raise it to its minimum. */
@@ -78,7 +79,7 @@ export class Lease implements AsyncDisposable {
     this.#onEnd = () => onEnd(this);
     this.#generation = caller.sender.cluster.generation;
     this.#safeUntilMs = granted.askedMs + this.#ttlMs;
-    this.#schedule(this.#ttlMs * renewalPart);
+    inBackground('lease', () => this.#schedule(this.#ttlMs * renewalPart));
   }
 
   /** How long the lease certainly lasts without another renewal, in milliseconds. */
@@ -152,7 +153,7 @@ export class Lease implements AsyncDisposable {
   #end(reason: QuorateError): void {
     if (this.lost.aborted) return;
     this.#cancelTimer();
-    this.#ended.abort(reason);
+    asProgram(() => this.#ended.abort(reason));
     this.#onEnd();
   }
 }

@@ -1,6 +1,7 @@
 import type { Clock } from '../clock.ts';
 import type { Credentials } from '../transport/connection.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { asProgram } from '../diagnostics/call-context.ts';
 
 /** The user for whom a client makes its calls. */
 export type UserOptions = {
@@ -105,7 +106,7 @@ export class Login implements Credentials {
         };
         cancelTimer = this.#clock.setTimer(this.#patienceMs, () => fail('took too long'));
         this.#stopAsking = () => fail('had not answered when the client was closed');
-        const asked = Promise.resolve().then(password);
+        const asked = Promise.resolve().then(() => asProgram(password));
         void asked.then(take, (cause: unknown) => fail('has failed', cause));
       });
     } finally {

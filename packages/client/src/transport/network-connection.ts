@@ -15,6 +15,7 @@ import {
 import type { NetworkSettings } from './network-settings.ts';
 import { Http2Connection } from './http2-connection.ts';
 import { type TransportFailure, unsent } from './transport-failure.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 
 /** The pauses between attempts to connect. */
 const reconnectPauses: BackoffPolicy = { baseMs: 100, maxMs: 3_000 };
@@ -60,7 +61,8 @@ export class NetworkConnection implements Connection {
     if (this.#closed || signal?.aborted === true) return 'gave-up';
     if (this.isReady) return 'ready';
     if (this.#newest?.state !== 'connecting' && performance.now() < this.#retryAtMs) return 'failed';
-    const http2 = this.#newest?.state === 'connecting' ? this.#newest : this.#open();
+    const http2 =
+      this.#newest?.state === 'connecting' ? this.#newest : inBackground('connection', () => this.#open());
     const isSettled = await settlesWithin(http2.settled, timeoutMs, signal);
     if (!isSettled || this.#closed) return 'gave-up';
     return http2.state === 'ready' ? 'ready' : 'failed';

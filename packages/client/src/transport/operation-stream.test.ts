@@ -196,6 +196,11 @@ test('a write without a session is a call of its own, whose outcome is known whe
     kind: 'session-write',
     to: 'leader',
   } as const;
-  const prepared = new PreparedCall(call, { deadlineMs: 1_000, timeoutMs: 1_000 }, undefined, 1_000);
+  const prepared = new PreparedCall(
+    call,
+    { deadlineMs: 1_000, timeoutMs: 1_000, trace: null },
+    undefined,
+    1_000,
+  );
   assert.equal(prepared.attempt(0, 3).operation, null);
 });

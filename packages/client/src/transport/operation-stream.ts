@@ -6,6 +6,7 @@ import { OperationMessage, operationsMax } from './operation-message.ts';
 import { askInOwnCall } from './own-operations.ts';
 import { isRefusedUnseen, refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
 import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 
 const { methods } = kvService;
 
@@ -107,7 +108,7 @@ export class OperationStream {
       const timeoutMs = Math.round(this.#waiting.get(id)?.attempt.timeoutMs ?? 0);
       this.#giveUp(id, grpcStatus.deadlineExceeded, `no answer within ${timeoutMs} ms`);
     }
-    this.#setTimer(this.#waiting.nextEndMs);
+    inBackground('connection', () => this.#setTimer(this.#waiting.nextEndMs));
     if (this.#waiting.size > 0) return;
     // A proxy keeps a stream at its member even if that hangs. The next stream may reach another one.
     this.#stream?.cancel();
@@ -163,7 +164,7 @@ export class OperationStream {
   #open(): MessageStream {
     if (this.#stream === null) {
       this.#stream = this.#connection.openOperations(this.token);
-      void this.#receive(this.#stream);
+      void inBackground('connection', this.#receive.bind(this, this.#stream));
     } else {
       this.#stream.setIdle(false);
     }

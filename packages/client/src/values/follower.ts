@@ -14,6 +14,7 @@ import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { type Change, Mirror, type Step } from './mirror.ts';
 import type { Decoded } from './schema.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
 
 export type LiveOptions = {
   /** After so many milliseconds without a word from the cluster, `isInTouch` is false. Default 5,000; at least 100. */
@@ -81,7 +82,7 @@ export class Follower<Value> {
       this.#closing.abort();
       throw error;
     });
-    this.#loops = Promise.all([this.#follow(watch), this.#checkSilence()]);
+    this.#loops = inBackground('live', () => Promise.all([this.#follow(watch), this.#checkSilence()]));
   }
 
   async close(): Promise<void> {

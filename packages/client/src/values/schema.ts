@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { tagOf } from '@quorate/protocol/internal/realms';
 import type { KeyValue } from '../keys/key-value.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { asProgram } from '../diagnostics/call-context.ts';
 
 type Issue = {
   readonly message: string;
@@ -67,7 +68,7 @@ export class JsonCodec<Input, Output> {
     }
     if (this.#schema === undefined) return { value: json as Output, error: null };
     try {
-      const verdict = await this.#schema['~standard'].validate(json);
+      const verdict = await asProgram(validate, this.#schema, json);
       if (verdict.issues === undefined) return { value: verdict.value, error: null };
       const named = verdict.issues.slice(0, namedIssuesMax).map(describe).join('; ');
       return invalid(key, which, `does not fit the schema: ${named}`, verdict.issues);
@@ -75,6 +76,13 @@ export class JsonCodec<Input, Output> {
       return invalid(key, which, `made the schema throw: ${String(cause)}`, cause);
     }
   }
+}
+
+function validate<Input, Output>(
+  schema: StandardSchema<Input, Output>,
+  json: unknown,
+): ReturnType<StandardSchema<Input, Output>['~standard']['validate']> {
+  return schema['~standard'].validate(json);
 }
 
 /** A value, or why there is none. */

@@ -27,6 +27,7 @@ import { checkText, nameAfter } from './key-names.ts';
 import { insteadOfRange, type Live, LiveOpener } from './live.ts';
 import { JsonCodec, type StandardSchema, valueOf } from './schema.ts';
 import { UpdateQueues } from './update-queues.ts';
+import { asProgram } from '../diagnostics/call-context.ts';
 
 /** The methods of the client that a view needs. */
 type ValuesClient = FollowingClient & {
@@ -190,7 +191,8 @@ export class Values<Input = unknown, Output = Input> {
     return this.#queues.run(whole, call, async (reservation) => {
       for (let attempt = 1; ; attempt += 1) {
         const entry = await this.#client.get(whole, call);
-        const input = await this.#queues.awaitChange(whole, change(await this.#valueOf(entry)));
+        const current = await this.#valueOf(entry);
+        const input = await this.#queues.awaitChange(whole, asProgram(change, current));
         if (input === undefined) {
           const message = `the function that updates ${JSON.stringify(whole)} returned undefined`;
           const hint =
@@ -266,7 +268,7 @@ export class Values<Input = unknown, Output = Input> {
       const decoded = await this.#codec.decode(entry);
       const key = nameAfter(this.prefix, entry.key);
       if (decoded.error !== null && isLockAmongValues(entry, key)) continue;
-      if (decoded.error !== null && onInvalid) onInvalid(decoded.error);
+      if (decoded.error !== null && onInvalid) asProgram(onInvalid, decoded.error);
       else yield { key, value: valueOf(decoded), revision: entry.modRevision };
       left -= 1;
       if (left === 0) return;

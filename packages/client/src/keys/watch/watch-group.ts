@@ -11,6 +11,7 @@ import type { TransportFailure } from '../../transport/transport-failure.ts';
 import { StreamMonitor } from './stream-monitor.ts';
 import { WatchStream, type WatchStreamOwner } from './watch-stream.ts';
 import type { Watcher, WatcherGroup, WatcherOwner } from './watcher.ts';
+import { inBackground } from '../../diagnostics/call-context.ts';
 
 /** After these errors, waiting does not help a watch that was never served. */
 const lastingProblems: ReadonlySet<QuorateErrorCode> = new Set<QuorateErrorCode>([
@@ -48,12 +49,13 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   static start(caller: Caller, owner: WatcherOwner, first: Watcher): WatchGroup {
     const group = new WatchGroup(caller, owner);
     group.add(first);
-    group.#run().catch((cause: unknown) => {
+    const fail = (cause: unknown): void => {
       const message = `the stream of the watch has failed: ${String(cause)}`;
       group.#fail(
         cause instanceof QuorateError ? cause : new QuorateError('server-error', message, { cause }),
       );
-    });
+    };
+    void inBackground('watch', () => group.#run().catch(fail));
     return group;
   }
 

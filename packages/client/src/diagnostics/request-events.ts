@@ -1,0 +1,64 @@
+/** Publishes what happens to requests on their way. Each function returns at once if its channel has no subscriber. */
+import { type Channel, channel } from 'node:diagnostics_channel';
+import type { QuorateError } from '../quorate-error.ts';
+import {
+  type EndpointMessage,
+  type RetryMessage,
+  type TracedCall,
+  type TracedError,
+  toTracedError,
+} from './messages.ts';
+
+const retries = channel('quorate:retry');
+const hedges = channel('quorate:hedge');
+const endpointChanges = channel('quorate:endpoint');
+
+export interface TracedRequest {
+  /** The published calls that it serves. */
+  tracedCalls(): readonly TracedCall[];
+}
+
+type Place = { readonly endpoint: { readonly address: string } };
+
+const tooFewVoters: TracedError = Object.freeze({
+  name: 'QuorateError',
+  code: 'unavailable',
+  outcome: 'unknown',
+  message: 'too few voters have acknowledged the write',
+});
+
+export function publishRetry(request: TracedRequest, at: Place, cause: QuorateError, pauseMs: number): void {
+  if (!retries.hasSubscribers) return;
+  const [calls, error] = [request.tracedCalls(), toTracedError(cause)];
+  retries.publish({ calls, endpoint: at.endpoint.address, error, pauseMs } satisfies RetryMessage);
+}
+
+/** A write that went to all voters goes to the leader next. */
+export function publishRetryAtLeader(request: TracedRequest): void {
+  if (!retries.hasSubscribers) return;
+  const calls = request.tracedCalls();
+  retries.publish({ calls, endpoint: null, error: tooFewVoters, pauseMs: 0 } satisfies RetryMessage);
+}
+
+export function publishHedge(request: TracedRequest, from: Place, to: Place): void {
+  publishMove(hedges, request, from, to);
+}
+
+/** Notices when a client's requests take another connection than before. */
+export class EndpointTrail {
+  #last: Place | null = null;
+
+  /** Requests for one given endpoint, and those that take the members in turn, say nothing about the client's choice. */
+  note(request: TracedRequest & { readonly to: unknown }, place: Place): void {
+    if (place === this.#last || request.to !== 'leader') return;
+    const last = this.#last;
+    this.#last = place;
+    if (last !== null) publishMove(endpointChanges, request, last, place);
+  }
+}
+
+function publishMove(moves: Channel, request: TracedRequest, from: Place, to: Place): void {
+  if (!moves.hasSubscribers) return;
+  const calls = request.tracedCalls();
+  moves.publish({ calls, from: from.endpoint.address, to: to.endpoint.address } satisfies EndpointMessage);
+}

@@ -1,0 +1,126 @@
+/**
+ * Publishes the calls of public methods, with the events of `TracingChannel.tracePromise`. That method itself would put each
+ * result into the message, and knows no iterators.
+ */
+import {
+  type Activity,
+  asyncEnd,
+  asyncStart,
+  during,
+  end,
+  error,
+  inBackground,
+  isProgram,
+  isTracing,
+  start,
+} from './call-context.ts';
+import { type TracedCall, toTracedError } from './messages.ts';
+
+type Steps = AsyncGenerator<unknown, unknown, unknown>;
+type Step = Promise<IteratorResult<unknown>>;
+type Method = (this: unknown, ...values: unknown[]) => Promise<unknown> | Steps;
+
+/**
+ * - `no-call`: it makes no request.
+ * - `background`: it returns an iterator without an end, whose requests are background work.
+ */
+type Exception = 'no-call' | 'background';
+
+/** Wraps the methods of a class. Each must return a promise or an async generator, unless it is among the exceptions. */
+export function traceMethods<Instance extends object>(
+  { prototype }: { readonly prototype: Instance },
+  prefix: string,
+  exceptions: { readonly [Name in keyof Instance]?: Exception } = {},
+): void {
+  for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
+    const exception = exceptions[name as keyof Instance];
+    if (typeof value !== 'function' || name === 'constructor' || exception === 'no-call') continue;
+    const plain = value as Method;
+    const traced = exception === 'background' ? detached(name, plain) : published(prefix + name, plain);
+    Object.defineProperty(prototype, name, { value: either(plain, traced) });
+  }
+}
+
+/** V8 allocates nothing for `arguments` that are only passed on by `apply`. */
+function either(plain: Method, traced: Method): Method {
+  function method(this: unknown): ReturnType<Method> {
+    return (isTracing() && isProgram() ? traced : plain).apply(this, arguments as unknown as unknown[]);
+  }
+  return Object.defineProperties(method, { name: { value: plain.name }, length: { value: plain.length } });
+}
+
+function published(method: string, plain: Method): Method {
+  return function (...values) {
+    const call = new OpenCall(method);
+    return start.runStores(call.call, () => {
+      try {
+        const result = during(call, () => plain.apply(this, values));
+        return 'then' in result ? call.endWith(result) : aroundSteps(result, (step) => call.take(step));
+      } catch (thrown) {
+        call.fail(thrown);
+        throw thrown;
+      } finally {
+        end.publish(call.call);
+      }
+    });
+  };
+}
+
+function detached(name: string, plain: Method): Method {
+  return function (...values) {
+    return aroundSteps(plain.apply(this, values) as Steps, (step) => inBackground(name, step));
+  };
+}
+
+/** A generator runs in the context of whoever asks for its next item. */
+function aroundSteps(steps: Steps, around: (step: () => Step) => Step): Steps {
+  for (const name of ['next', 'return', 'throw'] as const) {
+    const step: (value: unknown) => Step = steps[name].bind(steps);
+    steps[name] = (value?: unknown) => around(() => step(value));
+  }
+  return steps;
+}
+
+class OpenCall implements Activity {
+  readonly call: TracedCall;
+  isEnded = false;
+
+  constructor(method: string) {
+    this.call = { method };
+  }
+
+  /** Returns a new promise, so that a rejection that the program ignores is still reported as unhandled. */
+  endWith(result: Promise<unknown>): Promise<unknown> {
+    return result.then(
+      (value) => this.#settle(value),
+      (thrown: unknown) => this.#reject(thrown),
+    );
+  }
+
+  /** Takes a step of an iterator. The call ends with the last one. */
+  take(step: () => Step): Step {
+    if (this.isEnded) return step();
+    return during(this, step).then(
+      (item) => (item.done === true && !this.isEnded ? this.#settle(item) : item),
+      (thrown: unknown) => this.#reject(thrown),
+    );
+  }
+
+  fail(thrown: unknown): void {
+    this.isEnded = true;
+    this.call.error = toTracedError(thrown);
+    error.publish(this.call);
+  }
+
+  #reject(thrown: unknown): never {
+    if (this.isEnded) throw thrown;
+    this.fail(thrown);
+    throw this.#settle(thrown);
+  }
+
+  #settle<Value>(value: Value): Value {
+    this.isEnded = true;
+    asyncStart.runStores(this.call, () => asyncEnd.publish(this.call));
+    return value;
+  }
+}

@@ -1,0 +1,36 @@
+import { Authentication } from './administration/authentication.ts';
+import { Roles } from './administration/roles.ts';
+import { Users } from './administration/users.ts';
+import { Leadership } from './coordination/election.ts';
+import { Lock } from './coordination/lock.ts';
+import { traceMethods } from './diagnostics/traced-methods.ts';
+import { Jobs } from './jobs/jobs.ts';
+import { Lease } from './keys/lease.ts';
+import { Transaction } from './keys/transaction.ts';
+import { Values } from './values/values.ts';
+
+type ClientClass = {
+  readonly prototype: Record<'watch' | 'values' | 'transaction' | 'close' | 'observe', unknown>;
+};
+
+/** Lets the client, and the objects that it hands out, publish their calls. A new method is published unless it is named here. */
+export function publishCalls(client: ClientClass): void {
+  const none = 'no-call';
+  traceMethods(client, '', {
+    watch: none,
+    values: none,
+    transaction: none,
+    close: none,
+    observe: 'background',
+  });
+  traceMethods(Values, 'values.', { watch: none });
+  // oxlint-disable-next-line unicorn/no-thenable -- it names the method
+  traceMethods(Transaction, 'transaction.', { if: none, then: none, else: none });
+  traceMethods(Lease, 'lease.', { abandon: none });
+  traceMethods(Lock, 'lock.');
+  traceMethods(Leadership, 'leadership.');
+  traceMethods(Jobs, 'jobs.');
+  traceMethods(Users, 'users.');
+  traceMethods(Roles, 'roles.');
+  traceMethods(Authentication, 'authentication.');
+}
