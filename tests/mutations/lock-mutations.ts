@@ -117,7 +117,7 @@ export const lockMutations: readonly Mutation[] = [
     edits: [
       {
         file: ownership,
-        find: 'if (!this.#ownsLease) await this.#awaitFreeKey(signal);',
+        find: 'if (!this.#ownsLease) await this.#awaitFreeKey(signal, wait);',
         replace: 'this.#mayHaveEntered = true;',
       },
     ],

@@ -111,7 +111,7 @@ test('the calls of a function that the client runs are spans of their own', () =
     await within('request', async () => {
       let afterLoss: Promise<unknown> | undefined;
       await client.lock('l', async ({ signal }) => {
-        signal.addEventListener('abort', () => (afterLoss = client.ttl('a')));
+        signal.addEventListener('abort', () => void (afterLoss = client.ttl('a')));
         await client.values('numbers/', checked).update('n', async () => client.increment('a'));
       });
       await afterLoss;

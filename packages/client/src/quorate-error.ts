@@ -322,9 +322,21 @@ export class QuorateError extends Error {
 /** The error of a call of which an earlier step may have an effect, whatever the failed step says about itself. */
 export function withUnknownOutcome(error: unknown): unknown {
   if (!(error instanceof QuorateError) || error.outcome === 'unknown') return error;
-  const { code, message, grpcCode, endpoint, hint } = error;
+  return restate(error, error.message, 'unknown');
+}
+
+/** Adds to a timeout for which step of the call the request was. Other errors stay as they are. */
+export function withWait(error: QuorateError, step: string): QuorateError {
+  return error.code === 'deadline-exceeded'
+    ? restate(error, `${error.message}; the call waited for ${step}`)
+    : error;
+}
+
+/** The same error in other words. */
+export function restate(error: QuorateError, message: string, outcome = error.outcome): QuorateError {
+  const { code, grpcCode, endpoint, hint } = error;
   return new QuorateError(code, message, {
-    outcome: 'unknown',
+    outcome,
     cause: error,
     ...(grpcCode !== null && { grpcCode }),
     ...(endpoint !== null && { endpoint }),

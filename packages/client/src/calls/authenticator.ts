@@ -1,5 +1,5 @@
 import { authService } from '@quorate/protocol/internal';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, withWait } from '../quorate-error.ts';
 import type { CallFailure } from '../transport/call-failure.ts';
 import { loginsMax } from '../sessions/login.ts';
 import { PreparedCall, timeLimitOf } from './prepared-call.ts';
@@ -19,16 +19,20 @@ export async function logIn(
 ): Promise<CallFailure | null> {
   const { clock, login } = sender.settings;
   const ended = new AbortController();
-  let failure: QuorateError | null = sender.endpoints.waitedTooLong('the login took too long');
+  let failure: QuorateError | null | undefined;
   const renewed = inBackground('login', () =>
     login.renew((name, password) => authenticate(sender, name, password)),
   );
   void renewed.then((result) => {
-    failure = result;
+    failure = result && withWait(result, 'the login');
     ended.abort();
   });
   await sender.pauses.wait(deadlineMs - clock.nowMs(), ended.signal, signal);
   if (failure === null) return null;
+  const wait = login.isAsking
+    ? 'the function for the password has not returned'
+    : 'no member has answered it';
+  failure ??= sender.endpoints.waitedTooLong(`the login took too long: ${wait}`);
   // The login has tried each endpoint only once. Another member than the one that refused it may soon take it.
   const mayPass = failure.isOutage || failure.code === 'learner' || failure.code === 'corrupt';
   return { error: failure, advice: mayPass ? 'pause' : 'give-up' };

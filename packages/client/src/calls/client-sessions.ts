@@ -1,5 +1,5 @@
 import { sessionsService } from '@quorate/protocol/internal';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, withWait } from '../quorate-error.ts';
 import { ClientSession, type WriteId } from '../sessions/client-session.ts';
 import { askOnce } from '../transport/ask-once.ts';
 import { PreparedCall } from './prepared-call.ts';
@@ -102,7 +102,8 @@ export class ClientSessions implements SessionRenewer {
       if (!(error instanceof QuorateError)) throw error;
       // The writes that wait for this session fail, too.
       if (error.code === 'too-many-sessions') opening.abort(error);
-      if (error.code !== 'unimplemented' && error.code !== 'cluster-version-too-low') throw error;
+      if (error.code !== 'unimplemented' && error.code !== 'cluster-version-too-low')
+        throw withWait(error, 'its client session');
       this.#retryAtMs = clock.nowMs() + sessionRetryMs;
     } finally {
       opening.abort();

@@ -1,6 +1,6 @@
 import { grpcStatus } from '@quorate/grpc/client';
 import { backoffDelayMs } from '../backoff.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, restate } from '../quorate-error.ts';
 import { type CallFailure, refusesAllAttempts } from '../transport/call-failure.ts';
 import type { Settings } from '../client-options.ts';
 import { type EndpointSet, noRoutes, type Route } from '../endpoints/endpoint-set.ts';
@@ -18,6 +18,8 @@ export class RetryPolicy {
   #unavailable: QuorateError[] = [];
   #pauses = 0;
   #mostUseful: QuorateError | null = null;
+  /** The latest attempt that ran out of time. */
+  #timeout: QuorateError | null = null;
   readonly #call: PreparedCall;
   readonly #settings: Settings;
   readonly #endpoints: EndpointSet;
@@ -45,18 +47,27 @@ export class RetryPolicy {
     this.tried = new Set([...this.tried, route]);
     const mostUseful = uncertain ?? moreUseful(this.#mostUseful, this.#summarize(error));
     this.#mostUseful = mostUseful;
+    if (error.code === 'deadline-exceeded') this.#timeout = error;
     const spareMs = deadlineMs - retryMinMs - clock.nowMs();
-    if (spareMs <= 0) throw mostUseful;
+    if (spareMs <= 0) throw this.#withTimeout(mostUseful);
     if (advice === 'next-endpoint' && this.#endpoints.routes.some((each) => !this.tried.has(each)))
       return null;
     // Every endpoint lacks the method or is down.
     if (advice === 'next-endpoint' && mostUseful.code === 'unimplemented') throw mostUseful;
     this.#pauses += 1;
     const pauseMs = backoffDelayMs(this.#pauses, backoff, random);
-    if (this.#pauses > retriesMax || pauseMs >= spareMs) throw mostUseful;
+    if (this.#pauses > retriesMax || pauseMs >= spareMs) throw this.#withTimeout(mostUseful);
     this.tried = noRoutes;
     this.#unavailable = [];
     return pauseMs;
+  }
+
+  /** The refusal of one member does not explain the time that the call has waited for another. */
+  #withTimeout(error: QuorateError): QuorateError {
+    const timeout = this.#timeout;
+    const isOfOneMember = error.code === 'unavailable' || error.code === 'learner';
+    if (timeout === null || !isOfOneMember || timeout.endpoint === error.endpoint) return error;
+    return restate(error, `${error.message}; ${timeout.message}`);
   }
 
   /** The error of the round. If several endpoints were not available, it names all of them. */

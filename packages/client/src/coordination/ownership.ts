@@ -46,6 +46,17 @@ export type LockOptions = WaitOptions & {
 /** Ends an attempt that must not wait. It never reaches the user. */
 export class NameTaken extends Error {}
 
+/** What a candidate can wait for, in the words of its timeout. */
+const steps = {
+  lease: 'the cluster to grant a lease',
+  sameLease: 'an earlier call with the same name and lease',
+  entry: 'the cluster to put it into the queue',
+  queue: 'the cluster to tell who is in the queue',
+  earlier: 'the owner or an earlier candidate to leave',
+} as const;
+
+type Wait = { step: (typeof steps)[keyof typeof steps] };
+
 const defaultTtlSeconds = 10;
 /** How long a candidate that gave up waits for the deletion of its key. After that it goes on in the background. */
 const cleanupMs = 500;
@@ -70,7 +81,11 @@ export async function own(
   const { signal } = limit;
   const ttlSeconds = options.ttlSeconds ?? defaultTtlSeconds;
   const call = isTrying && isGiven(options.waitMs) ? { signal, timeoutMs: options.waitMs } : { signal };
-  const grant = async (): Promise<Lease> => client.grantLease({ ttlSeconds, ...call });
+  const wait: Wait = { step: steps.queue };
+  const grant = async (): Promise<Lease> => {
+    wait.step = steps.lease;
+    return client.grantLease({ ttlSeconds, ...call });
+  };
   const ownsLease = !isGiven(options.lease);
   let mayRemain = false;
   try {
@@ -80,7 +95,7 @@ export async function own(
     for (;;) {
       const ownership = new Ownership(client, caller, name, lease, ownsLease);
       try {
-        await ownership.acquire(value, signal, isTrying);
+        await ownership.acquire(value, signal, isTrying, wait);
         return ownership;
       } catch (error) {
         try {
@@ -95,7 +110,7 @@ export async function own(
   } catch (error) {
     if (error instanceof NameTaken) throw error;
     const failure = limit.isReached
-      ? new QuorateError('deadline-exceeded', notOwned(options, isTrying))
+      ? new QuorateError('deadline-exceeded', notOwned(options, isTrying, wait))
       : error;
     throw mayRemain ? withUnknownOutcome(failure) : failure;
   }
@@ -114,9 +129,10 @@ function mayPass(error: unknown): error is QuorateError {
   );
 }
 
-function notOwned({ waitMs }: WaitOptions, isTrying: boolean): string {
-  if (isTrying) return `the cluster did not answer within ${waitMs} ms whether the lock is free`;
-  return `no ownership within ${waitMs} ms: the name has another owner, or the cluster could not be reached${waitMs === 0 ? '. To take a lock only if it is free, use tryLock' : ''}`;
+function notOwned({ waitMs }: WaitOptions, isTrying: boolean, { step }: Wait): string {
+  const waited = `the call waited for ${step}`;
+  if (isTrying) return `the cluster did not answer within ${waitMs} ms whether the lock is free; ${waited}`;
+  return `no ownership within ${waitMs} ms: the name has another owner, or the cluster could not be reached; ${waited}${waitMs === 0 ? '. To take a lock only if it is free, use tryLock' : ''}`;
 }
 
 /** Aborts `signal` after `waitMs`, or when the caller's signal is aborted. */
@@ -190,18 +206,20 @@ export class Ownership {
    * Enters the queue, and waits for the ownership, even during outages. Rejects with `lease-lost`, with `not-owner` if
    * the key was deleted, or with `cancelled`. Call `withdraw` then, because the key may still exist.
    */
-  async acquire(value: Bytes, stopped: AbortSignal, isTrying = false): Promise<void> {
+  async acquire(value: Bytes, stopped: AbortSignal, isTrying: boolean, wait: Wait): Promise<void> {
     this.#isTrying = isTrying;
     using link = new LinkedSignal(this.lease.lost, stopped);
     const { signal } = link;
     try {
+      wait.step = steps.sameLease;
       this.#endTurn = await awaitEntryTurn(this.lease, this.key, signal);
       while (this.#revision === 0) {
-        if (!this.#ownsLease) await this.#awaitFreeKey(signal);
+        if (!this.#ownsLease) await this.#awaitFreeKey(signal, wait);
+        wait.step = steps.entry;
         await this.#caller.sender.pauses.throughOutages(async () => this.#enter(value, signal), signal);
       }
       this.#endTurn();
-      await this.#awaitOwnership(signal);
+      await this.#awaitOwnership(signal, wait);
     } catch (error) {
       throw this.lease.lost.aborted ? this.lease.lost.reason : error;
     }
@@ -314,12 +332,14 @@ export class Ownership {
   }
 
   /** Waits until no other call with this lease is in the queue. */
-  async #awaitFreeKey(signal: AbortSignal): Promise<void> {
+  async #awaitFreeKey(signal: AbortSignal, wait: Wait): Promise<void> {
     for (;;) {
+      wait.step = steps.queue;
       const { revision, items } = await this.#readKey(signal);
       const [taken] = items;
       if (taken === undefined) return;
       if (this.#isTrying) throw new NameTaken();
+      wait.step = steps.sameLease;
       await this.#deletionOf(taken, revision + 1, signal);
     }
   }
@@ -353,8 +373,9 @@ export class Ownership {
     }
   }
 
-  async #awaitOwnership(signal: AbortSignal): Promise<void> {
+  async #awaitOwnership(signal: AbortSignal, wait: Wait): Promise<void> {
     for (;;) {
+      wait.step = steps.queue;
       const { revision, items } = await this.#caller.sender.pauses.throughOutages(
         async () =>
           readQueue(this.#client, this.#prefix, {
@@ -370,6 +391,7 @@ export class Ownership {
       if (own?.createRevision !== this.#revision || own.lease !== this.lease.id) throw lostOwnership();
       if (before === undefined) return;
       if (this.#isTrying) throw new NameTaken();
+      wait.step = steps.earlier;
       await this.#deletionOf(before, revision + 1, signal);
     }
   }

@@ -51,6 +51,11 @@ export class Login implements Credentials {
     return this.#isReady;
   }
 
+  /** Whether the login waits for the function for the password. */
+  get isAsking(): boolean {
+    return this.#stopAsking !== null;
+  }
+
   /** Logs in, or waits for the login that is under way. Resolves to the reason if that fails. */
   renew(authenticate: Authenticate): Promise<QuorateError | null> {
     this.#running ??= this.#run(authenticate).finally(() => {

@@ -212,7 +212,7 @@ function messageOf(
   if (code === 'request-too-large' && text.includes('larger than max')) {
     return `the request is too large for the cluster: ${text}`;
   }
-  if (code === 'deadline-exceeded') return `no answer from ${endpoint} in time`;
+  if (code === 'deadline-exceeded') return `no answer from ${endpoint} in time (${text})`;
   return text.replace(/^quorate: /, '');
 }
 

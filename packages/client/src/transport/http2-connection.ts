@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
-import { ClientConnection, type ConnectionOwner, grpcStatus, localStatus } from '@quorate/grpc/client';
+import { ClientConnection, type ConnectionOwner } from '@quorate/grpc/client';
 import { operationsService } from '@quorate/protocol/internal';
 import { answerMarginMs } from './answer-margin.ts';
 import { type ConnectionProblem, type ConnectionStage, explainEnd } from './connection-problem.ts';
@@ -19,6 +19,7 @@ import type { NetworkSettings } from './network-settings.ts';
 import type { OperationConnection } from './operation-stream.ts';
 import { Operations } from './operations.ts';
 import { toFailure } from './transport-failure.ts';
+import { lateStatus } from './late-request.ts';
 
 /** The time limit for connecting, even if a call would wait longer. */
 const handshakeMaxMs = 20_000;
@@ -109,8 +110,8 @@ export class Http2Connection implements ConnectionOwner, OperationConnection {
     fields.push(...(attempt.isForAnyCluster === true ? anyHistory : this.#clusterFields()));
     const call = this.#grpc.call(path, fields, this.responseMaxBytes);
     const timer = setTimeout(() => {
-      const message = `no answer within ${Math.round(timeoutMs)} ms`;
-      call.cancel(localStatus(grpcStatus.deadlineExceeded, message));
+      const { id, unsentBytes } = call.stream;
+      call.cancel(lateStatus(timeoutMs, id === 0 ? 'stream' : unsentBytes > 0 ? 'window' : 'answer'));
     }, timeoutMs);
     const onAbort = (): void => call.cancel();
     signal?.addEventListener('abort', onAbort);

@@ -253,15 +253,22 @@ function vanished(context: TestContext): Server {
 test('a call ends at its time limit on a connection that accepts no more bytes', async (context) => {
   const connection = await connectToServer(context, vanished(context));
   const body = Buffer.alloc(16 * 1024 * 1024);
-  const late = connection.unary({
-    path: '/a.Service/Method',
-    body,
-    timeoutMs: 50,
-    signal: undefined,
-    session: null,
-    operation: null,
-  });
-  assert.equal(await failureOf(late), '4 no answer within 50 ms, no outcome, sent');
+  const attempt = { path: '/a.Service/Method', body, timeoutMs: 50, signal: undefined, session: null };
+  assert.equal(
+    await failureOf(connection.unary({ ...attempt, operation: null })),
+    '4 no answer within 50 ms: flow control held back a part of the request, no outcome, sent',
+  );
+  assert.equal(
+    await failureOf(connection.unary({ ...attempt, operation: OperationMethod.PUT_MANY })),
+    '4 no answer within 50 ms: flow control held back this request or later ones, no outcome, sent',
+  );
+});
+
+test('a call that ends at its time limit says that its request was sent', async (context) => {
+  const connection = await connectTo(context, () => undefined);
+  const attempt = { path: '/a.Service/Method', body: Buffer.from('a'), signal: undefined, session: null };
+  const late = connection.unary({ ...attempt, timeoutMs: 50, operation: null });
+  assert.equal(await failureOf(late), '4 no answer within 50 ms: the request was sent, no outcome, sent');
 });
 
 test('a ping detects a host that stops answering during a call', async (context) => {

@@ -12,6 +12,11 @@ export class NetworkStream implements MessageStream {
     this.#connection = connection;
   }
 
+  /** Whether flow control holds back something that `send` has taken. */
+  get hasBacklog(): boolean {
+    return this.#call.stream.unsentBytes > 0;
+  }
+
   send(body: Uint8Array): void {
     this.#call.send(body);
   }

@@ -1,4 +1,4 @@
-import { grpcStatus, localStatus } from '@quorate/grpc/client';
+import { type CallStatus, grpcStatus, localStatus } from '@quorate/grpc/client';
 import { kvService, OperationMethod, type OperationResult, ResultBatch } from '@quorate/protocol/internal';
 import { type Clock, defer, systemClock } from '../clock.ts';
 import type { MessageStream, OperationAttempt, UnaryAttempt, UnaryResult } from './connection.ts';
@@ -7,6 +7,8 @@ import { askInOwnCall } from './own-operations.ts';
 import { isRefusedUnseen, refusalOf, toFailure, type TransportFailure } from './transport-failure.ts';
 import { WaitingOperation, WaitingOperations } from './waiting-operations.ts';
 import { inBackground } from '../diagnostics/call-context.ts';
+import { lateStatus, type RequestWait } from './late-request.ts';
+import { NetworkStream } from './network-stream.ts';
 
 const { methods } = kvService;
 
@@ -88,7 +90,7 @@ export class OperationStream {
     this.#enqueue(id, attempt.operation);
     const { signal } = attempt;
     if (signal === undefined) return promise;
-    const cancel = (): void => this.#giveUp(id, grpcStatus.cancelled, 'the call was cancelled');
+    const cancel = (): void => this.#giveUp(id, localStatus(grpcStatus.cancelled, 'the call was cancelled'));
     signal.addEventListener('abort', cancel);
     return promise.finally(() => signal.removeEventListener('abort', cancel));
   }
@@ -105,14 +107,19 @@ export class OperationStream {
 
   #endLate(): void {
     for (const id of this.#waiting.late(this.#clock.nowMs())) {
-      const timeoutMs = Math.round(this.#waiting.get(id)?.attempt.timeoutMs ?? 0);
-      this.#giveUp(id, grpcStatus.deadlineExceeded, `no answer within ${timeoutMs} ms`);
+      this.#giveUp(id, lateStatus(this.#waiting.get(id)?.attempt.timeoutMs ?? 0, this.#waitOf(id)));
     }
     inBackground('connection', () => this.#setTimer(this.#waiting.nextEndMs));
     if (this.#waiting.size > 0) return;
     // A proxy keeps a stream at its member even if that hangs. The next stream may reach another one.
     this.#stream?.cancel();
     this.#stream = null;
+  }
+
+  /** Operations are sent in the order of their ids. */
+  #waitOf(id: number): RequestWait {
+    if (id >= (this.#unsent[0] ?? Infinity)) return this.#isHeld ? 'room' : 'turn';
+    return this.#stream instanceof NetworkStream && this.#stream.hasBacklog ? 'shared-window' : 'answer';
   }
 
   #enqueue(id: number, method: OperationMethod): void {
@@ -219,8 +226,8 @@ export class OperationStream {
     }
   }
 
-  #giveUp(id: number, code: number, message: string): void {
-    this.#settle(id, { ok: false, failure: toFailure(localStatus(code, message)) });
+  #giveUp(id: number, status: CallStatus): void {
+    this.#settle(id, { ok: false, failure: toFailure(status) });
     // The timer must not keep the process running for nothing.
     if (this.#waiting.size === 0) this.#setTimer(Infinity);
   }
