@@ -4,16 +4,21 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe, tracingChannel } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { beforeEach, test } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { inspect } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { context, SpanStatusCode, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 import { FakeCluster } from '@quorate/client/testing';
-import { operation, QuorateClient } from 'quorate';
+import { openMember, operation, QuorateClient } from 'quorate';
 import { withTestCluster } from 'quorate/testing';
 import { z } from 'zod';
+import { freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
 import { runSnippet } from './harness/snippet.ts';
+import { TemporaryDirectory } from './harness/temporary-directory.ts';
 
 const exporter = new InMemorySpanExporter();
 context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
@@ -213,6 +218,35 @@ test('the renewals of a lease and the reads of a live value are neither spans no
     const calls = ['request > grantLease', 'request > values.live', 'none > put', 'none > revokeLease'];
     assert.deepEqual(takeSpans(), calls);
   }));
+
+test('connections, leases, watches and jobs do not keep alive the span in which they began', async () => {
+  await using directory = await TemporaryDirectory.create();
+  const endpoints = `127.0.0.1:${(await freePorts(1))[0]}`;
+  await using member = await openMember({
+    dataDir: directory.path,
+    listenClientUrls: [`http://${endpoints}`],
+  });
+  await member.ready;
+  await using client = new QuorateClient({ endpoints, timeoutMs: 600_000 });
+  const { span, job, live } = await within('request', async () => {
+    await client.grantLease({ ttlSeconds: 3_600 });
+    return {
+      span: new WeakRef(trace.getActiveSpan() ?? assert.fail()),
+      job: await client.schedule('j', '0 3 1 1 *', () => undefined),
+      live: await client.live('a'),
+    };
+  });
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  for (let round = 0; round < 20 && span.deref() !== undefined; round += 1) {
+    await client.get('a');
+    await nextTurn();
+    collect();
+  }
+  const isAlive = span.deref() !== undefined;
+  await Promise.all([job.close(), live.close()]);
+  assert.equal(isAlive, false);
+});
 
 test('a failed call ends its span with the code, and no message has a value or a password', () =>
   withTestCluster({ members: 1, seed: 1 }, async ({ client }) => {
