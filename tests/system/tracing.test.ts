@@ -12,7 +12,15 @@ import { context, SpanStatusCode, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace';
 import { FakeCluster } from '@quorate/client/testing';
-import { openMember, operation, QuorateClient } from 'quorate';
+import { OperationMethod } from '@quorate/protocol';
+import {
+  networkConnector,
+  openMember,
+  operation,
+  parseEndpoint,
+  QuorateClient,
+  type UnaryResult,
+} from 'quorate';
 import { withTestCluster } from 'quorate/testing';
 import { z } from 'zod';
 import { freePorts } from './harness/free-ports.ts';
@@ -128,7 +136,7 @@ test('the calls of a function that the client runs are spans of their own', () =
     );
   }));
 
-test('puts that travel together or wait for each other keep their own parents and retries through a failover', () =>
+test('puts that wait for the session or for each other keep their own parents and retries through a failover', () =>
   withTestCluster({ members: 3, seed: 1 }, async (cluster) => {
     const { client } = cluster;
     const names = ['a', 'b', 'c', 'd', 'e', 'f'];
@@ -154,6 +162,53 @@ test('puts that travel together or wait for each other keep their own parents an
     for (const [index, span] of spans.entries())
       assert.match(span, new RegExp(`^${names[index]} > put.* retry`));
   }));
+
+test('each put of a batch has its own retries and hedges', async () => {
+  await using directory = await TemporaryDirectory.create();
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  await using member = await openMember({ dataDir: directory.path, listenClientUrls: [`http://${address}`] });
+  await member.ready;
+  const options = {
+    endpoints: [address, '127.0.0.1:1'],
+    preferLeader: false,
+    random: () => 0,
+    timeoutMs: 600_000,
+  };
+  // Both endpoints lead to the member. The first batch gets no answer, and its copy is refused together with it.
+  const overNetwork = networkConnector(options);
+  const refused = Promise.withResolvers<UnaryResult>();
+  const failure = {
+    grpcCode: 14,
+    details: 'it stops',
+    isStated: true,
+    statedOutcome: 'none',
+    neverSent: false,
+  } as const;
+  let batches = 0;
+  await using client = new QuorateClient({
+    ...options,
+    connect: (_endpoint, credentials) => {
+      const connection = overNetwork(parseEndpoint(address), credentials);
+      const unary = connection.unary.bind(connection);
+      connection.unary = (attempt) => {
+        if (attempt.operation !== OperationMethod.PUT_MANY) return unary(attempt);
+        if ((batches += 1) === 2) refused.resolve({ ok: false, failure });
+        return refused.promise;
+      };
+      return connection;
+    },
+  });
+  await client.put('a', '1');
+  exporter.reset();
+  const names = ['a', 'b', 'c'];
+  await Promise.all(names.map((name) => within(name, () => client.put(name, '2'))));
+  assert.deepEqual(
+    takeSpans()
+      .map((span) => span.replaceAll(' endpoint', '').split(' ', 5).join(' '))
+      .sort(),
+    names.map((name) => `${name} > put hedge retry`),
+  );
+});
 
 test('a hedge, a retry and a change of endpoint are events of the call that has them', async () => {
   await using cluster = await FakeCluster.start(2);
