@@ -26,7 +26,7 @@ export const retryMutations: readonly Mutation[] = [
     name: 'call-stays-with-a-member-without-logins',
     fault: 'a call fails at a learner with a wrong date, although the voters accept its token',
     edits: [{ file: `${client}/calls/retries.ts`, find: 'route.health.loginRefusal', replace: 'null' }],
-    detectors: [tests(`${client}/calls/login.test.ts`)],
+    detectors: [tests(`${client}/sessions/login.test.ts`)],
   },
   {
     name: 'health-check-outweighs-a-refusal',

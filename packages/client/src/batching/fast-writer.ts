@@ -73,7 +73,7 @@ export class FastWriter {
 
   #toVoters(operation: FastOperation, options: CallOptions): Promise<void> {
     const call = this.#caller.prepare(callOf(operation), options);
-    const wait = this.#caller.admit(call.ticket, call.deadlineMs, call.signal);
+    const wait = this.#caller.admit(call.ticket, call, call.signal);
     return wait === null ? this.#add(call) : wait.then(() => this.#add(call));
   }
 

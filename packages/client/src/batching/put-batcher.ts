@@ -53,7 +53,7 @@ export class PutBatcher implements HeldWrites {
   #wait(put: WaitingPut): void {
     const { order } = this.#caller.sender;
     order.beginWait(put.ticket, put.deadlineMs, (failure) => {
-      if (failure !== undefined) put.resolve(failure.finally(() => order.leave(put.ticket, null)));
+      if (failure !== undefined) put.resolve(failure.finally(() => order.leave(put.ticket, 'unserved')));
       else if (this.#woken.push(put) === 1) void Promise.resolve().then(() => this.#admitWoken());
     });
   }
@@ -65,7 +65,7 @@ export class PutBatcher implements HeldWrites {
   }
 
   #admit(entry: Entry, ticket: WriteTicket, limit: TimeLimit, resolve: BatchedPut['resolve']): void {
-    const wait = this.#caller.admit(ticket, limit.deadlineMs, undefined);
+    const wait = this.#caller.admit(ticket, limit, undefined);
     if (wait === null) return this.#add(entry, ticket, limit, resolve);
     const kept = new WaitingPut(entry, ticket, limit, resolve);
     wait

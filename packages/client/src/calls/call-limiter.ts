@@ -1,8 +1,9 @@
 import type { Clock } from '../clock.ts';
 import { QuorateError } from '../quorate-error.ts';
-import { Backlog } from '../waiting/backlog.ts';
+import { Backlog, type CallEnd } from '../waiting/backlog.ts';
 
-const hint = 'Make fewer calls at once, or raise timeoutMs. If the cluster is idle, raise callsMax.';
+const hint =
+  'The client makes more calls than the cluster or the link to it takes. Make fewer, or raise timeoutMs.';
 
 /**
  * Limits the calls in flight and the calls in the queue, which is first in, first out.
@@ -10,16 +11,16 @@ const hint = 'Make fewer calls at once, or raise timeoutMs. If the cluster is id
  * Invariant: a call waits only while all slots are taken.
  */
 export class CallLimiter {
-  readonly #callsMax: number;
   readonly #queuedMax: number;
   readonly #clock: Clock;
   readonly #backlog: Backlog;
   readonly #idleWaiters = new Set<() => void>();
+  #limit: number;
   #active = 0;
   #closed = false;
 
   constructor(callsMax: number, queuedMax: number, clock: Clock) {
-    this.#callsMax = callsMax;
+    this.#limit = callsMax;
     this.#queuedMax = queuedMax;
     this.#clock = clock;
     const refusal = (message: string): QuorateError =>
@@ -36,6 +37,20 @@ export class CallLimiter {
     });
   }
 
+  get active(): number {
+    return this.#active;
+  }
+
+  get limit(): number {
+    return this.#limit;
+  }
+
+  /** Calls in flight keep their slots. */
+  resize(limit: number): void {
+    this.#limit = limit;
+    this.#admitWaiting();
+  }
+
   /**
    * Takes a slot, which `release` frees again. Returns null if a slot was free, because a promise would cost time.
    * Otherwise returns a promise, which may reject with `client-overloaded`, `client-closed`, `deadline-exceeded` or
@@ -43,7 +58,7 @@ export class CallLimiter {
    */
   acquire(deadlineMs: number, signal: AbortSignal | undefined): Promise<void> | null {
     if (this.#closed) return Promise.reject(new QuorateError('client-closed', 'the client is closed'));
-    if (this.#active < this.#callsMax) {
+    if (this.#active < this.#limit) {
       this.#active += 1;
       return null;
     }
@@ -57,18 +72,11 @@ export class CallLimiter {
     });
   }
 
-  /** `isAnswered`: the cluster has answered the call, also if it was with a refusal. */
-  release(isAnswered = true): void {
-    const backlog = this.#backlog;
-    if (backlog.size > 0) {
-      // By Little's law, that is how long a call is in flight.
-      backlog.noteEnd(isAnswered, this.#active * backlog.intervalMs);
-      const nowMs = this.#clock.nowMs();
-      // The next call takes over the slot, so `#active` does not change.
-      for (let next = backlog.first; next !== undefined; next = backlog.first)
-        if (backlog.release(next, nowMs)) return;
-    }
+  release(end: CallEnd = 'answered'): void {
+    // By Little's law, that is how long a call is in flight.
+    this.#backlog.noteEnd(end, this.#active * this.#backlog.intervalMs);
     this.#active -= 1;
+    this.#admitWaiting();
     if (this.#active === 0) {
       for (const resolve of this.#idleWaiters) resolve();
       this.#idleWaiters.clear();
@@ -85,5 +93,16 @@ export class CallLimiter {
     await new Promise<void>((resolve) => {
       this.#idleWaiters.add(resolve);
     });
+  }
+
+  #admitWaiting(): void {
+    const backlog = this.#backlog;
+    if (backlog.size === 0) return;
+    const nowMs = this.#clock.nowMs();
+    while (this.#active < this.#limit) {
+      const next = backlog.first;
+      if (next === undefined) return;
+      if (backlog.release(next, nowMs)) this.#active += 1;
+    }
   }
 }

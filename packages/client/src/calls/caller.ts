@@ -6,13 +6,15 @@ import type { Settings } from '../client-options.ts';
 import { ClientSessions } from './client-sessions.ts';
 import type { MemberLister } from '../endpoints/discovery.ts';
 import { FullDatabase } from './full-database.ts';
-import { PreparedCall, timeLimitOf, type UnaryCall } from './prepared-call.ts';
+import { PreparedCall, type TimeLimit, timeLimitOf, type UnaryCall } from './prepared-call.ts';
 import type { UnaryMethod } from '../transport/ask-once.ts';
 import { attemptWithLogin, tryUntilDone } from './retries.ts';
 import { type EndedAttempt, Sender } from './sender.ts';
 import { laneOf } from '../sessions/lanes.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { writtenKeysOf } from '../sessions/written-keys.ts';
+import type { CallEnd } from '../waiting/backlog.ts';
+import { WriteWindow } from './write-window.ts';
 
 /** Writes that wait for the end of the turn, to travel together. */
 export type HeldWrites = { sendIndividually(): void };
@@ -25,12 +27,14 @@ export class Caller implements MemberLister {
   readonly sessions: ClientSessions;
   /** They are sent before any other write, which would overtake them. */
   heldWrites: HeldWrites | null = null;
+  readonly #window: WriteWindow;
   readonly #full: FullDatabase;
 
   constructor(settings: Settings) {
     this.settings = settings;
     this.sender = new Sender(settings, this);
     this.limiter = new CallLimiter(settings.callsMax, settings.queuedCallsMax, settings.clock);
+    this.#window = new WriteWindow(settings);
     this.sessions = new ClientSessions(this.sender);
     this.#full = new FullDatabase(this.sender);
   }
@@ -83,7 +87,7 @@ export class Caller implements MemberLister {
   ): Promise<Result> {
     try {
       const call = this.prepare(unary, options);
-      const wait = this.admit(call.ticket, call.deadlineMs, call.signal);
+      const wait = this.admit(call.ticket, call, call.signal);
       return wait === null ? this.begin(call, toResult) : wait.then(() => this.begin(call, toResult));
     } catch (error) {
       return rejected(error);
@@ -105,32 +109,45 @@ export class Caller implements MemberLister {
     return call;
   }
 
-  /** Like `CallLimiter.acquire`. A write first waits for those before it, so that a hot key does not take all slots. */
-  admit(
-    ticket: WriteTicket | null,
-    deadlineMs: number,
-    signal: AbortSignal | undefined,
-  ): Promise<void> | null {
-    if (ticket === null) return this.limiter.acquire(deadlineMs, signal);
-    const behind = this.sender.order.admit(ticket, deadlineMs, signal);
-    if (behind === null) return this.#acquire(ticket, deadlineMs, signal) ?? null;
-    return behind.then(
-      () => this.#acquire(ticket, deadlineMs, signal),
-      (error: unknown) => this.#refuse(ticket, error),
-    );
+  /**
+   * Like `CallLimiter.acquire`. A write first waits for those before it, so that a hot key does not take all slots, and at
+   * last for room in the window.
+   */
+  admit(ticket: WriteTicket | null, limit: TimeLimit, signal: AbortSignal | undefined): Promise<void> | null {
+    if (ticket === null) return this.limiter.acquire(limit.deadlineMs, signal);
+    const behind = this.sender.order.admit(ticket, limit.deadlineMs, signal);
+    const wait =
+      behind === null
+        ? this.#acquireSlot(ticket, limit, signal)
+        : behind.then(() => this.#acquireSlot(ticket, limit, signal));
+    if (wait === undefined) return null;
+    return wait.catch((error: unknown) => {
+      this.sender.order.leave(ticket, 'unserved');
+      throw error;
+    });
   }
 
-  #acquire(
+  #acquireSlot(
     ticket: WriteTicket,
-    deadlineMs: number,
+    limit: TimeLimit,
     signal: AbortSignal | undefined,
   ): Promise<void> | undefined {
-    return this.limiter.acquire(deadlineMs, signal)?.catch((error: unknown) => this.#refuse(ticket, error));
+    const wait = this.limiter.acquire(limit.deadlineMs, signal);
+    if (wait === null) return this.#enterWindow(ticket, limit, signal);
+    return wait.then(() => this.#enterWindow(ticket, limit, signal));
   }
 
-  #refuse(ticket: WriteTicket, error: unknown): never {
-    this.sender.order.leave(ticket, null);
-    throw error;
+  #enterWindow(
+    ticket: WriteTicket,
+    limit: TimeLimit,
+    signal: AbortSignal | undefined,
+  ): Promise<void> | undefined {
+    return this.#window
+      .acquire(ticket, limit.deadlineMs, limit.timeoutMs, signal)
+      ?.catch((error: unknown) => {
+        this.limiter.release('unserved');
+        throw error;
+      });
   }
 
   /** Begins a call that has its slot, and ends it. */
@@ -168,23 +185,26 @@ export class Caller implements MemberLister {
     call: PreparedCall<Response>,
     first: EndedAttempt | Promise<EndedAttempt | null>,
   ): Promise<Response> {
-    let isAnswered = true;
+    let end: CallEnd = 'answered';
     try {
       return await tryUntilDone(this.sender, call, await first, this.sessions);
     } catch (error) {
-      isAnswered = !(error instanceof QuorateError && error.isOutage);
+      end = endOf(call, error);
       const isFull = error instanceof QuorateError && error.code === 'database-full';
       throw isFull ? await this.#full.explain(error, call.deadlineMs) : error;
     } finally {
-      this.end(call, isAnswered);
+      this.end(call, end);
     }
   }
 
   /** Gives back the id, the ticket and the slot of a call. */
-  end({ writeId, ticket }: Pick<PreparedCall, 'writeId' | 'ticket'>, isAnswered = true): void {
+  end({ writeId, ticket }: Pick<PreparedCall, 'writeId' | 'ticket'>, end: CallEnd = 'answered'): void {
     writeId?.release();
-    if (ticket !== null) this.sender.order.leave(ticket, isAnswered);
-    this.limiter.release(isAnswered);
+    if (ticket !== null) {
+      this.sender.order.leave(ticket, end);
+      this.#window.release(ticket, end);
+    }
+    this.limiter.release(end);
   }
 
   /** Closes all connections. Calls in flight and later calls reject with `client-closed`. */
@@ -196,13 +216,20 @@ export class Caller implements MemberLister {
     repair.close();
     discovery.close();
     order.close();
-    const settled = this.limiter.close();
+    const settled = [this.#window.close(), this.limiter.close()];
     await this.sessions.close();
     this.settings.login.close();
     endpoints.close();
     pauses.endAll();
-    await Promise.all([settled, leader.close()]);
+    await Promise.all([...settled, leader.close()]);
   }
+}
+
+function endOf({ kind }: PreparedCall, error: unknown): CallEnd {
+  if (!(error instanceof QuorateError)) return 'unserved';
+  const { code, isOutage } = error;
+  if (code === (kind === 'read' ? 'deadline-exceeded' : 'unknown-outcome')) return 'timed-out';
+  return isOutage || code === 'cancelled' || code === 'client-closed' ? 'unserved' : 'answered';
 }
 
 function itself<Value>(value: Value): Value {

@@ -71,6 +71,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
 {
   readonly to: 'leader' | 'any' | Route;
   readonly deadlineMs: number;
+  readonly timeoutMs: number;
   readonly retryMinMs: number;
   readonly trace: TracedCall | null;
   readonly signal: AbortSignal | undefined;
@@ -100,6 +101,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
   ) {
     this.to = to;
     this.deadlineMs = deadlineMs;
+    this.timeoutMs = timeoutMs;
     // An attempt that runs out of time has an unknown outcome, which is worse than the known error of the last attempt.
     this.retryMinMs = kind === 'read' ? 0 : 2 * answerMarginMs(timeoutMs);
     this.trace = trace;

@@ -1,7 +1,7 @@
 import { type Clock, defer } from '../clock.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
 import type { Credentials } from '../transport/connection.ts';
-import { Backlog, type QueueErrors } from '../waiting/backlog.ts';
+import { Backlog, type CallEnd, type QueueErrors } from '../waiting/backlog.ts';
 import type { Settle, Wait } from '../waiting/wait.ts';
 import type { WriteId } from './client-session.ts';
 import { type Departure, isBefore, mayFollowChecked, mayFollowInLane, predecessorsOf } from './following.ts';
@@ -87,11 +87,10 @@ export class WriteOrder implements QueueErrors {
     }
   }
 
-  /** Ends a write. `isAnswered`: the cluster has answered it, also if it was with a refusal. */
-  leave(ticket: WriteTicket, isAnswered: boolean | null): void {
+  /** Ends a write. */
+  leave(ticket: WriteTicket, end: CallEnd): void {
     this.unsent(ticket);
-    if (isAnswered !== null && ticket.releasedMs > 0)
-      ticket.backlog?.noteEnd(isAnswered, this.#settings.clock.nowMs() - ticket.releasedMs);
+    if (ticket.releasedMs > 0) ticket.backlog?.noteEnd(end, this.#settings.clock.nowMs() - ticket.releasedMs);
     this.unreserve(ticket);
   }
 

@@ -11,6 +11,15 @@ export interface QueueErrors {
   hopeless(ahead: number, perSecond: number): QuorateError;
 }
 
+/**
+ * How a call has ended, as far as that says something about the queues.
+ *
+ * - `answered`: the cluster has answered it, also if that was a refusal.
+ * - `timed-out`: it was sent, and got no answer in time.
+ * - `unserved`: it was not sent, was cancelled, or met an outage.
+ */
+export type CallEnd = 'answered' | 'timed-out' | 'unserved';
+
 /** A call is refused only if it would still be late in a queue that moved so much faster. */
 const benefitOfDoubt = 1.25;
 
@@ -30,7 +39,7 @@ export class Backlog {
   #timer: WaitTimer | null = null;
   /** Null until a call is answered while others wait. */
   #throughput: Throughput | null = null;
-  #hasLastFailed = false;
+  #hasLastTimedOut = false;
 
   constructor(clock: Clock, errors: QueueErrors) {
     this.#clock = clock;
@@ -67,12 +76,12 @@ export class Backlog {
   }
 
   /** Notes the end of a call that the others waited for. It took `serviceMs` after its own wait. */
-  noteEnd(isAnswered: boolean, serviceMs: number): void {
-    this.#hasLastFailed = !isAnswered;
-    if (!isAnswered || this.#waits.size === 0) return;
+  noteEnd(end: CallEnd, serviceMs: number): void {
+    if (end !== 'unserved') this.#hasLastTimedOut = end === 'timed-out';
+    if (end !== 'answered' || this.#waits.size === 0) return;
     const nowMs = this.#clock.nowMs();
     if (this.#throughput === null) this.#throughput = new Throughput(nowMs);
-    else if (this.#throughput.count(nowMs, serviceMs)) this.#refuseHopeless(nowMs);
+    else if (this.#throughput.count(nowMs, serviceMs)) this.#refuseHopeless(this.#throughput, nowMs);
   }
 
   refuseAll(toError: () => QuorateError): void {
@@ -84,16 +93,16 @@ export class Backlog {
    * of its time. Without a measurement it is the last fifth of that time, in which no retry begins either.
    */
   #marginMs(waitedMs: number): number {
-    if (this.#hasLastFailed) return waitedMs;
+    if (this.#hasLastTimedOut) return waitedMs;
     const serviceMs = this.#throughput?.serviceMs ?? 0;
     return serviceMs === 0 ? waitedMs / 4 : Math.min(waitedMs, Math.max(2 * serviceMs, waitedMs / 20));
   }
 
-  #refuseHopeless(nowMs: number): void {
-    const { intervalMs } = this;
+  #refuseHopeless({ intervalMs, serviceMs }: Throughput, nowMs: number): void {
     let ahead = 0;
     for (const wait of this.#waits) {
-      if (ahead * intervalMs <= benefitOfDoubt * Math.max(0, wait.deadlineMs - nowMs)) ahead += 1;
+      const latestMs = wait.deadlineMs - Math.min(2 * serviceMs, (wait.deadlineMs - wait.sinceMs) / 2);
+      if (ahead * intervalMs <= benefitOfDoubt * Math.max(0, latestMs - nowMs)) ahead += 1;
       else wait.end(this.#errors.hopeless(ahead, Math.ceil(1_000 / intervalMs)));
     }
   }
