@@ -1,4 +1,4 @@
-import { type OperationBatch, operationsService, type ResultBatch } from '@quorate/protocol';
+import { type Operation, type OperationBatch, operationsService, type ResultBatch } from '@quorate/protocol';
 import { Reservation } from '../calls/reservation.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
 import { txn } from '../kv/kv-methods.ts';
@@ -9,8 +9,15 @@ import { OperationExecutor } from './operation-executor.ts';
 import { ResultQueue } from './result-queue.ts';
 import { RunningWork } from './running-work.ts';
 
-/** The most messages of one stream that are executed at a time. */
-const batchesMax = 64;
+/**
+ * One stream executes 64 large messages at a time, or 2,048 small ones. Further ones are not read, and the member cannot
+ * see how long they have waited. So the limit is above what a client has under way, and overload is refused behind it.
+ */
+const runningMax = 2048;
+const largeWeight = runningMax / 64;
+/** A message weighs 1, and 1 more for so many operations or bytes. */
+const operationsPerWeight = 128;
+const bytesPerWeight = 16 * 1024;
 
 const { methods } = operationsService;
 
@@ -35,14 +42,16 @@ async function* executeAll(
   context: StreamContext,
 ): AsyncGenerator<ResultBatch> {
   const results = new ResultQueue(new Reservation(parts.memory, context.connection));
-  const running = new RunningWork(batchesMax);
+  const running = new RunningWork(runningMax);
   const executeRequests = async (): Promise<void> => {
     let responseMaxBytes = 0;
     for await (const { operations, ...message } of requests) {
       checkCount(operations, 'operations');
       // A limit holds for the later messages too.
       responseMaxBytes = message.responseMaxBytes ||= responseMaxBytes;
-      await running.start(() => new OperationExecutor(parts, context, results, message).execute(operations));
+      await running.start(weightOf(operations), () =>
+        new OperationExecutor(parts, context, results, message).execute(operations),
+      );
       operations.length = 0; // The generators of an idle stream still refer to its last message.
       if (!results.hasRoom) await results.room();
     }
@@ -59,4 +68,13 @@ async function* executeAll(
     results.abandon();
     await executing;
   }
+}
+
+function weightOf(operations: readonly Operation[]): number {
+  let bytes = 0;
+  for (const { request } of operations) bytes += request.length;
+  return Math.min(
+    largeWeight,
+    1 + Math.floor(operations.length / operationsPerWeight + bytes / bytesPerWeight),
+  );
 }

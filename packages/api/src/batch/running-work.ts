@@ -1,27 +1,27 @@
 import { Wakeup } from '../calls/wakeup.ts';
 
-/** Work that runs at the same time, up to a limit. */
+/** Work that runs at the same time, up to a limit of its weight. */
 export class RunningWork {
   readonly #max: number;
   readonly #ended = new Wakeup();
-  #count = 0;
+  #weight = 0;
 
   constructor(max: number) {
     this.#max = max;
   }
 
-  /** Starts work that does not reject. Resolves when there is room for more. */
-  async start(work: () => Promise<unknown>): Promise<void> {
-    this.#count += 1;
+  /** Starts work that does not reject, and whose weight is a positive integer. Resolves when there is room for more. */
+  async start(weight: number, work: () => Promise<unknown>): Promise<void> {
+    this.#weight += weight;
     void work().then(() => {
-      this.#count -= 1;
+      this.#weight -= weight;
       this.#ended.wake();
     });
-    while (this.#count >= this.#max) await this.#ended.wait();
+    while (this.#weight >= this.#max) await this.#ended.wait();
   }
 
   /** Resolves when all work has ended. */
   async finish(): Promise<void> {
-    while (this.#count > 0) await this.#ended.wait();
+    while (this.#weight > 0) await this.#ended.wait();
   }
 }
