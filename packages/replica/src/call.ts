@@ -12,7 +12,10 @@ export type Call = {
   /** The deadline on the member's monotonic clock. */
   readonly deadlineMs: MonotonicMs;
   readonly signal?: CancelSignal;
-  /** Requests with the same caller share one caller's part of the read time. Default: a caller of its own. */
+  /**
+   * Requests with the same caller share one caller's part of the read time. Default: a caller of its own, whose request
+   * is not refused for the time that it would wait, because the member's own work must go on in an overload.
+   */
   readonly caller?: object;
   /**
    * The client session and sequence number of the write, so that the write takes effect once, however often it is

@@ -1,4 +1,5 @@
 // `@quorate/replica/internal`: for the other packages of Quorate. It can change in any release.
+export { LoadShedder } from './load-shedder.ts';
 export { CleanupStack } from './cleanup-stack.ts';
 export { LargestPrefixes } from './integrity/largest-prefixes.ts';
 export { defaultVersionPolicy } from './options/version-policy.ts';

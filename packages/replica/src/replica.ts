@@ -4,6 +4,7 @@ import type { DataDirectory } from '@quorate/storage';
 import { sourcesOf } from './sources-of.ts';
 import type { Call } from './call.ts';
 import { Driver } from './driver/driver.ts';
+import { ForwardedWrites } from './driver/forwarded-writes.ts';
 import type { ReadKeys } from './driver/feature.ts';
 import { Health, type HealthReport } from './health/health.ts';
 import { LeaderSilence } from './health/leader-silence.ts';
@@ -164,6 +165,7 @@ export class Replica {
     driver.add(new DateGate(driver, date));
     driver.add(this.sessions);
     driver.add(this.fastWrites);
+    driver.add(new ForwardedWrites(driver));
     driver.add(this.#reports);
     this.#times = new RevisionTimes(driver);
     this.revisionTimes = this.#times;

@@ -287,7 +287,11 @@ async function serveClients(running: RunningMember, ports: Ports, waiting: Waiti
   const { clock, random, logger, metrics, budget } = host;
   const { passwordHash, bcryptCost = defaultBcryptCost } = configuration;
   const bcrypt = new BcryptThreads();
-  const passwords = new PasswordHashes({ bcrypt, bcryptCost: passwordHash === 'bcrypt' ? bcryptCost : null });
+  const passwords = new PasswordHashes({
+    clock,
+    bcrypt,
+    bcryptCost: passwordHash === 'bcrypt' ? bcryptCost : null,
+  });
   parts.defer(async () => bcrypt.close());
   const fronts = new Fronts({
     configuration,

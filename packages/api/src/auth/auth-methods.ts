@@ -188,7 +188,10 @@ async function logIn(
   const { revision } = auth;
   // A user without a password has an empty hash.
   const hash = auth.users.get(name)?.passwordHash || null;
-  if (!(await passwords.verify({ user: name, password, hash, decoyCost: decoyCost(auth, name) }))) {
+  const deadlineMs = context.clientDeadlineMs;
+  if (
+    !(await passwords.verify({ user: name, password, hash, decoyCost: decoyCost(auth, name), deadlineMs }))
+  ) {
     attempts.addFailure(attempt);
     // The client is not told, because it would learn that the user exists.
     if (hash !== null && !isCheckable(hash)) {

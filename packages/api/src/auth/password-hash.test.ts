@@ -62,3 +62,21 @@ test('only whole hashes with a bearable cost are checked', () => {
   const scrypt = `$scrypt$ln=99,r=8,p=1$${'A'.repeat(22)}$${'A'.repeat(43)}`;
   for (const hash of ['', withCost('04').slice(0, -1), scrypt]) assert.equal(isCheckable(hash), false);
 });
+
+test('a check that would end after its deadline is refused', async () => {
+  let nowMs = 0;
+  const hash = `$2a$10$${'.'.repeat(53)}`;
+  const slowHash = async (): Promise<string> => {
+    await new Promise((resolve) => setImmediate(resolve));
+    nowMs += 200;
+    return hash;
+  };
+  const bcrypt = { hash: slowHash, endIdle: async () => undefined };
+  const hashes = new PasswordHashes({ ...cheap, bcrypt, clock: { monotonicMs: () => nowMs } });
+  const check = (user: string, timeoutMs: number): Promise<boolean> =>
+    hashes.verify({ user, password: 'secret', hash, deadlineMs: nowMs + timeoutMs });
+  const checks = Array.from({ length: 50 }, (_, number) => check(`user ${number}`, 60_000));
+  await checks[10];
+  await assert.rejects(check('impatient', 5000), { code: 'too-many-passwords' });
+  assert.equal(await check('patient', 60_000), true);
+});

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import { bcryptCostOf } from '@quorate/kv/internal';
 import { bcryptCostMax } from '@quorate/protocol/internal';
+import type { Clock } from '@quorate/replica';
+import { LoadShedder } from '@quorate/replica/internal';
 import { AuthenticationError } from '../errors/authentication-error.ts';
 import type { Bcrypt } from './bcrypt.ts';
 
@@ -37,6 +39,8 @@ export type Credentials = {
   readonly hash: string | null;
   /** Without a hash, the check takes as long as bcrypt with this cost. Default: as long as scrypt. */
   readonly decoyCost?: number | null;
+  /** When the client gives up, by the clock of the options. Default: never. */
+  readonly deadlineMs?: number;
 };
 
 export type PasswordHashesOptions = {
@@ -46,6 +50,8 @@ export type PasswordHashesOptions = {
   readonly bcrypt?: Bcrypt;
   /** With a cost, new hashes are made by bcrypt. Default: by scrypt. */
   readonly bcryptCost?: number | null;
+  /** Without one, checks are refused only for their number, and not for the time that they would wait. */
+  readonly clock?: Pick<Clock, 'monotonicMs'>;
 };
 
 /** Whether a password can be checked against this text. A snapshot of etcd can have any text as a hash. */
@@ -56,7 +62,7 @@ export function isCheckable(hash: string): boolean {
 /**
  * Hashes passwords with scrypt or bcrypt, outside of the event loop. A hash is a text in the usual form,
  * `$scrypt$ln=15,r=8,p=1$SALT$HASH` or `$2a$10$SALTHASH`. Both are always checked.
- * Rejects with an `AuthenticationError`, `too-many-passwords`, if too many wait.
+ * Rejects with an `AuthenticationError`, `too-many-passwords`, if too many wait, or a check would wait for too long.
  */
 export class PasswordHashes {
   readonly #cost: number;
@@ -64,11 +70,13 @@ export class PasswordHashes {
   readonly #bcrypt: Bcrypt | undefined;
   /** What the password of a user who does not exist is compared with. */
   readonly #nobody: string;
+  readonly #load: LoadShedder | null;
   #running = 0;
   readonly #waiting: (() => void)[] = [];
   readonly #checks = new Map<string, Promise<boolean>>();
 
-  constructor({ cost = defaultCost, bcrypt, bcryptCost = null }: PasswordHashesOptions = {}) {
+  constructor({ cost = defaultCost, bcrypt, bcryptCost = null, clock }: PasswordHashesOptions = {}) {
+    this.#load = clock === undefined ? null : new LoadShedder(clock);
     this.#bcrypt = bcrypt;
     this.#cost = cost;
     this.#bcryptCost = bcryptCost;
@@ -94,6 +102,8 @@ export class PasswordHashes {
     const key = JSON.stringify([credentials.user, credentials.password, credentials.hash]);
     const running = this.#checks.get(key);
     if (running !== undefined) return running;
+    if (this.#load?.refuses(credentials.deadlineMs ?? Infinity) === true)
+      return Promise.reject(tooManyPasswords());
     const check = this.#verify(credentials).finally(() => this.#checks.delete(key));
     this.#checks.set(key, check);
     return check;
@@ -150,22 +160,24 @@ export class PasswordHashes {
 
   /** Waits for its turn, and hands it on. Threads end when no work is left, and the passwords in their memory with them. */
   async #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    if (this.#running < runningMax) {
-      this.#running += 1;
-    } else if (this.#waiting.length < waitingMax) {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve));
-    } else {
-      throw new AuthenticationError('too-many-passwords', 'too many users log in; try again later', 1000);
-    }
+    if (this.#waiting.length >= waitingMax) throw tooManyPasswords();
+    const ticket = this.#load?.enter();
+    if (this.#running < runningMax) this.#running += 1;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     try {
       return await work();
     } finally {
+      if (ticket !== undefined) this.#load?.serve(ticket);
       const next = this.#waiting.shift();
       if (next === undefined) this.#running -= 1;
       else next();
       if (this.#running === 0) await this.#bcrypt?.endIdle();
     }
   }
+}
+
+function tooManyPasswords(): AuthenticationError {
+  return new AuthenticationError('too-many-passwords', 'too many users log in; try again later', 1000);
 }
 
 function derive(password: string, salt: Uint8Array, cost: number): Promise<Buffer> {

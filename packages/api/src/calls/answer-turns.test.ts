@@ -31,3 +31,24 @@ test('a turn makes 4 MiB of answers, and later turns make the others in order', 
     5,
   );
 });
+
+test('an answer that would be made after its deadline is refused', () => {
+  const deferred: (() => void)[] = [];
+  let nowMs = 0;
+  const turns = new AnswerTurns(
+    Object.assign(new ManualClock(), {
+      defer: (work: () => void) => deferred.push(work),
+      monotonicMs: () => nowMs,
+    }),
+  );
+  const ask = (timeoutMs: number): unknown =>
+    turns.run(
+      () => (nowMs += 10),
+      () => 1024 * 1024,
+      nowMs + timeoutMs,
+    );
+  for (let count = 0; count < 300; count += 1) void ask(5000);
+  while (nowMs < 1000) deferred.shift()?.();
+  assert.throws(() => ask(1000), { message: 'etcdserver: too many requests', outcome: 'none' });
+  assert(ask(5000) instanceof Promise);
+});

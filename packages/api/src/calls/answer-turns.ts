@@ -1,4 +1,6 @@
 import type { Clock } from '@quorate/replica';
+import { LoadShedder } from '@quorate/replica/internal';
+import { replicaFailure } from '../errors/error-table.ts';
 
 /** After answers with so many bytes, the next ones wait for another turn of the event loop. */
 const turnMaxBytes = 4 * 1024 * 1024;
@@ -11,18 +13,32 @@ const turnMaxBytes = 4 * 1024 * 1024;
 export class AnswerTurns {
   readonly #clock: Clock;
   readonly #waiting: (() => void)[] = [];
+  readonly #load: LoadShedder;
   #bytes = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
+    this.#load = new LoadShedder(clock);
   }
 
-  /** Calls `make` at once if this turn has room, and otherwise after those that wait already. */
-  run<Answer>(make: () => Answer, bytesOf: (answer: Answer) => number): Answer | Promise<Answer> {
+  /**
+   * Calls `make` at once if this turn has room, and otherwise after those that wait already. Throws `overloaded` if these take
+   * too long for the deadline.
+   */
+  run<Answer>(
+    make: () => Answer,
+    bytesOf: (answer: Answer) => number,
+    deadlineMs = Infinity,
+  ): Answer | Promise<Answer> {
     if (this.#bytes < turnMaxBytes) return this.#make(make, bytesOf);
+    if (this.#load.refuses(deadlineMs)) throw replicaFailure('overloaded');
+    const ticket = this.#load.enter();
     return new Promise((resolve) => {
       const makeNow = async (): Promise<Answer> => this.#make(make, bytesOf);
-      this.#waiting.push(() => resolve(makeNow()));
+      this.#waiting.push(() => {
+        resolve(makeNow());
+        this.#load.serve(ticket);
+      });
     });
   }
 

@@ -20,7 +20,7 @@ export async function readRange(
   const response = await catchUpBeforeRefusal(member, call, () =>
     // A single key is read at once, unless this turn has made large answers. A range takes turns with other reads.
     request.rangeEnd.length === 0
-      ? answers.run(() => member.store.range(request, call.author), valueBytes)
+      ? answers.run(() => member.store.range(request, call.author), valueBytes, call.deadlineMs)
       : readInTurns(member, request, call),
   );
   return completeHeader(member, response);

@@ -6,6 +6,7 @@ import { Applier } from './applier.ts';
 import { PendingReads } from './pending-reads.ts';
 import { PendingWrites } from './pending-writes.ts';
 import { defaultLimits } from '../testing/replica-cluster.ts';
+import { ManualClock } from '../testing/manual-clock.ts';
 
 const configuration = { voters: [], outgoingVoters: [], learners: [], learnersNext: [], addresses: [] };
 
@@ -15,7 +16,7 @@ function applierWith(clock = { monotonicMs: () => 0 }): {
   store: Store;
 } {
   const store = Store.open(new MemoryEngine());
-  const writes = new PendingWrites({ maxCount: 10, maxBytes: 1000 });
+  const writes = new PendingWrites({ maxCount: 10, maxBytes: 1000 }, new ManualClock());
   const reads = new PendingReads({ maxCount: 10, retryMs: 100 });
   const options = { memberId: toMemberId(1n), store, limits: defaultLimits, clock };
   return { applier: new Applier(options, writes, reads), writes, store };

@@ -40,7 +40,7 @@ export class ClientRequests {
     // and must not answer a new request.
     this.#nextSequence = options.random.integer(2 ** 31) * 2 ** 21 + 1;
     const { pendingProposalsMax: maxCount, pendingProposalsMaxBytes: maxBytes } = options.limits;
-    this.writes = new PendingWrites({ maxCount, maxBytes });
+    this.writes = new PendingWrites({ maxCount, maxBytes }, options.clock);
     const retryMs = options.raft.electionTimeoutTicks * options.tickMs * 0.5;
     this.reads = new PendingReads({ maxCount: options.limits.pendingReadsMax, retryMs });
   }

@@ -26,6 +26,7 @@ import { memberName } from './member-name.ts';
 import { MessageCheck } from './message-check.ts';
 import type { ReadOwner } from './pending-reads.ts';
 import type { HeldWriteQueue, WriteRepeats } from './pending-writes.ts';
+import type { WriteAdmission } from './write-admission.ts';
 import { Persister } from './persister.ts';
 import { CorruptionGate } from './corruption-gate.ts';
 
@@ -56,6 +57,7 @@ export class Driver {
   readonly applier: Applier;
   /** The writes that a feature holds. */
   readonly writes: HeldWriteQueue;
+  readonly admission: WriteAdmission;
   /** For reads that may be long. */
   readonly readTurns: ReadTurns;
   readonly corruptionGate: CorruptionGate;
@@ -112,6 +114,7 @@ export class Driver {
     this.corruptionGate = new CorruptionGate(memberId, store);
     this.#requests = new ClientRequests(options);
     this.writes = this.#requests.writes;
+    this.admission = this.#requests.writes.admission;
     this.applier = new Applier(options, this.#requests.writes, this.#requests.reads);
     this.persister = new Persister(log, clock, {
       durable: (batch, messages) => this.#persisted(batch, messages),
@@ -257,6 +260,11 @@ export class Driver {
   checkCall(call: Call): void {
     if (this.isStopped) throw new ReplicaError('stopped', 'the member is stopping');
     if (call.signal?.aborted === true) throw new ReplicaError('cancelled', 'the caller gave up');
+  }
+
+  /** Sends a message in the place of the core. Call it only within a turn. */
+  send(message: Message): void {
+    this.#outbox.push(message);
   }
 
   /** A unique number for a proposal. */

@@ -4,12 +4,13 @@ import { type CommandResponse, StoreError } from '@quorate/kv';
 import { toTerm } from '@quorate/raft';
 import { PendingWrites } from './pending-writes.ts';
 import { ReplicaError } from '../replica-error.ts';
+import { ManualClock } from '../testing/manual-clock.ts';
 
 const response = { $case: 'compaction' } as unknown as CommandResponse;
 const data = new Uint8Array(10);
 
 function pendingWrites(): PendingWrites {
-  return new PendingWrites({ maxCount: 3, maxBytes: 100 });
+  return new PendingWrites({ maxCount: 3, maxBytes: 100 }, new ManualClock());
 }
 
 async function codeOf(answer: Promise<unknown>): Promise<string> {
@@ -122,7 +123,7 @@ test('a write that a snapshot may contain has an unknown outcome, and others kee
 });
 
 test('after a snapshot, a write of a session is proposed again, and stays uncertain until it is answered', async () => {
-  const writes = new PendingWrites({ maxCount: 10, maxBytes: 100 });
+  const writes = new PendingWrites({ maxCount: 10, maxBytes: 100 }, new ManualClock());
   const session = { session: 1n, sequence: 1, firstIncomplete: 1, nonce: 1 };
   const answered = writes.add(1, data, { deadlineMs: 100, session });
   const late = writes.add(2, data, { deadlineMs: 100, session: { ...session, sequence: 2 } });
@@ -152,4 +153,41 @@ test('after a snapshot, a refusal is certain only if the session still knows its
     writes.settle(1, { ok: false, error: new StoreError(refusal) });
     await assert.rejects(answer, { code });
   }
+});
+
+test('in an overload, a write is refused with those right behind it, and abandoned ones still count', async () => {
+  const clock = new ManualClock();
+  const writes = new PendingWrites({ maxCount: 1000, maxBytes: 100_000 }, clock);
+  const [client, other] = [{}, {}];
+  const gone = new AbortController();
+  let sequence = 0;
+  const isTaken = (timeoutMs: number, caller?: object): boolean => {
+    const call = {
+      deadlineMs: clock.monotonicMs() + timeoutMs,
+      signal: gone.signal,
+      ...(caller && { caller }),
+    };
+    try {
+      void codeOf(writes.add((sequence += 1), data, call));
+      return true;
+    } catch (error) {
+      assert(error instanceof ReplicaError && error.code === 'overloaded');
+      return false;
+    }
+  };
+  for (let count = 0; count < 100; count += 1) assert(isTaken(5000, client));
+  writes.takeBatch(toTerm(1));
+  for (let applied = 1; applied <= 20; applied += 1) {
+    await clock.advance(100);
+    writes.settle(applied, { ok: true, response });
+  }
+  assert.deepEqual([isTaken(5000, client), isTaken(60_000, client)], [false, false]);
+  assert.deepEqual([isTaken(60_000, other), isTaken(5000)], [true, true], 'a patient client, and the member');
+  await clock.settle();
+  assert(isTaken(60_000, client), 'in the next turn');
+  gone.abort();
+  assert.deepEqual([writes.size, isTaken(5000, client)], [0, false]);
+  await clock.advance(11_000);
+  writes.expire(clock.monotonicMs());
+  assert(isTaken(5000, client), 'when the abandoned ones are taken for lost');
 });

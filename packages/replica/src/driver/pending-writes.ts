@@ -3,6 +3,8 @@ import type { MonotonicMs, Proposal, RefusalReason, Term } from '@quorate/raft';
 import { ReplicaError, type ReplicaErrorCode } from '../replica-error.ts';
 import type { Call, CancelSignal } from '../call.ts';
 import { type CallStages, stagesOf } from '../timing/call-stages.ts';
+import type { QueueTicket } from '../load-shedder.ts';
+import { type AdmissionClock, WriteAdmission } from './write-admission.ts';
 
 type PendingWrite = {
   readonly sequence: number;
@@ -22,6 +24,7 @@ type PendingWrite = {
   mayBeApplied: boolean;
   /** The size of the write and of its expected response. */
   readonly heldBytes: number;
+  readonly ticket: QueueTicket;
 };
 
 /**
@@ -58,6 +61,7 @@ const compactionMaxBytes = 128;
  * Before all that, a write may be *held* until there is space for it.
  */
 export class PendingWrites {
+  readonly admission: WriteAdmission;
   readonly #maxCount: number;
   readonly #maxBytes: number;
   readonly #pending = new Map<number, PendingWrite>();
@@ -70,7 +74,8 @@ export class PendingWrites {
   #failures = 0;
   #earliestDeadlineMs: MonotonicMs = Number.POSITIVE_INFINITY;
 
-  constructor(limits: { readonly maxCount: number; readonly maxBytes: number }) {
+  constructor(limits: { readonly maxCount: number; readonly maxBytes: number }, clock: AdmissionClock) {
+    this.admission = new WriteAdmission(clock, limits.maxCount);
     this.#maxCount = limits.maxCount;
     this.#maxBytes = limits.maxBytes;
   }
@@ -131,7 +136,10 @@ export class PendingWrites {
     this.#releasedBytes += write.data.length;
   }
 
-  /** Adds a write. Throws `overloaded` beyond the limits. The promise settles exactly once. */
+  /**
+   * Adds a write. Throws `overloaded` beyond the limits, and if a client's write would wait for too long. The promise
+   * settles exactly once.
+   */
   add(
     sequence: number,
     data: Uint8Array,
@@ -142,6 +150,9 @@ export class PendingWrites {
     const heldBytes = data.length + answerBytes;
     if (this.#pending.size >= this.#maxCount || this.#bytes + heldBytes > this.#maxBytes) {
       throw new ReplicaError('overloaded', `${this.#pending.size} writes are waiting already`);
+    }
+    if (this.admission.refuses(call)) {
+      throw new ReplicaError('overloaded', 'the writes before this one take too long');
     }
     const { promise, resolve, reject } = Promise.withResolvers<CommandResponse>();
     const { signal } = call;
@@ -162,6 +173,7 @@ export class PendingWrites {
       stages: stagesOf(call),
       mayBeApplied: false,
       heldBytes,
+      ticket: this.admission.shedder.enter(),
     };
     write.stages?.enter('queue');
     this.#pending.set(sequence, write);
@@ -204,10 +216,10 @@ export class PendingWrites {
   /** Called when the core has refused a proposal, which is in no log then. */
   refuse(sequence: number, reason: RefusalReason): void {
     const write = this.#pending.get(sequence);
-    if (write === undefined || write.proposedTerm === null) {
-      return;
-    }
+    if (write === undefined) return this.admission.dropped(sequence);
+    if (write.proposedTerm === null) return;
     if (reason === 'uncommitted-limit') {
+      write.proposedTerm = null;
       this.#fail(
         write,
         new ReplicaError('overloaded', 'the cluster commits more slowly than its clients write'),
@@ -220,6 +232,7 @@ export class PendingWrites {
   /** Called when the state machine has applied a command of this member at `index`, or to refuse a held write. */
   settle(sequence: number, outcome: ApplyResult['outcome'], index?: number): void {
     const write = this.#pending.get(sequence);
+    this.admission.applied(sequence, write?.ticket);
     if (write === undefined) {
       return; // Its caller has an answer already.
     }
@@ -239,6 +252,7 @@ export class PendingWrites {
    * will be.
    */
   termApplied(term: Term): void {
+    this.admission.forgetAbandoned();
     for (const write of this.#pending.values()) {
       if (write.proposedTerm !== null && write.proposedTerm < term) {
         this.#backToWaiting(write);
@@ -258,10 +272,12 @@ export class PendingWrites {
       if (write.isInSession) this.#backToWaiting(write);
       else this.#fail(write, snapshotMayHold());
     }
+    this.admission.forgetAbandoned();
   }
 
   /** Fails writes whose deadline has passed. */
   expire(nowMs: MonotonicMs): void {
+    this.admission.tick(nowMs);
     if (nowMs < this.#earliestDeadlineMs) {
       return;
     }
@@ -286,11 +302,11 @@ export class PendingWrites {
 
   /** Handles a write that can be proposed again. */
   #backToWaiting(write: PendingWrite): void {
+    write.proposedTerm = null;
     if (write.repeats === 'never') {
       this.#fail(write, new ReplicaError('not-leader', 'no leader took the write at once'));
       return;
     }
-    write.proposedTerm = null;
     this.#waiting.add(write);
   }
 
@@ -303,6 +319,8 @@ export class PendingWrites {
 
   #fail(write: PendingWrite, error: ReplicaError): void {
     this.#failures += 1;
+    if (write.proposedTerm === null) this.admission.dropped(write.sequence, write.ticket);
+    else this.admission.abandoned(write.sequence, write.ticket);
     this.#remove(write);
     write.reject(write.mayBeApplied ? new ReplicaError('unknown-outcome', error.message) : error);
   }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { SlicedRead } from '@quorate/kv';
 import { ReadTurns } from './read-turns.ts';
+import type { ReplicaError } from '../replica-error.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 
 /** Reads that write down when they have their turns. */
@@ -122,3 +123,40 @@ describe('a read that waits for the disk', () => {
     assert.equal(await result, 'stopped');
   });
 });
+
+for (const [kind, steps] of [
+  ['long', 5],
+  ['short', 1],
+] as const) {
+  test(`${kind} reads at three times the capacity keep their rate, and the others are refused`, async () => {
+    let nowMs = 0;
+    const clock = Object.assign(new ManualClock(), { monotonicMs: () => nowMs });
+    const turns = new ReadTurns(clock);
+    const [greedy, modest] = [{}, {}];
+    const ends: string[] = [];
+    let askedMs = 0;
+    const ask = (caller: object): Promise<string> =>
+      turns.run(read(), { deadlineMs: nowMs + 1000, caller }).catch((error: ReplicaError) => error.code);
+    // A read takes 10 ms. The first step of a long one costs nothing.
+    function* read(): SlicedRead<string> {
+      for (let step = 1; step < steps; step += 1) {
+        yield;
+        nowMs += 10 / (steps - 1);
+      }
+      if (steps === 1) nowMs += 10;
+      return 'done';
+    }
+    const asked: Promise<unknown>[] = [];
+    const count = (end: string): unknown => nowMs >= 3000 && nowMs < 5000 && ends.push(end);
+    while (nowMs < 5000) {
+      const untilMs = nowMs;
+      for (; askedMs <= untilMs; askedMs += 10 / 3) asked.push(ask(greedy).then(count));
+      await new Promise((resolve) => setImmediate(resolve));
+      if (nowMs === untilMs) nowMs += 1;
+    }
+    assert.equal(await ask(modest), 'done');
+    await Promise.all(asked);
+    assert.deepEqual(new Set(ends), new Set(['done', 'overloaded']));
+    assert(ends.filter((end) => end === 'done').length > 180);
+  });
+}

@@ -1,5 +1,6 @@
 import type { DiskWait, SlicedRead } from '@quorate/kv';
 import type { Call } from '../call.ts';
+import { LoadShedder, type QueueTicket } from '../load-shedder.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { stagesOf } from '../timing/call-stages.ts';
@@ -28,6 +29,8 @@ export class ReadTurns {
   readonly #waitingMax: number;
   readonly #arrived = new Rotation<Wake>();
   readonly #long = new Rotation<Wake>();
+  readonly #arrivedLoad: LoadShedder;
+  readonly #longLoad: LoadShedder;
   readonly #atDisk = new Set<Wake>();
   #arrivalsMs = 0;
   #isTurnDue = false;
@@ -36,6 +39,8 @@ export class ReadTurns {
   constructor(clock: Clock, waitingMax = defaultWaitingMax) {
     this.#clock = clock;
     this.#waitingMax = waitingMax;
+    this.#arrivedLoad = new LoadShedder(clock);
+    this.#longLoad = new LoadShedder(clock);
   }
 
   /**
@@ -46,13 +51,20 @@ export class ReadTurns {
   async run<Result>(read: SlicedRead<Result>, call: Call, wait?: DiskWait): Promise<Result> {
     const caller = call.caller ?? read;
     stagesOf(call)?.enter('apply');
+    let load = this.#arrivedLoad;
+    let ticket: QueueTicket | null = null;
     try {
       if (this.#isStopped || this.#arrived.size > 0 || this.#arrivalsMs >= arrivalsMaxMs) {
+        ticket = enter(load, call, this.#arrived.aheadOf(caller));
         await this.#turn((wake) => this.#arrived.add(caller, wake));
         this.#check(call);
+        load.serve(ticket);
+        ticket = null;
       }
       let step = this.#begin(read);
       if (step.done === true) return step.value;
+      load = this.#longLoad;
+      ticket = enter(load, call, this.#long.aheadOf(caller));
       await this.#turn((wake) => this.#long.add(caller, wake));
       for (;;) {
         if (wait !== undefined && wait.until !== null) {
@@ -62,10 +74,14 @@ export class ReadTurns {
         }
         this.#check(call);
         step = read.next();
-        if (step.done === true) return step.value;
+        if (step.done === true) break;
         await this.#turn((wake) => this.#long.addAgain(caller, wake));
       }
+      load.serve(ticket);
+      ticket = null;
+      return step.value;
     } finally {
+      if (ticket !== null) load.drop(ticket);
       read.return(undefined as never); // No effect if the read has ended.
     }
   }
@@ -130,4 +146,12 @@ export class ReadTurns {
       throw new ReplicaError('timed-out', 'the read was not finished before its deadline');
     }
   }
+}
+
+/** Throws `overloaded` if a client's read would wait for too long. */
+function enter(load: LoadShedder, { caller, deadlineMs }: Call, ahead: number): QueueTicket {
+  if (caller !== undefined && load.refuses(deadlineMs, ahead)) {
+    throw new ReplicaError('overloaded', 'the reads before this one take too long');
+  }
+  return load.enter();
 }

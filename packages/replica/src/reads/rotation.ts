@@ -14,6 +14,11 @@ export class Rotation<Item> {
     return this.#size;
   }
 
+  /** How many items at most are taken before one that this owner adds now. */
+  aheadOf(owner: object): number {
+    return Math.min(this.#size, ((this.#items.get(owner)?.length ?? 0) + 1) * this.#items.size);
+  }
+
   add(owner: object, item: Item): void {
     const items = this.#items.get(owner);
     if (items === undefined) this.#items.set(owner, [item]);

@@ -1,0 +1,54 @@
+import type { Input, LogIndex, Message, Output } from '@quorate/raft';
+import type { QueueTicket } from '../load-shedder.ts';
+import type { Driver } from './driver.ts';
+import type { AppliedBatch, Feature } from './feature.ts';
+
+/** A forwarded write carries no deadline. A member gives a call this long at most, and two election timeouts. */
+const timeoutMaxMs = 5000;
+
+/**
+ * Counts the writes that followers forward in the leader's queue of writes, and refuses them in an overload. A follower
+ * sees only its own part of that queue, so it would fill the log with writes for which nobody waits any more.
+ */
+export class ForwardedWrites implements Feature {
+  readonly #driver: Driver;
+  /** The forwarded entries of this term that are not applied, in the order of the log. */
+  readonly #tickets = new Map<LogIndex, QueueTicket>();
+
+  constructor(driver: Driver) {
+    this.#driver = driver;
+  }
+
+  drops(message: Message): boolean {
+    if (message.type !== 'forwarded-proposals') return false;
+    const { core, clock, admission, electionTimeoutMs, memberId } = this.#driver;
+    const { from, term, proposals } = message;
+    if (core.role !== 'leader' || term !== core.term) return false;
+    const deadlineMs = clock.monotonicMs() + timeoutMaxMs + 2 * electionTimeoutMs;
+    if (!admission.refuses({ deadlineMs, caller: this })) return false;
+    const ids = proposals.map(({ id }) => id);
+    const reason = 'uncommitted-limit';
+    this.#driver.send({ type: 'proposals-refused', from: memberId, to: from, term, ids, reason });
+    return true;
+  }
+
+  stepped(input: Input, { persist }: Output): void {
+    const { core, admission } = this.#driver;
+    if (core.role !== 'leader') {
+      if (this.#tickets.size === 0) return;
+      for (const ticket of this.#tickets.values()) admission.shedder.drop(ticket);
+      this.#tickets.clear();
+    } else if (input.type === 'message' && input.message.type === 'forwarded-proposals') {
+      for (const { index } of persist?.entries ?? []) this.#tickets.set(index, admission.shedder.enter());
+    }
+  }
+
+  applied({ last }: AppliedBatch): void {
+    if (this.#tickets.size === 0) return;
+    for (const [index, ticket] of this.#tickets) {
+      if (index > last.index) return;
+      this.#tickets.delete(index);
+      this.#driver.admission.shedder.serve(ticket);
+    }
+  }
+}

@@ -1,0 +1,107 @@
+import type { Clock } from './ports.ts';
+
+/** The state of a queue when a request entered it. */
+export type QueueTicket = { readonly workedMs: number; readonly served: number };
+
+/** A pause in the service counts for this long at most, or for as long as requests wait anyway. The rest is a stall. */
+const pauseMaxMs = 250;
+/** A shorter wait, or one in which fewer requests were served, shows the latency of the service and not its rate. */
+const sampleMinMs = 100;
+const sampleMinServed = 8;
+/** An overload is over when nothing was refused for so long. Clients that go from member to member return sooner. */
+const calmMs = 10_000;
+
+/**
+ * Decides whether a request enters a queue. A queue that takes more than it serves, and serves the oldest first, soon
+ * works only for requests whose deadline passes meanwhile. This one keeps its rate, and refuses the rest at once.
+ *
+ * The expected wait is the number of requests ahead, times the time for each while the last one waited. Stalls do not
+ * count, so an election refuses nothing. The queue is in one of two states:
+ *
+ * - *Normal*: it refuses a request only if that would miss its deadline, and others have already waited for a quarter of
+ *   its time. So a burst is served if it can be. A refusal begins an overload.
+ * - *Overloaded*: it keeps the wait at a third of the time that was too short. That leaves room for errors of the estimate,
+ *   and for retries and calls of several steps. A request with more than twice that time is treated as normal.
+ */
+export class LoadShedder {
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  #size = 0;
+  #served = 0;
+  /** The time that the service has worked, without idle times and stalls, as of `#progressMs`. */
+  #workedMs = 0;
+  #progressMs = 0;
+  /** The working time that the last request has waited, and how many were served in it. */
+  #sampleMs = 0;
+  #sampleServed = 0;
+  /** The last request that found the queue empty, and the wait of such a request. No refusal makes a wait shorter. */
+  #first: QueueTicket | null = null;
+  #latencyMs = 0;
+  /** The longest time of a request that was too short for its wait, in this overload. */
+  #tooShortMs = 0;
+  #refusedMs = -Infinity;
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+    this.#clock = clock;
+  }
+
+  /** The number of requests that have entered and not left. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Whether a request must be refused. `ahead` is the number of requests that would be served before it. */
+  refuses(deadlineMs: number, ahead = this.#size): boolean {
+    if (this.#sampleMs < sampleMinMs || this.#sampleServed === 0 || ahead === 0) return false;
+    const nowMs = this.#clock.monotonicMs();
+    const leftMs = deadlineMs - nowMs;
+    const waitMs = (ahead * this.#sampleMs) / this.#sampleServed;
+    if (nowMs - this.#refusedMs > calmMs) this.#tooShortMs = 0;
+    if (this.#tooShortMs > 0 && leftMs <= 2 * this.#tooShortMs) {
+      const waitMaxMs = Math.max(this.#tooShortMs / 3, 2 * this.#latencyMs);
+      if (waitMs <= Math.min(waitMaxMs, leftMs * 0.75)) return false;
+    } else {
+      const isKnown = this.#sampleServed >= sampleMinServed && this.#sampleMs >= leftMs / 4;
+      if (waitMs <= leftMs || !isKnown) return false;
+    }
+    if (waitMs > leftMs) this.#tooShortMs = Math.max(this.#tooShortMs, leftMs);
+    this.#refusedMs = nowMs;
+    return true;
+  }
+
+  /** `serve` or `drop` must follow. */
+  enter(): QueueTicket {
+    const ticket = { workedMs: this.#workedMs, served: this.#served };
+    if (this.#size === 0) {
+      const nowMs = this.#clock.monotonicMs();
+      const isOutdated = nowMs - this.#progressMs > this.#sampleMs && nowMs - this.#refusedMs > calmMs;
+      if (isOutdated) this.#sampleMs = 0;
+      this.#progressMs = nowMs;
+      this.#first = ticket;
+    }
+    this.#size += 1;
+    return ticket;
+  }
+
+  /** Called when the work for a request is done. */
+  serve(ticket: QueueTicket): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#workedMs += Math.min(nowMs - this.#progressMs, Math.max(pauseMaxMs, this.#sampleMs));
+    this.#progressMs = nowMs;
+    this.#served += 1;
+    this.#size -= 1;
+    this.#sample(ticket);
+    if (ticket === this.#first) this.#latencyMs = this.#sampleMs;
+  }
+
+  /** Called when a request leaves without its result. */
+  drop(ticket: QueueTicket): void {
+    this.#size -= 1;
+    // If all requests miss their deadlines, only they can show it.
+    if (this.#workedMs - ticket.workedMs >= this.#sampleMs) this.#sample(ticket);
+  }
+
+  #sample({ workedMs, served }: QueueTicket): void {
+    this.#sampleMs = this.#workedMs - workedMs;
+    this.#sampleServed = this.#served - served;
+  }
+}
