@@ -77,6 +77,8 @@ export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
       downMs: 500,
     }),
   );
+  // A new leader does not know its rate yet, so it takes all that several clients have queued: three timeouts of work.
+  const excusedMs = target === 'cluster' ? 3 * timeoutMs : failoverMs;
   const writesPerFlush = target === 'key' && isVersion4 ? 1 : entriesPerFlush;
   return {
     ...quiet,
@@ -93,7 +95,7 @@ export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
       timeoutMs,
       ...(target === 'key' ? { clients: 1, keys: 1 } : { clients: 3, keys: 40 }),
       capacityPerSecond: (writesPerFlush * 1000) / flushMs,
-      failovers: failovers.map(({ atMs }) => ({ atMs, forMs: failoverMs })),
+      failovers: failovers.map(({ atMs }) => ({ atMs, forMs: excusedMs })),
     },
   };
 }

@@ -8,7 +8,7 @@ const minute = {
   periods: 12,
   failovers: [
     { kind: 'crash', period: 4 },
-    { kind: 'power-loss', period: 8 },
+    { kind: 'power-loss', period: 10 },
   ],
 } as const;
 
