@@ -49,6 +49,12 @@ export class LoadShedder {
     return this.#size;
   }
 
+  /** The time of the requests that this overload is about. Null if there is no overload. */
+  get tooShortMs(): number | null {
+    const isOverloaded = this.#tooShortMs > 0 && this.#clock.monotonicMs() - this.#refusedMs <= calmMs;
+    return isOverloaded ? this.#tooShortMs : null;
+  }
+
   /** Whether a request must be refused. `ahead` is the number of requests that would be served before it. */
   refuses(deadlineMs: number, ahead = this.#size): boolean {
     if (this.#sampleMs < sampleMinMs || this.#sampleServed === 0 || ahead === 0) return false;

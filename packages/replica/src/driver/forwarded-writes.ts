@@ -24,8 +24,10 @@ export class ForwardedWrites implements Feature {
     const { core, clock, admission, electionTimeoutMs, memberId } = this.#driver;
     const { from, term, proposals } = message;
     if (core.role !== 'leader' || term !== core.term) return false;
-    const deadlineMs = clock.monotonicMs() + timeoutMaxMs + 2 * electionTimeoutMs;
-    if (!admission.refuses({ deadlineMs, caller: this })) return false;
+    // In an overload, they are taken to have as much time as the writes that were refused.
+    const timeMs = admission.shedder.tooShortMs ?? timeoutMaxMs + 2 * electionTimeoutMs;
+    if (!admission.refuses({ deadlineMs: clock.monotonicMs() + timeMs, caller: this }, proposals.length))
+      return false;
     const ids = proposals.map(({ id }) => id);
     const reason = 'uncommitted-limit';
     this.#driver.send({ type: 'proposals-refused', from: memberId, to: from, term, ids, reason });

@@ -25,14 +25,14 @@ export class WriteAdmission {
   }
 
   /**
-   * Whether a write must be refused. Otherwise it takes a ticket of `shedder`. Clients rely on the order of writes that they
+   * Whether `count` writes must be refused. Otherwise each takes a ticket of `shedder`. Clients rely on the order of writes that they
    * send together, so those right behind a refused one are refused, too.
    */
-  refuses({ caller, deadlineMs }: Call): boolean {
+  refuses({ caller, deadlineMs }: Call, count = 1): boolean {
     const refused = this.#refused;
     if (caller === undefined) return false;
     if (refused.size > 0 && refused.has(caller)) return true;
-    if (!this.shedder.refuses(deadlineMs)) return false;
+    if (!this.shedder.refuses(deadlineMs, this.shedder.size + count - 1)) return false;
     if (refused.size === 0) this.#clock.defer(() => refused.clear());
     refused.add(caller);
     return true;
