@@ -136,10 +136,12 @@ export class LogReplay {
     this.unrecorded.push({ operation: toOperation({ kind: 'command', body }), result });
   }
 
-  /** Only the first answer counts, unless the user had no permission then and has tried again. */
+  /** Only the first answer counts, unless the write was tried again after it lacked a permission or its predecessor. */
   #noteSessionAnswer(writeId: string, answer: Answer): void {
     const first = this.#sessionAnswers.get(writeId);
-    if (first === undefined || (first.kind === 'refused' && isAccessRefusal(first.code))) {
+    const mayRepeat =
+      first?.kind === 'refused' && (first.code === 'out-of-order' || isAccessRefusal(first.code));
+    if (first === undefined || mayRepeat) {
       this.#sessionAnswers.set(writeId, answer);
     }
   }
