@@ -24,7 +24,7 @@ test('the fixed seeds draw everything between them', () => {
     ['vanilla', 'pipelined', 'nilext', 'read-index', 'lease', 'memory', 'durable-memory', 'sqlite', 'lmdb'],
     ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 2', 'version 3'],
     [...scheduledFaultKinds, ...illnessKinds, 'mode', 'raise'],
-    ['hidden members', 'followed members'],
+    ['hidden members', 'followed members', 'overload'],
     [
       ...slipKinds,
       'restore-each',
@@ -64,6 +64,7 @@ function traitsOf(plan: RunPlan): ReadonlySet<string> {
   const parts = {
     ...Object.fromEntries(features.map(({ name }) => [name, plan[name]])),
     progress: plan.progress,
+    overload: plan.overload,
     retention: plan.retention,
     'hidden members': plan.balancer?.hidesMembers,
     'followed members': plan.balancer?.followsMembers,

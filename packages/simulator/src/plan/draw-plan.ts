@@ -32,6 +32,7 @@ import type {
 import { drawWrongDates } from './draw-backup.ts';
 import { drawBalancer } from './balancer-plan.ts';
 import { drawFeatures, type FeatureChoices, withFeatures } from './draw-features.ts';
+import { drawOverload, quietChoices, withOverload } from './overload-plan.ts';
 import { drawWorkload } from './workloads.ts';
 
 const electionTimeoutTicks = 10;
@@ -76,6 +77,9 @@ export type PlanChoices = FeatureChoices & {
  * cluster that crashes every second never shows the effects of a slow disk.
  */
 export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
+  // An overload has its own cluster and clients, so any choice rules it out.
+  const overload = Object.keys(choices).length === 0 ? drawOverload(seededRandom(seed, 'plan.load')) : null;
+  if (overload !== null) return withOverload(drawPlan(seed, quietChoices), overload);
   const { faults, allFaults, drop, durationMs } = choices;
   const chosen =
     faults === undefined ? { ...drawFeatures(seededRandom(seed, 'plan.features')), ...choices } : choices;

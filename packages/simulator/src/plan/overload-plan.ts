@@ -1,3 +1,4 @@
+import type { RandomStream } from '@quorate/raft/testing';
 import { defaultTransferLimits } from '@quorate/replica';
 import type { Fault } from './fault.ts';
 import type { RunPlan } from './plan.ts';
@@ -12,6 +13,8 @@ export type OverloadShape = {
   readonly timeoutMs: number;
   /** The length of the overload, in timeouts. */
   readonly periods: number;
+  /** Whether the rate is demanded only once the queues have noticed the overload. Default false. */
+  readonly excusesOnset?: boolean;
   /** How the leader is lost, and at the start of which period. */
   readonly failovers: readonly { readonly kind: 'crash' | 'power-loss'; readonly period: number }[];
 };
@@ -95,7 +98,10 @@ export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
       timeoutMs,
       ...(target === 'key' ? { clients: 1, keys: 1 } : { clients: 3, keys: 40 }),
       capacityPerSecond: (writesPerFlush * 1000) / flushMs,
-      failovers: failovers.map(({ atMs }) => ({ atMs, forMs: excusedMs })),
+      failovers: [
+        ...(shape.excusesOnset === true ? [{ atMs: fromMs, forMs: timeoutMs }] : []),
+        ...failovers.map(({ atMs }) => ({ atMs, forMs: excusedMs })),
+      ],
     },
   };
 }
@@ -110,3 +116,20 @@ export const quietChoices = {
   usersMax: 0,
   workersMax: 0,
 } as const;
+
+/** The share of the seeds that are a short overload. */
+const overloadChance = 0.03;
+
+/** Null for most seeds. The run is too short to make up for its onset, and its failover only tries the order. */
+export function drawOverload(random: RandomStream): OverloadShape | null {
+  if (!random.chance(overloadChance)) return null;
+  return {
+    target: random.pick(['key', 'cluster'] as const),
+    isVersion4: random.chance(0.3),
+    mode: random.pick(['pipelined', 'nilext'] as const),
+    timeoutMs: 5000,
+    periods: 5,
+    excusesOnset: true,
+    failovers: [{ kind: random.pick(['crash', 'power-loss'] as const), period: 4 }],
+  };
+}

@@ -1,16 +1,17 @@
-import { checkCallOrder } from '../checkers/call-order.ts';
+import { checkKeyOrder } from '../checkers/key-order.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { RunPlan } from '../plan/plan.ts';
-import { type Burst, writeBursts } from '../workload/burst-writer.ts';
+import { writeBursts } from '../workload/burst-writer.ts';
+import type { KeyWrite } from '../workload/key-writes.ts';
 import { Programs, type RunParts } from '../workload/programs.ts';
+import type { LogReplay } from './log-replay.ts';
 import type { Workload } from './workload.ts';
 
-/** A program that does not await its writes. It runs in the plans with counters, whose quota has room for its keys. */
+/** A program that does not await its writes. It runs in the plans with counters, whose quota has room for its key. */
 export class OrderWorkload implements Workload {
-  readonly #bursts: Burst[] = [];
+  readonly #writes: KeyWrite[] = [];
   readonly #isDrawn: boolean;
   readonly #programs: Programs;
-  #keys = 0;
 
   constructor(plan: RunPlan, parts: RunParts) {
     this.#isDrawn = (plan.counters ?? 0) > 0;
@@ -20,7 +21,7 @@ export class OrderWorkload implements Workload {
   start(): void {
     if (!this.#isDrawn) return;
     this.#programs.start('burst', {}, async (program) =>
-      writeBursts(program, `counters/burst/${this.#keys++}/`, this.#bursts),
+      writeBursts(program, 'counters/burst/', this.#writes),
     );
   }
 
@@ -28,7 +29,7 @@ export class OrderWorkload implements Workload {
     this.#programs.stop();
   }
 
-  judge(): Violation | null {
-    return this.#bursts.map(checkCallOrder).find((violation) => violation !== null) ?? null;
+  judge({ truth }: LogReplay): Violation | null {
+    return checkKeyOrder(this.#writes, truth.events);
   }
 }
