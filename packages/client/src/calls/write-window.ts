@@ -17,7 +17,8 @@ type Probe = {
 };
 
 /**
- * Limits the writes in flight to what the cluster answers in a quarter of their timeout.
+ * Limits the writes in flight to what the cluster answers in a sixth of their timeout. An attempt has only half of that
+ * timeout if there are several endpoints, and the rest is for errors of the estimate.
  *
  * Writes that were sent wait in queues that the client cannot see: in its socket, on a slow link, or at a server that refuses
  * nothing. If `callsMax` of them take longer than their timeout, each is executed only after it has been given up. So the
@@ -33,6 +34,7 @@ export class WriteWindow {
   #probe: Probe | null = null;
   /** The time of a write that meets no queue. */
   #roundTripMs = Infinity;
+  #measuredMs = 0;
 
   constructor({ callsMax, clock }: { readonly callsMax: number; readonly clock: Clock }) {
     this.#clock = clock;
@@ -48,6 +50,7 @@ export class WriteWindow {
     timeoutMs: number,
     signal: AbortSignal | undefined,
   ): Promise<void> | null {
+    if (this.#slots.active === 0 && this.#slots.limit < this.#callsMax) this.#forgetIfOld(timeoutMs);
     const wait = this.#slots.acquire(deadlineMs, signal);
     if (wait !== null) return wait.then(() => this.#measure(write, timeoutMs));
     this.#measure(write, timeoutMs);
@@ -65,16 +68,20 @@ export class WriteWindow {
       }
       if (probe.write === write) {
         this.#probe = null;
+        this.#measuredMs = nowMs;
         this.#resize(this.#limitAfter(probe, end, nowMs - probe.sinceMs));
       }
     }
     this.#slots.release(end);
-    if (this.#slots.active === 0) this.#resize(this.#callsMax);
   }
 
   /** Refuses the writes that wait. */
   close(): Promise<void> {
     return this.#slots.close();
+  }
+
+  #forgetIfOld(timeoutMs: number): void {
+    if (this.#clock.nowMs() - this.#measuredMs > 2 * timeoutMs) this.#resize(this.#callsMax);
   }
 
   #measure(write: object, timeoutMs: number): void {
@@ -90,7 +97,7 @@ export class WriteWindow {
     // The round trip becomes longer if the leader moves. One stall must not count as that.
     if (end === 'answered')
       this.#roundTripMs = Math.min(tookMs, isAlone ? 2 * this.#roundTripMs + 1 : this.#roundTripMs);
-    const targetMs = Math.max(timeoutMs / 4, end === 'answered' ? 1.5 * this.#roundTripMs : 0);
+    const targetMs = Math.max(timeoutMs / 6, end === 'answered' ? 1.5 * this.#roundTripMs : 0);
     const hasRate = tookMs >= targetMs / 4 && longestGapMs < tookMs / 2;
     if (hasRate) return (answers * targetMs) / tookMs;
     // The cluster may be working only for writes that were given up, so that nothing is answered.
