@@ -14,7 +14,6 @@ import { laneOf } from '../sessions/lanes.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { writtenKeysOf } from '../sessions/written-keys.ts';
 import type { CallEnd } from '../waiting/backlog.ts';
-import { WriteWindow } from './write-window.ts';
 
 /** Writes that wait for the end of the turn, to travel together. */
 export type HeldWrites = { sendIndividually(): void };
@@ -27,14 +26,12 @@ export class Caller implements MemberLister {
   readonly sessions: ClientSessions;
   /** They are sent before any other write, which would overtake them. */
   heldWrites: HeldWrites | null = null;
-  readonly #window: WriteWindow;
   readonly #full: FullDatabase;
 
   constructor(settings: Settings) {
     this.settings = settings;
     this.sender = new Sender(settings, this);
     this.limiter = new CallLimiter(settings.callsMax, settings.queuedCallsMax, settings.clock);
-    this.#window = new WriteWindow(settings);
     this.sessions = new ClientSessions(this.sender);
     this.#full = new FullDatabase(this.sender);
   }
@@ -142,7 +139,7 @@ export class Caller implements MemberLister {
     limit: TimeLimit,
     signal: AbortSignal | undefined,
   ): Promise<void> | undefined {
-    return this.#window
+    return this.sender.window
       .acquire(ticket, limit.deadlineMs, limit.timeoutMs, signal)
       ?.catch((error: unknown) => {
         this.limiter.release('unserved');
@@ -202,7 +199,7 @@ export class Caller implements MemberLister {
     writeId?.release();
     if (ticket !== null) {
       this.sender.order.leave(ticket, end);
-      this.#window.release(ticket, end);
+      this.sender.window.release(ticket, end);
     }
     this.limiter.release(end);
   }
@@ -216,7 +213,7 @@ export class Caller implements MemberLister {
     repair.close();
     discovery.close();
     order.close();
-    const settled = [this.#window.close(), this.limiter.close()];
+    const settled = [this.sender.window.close(), this.limiter.close()];
     await this.sessions.close();
     this.settings.login.close();
     endpoints.close();

@@ -17,6 +17,7 @@ import { RouteRepair } from '../endpoints/route-repair.ts';
 import { type TransportFailure, unsent } from '../transport/transport-failure.ts';
 import { WriteOrder } from '../sessions/write-order.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
+import { WriteWindow } from './write-window.ts';
 import { EndpointTrail } from '../diagnostics/request-events.ts';
 
 /** How an attempt at an endpoint has ended, and the token that it had. */
@@ -38,6 +39,7 @@ export class Sender implements LegSender {
   readonly leader: LeaderTracker;
   readonly pauses: Pauses;
   readonly order: WriteOrder;
+  readonly window: WriteWindow;
   readonly repair: RouteRepair;
   readonly discovery: Discovery;
   readonly health: HealthTracker;
@@ -52,6 +54,7 @@ export class Sender implements LegSender {
     this.leader = new LeaderTracker(this.endpoints, settings);
     this.pauses = new Pauses(settings);
     this.order = new WriteOrder(settings, this.endpoints);
+    this.window = new WriteWindow(settings);
     this.repair = new RouteRepair(settings, this.endpoints, this.pauses);
     this.discovery = new Discovery(settings, this.endpoints, members);
     this.health = new HealthTracker(this.endpoints, this.leader, this.repair, this.discovery);
@@ -162,6 +165,7 @@ export class Sender implements LegSender {
     }
     const failure = this.explain(route, result.failure, call.kind, call.decodeRequest());
     this.health.reportFailure(route, result.failure, failure);
+    if (call.ticket !== null && failure.error.code === 'overloaded') this.window.noteRefusal();
     return { route, token, answer: null, failure };
   }
 

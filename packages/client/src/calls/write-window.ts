@@ -11,9 +11,12 @@ type Probe = {
   readonly sinceMs: number;
   readonly timeoutMs: number;
   readonly isAlone: boolean;
+  /** Whether it took the last slot. Only such a write shows that the window may grow. */
+  readonly hasFilled: boolean;
   answers: number;
   answeredMs: number;
   longestGapMs: number;
+  hasRefusal: boolean;
 };
 
 /**
@@ -25,7 +28,7 @@ type Probe = {
  * excess waits here, where it can be refused without an effect.
  *
  * The limit follows from the rate of answers by Little's law. There is none while writes are quick. A slow round trip does not
- * lower it, and neither does a stall, such as a failover.
+ * lower it, and neither does a stall that writes outlast, such as a failover.
  */
 export class WriteWindow {
   readonly #clock: Clock;
@@ -34,7 +37,8 @@ export class WriteWindow {
   #probe: Probe | null = null;
   /** The time of a write that meets no queue. */
   #roundTripMs = Infinity;
-  #measuredMs = 0;
+  /** When the limit was last set. It is forgotten two timeouts later. */
+  #resizedMs = 0;
 
   constructor({ callsMax, clock }: { readonly callsMax: number; readonly clock: Clock }) {
     this.#clock = clock;
@@ -50,11 +54,21 @@ export class WriteWindow {
     timeoutMs: number,
     signal: AbortSignal | undefined,
   ): Promise<void> | null {
-    if (this.#slots.active === 0 && this.#slots.limit < this.#callsMax) this.#forgetIfOld(timeoutMs);
-    const wait = this.#slots.acquire(deadlineMs, signal);
+    const slots = this.#slots;
+    const mayForget = slots.limit < this.#callsMax && slots.active < slots.limit;
+    if (mayForget && this.#clock.nowMs() - this.#resizedMs > 2 * timeoutMs) this.#resize(this.#callsMax);
+    const wait = slots.acquire(deadlineMs, signal);
     if (wait !== null) return wait.then(() => this.#measure(write, timeoutMs));
     this.#measure(write, timeoutMs);
     return null;
+  }
+
+  /** A member has refused an attempt as too much. The writes that follow it on its keys are refused too, and all come again. */
+  noteRefusal(): void {
+    const probe = this.#probe;
+    if (probe?.hasRefusal !== false) return;
+    probe.hasRefusal = true;
+    this.#resize(Math.min(this.#slots.limit, this.#slots.active) / 2);
   }
 
   release(write: object, end: CallEnd): void {
@@ -66,11 +80,7 @@ export class WriteWindow {
         probe.answers += 1;
         probe.answeredMs = nowMs;
       }
-      if (probe.write === write) {
-        this.#probe = null;
-        this.#measuredMs = nowMs;
-        this.#resize(this.#limitAfter(probe, end, nowMs - probe.sinceMs));
-      }
+      if (probe.write === write) this.#judge(probe, end, nowMs - probe.sinceMs);
     }
     this.#slots.release(end);
   }
@@ -80,32 +90,32 @@ export class WriteWindow {
     return this.#slots.close();
   }
 
-  #forgetIfOld(timeoutMs: number): void {
-    if (this.#clock.nowMs() - this.#measuredMs > 2 * timeoutMs) this.#resize(this.#callsMax);
-  }
-
   #measure(write: object, timeoutMs: number): void {
-    if (this.#probe !== null) return;
+    const { active, limit } = this.#slots;
+    const hasFilled = active >= limit;
+    if (this.#probe !== null && (!hasFilled || this.#probe.hasFilled || this.#probe.hasRefusal)) return;
     const sinceMs = this.#clock.nowMs();
-    const isAlone = this.#slots.active <= windowMin;
-    this.#probe = { write, sinceMs, timeoutMs, isAlone, answers: 0, answeredMs: sinceMs, longestGapMs: 0 };
+    const seen = { answers: 0, answeredMs: sinceMs, longestGapMs: 0, hasRefusal: false };
+    this.#probe = { write, sinceMs, timeoutMs, isAlone: active <= windowMin, hasFilled, ...seen };
   }
 
-  #limitAfter({ timeoutMs, isAlone, answers, longestGapMs }: Probe, end: CallEnd, tookMs: number): number {
+  #judge(probe: Probe, end: CallEnd, tookMs: number): void {
     const { active, limit } = this.#slots;
-    if (end === 'unserved') return limit;
+    this.#probe = null;
+    if (end === 'unserved' || probe.hasRefusal) return;
     // The round trip becomes longer if the leader moves. One stall must not count as that.
     if (end === 'answered')
-      this.#roundTripMs = Math.min(tookMs, isAlone ? 2 * this.#roundTripMs + 1 : this.#roundTripMs);
-    const targetMs = Math.max(timeoutMs / 6, end === 'answered' ? 1.5 * this.#roundTripMs : 0);
-    const hasRate = tookMs >= targetMs / 4 && longestGapMs < tookMs / 2;
-    if (hasRate) return (answers * targetMs) / tookMs;
+      this.#roundTripMs = Math.min(tookMs, probe.isAlone ? 2 * this.#roundTripMs + 1 : this.#roundTripMs);
+    const targetMs = Math.max(probe.timeoutMs / 6, end === 'answered' ? 1.5 * this.#roundTripMs : 0);
+    const hasRate = tookMs >= targetMs / 2 && probe.longestGapMs < tookMs / 2;
+    if (hasRate) this.#resize(Math.min(2 * limit, (probe.answers * targetMs) / tookMs));
     // The cluster may be working only for writes that were given up, so that nothing is answered.
-    if (end === 'timed-out') return Math.min(limit, active) / 4;
-    return tookMs < targetMs / 2 ? 2 * limit : limit + 1;
+    else if (end === 'timed-out') this.#resize(Math.min(limit, active) / 4);
+    else if (probe.hasFilled) this.#resize(limit * Math.min(2, Math.max(1, targetMs / tookMs)));
   }
 
   #resize(limit: number): void {
+    this.#resizedMs = this.#clock.nowMs();
     this.#slots.resize(Math.min(this.#callsMax, Math.max(windowMin, Math.ceil(limit))));
   }
 }
