@@ -57,3 +57,23 @@ test('the function of an update may await a write to its own key', async () => {
   const updates = [values.update('a', add).then(() => values.update('a', add)), values.update('a', add)];
   assert.deepEqual(await Promise.all(updates), [13, 12]);
 });
+
+const wrappers: Record<string, (put: typeof client.put) => typeof client.put> = {
+  'awaits something first':
+    (put) =>
+    (...call) =>
+      nextTurn().then(() => put(...call)),
+  'writes another key first':
+    (put) =>
+    (...call) =>
+      put('audit', '').then(() => put(...call)),
+};
+
+for (const [what, wrap] of Object.entries(wrappers)) {
+  test(`typed values and adapters write through a put that ${what}`, async (context) => {
+    const put = context.mock.method(client, 'put', wrap(client.put.bind(client)));
+    const [values, store] = [client.values('wrapped/'), new QuorateKeyv({ client, prefix: 'wrapped/' })];
+    await Promise.all([values.put('a', what), store.set('b', what, hourMs)]);
+    assert.deepEqual([await values.get('a'), await store.get('b'), put.mock.callCount()], [what, what, 2]);
+  });
+}

@@ -165,6 +165,7 @@ export class Sender implements LegSender {
     }
     const failure = this.explain(route, result.failure, call.kind, call.decodeRequest());
     this.health.reportFailure(route, result.failure, failure);
+    if (call.ticket !== null && failure.advice === 'follow') this.order.refusedOutOfOrder(call.ticket);
     if (call.ticket !== null && failure.error.code === 'overloaded') this.window.noteRefusal();
     return { route, token, answer: null, failure };
   }

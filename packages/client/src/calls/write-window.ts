@@ -2,15 +2,17 @@ import type { Clock } from '../clock.ts';
 import type { CallEnd } from '../waiting/backlog.ts';
 import { CallLimiter } from './call-limiter.ts';
 
-/** With so few writes in flight, their time shows the round trip and no queue. The window is never smaller. */
 const windowMin = 4;
+/** The factor by which two measurements must differ to be compared. */
+const clearChange = 1.25;
 
 /** The one write whose time in flight is being measured, and what happens meanwhile. */
 type Probe = {
   readonly write: object;
   readonly sinceMs: number;
   readonly timeoutMs: number;
-  readonly isAlone: boolean;
+  /** The writes in flight when it began, with itself. */
+  readonly ahead: number;
   /** Whether it took the last slot. Only such a write shows that the window may grow. */
   readonly hasFilled: boolean;
   answers: number;
@@ -35,8 +37,9 @@ export class WriteWindow {
   readonly #callsMax: number;
   readonly #slots: CallLimiter;
   #probe: Probe | null = null;
-  /** The time of a write that meets no queue. */
-  #roundTripMs = Infinity;
+  /** Whether slow writes are slow because of a queue, and the probe with which the next one is compared to tell that. */
+  #meetsQueue = false;
+  #reference = { ahead: 1, tookMs: 1 };
   /** When the limit was last set. It is forgotten two timeouts later. */
   #resizedMs = 0;
 
@@ -96,22 +99,30 @@ export class WriteWindow {
     if (this.#probe !== null && (!hasFilled || this.#probe.hasFilled || this.#probe.hasRefusal)) return;
     const sinceMs = this.#clock.nowMs();
     const seen = { answers: 0, answeredMs: sinceMs, longestGapMs: 0, hasRefusal: false };
-    this.#probe = { write, sinceMs, timeoutMs, isAlone: active <= windowMin, hasFilled, ...seen };
+    this.#probe = { write, sinceMs, timeoutMs, ahead: active, hasFilled, ...seen };
   }
 
   #judge(probe: Probe, end: CallEnd, tookMs: number): void {
     const { active, limit } = this.#slots;
     this.#probe = null;
     if (end === 'unserved' || probe.hasRefusal) return;
-    // The round trip becomes longer if the leader moves. One stall must not count as that.
-    if (end === 'answered')
-      this.#roundTripMs = Math.min(tookMs, probe.isAlone ? 2 * this.#roundTripMs + 1 : this.#roundTripMs);
-    const targetMs = Math.max(probe.timeoutMs / 6, end === 'answered' ? 1.5 * this.#roundTripMs : 0);
-    const hasRate = tookMs >= targetMs / 2 && probe.longestGapMs < tookMs / 2;
+    if (end === 'answered') this.#compare(probe.ahead, Math.max(1, tookMs));
+    else this.#meetsQueue = true;
+    const targetMs = probe.timeoutMs / 6;
+    const hasRate = this.#meetsQueue && tookMs >= targetMs / 2 && probe.longestGapMs < tookMs / 2;
     if (hasRate) this.#resize(Math.min(2 * limit, (probe.answers * targetMs) / tookMs));
     // The cluster may be working only for writes that were given up, so that nothing is answered.
     else if (end === 'timed-out') this.#resize(Math.min(limit, active) / 4);
-    else if (probe.hasFilled) this.#resize(limit * Math.min(2, Math.max(1, targetMs / tookMs)));
+    else if (probe.hasFilled) this.#resize(limit * (tookMs < targetMs / 2 ? 2 : clearChange));
+  }
+
+  /** In a queue, the time of a write grows with the writes ahead of it. A long round trip takes the same time for all. */
+  #compare(ahead: number, tookMs: number): void {
+    const more = Math.log(ahead / this.#reference.ahead);
+    const longer = Math.log(tookMs / this.#reference.tookMs);
+    if (Math.abs(more) >= Math.log(clearChange)) this.#meetsQueue = longer / more > 0.5;
+    else if (Math.abs(longer) < Math.log(clearChange)) return;
+    this.#reference = { ahead, tookMs };
   }
 
   #resize(limit: number): void {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { grpcStatus } from '@quorate/grpc/client';
+import { PutManyRequest } from '@quorate/protocol/internal';
 import { operation, QuorateClient, type QuorateClientOptions } from '../index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { ScriptedVoters } from '../testing/scripted-voters.ts';
@@ -14,20 +15,32 @@ const refused: UnaryResult = {
   failure: refusalOf({ code: grpcStatus.unavailable, message: 'stopping', mayHaveEffect: false }),
 };
 
+const outOfOrder: UnaryResult = {
+  ok: false,
+  failure: refusalOf({
+    code: grpcStatus.failedPrecondition,
+    message: 'quorate: a predecessor of the write has not been executed',
+    mayHaveEffect: false,
+  }),
+};
+
 async function settle(): Promise<void> {
   for (let turn = 0; turn < 4; turn += 1) await nextTurn();
 }
 
 /** A client whose writes stay in `open` until the test answers them. */
-function start(context: TestContext, options: Partial<QuorateClientOptions> = {}) {
+function start(context: TestContext, options: Partial<QuorateClientOptions> = {}, isChecked = false) {
   const [clock, voters] = [new ManualClock(), new ScriptedVoters()];
   const open: { name: string; answer: (result?: UnaryResult) => void }[] = [];
-  const connect: QuorateClientOptions['connect'] = ({ address }) => {
+  const connect: QuorateClientOptions['connect'] = ({ address }, credentials) => {
+    if (isChecked) Object.assign(credentials, { historyId: 1n });
     const connection = voters.connect(address);
     const unary = async (attempt: UnaryAttempt): Promise<UnaryResult> => {
       const { path, session } = attempt;
       if (session === null && attempt.operation === null) return connection.unary(attempt);
-      const name = session === null ? 'batch' : `${path.split('/')[2]}@${session.sequence}`;
+      const after = (session ?? PutManyRequest.decode(attempt.body)).predecessors?.sequences.join();
+      const own = session === null ? 'batch' : `${path.split('/')[2]}@${session.sequence}`;
+      const name = after === undefined ? own : `${own}<${after}`;
       const given = await new Promise<UnaryResult | undefined>((answer) => void open.push({ name, answer }));
       return given ?? (session === null ? connection.unary(attempt) : { ok: true, body: new Uint8Array() });
     };
@@ -161,4 +174,105 @@ test('many ranges are not all compared with each other, and keep their order', a
     (await rounds()).map((round) => round.split(' ').length),
     [128, 2, 1],
   );
+});
+
+/** A client of a cluster that checks the order. It has its session, and has made one write. */
+async function startChecked(context: TestContext, options: Partial<QuorateClientOptions> = {}) {
+  const world = start(context, options, true);
+  await Promise.all([world.client.delete('first'), world.rounds()]);
+  return world;
+}
+
+test('where the cluster checks the order, writes of all kinds name their predecessors and travel together', async (context) => {
+  const { client, rounds } = await startChecked(context);
+  void client.put('a', '');
+  await settle();
+  void client.put('a', 'x'.repeat(300_000), { ttlSeconds: 5 });
+  void client.delete('b');
+  void client.transaction().then(operation.put('a', ''), operation.put('b', '')).commit();
+  void client.expire('a', 5);
+  await settle();
+  void client.put('a', '');
+  void client.put('c', '');
+  void client.put('a', '');
+  assert.deepEqual(await rounds(), ['Put@2 Put@3<2 DeleteRange@4 Txn@5<4,3 Txn@6<5 batch<6,0,7']);
+});
+
+test('a range names the writes in it, back to a range that contains it', async (context) => {
+  const { client, rounds } = await startChecked(context);
+  void client.delete('a/1');
+  void client.deleteRange({ prefix: 'a' });
+  void client.delete('a/2');
+  void client.delete('b');
+  void client.deleteRange({ prefix: 'a/' });
+  void client.deleteRange({ from: 'a/2' });
+  assert.deepEqual((await rounds())[0]?.replaceAll('DeleteRange', '').split(' '), [
+    '@2',
+    '@3<2',
+    '@4<3',
+    '@5',
+    '@6<4,3',
+    '@7<6,5,4,3',
+  ]);
+});
+
+test('a range waits if it has more predecessors than a member takes', async (context) => {
+  const { client, rounds } = await startChecked(context);
+  for (let number = 0; number < 129; number += 1) void client.delete(`a/${number}`);
+  void client.deleteRange({ prefix: 'a/' });
+  assert.equal((await rounds())[1], 'DeleteRange@131');
+});
+
+test('writes that were refused for their predecessor are sent again behind its retry', async (context) => {
+  const { client, open, rounds } = await startChecked(context);
+  const written = Promise.all([client.delete('a'), client.delete('a'), client.delete('a')]);
+  const [first, second, third] = open.splice(0);
+  second?.answer(outOfOrder);
+  await settle();
+  void client.delete('a');
+  await settle();
+  assert.equal(open.length, 0, 'a new write does not follow the third one, which will be refused');
+  third?.answer(outOfOrder);
+  await settle();
+  first?.answer(refused);
+  assert.deepEqual(await rounds(), ['DeleteRange@2 DeleteRange@3<2 DeleteRange@4<3 DeleteRange@5<4']);
+  await written;
+});
+
+test('a retry names the write before one that has failed', async (context) => {
+  const { client, open, rounds } = await startChecked(context);
+  const denied = refusalOf({ code: grpcStatus.permissionDenied, message: 'no', mayHaveEffect: false });
+  void client.delete('a');
+  const failed = assert.rejects(client.delete('a'), { code: 'permission-denied' });
+  void client.delete('a');
+  const [first, second, third] = open.splice(0);
+  second?.answer({ ok: false, failure: denied });
+  third?.answer(outOfOrder);
+  await settle();
+  first?.answer(refused);
+  assert.deepEqual(await rounds(), ['DeleteRange@2 DeleteRange@4<2']);
+  await failed;
+});
+
+test('an update reads only when the writes before it have ended', async (context) => {
+  const { client, open } = await startChecked(context);
+  void client.delete('a');
+  const get = context.mock.method(client, 'get', () => Promise.reject(new Error('read')));
+  const updated = assert.rejects(
+    client.values('').update('a', () => 1),
+    /read/,
+  );
+  await settle();
+  assert.equal(get.mock.callCount(), 0);
+  open.pop()?.answer();
+  await updated;
+});
+
+test('orderWrites: false lets all writes travel together, without predecessors', async (context) => {
+  const { client, rounds } = start(context, { orderWrites: false });
+  await Promise.all([client.delete('first'), rounds()]);
+  void client.put('a', '', { ttlSeconds: 5 });
+  void client.deleteRange({ prefix: 'a' });
+  void client.values('').put('a', 1);
+  assert.deepEqual(await rounds(), ['Put@2 DeleteRange@3 Put@4']);
 });

@@ -151,6 +151,20 @@ export class WriteOrder implements QueueErrors {
   }
 
   /**
+   * The cluster has refused a write for its predecessor, and will refuse those that were sent behind it. No new write may follow
+   * them, or a key that always has a write under way would never get out of that chain.
+   */
+  refusedOutOfOrder(ticket: WriteTicket): void {
+    const doomed = [ticket];
+    const add = (later: WriteTicket): void => {
+      if (later.state !== 'sent') return;
+      later.state = 'unsent';
+      doomed.push(later);
+    };
+    for (const each of doomed) forEachFollower(each, add);
+  }
+
+  /**
    * Resolves when a change lets the write be sent, which may have passed when the caller goes on. Rejects with
    * `client-closed`, `deadline-exceeded` or `cancelled`.
    */
@@ -281,17 +295,15 @@ export class WriteOrder implements QueueErrors {
   }
 
   #wakeFollowers(ticket: WriteTicket): void {
-    for (let link = ticket.links; link !== null; link = link.sibling)
-      if (link.later !== null) this.#wake(link.later.ticket);
-    if (ticket.barred !== null) for (const barred of ticket.barred) this.#wake(barred);
+    forEachFollower(ticket, this.#wake);
   }
 
-  #wake(ticket: WriteTicket): void {
+  readonly #wake = (ticket: WriteTicket): void => {
     const { wait } = ticket;
     if (wait?.isOpen !== true || !this.maySend(ticket, null)) return;
     ticket.releasedMs = this.#settings.clock.nowMs();
     ticket.backlog?.release(wait, ticket.releasedMs);
-  }
+  };
 
   #placeAmongRanges(ticket: WriteTicket): void {
     if (this.#isFull) {
@@ -327,6 +339,12 @@ export class WriteOrder implements QueueErrors {
       if (this.#hot.size > 0) this.#hot.clear();
     });
   }
+}
+
+function forEachFollower(ticket: WriteTicket, visit: (follower: WriteTicket) => void): void {
+  for (let link = ticket.links; link !== null; link = link.sibling)
+    if (link.later !== null) visit(link.later.ticket);
+  if (ticket.barred !== null) for (const barred of ticket.barred) visit(barred);
 }
 
 function setBarrier(ticket: WriteTicket, barrier: WriteTicket | null, isPostponed: boolean): void {

@@ -31,7 +31,8 @@ export class KeyLink {
 /**
  * Where a write is. Later writes to its keys may follow it unless it is `unsent`.
  *
- * - `unsent`: it waits for earlier writes, a slot, a connection or its retry, or is with the voters of a nilext write.
+ * - `unsent`: it waits for earlier writes, a slot, a connection or its retry, or is with the voters of a nilext write. So is
+ *   one whose attempt is bound to be refused.
  * - `batched`: it is in the batch of puts that leaves at the end of this turn.
  * - `sent`: an attempt is under way.
  *
