@@ -11,21 +11,21 @@ export const orderMutations: readonly Mutation[] = [
     fault: 'a transaction is sent right behind a put to its key, and overtakes it',
     edits: [
       {
-        file: 'packages/client/src/sessions/write-order.ts',
-        find: 'if (ticket.lane === null || earlier.lane !== ticket.lane) return false;',
+        file: 'packages/client/src/sessions/following.ts',
+        find: 'ticket.lane === null || earlier.lane !== ticket.lane || ',
         replace: '',
       },
     ],
-    detectors: [unit, bursts],
+    detectors: [unit],
   },
   {
     name: 'range-overtakes-writes',
     fault: 'the deletion of a range has no order with the writes to its keys',
     edits: [
       {
-        file: 'packages/client/src/sessions/write-order.ts',
-        find: 'if (ticket.barrier !== null) return false;',
-        replace: '',
+        file: 'packages/client/src/sessions/write-ticket.ts',
+        find: 'return this.barrier;',
+        replace: 'return null;',
       },
     ],
     detectors: [unit, bursts],
@@ -38,6 +38,30 @@ export const orderMutations: readonly Mutation[] = [
         file: 'packages/client/src/calls/sender.ts',
         find: 'call.ticket !== null && !call.maySend(order, route)',
         replace: 'false',
+      },
+    ],
+    detectors: [unit, bursts],
+  },
+  {
+    name: 'predecessors-unchecked',
+    fault: 'the state machine executes a write whose predecessor was lost',
+    edits: [
+      {
+        file: 'packages/kv/src/sessions/session-table.ts',
+        find: "throw new StoreError('out-of-order');",
+        replace: 'return null;',
+      },
+    ],
+    detectors: [tests('packages/server/src/api/session-methods.test.ts'), bursts],
+  },
+  {
+    name: 'predecessors-unnamed',
+    fault: 'a write travels behind an unfinished one without naming it',
+    edits: [
+      {
+        file: 'packages/client/src/sessions/write-order.ts',
+        find: 'return sequences.length === 0 ? undefined : sequences;',
+        replace: 'return undefined;',
       },
     ],
     detectors: [unit, bursts],

@@ -45,7 +45,7 @@ export const retryMutations: readonly Mutation[] = [
     fault: 'the client retries a write without a session although it may have taken effect',
     edits: [
       {
-        file: `${client}/calls/call-failure.ts`,
+        file: `${client}/transport/call-failure.ts`,
         find: "kind === 'session-write' ? adviceFor(code, failure) : 'give-up'",
         replace: 'adviceFor(code, failure)',
       },
@@ -70,7 +70,7 @@ export const retryMutations: readonly Mutation[] = [
     fault: 'the client tells the cluster that it has the answers of writes that are still under way',
     edits: [
       {
-        file: `${client}/calls/client-session.ts`,
+        file: `${client}/sessions/client-session.ts`,
         find: '      this.#answeredEarly.add(sequence);\n',
         replace: '      this.firstIncomplete = Math.max(this.firstIncomplete, sequence + 1);\n',
       },
@@ -81,7 +81,11 @@ export const retryMutations: readonly Mutation[] = [
     name: 'sequence-without-stamp',
     fault: 'the client retries writes as if they were in its session, but does not send their numbers',
     edits: [
-      { file: `${client}/calls/prepared-call.ts`, find: 'call.writeId?.stamp() ?? null', replace: 'null' },
+      {
+        file: `${client}/calls/prepared-call.ts`,
+        find: 'this.session = session;',
+        replace: 'this.session = null;',
+      },
     ],
     detectors: [anyMode],
   },

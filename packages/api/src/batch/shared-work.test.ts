@@ -28,3 +28,23 @@ test('under the alarm NOSPACE, a put is proposed between the deletions around it
     writes,
   );
 });
+
+test('a write does not share an entry with one that its predecessor may wait for', async () => {
+  const member = new SoloMember(new ManualClock());
+  const shared = new SharedWork(member, 10_000);
+  const put: CommandBody = { $case: 'put', put: PutRequest.create({ key: Buffer.from('k') }) };
+  const answers = [1, 2, 4, 5].map((sequence) => {
+    const predecessors = sequence === 1 ? undefined : { sequences: [sequence - 1] };
+    const session = { session: 1n, sequence, firstIncomplete: 1, nonce: 0, predecessors };
+    return shared.propose(put, { deadlineMs: Infinity, session });
+  });
+  shared.flush();
+  await Promise.allSettled(answers);
+  assert.deepEqual(
+    member.proposals.map(({ body }) => body.writeBatch.writes.map(({ session }) => session.sequence)),
+    [
+      [1, 2],
+      [4, 5],
+    ],
+  );
+});

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { IncrementRequest, PutRequest, TxnRequest } from '@quorate/protocol';
+import {
+  IncrementRequest,
+  PutManyRequest,
+  PutRequest,
+  PutWithTtlRequest,
+  TxnRequest,
+} from '@quorate/protocol';
 import { clusterVersionMax, versionOfCommand, versionOfKind } from './cluster-version.ts';
 import { thisMember } from './this-member.ts';
 
@@ -29,6 +35,30 @@ test('a session and a user need the versions of their fields', () => {
   // The one field that version 1 may get: it skips it, and has no users for whom it would matter.
   assert.deepEqual([byMember, versionOfCommand(put, { author: thisMember })], [2, 1]);
   assert.deepEqual([dateMs, versionOfCommand(put, { dateMs: 1 })], [4, 4]);
+});
+
+test('predecessors need version 5, wherever they are in a command', () => {
+  const predecessors = { sequences: [1] };
+  const stamp = { session: 1n, sequence: 2, firstIncomplete: 1, nonce: 0, predecessors };
+  const put = { $case: 'put', put: PutRequest.create({}) } as const;
+  const writeBatch = {
+    writes: [{ operation: put, session: stamp, author: undefined }],
+    isAcknowledged: false,
+  };
+  assert.equal(versionOfCommand(put, { session: stamp, dateMs: 1 }), 5);
+  assert.equal(versionOfCommand({ $case: 'writeBatch', writeBatch }, {}), 5);
+  assert.equal(
+    versionOfCommand({ $case: 'putMany', putMany: PutManyRequest.create({ predecessors }) }, {}),
+    5,
+  );
+});
+
+test('a put with a TTL that keeps the value needs version 5', () => {
+  const requestPutWithTtl = PutWithTtlRequest.create({ ignoreValue: true });
+  const txn = TxnRequest.create({
+    failure: [{ request: { $case: 'requestPutWithTtl', requestPutWithTtl } }],
+  });
+  assert.equal(versionOfCommand({ $case: 'txn', txn }, { dateMs: 1 }), 5);
 });
 
 test('an increment needs version 3, wherever it is in a command', () => {

@@ -39,6 +39,20 @@ describe('a call with a session', () => {
     assert.equal((await kv.range(RangeRequest.create({ key }))).header?.revision, 3);
   });
 
+  test('is executed only after its predecessors, or when the client has given them up', async () => {
+    await using frontend = await TestFrontend.open();
+    const session = await open(frontend);
+    const put = async (...numbers: number[]) =>
+      (await frontend.client.kv.put(PutRequest.create({ key }), place(session, ...numbers))).header?.revision;
+    const outOfOrder = /a predecessor of the write has not been executed/;
+    await assert.rejects(put(2, 1, 0, 1), outOfOrder);
+    assert.deepEqual([await put(1, 1, 0), await put(2, 1, 0, 1)], [2, 3]);
+    await assert.rejects(put(4, 1, 0, 2, 3), outOfOrder);
+    assert.equal(await put(4, 4, 0, 2, 3), 4);
+    for (const predecessors of [[5], [0], Array.from({ length: 129 }, () => 1)])
+      await assert.rejects(put(5, 4, 0, ...predecessors), /at most 128 earlier sequence numbers/);
+  });
+
   test('gets the same lease again, although the member chooses its id', async () => {
     await using frontend = await TestFrontend.open();
     const session = await open(frontend);
