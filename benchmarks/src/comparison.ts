@@ -1,4 +1,4 @@
-import { describeMachine, type System } from '@quorate/bench';
+import { describeMachine } from '@quorate/bench';
 import { buildQuorate, thisCheckout } from './comparison/built-quorate.ts';
 import { reportFailure, withRun } from './comparison/command.ts';
 import {
@@ -8,10 +8,13 @@ import {
 } from './comparison/comparison-options.ts';
 import { formatSettings, formatStore } from './comparison/comparison-report.ts';
 import { type RowResult, runComparison } from './comparison/comparison-run.ts';
-import type { Run } from './comparison/deployment.ts';
+import type { ComparedSystem, Run } from './comparison/deployment.ts';
 import { buildEtcd } from './comparison/go-programs.ts';
 
-async function buildSystems(run: Run, { backup, against, etcd }: ComparisonOptions): Promise<System[]> {
+async function buildSystems(
+  run: Run,
+  { backup, against, etcd }: ComparisonOptions,
+): Promise<ComparedSystem[]> {
   const quorate = await buildQuorate(run, thisCheckout);
   if (backup !== undefined) {
     return [

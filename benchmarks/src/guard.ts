@@ -13,8 +13,8 @@ import { readProcessUsage } from './process-usage.ts';
 const usage = `Usage: npm run bench:guard -- [options]
 
 Compares two versions of Quorate in the rows of npm run bench, in alternating turns. Names the rows that need over a
-fifth more CPU time, or in which requests fail, and then exits with 1. A suspect is measured again on new clusters, with
-twice the rounds, and counts if two of up to three passes agree. Needs Linux and Go.
+fifth more CPU time, whose successes/s fall by over a sixth, or in which requests fail, and then exits with 1. A suspect is
+measured again on new clusters, with twice the rounds, and counts if two of up to three passes agree. Needs Linux and Go.
 
   --candidate VERSION  a commit, or a checkout after its npm ci (default this checkout, with its uncommitted changes)
   --against VERSION    the same for the baseline (default the last commit in release/released.txt)
@@ -45,7 +45,7 @@ async function guard(run: Run, candidate: string, baseline: string): Promise<voi
     return results;
   });
   if (findings.length === 0) {
-    console.log(`\nNo row needs over a fifth more CPU time than with ${baseline}.`);
+    console.log(`\nNo row is worse than with ${baseline}.`);
     return;
   }
   console.log(`\nWorse than ${baseline}:`);

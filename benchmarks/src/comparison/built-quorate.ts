@@ -4,9 +4,9 @@ import { mkdtemp, symlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { quorateSystem, type System } from '@quorate/bench';
+import { quorateSystem } from '@quorate/bench';
 import { UsageError } from '../options.ts';
-import type { Run } from './deployment.ts';
+import type { ComparedSystem, Run } from './deployment.ts';
 import { profilerFlag } from './profiles.ts';
 
 export const thisCheckout = join(import.meta.dirname, '../../..');
@@ -20,14 +20,15 @@ export async function buildQuorate(
   run: Run,
   version: string,
   flags: readonly string[] = [],
-): Promise<System> {
+): Promise<ComparedSystem> {
   const { replication, engine, profile } = run.settings;
   const checkout = existsSync(join(version, 'packages/cli'))
     ? resolve(version)
     : await installCommit(version, run);
   const args = [...(profile === undefined ? [] : [profilerFlag]), await buildCheckout(checkout, run)];
   const system = quorateSystem({ quorate: { file: process.execPath, args }, replication, engine, flags });
-  return version === thisCheckout ? system : { ...system, name: `quorate ${version}` };
+  const clientModule = pathToFileURL(join(checkout, 'packages/client/src/index.ts')).href;
+  return { ...system, clientModule, ...(version !== thisCheckout && { name: `quorate ${version}` }) };
 }
 
 /** Resolves to the file of the command. */

@@ -1,6 +1,5 @@
-import type { System } from '@quorate/bench';
 import { Progress } from '../progress.ts';
-import { Deployment, type Run } from './deployment.ts';
+import { type ComparedSystem, Deployment, type Run } from './deployment.ts';
 import { compare, type Figure } from './figures.ts';
 import { fill } from './load.ts';
 import { switchProfiles } from './profiles.ts';
@@ -26,14 +25,21 @@ const progress = new Progress(process.stderr);
  * Measures the chosen rows, and yields the results of one store at a time. The systems take turns, so that a change of the
  * machine's speed meets them alike.
  */
-export async function* runComparison(run: Run, systems: readonly System[]): AsyncGenerator<RowResult[]> {
+export async function* runComparison(
+  run: Run,
+  systems: readonly ComparedSystem[],
+): AsyncGenerator<RowResult[]> {
   for (const store of storesOf(run.settings)) {
     const rows = store.rows.filter(({ name }) => run.settings.only.includes(name));
     if (rows.length > 0) yield await measureStore(run, systems, { ...store, rows });
   }
 }
 
-async function measureStore(run: Run, systems: readonly System[], store: Store): Promise<RowResult[]> {
+async function measureStore(
+  run: Run,
+  systems: readonly ComparedSystem[],
+  store: Store,
+): Promise<RowResult[]> {
   const { keys = run.settings.keys, valueSizeBytes = run.settings.valueSizeBytes, versions } = store;
   const described =
     versions === 0
@@ -93,7 +99,7 @@ async function measureRound(round: number, row: Row, deployments: readonly Deplo
   return samples;
 }
 
-function withFlags(system: System, flags: readonly string[]): System {
+function withFlags(system: ComparedSystem, flags: readonly string[]): ComparedSystem {
   return {
     ...system,
     command: (member, all) => {

@@ -20,6 +20,9 @@ export type Run = {
   readonly signal: AbortSignal;
 };
 
+/** `clientModule` is the URL of `@quorate/client` in the same version as the members. etcd has none. */
+export type ComparedSystem = System & { readonly clientModule?: string };
+
 /** The data of a cluster. */
 export type Contents = { readonly keys: number; readonly valueSizeBytes: number };
 
@@ -32,7 +35,7 @@ const quiet = { cpuMs: 20, windowMs: 500, windowsMax: 240 };
 /** A running cluster of one system, and the access to it. Its disposal ends the members and removes their data. */
 export class Deployment implements AsyncDisposable {
   readonly run: Run;
-  readonly system: System;
+  readonly system: ComparedSystem;
   readonly contents: Contents;
   readonly cluster: Cluster;
   /** Null in plaintext. */
@@ -52,7 +55,7 @@ export class Deployment implements AsyncDisposable {
   }
 
   /** Resolves when all members serve. They have no keys yet. */
-  static async start(run: Run, system: System, contents: Contents): Promise<Deployment> {
+  static async start(run: Run, system: ComparedSystem, contents: Contents): Promise<Deployment> {
     const { members, plaintext } = run.settings;
     const directory = await mkdtemp(join(run.directory, 'cluster-'));
     const credentials = plaintext ? null : Credentials.create(join(directory, 'certificates'));

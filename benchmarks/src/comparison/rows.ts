@@ -1,5 +1,6 @@
 import { measureIdle, measureMemory } from './cluster-usage.ts';
 import { Deployment } from './deployment.ts';
+import { measureHotKey, roundTripMs } from './hot-key.ts';
 import { type Load, sendLoad, sendLoadDuring, steadyPuts } from './load.ts';
 import { measureCompaction, measureNewMember, measureRestart, measureSnapshot } from './maintenance.ts';
 import { sendOwnPuts } from './own-client.ts';
@@ -65,6 +66,11 @@ export const storesOf = (settings: Omit<Settings, 'only'>): readonly Store[] => 
         connections: 8,
       }),
       singleRow('memory', 'memory after these loads', measureMemory),
+      {
+        name: 'hot-key',
+        title: `${settings.rate} mixed writes a second to one key, ${roundTripMs} ms away`,
+        measure: measureHotKey,
+      },
     ],
   },
   {

@@ -2,11 +2,13 @@ import type { LoadResult } from './load.ts';
 
 /** What one system has shown in one turn. */
 export type Sample = {
-  /** By unit. NaN is unknown. The guard judges the units that begin with `CPU`. */
+  /** By unit. NaN is unknown. The guard judges `successRateUnit`, and the units that begin with `CPU`. */
   readonly values: Readonly<Record<string, number>>;
   /** The loads of the turn, whose failed requests are reported. */
   readonly loads?: readonly LoadResult[];
 };
+
+export const successRateUnit = 'successes/s';
 
 /** The rate and the cost of a load in which each answer begins the next request. A request makes `each` of `what`. */
 export function throughput(load: LoadResult, what = 'request', each = 1): Sample {
@@ -31,4 +33,10 @@ export function latency(load: LoadResult, beside?: Sample): Sample {
     },
     loads: [load, ...(beside?.loads ?? [])],
   };
+}
+
+/** The same with the rate of successes. It is for a load that the machine can easily carry, so that only waiting lowers it. */
+export function successes(load: LoadResult): Sample {
+  const { values } = latency(load);
+  return { values: { [successRateUnit]: load.requests / load.seconds, ...values }, loads: [load] };
 }

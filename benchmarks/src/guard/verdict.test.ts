@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Sample } from '../comparison/sample.ts';
+import { type Sample, successes } from '../comparison/sample.ts';
 import { findLosses } from './verdict.ts';
 
 const cpu = (us: number): Sample => ({ values: { 'pages/s': 1 / us, 'CPU µs/page': us } });
@@ -60,6 +60,29 @@ test('failed requests count against the candidate only', async () => {
   const rounds = [[failing, cpu(100)]];
   assert.match((await judge(rounds, rounds)).join(), /7 requests failed, such as: refused/);
   assert.deepEqual(await judge([[cpu(100), failing]]), []);
+});
+
+/** A turn on a schedule, in which each success costs the same CPU time. */
+const turn = (requests: number, seconds: number, errors = 0): Sample =>
+  successes({ seconds, requests, p50Us: 1, p99Us: 1, cpuMs: requests, errors, error: 'timeout' });
+
+test('a lower rate of successes is named, although nothing fails or costs more', async () => {
+  const rounds = [[turn(400, 8), turn(400, 2)]];
+  assert.deepEqual(await judge(rounds, rounds), [
+    'lists: 0.25 times the successes/s, then 0.25 times the successes/s',
+  ]);
+  assert.deepEqual(await judge([[turn(400, 2.1), turn(400, 2)]]), []);
+});
+
+test('a row with a rate of successes is also judged by its CPU time', async () => {
+  const costly = { values: { ...turn(400, 2).values, 'CPU µs/request': 2000 } };
+  const rounds = [[costly, turn(400, 2)]];
+  assert.match((await judge(rounds, rounds)).join(), /2.00 times the CPU/);
+});
+
+test('a baseline that collapses makes no suspect', async () => {
+  assert.deepEqual(await judge([[turn(400, 2), turn(100, 7, 300)]]), []);
+  assert.deepEqual(await judge([[turn(400, 2), turn(0, 7, 400)]]), []);
 });
 
 test('a row without CPU time is not judged', async () => {
