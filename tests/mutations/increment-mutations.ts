@@ -56,7 +56,7 @@ export const incrementMutations: readonly Mutation[] = [
     edits: [
       {
         file: `${kv}/commands/cluster-version.ts`,
-        find: 'ownOperationsOf(body).length > 0',
+        find: 'own.length > 0',
         replace: 'false',
       },
     ],

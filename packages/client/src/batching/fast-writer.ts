@@ -83,7 +83,8 @@ export class FastWriter {
     caller.heldWrites?.sendIndividually();
     const id = (call.writeId = caller.sessions.next());
     // The voters check no predecessors.
-    if (id === null || call.ticket?.blocker != null) return caller.begin(call, () => undefined);
+    if (id === null || (call.ticket !== null && call.ticket.blocker !== null))
+      return caller.begin(call, () => undefined);
     if (this.#batch?.takes(call, id) === false) this.#send();
     if (this.#batch === null) {
       const voters = this.#voters.ready();

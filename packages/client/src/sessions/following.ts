@@ -48,7 +48,7 @@ export function mayFollowChecked(ticket: WriteTicket, departure: Departure | nul
   if (predecessors === null) return false;
   for (const earlier of predecessors) {
     if (earlier.state === 'unsent' || mayWriteAgain(earlier, ticket)) return false;
-    if (departure?.batch != null && earlier.batch === departure.batch) continue;
+    if (earlier.batch !== null && earlier.batch === departure?.batch) continue;
     if (earlier.state === 'sent' && earlier.attempt < ticket.attempt) return false;
     if (earlier.route?.connection.isReady === false) return false;
     if (departure !== null && (earlier.route !== departure.route || !isBefore(earlier.id, departure.id)))

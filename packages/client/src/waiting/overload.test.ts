@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { grpcStatus, localStatus } from '@quorate/grpc/client';
-import { QuorateClient, type QuorateClientOptions, type QuorateError } from '../index.ts';
+import { QuorateClient, type QuorateClientOptions, QuorateError } from '../index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { ScriptedVoters } from '../testing/scripted-voters.ts';
 import type { UnaryAttempt, UnaryResult } from '../transport/connection.ts';
@@ -52,7 +52,8 @@ async function run({ options, workMs, roundTripMs, callsPerStep, call }: Load) {
     for (let left = askedMs < 16_000 ? callsPerStep(askedMs) : 0; left > 0; left -= 1) {
       call(client, number++).then(
         () => count('done'),
-        (error: QuorateError) => {
+        (error: unknown) => {
+          assert.ok(error instanceof QuorateError);
           errors.push(error);
           count(error.outcome === 'none' && nowMs() - askedMs < 2_000 ? 'early' : 'late');
         },
