@@ -48,7 +48,7 @@ test('an answer that would be made after its deadline is refused', () => {
       nowMs + timeoutMs,
     );
   for (let count = 0; count < 300; count += 1) void ask(5000);
-  while (nowMs < 1000) deferred.shift()?.();
+  for (let turn = 0; turn < 24; turn += 1) deferred.shift()?.();
   assert.throws(() => ask(1000), { message: 'etcdserver: too many requests', outcome: 'none' });
   assert(ask(5000) instanceof Promise);
 });

@@ -136,7 +136,9 @@ for (const [kind, steps] of [
     const ends: string[] = [];
     let askedMs = 0;
     const ask = (caller: object): Promise<string> =>
-      turns.run(read(), { deadlineMs: nowMs + 1000, caller }).catch((error: ReplicaError) => error.code);
+      turns
+        .run(read(), { deadlineMs: nowMs + 1000, caller })
+        .catch((error: unknown) => (error as ReplicaError).code);
     // A read takes 10 ms. The first step of a long one costs nothing.
     function* read(): SlicedRead<string> {
       for (let step = 1; step < steps; step += 1) {
