@@ -80,8 +80,6 @@ export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
       downMs: 500,
     }),
   );
-  // A new leader does not know its rate yet, so it takes all that several clients have queued: three timeouts of work.
-  const excusedMs = target === 'cluster' ? 3 * timeoutMs : failoverMs;
   const writesPerFlush = target === 'key' && isVersion4 ? 1 : entriesPerFlush;
   return {
     ...quiet,
@@ -100,7 +98,7 @@ export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
       capacityPerSecond: (writesPerFlush * 1000) / flushMs,
       failovers: [
         ...(shape.excusesOnset === true ? [{ atMs: fromMs, forMs: timeoutMs }] : []),
-        ...failovers.map(({ atMs }) => ({ atMs, forMs: excusedMs })),
+        ...failovers.map(({ atMs }) => ({ atMs, forMs: failoverMs })),
       ],
     },
   };
