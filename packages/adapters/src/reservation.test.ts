@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { QuorateKeyv } from './keyv.ts';
@@ -77,3 +78,16 @@ for (const [what, wrap] of Object.entries(wrappers)) {
     assert.deepEqual([await values.get('a'), await store.get('b'), put.mock.callCount()], [what, what, 2]);
   });
 }
+
+test('writes to one key that are all refused each get their own error', async () => {
+  const options = { ttlSeconds: 60, timeoutMs: 60_000 };
+  const value = 'x'.repeat(1_600_000);
+  const retries: unknown[] = [];
+  const note = (message: unknown): void => void retries.push(message);
+  subscribe('quorate:retry', note);
+  const refused = Array.from({ length: 4 }, () =>
+    assert.rejects(client.put('refused', value, options), { code: 'request-too-large' }),
+  );
+  await Promise.all(refused).finally(() => unsubscribe('quorate:retry', note));
+  assert.deepEqual(retries, [], 'none has waited for the one before it, and been sent again');
+});

@@ -78,6 +78,17 @@ test('a burst that can be served in time is, also behind a long latency', () => 
   assert.equal(distant.run(5000, 1).refused, 0);
 });
 
+test('a latency that is much of the timeout is not taken for a queue', () => {
+  const distant = Object.assign(new Service(), { perStep: 1000, latencyMs: 600 });
+  for (const _ of ['its own writes', 'at the start']) {
+    distant.ask(1);
+    distant.run(1000, 0);
+  }
+  distant.run(5000, 1, 1000);
+  distant.ask(400, 1000);
+  assert.deepEqual(distant.run(1000, 0), { served: 459, refused: 0, late: 0 });
+});
+
 test('nothing is refused during a stall, or after it', () => {
   const service = Object.assign(new Service(), { perStep: 5 });
   service.run(1000, 2);

@@ -35,6 +35,7 @@ export class LoadShedder {
   #sampleServed = 0;
   /** The last request that found the queue empty, and the wait of such a request. No refusal makes a wait shorter. */
   #first: QueueTicket | null = null;
+  #firstMs = 0;
   #latencyMs = 0;
   /** The longest time of a request that was too short for its wait, in this overload. */
   #tooShortMs = 0;
@@ -67,7 +68,9 @@ export class LoadShedder {
       if (waitMs <= Math.min(waitMaxMs, leftMs * 0.75)) return false;
     } else {
       const isKnown = this.#sampleServed >= sampleMinServed && this.#sampleMs >= leftMs / 4;
-      if (waitMs <= leftMs || !isKnown) return false;
+      // While nothing queues, the sample shows the latency and the rate of arrivals, and not what the service could do.
+      const hasQueue = this.#sampleMs > 2 * this.#latencyMs;
+      if (waitMs <= leftMs || !isKnown || !hasQueue) return false;
     }
     if (waitMs > leftMs) this.#tooShortMs = Math.max(this.#tooShortMs, leftMs);
     this.#refusedMs = nowMs;
@@ -83,6 +86,7 @@ export class LoadShedder {
       if (isOutdated) this.#sampleMs = 0;
       this.#progressMs = nowMs;
       this.#first = ticket;
+      this.#firstMs = nowMs;
     }
     this.#size += 1;
     return ticket;
@@ -96,7 +100,9 @@ export class LoadShedder {
     this.#served += 1;
     this.#size -= 1;
     this.#sample(ticket);
-    if (ticket === this.#first) this.#latencyMs = this.#sampleMs;
+    // One stall must not count as the latency.
+    if (ticket === this.#first)
+      this.#latencyMs = Math.min(nowMs - this.#firstMs, 2 * this.#latencyMs + pauseMaxMs);
   }
 
   /** Called when a request leaves without its result. */

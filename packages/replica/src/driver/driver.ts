@@ -70,6 +70,7 @@ export class Driver {
     prepares: [],
     dateOf: [],
     admit: [],
+    orders: [],
     holds: [],
     queued: [],
     delays: [],
@@ -423,6 +424,10 @@ export class Driver {
     }
     const request = this.#requests.encode(body, call, this.#with.dateOf[0]?.dateOf?.(body));
     this.admit(body, request.data.length);
+    for (const feature of this.#with.orders) {
+      const turn = feature.orders?.(body, call) ?? null;
+      if (turn !== null) return turn.then(() => this.#write(body, call, repeats, answerBytes));
+    }
     const isHeld = this.isHeld(body, request.data.length);
     const answer = this.#requests.write(request, call, repeats, answerBytes);
     if (isHeld) this.#requests.writes.hold(request.sequence, body);

@@ -11,8 +11,8 @@ export const noKeys: ReadKeys = () => [];
 
 /**
  * A part of a member that the driver does not know. It is created with the driver, added to it, and implements the
- * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `dateOf`, `admit`, `holds`, `queued`,
- * `stop` and `close` are called within a turn.
+ * hooks that it needs. All hooks except `close` are synchronous. All except `prepares`, `dateOf`, `admit`, `orders`, `holds`,
+ * `queued`, `stop` and `close` are called within a turn.
  */
 export interface Feature {
   /** The handlers of peers' requests, by type. A rejection becomes a refusal with the error's code. */
@@ -23,6 +23,8 @@ export interface Feature {
   dateOf?(body: CommandBody): number | undefined;
   /** Throws if a client's command of this size must not be proposed now. */
   admit?(body: CommandBody, bytes: number): void;
+  /** Like `prepares`, but after all checks, so that a write that is refused anyway does not wait. */
+  orders?(body: CommandBody, call: Call): Promise<void> | null;
   /** Whether a write of this size must wait. The feature then releases or refuses it in `Driver.writes`. */
   holds?(body: CommandBody, bytes: number): boolean;
   /** A write has its place in the queue for the log. `answer` settles when it has left that queue, applied or not. */

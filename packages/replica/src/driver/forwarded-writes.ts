@@ -5,6 +5,8 @@ import type { AppliedBatch, Feature } from './feature.ts';
 
 /** A forwarded write carries no deadline. A member gives a call this long at most, and two election timeouts. */
 const timeoutMaxMs = 5000;
+/** The refusal of a more impatient client says nothing about the others. */
+const timeoutMinMs = 2000;
 
 /**
  * Counts the writes that followers forward in the leader's queue of writes, and refuses them in an overload. A follower
@@ -25,7 +27,8 @@ export class ForwardedWrites implements Feature {
     const { from, term, proposals } = message;
     if (core.role !== 'leader' || term !== core.term) return false;
     // In an overload, they are taken to have as much time as the writes that were refused.
-    const timeMs = admission.shedder.tooShortMs ?? timeoutMaxMs + 2 * electionTimeoutMs;
+    const tooShortMs = admission.shedder.tooShortMs ?? 0;
+    const timeMs = tooShortMs >= timeoutMinMs ? tooShortMs : timeoutMaxMs + 2 * electionTimeoutMs;
     if (!admission.refuses({ deadlineMs: clock.monotonicMs() + timeMs, caller: this }, proposals.length))
       return false;
     const ids = proposals.map(({ id }) => id);

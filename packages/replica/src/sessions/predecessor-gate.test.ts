@@ -17,13 +17,12 @@ function start() {
   const gate = new PredecessorGate({
     store: { sessions },
     clock: { monotonicMs: () => 0 },
-    checkCall: () => undefined,
   });
   const queue = new Map<number, PromiseWithResolvers<void>>();
   const propose = async (sequence: number, sequences: number[], { session = 7n, body = put } = {}) => {
     const stamp = { session, sequence, firstIncomplete: 1, nonce: 0, predecessors: { sequences } };
     const call = { deadlineMs: Infinity, session: body === put ? stamp : undefined };
-    for (let wait = gate.prepares(body, call); wait !== null; wait = gate.prepares(body, call)) await wait;
+    for (let wait = gate.orders(body, call); wait !== null; wait = gate.orders(body, call)) await wait;
     const answer = Promise.withResolvers<void>();
     queue.set(sequence, answer);
     gate.queued(body, call, answer.promise);

@@ -30,19 +30,18 @@ class SessionQueue {
  * which bounds them.
  */
 export class PredecessorGate implements Feature {
-  readonly #driver: Pick<Driver, 'store' | 'clock' | 'checkCall'>;
+  readonly #driver: Pick<Driver, 'store' | 'clock'>;
   readonly #sessions = new Map<bigint, SessionQueue>();
 
-  constructor(driver: Pick<Driver, 'store' | 'clock' | 'checkCall'>) {
+  constructor(driver: Pick<Driver, 'store' | 'clock'>) {
     this.#driver = driver;
   }
 
   /** Rejects with `out-of-order`. The driver asks again after the wait, so one missing predecessor is enough to look at. */
-  prepares(body: CommandBody, call: Call): Promise<void> | null {
+  orders(body: CommandBody, call: Call): Promise<void> | null {
     const writes = sessionWritesIn(body, call.session);
     const missing = writes?.predecessors.find((sequence) => this.#isMissing(writes, sequence));
     if (writes === null || missing === undefined) return null;
-    this.#driver.checkCall(call);
     const waiters = (this.#queueOf(writes.session).waiters ??= new Map<number, Waiter[]>());
     const untilMs = Math.min(call.deadlineMs, this.#driver.clock.monotonicMs() + predecessorWaitMs);
     return new Promise((end) => {
