@@ -52,7 +52,7 @@ export class PutBatcher implements HeldWrites {
   /** Most puts of a hot key pass here, so they go on together and without further promises. */
   #wait(put: WaitingPut): void {
     const { order } = this.#caller.sender;
-    order.beginWait(put.ticket, put.deadlineMs, (failure) => {
+    order.beginWait(put.ticket, put, (failure) => {
       if (failure !== undefined) put.resolve(failure.finally(() => order.leave(put.ticket, 'unserved')));
       else if (this.#woken.push(put) === 1) void Promise.resolve().then(() => this.#admitWoken());
     });

@@ -1,6 +1,7 @@
 import type { Clock } from '../clock.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { Backlog, type CallEnd } from '../waiting/backlog.ts';
+import type { Deadline } from '../waiting/wait.ts';
 
 const hint =
   'The client makes more calls than the cluster or the link to it takes. Make fewer, or raise timeoutMs.';
@@ -56,7 +57,7 @@ export class CallLimiter {
    * Otherwise returns a promise, which may reject with `client-overloaded`, `client-closed`, `deadline-exceeded` or
    * `cancelled`.
    */
-  acquire(deadlineMs: number, signal: AbortSignal | undefined): Promise<void> | null {
+  acquire(deadline: Deadline, signal: AbortSignal | undefined): Promise<void> | null {
     if (this.#closed) return Promise.reject(new QuorateError('client-closed', 'the client is closed'));
     if (this.#active < this.#limit) {
       this.#active += 1;
@@ -67,14 +68,13 @@ export class CallLimiter {
       return Promise.reject(new QuorateError('client-overloaded', message));
     }
     return new Promise((resolve) => {
-      const wait = this.#backlog.add(deadlineMs, resolve);
+      const wait = this.#backlog.add(deadline, resolve);
       if (signal !== undefined) wait.endWith(signal);
     });
   }
 
   release(end: CallEnd = 'answered'): void {
-    // By Little's law, that is how long a call is in flight.
-    this.#backlog.noteEnd(end, this.#active * this.#backlog.intervalMs);
+    this.#backlog.noteEnd(end, 0, this.#active);
     this.#active -= 1;
     this.#admitWaiting();
     if (this.#active === 0) {

@@ -111,8 +111,8 @@ export class Caller implements MemberLister {
    * last for room in the window.
    */
   admit(ticket: WriteTicket | null, limit: TimeLimit, signal: AbortSignal | undefined): Promise<void> | null {
-    if (ticket === null) return this.limiter.acquire(limit.deadlineMs, signal);
-    const behind = this.sender.order.admit(ticket, limit.deadlineMs, signal);
+    if (ticket === null) return this.limiter.acquire(limit, signal);
+    const behind = this.sender.order.admit(ticket, limit, signal);
     const wait =
       behind === null
         ? this.#acquireSlot(ticket, limit, signal)
@@ -129,7 +129,7 @@ export class Caller implements MemberLister {
     limit: TimeLimit,
     signal: AbortSignal | undefined,
   ): Promise<void> | undefined {
-    const wait = this.limiter.acquire(limit.deadlineMs, signal);
+    const wait = this.limiter.acquire(limit, signal);
     if (wait === null) return this.#enterWindow(ticket, limit, signal);
     return wait.then(() => this.#enterWindow(ticket, limit, signal));
   }
@@ -139,12 +139,10 @@ export class Caller implements MemberLister {
     limit: TimeLimit,
     signal: AbortSignal | undefined,
   ): Promise<void> | undefined {
-    return this.sender.window
-      .acquire(ticket, limit.deadlineMs, limit.timeoutMs, signal)
-      ?.catch((error: unknown) => {
-        this.limiter.release('unserved');
-        throw error;
-      });
+    return this.sender.window.acquire(ticket, limit, signal)?.catch((error: unknown) => {
+      this.limiter.release('unserved');
+      throw error;
+    });
   }
 
   /** Begins a call that has its slot, and ends it. */

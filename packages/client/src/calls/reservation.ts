@@ -30,7 +30,7 @@ export class Reservation implements Disposable {
   async reached(options: CallOptions = {}): Promise<void> {
     const { order, settings } = this.#sender;
     if (this.#ticket !== null)
-      await order.reach(this.#ticket, timeLimitOf(options, settings).deadlineMs, options.signal);
+      await order.reach(this.#ticket, timeLimitOf(options, settings), options.signal);
   }
 
   /**

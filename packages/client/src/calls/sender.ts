@@ -91,9 +91,10 @@ export class Sender implements LegSender {
     return this.judge(call, await this.send(call, route));
   }
 
-  async #awaitEarlier({ deadlineMs, signal, uncertain }: PreparedCall, ticket: WriteTicket): Promise<void> {
+  async #awaitEarlier(call: PreparedCall, ticket: WriteTicket): Promise<void> {
+    const { signal, uncertain } = call;
     try {
-      await this.order.wait(ticket, deadlineMs, signal);
+      await this.order.wait(ticket, call, signal);
     } catch (error) {
       if (uncertain === null) throw error;
       this.pauses.throwIfEnded(signal, uncertain);
@@ -140,7 +141,12 @@ export class Sender implements LegSender {
     if (route.connection.isReady) request.noteSent(this.order, route);
     const nowMs = this.settings.clock.nowMs();
     this.discovery.refreshIfDue(nowMs);
-    return route.connection.unary(request.attempt(nowMs, this.endpoints.routes.length, this.order));
+    // In an overload, a write that went on to another member after half of its time would only take a second place in the
+    // log. The hedger still finds a member that hangs.
+    const staysHere = this.window.isLimiting && this.hedger !== null && request.kind !== 'read';
+    return route.connection.unary(
+      request.attempt(nowMs, staysHere ? 1 : this.endpoints.routes.length, this.order),
+    );
   }
 
   async #connectAndAsk(request: Sendable, route: Route, race: Race | null): Promise<UnaryResult> {

@@ -1,5 +1,6 @@
 import type { Clock } from '../clock.ts';
 import type { CallEnd } from '../waiting/backlog.ts';
+import type { Deadline } from '../waiting/wait.ts';
 import { CallLimiter } from './call-limiter.ts';
 
 const windowMin = 4;
@@ -10,14 +11,14 @@ const clearChange = 1.25;
 type Probe = {
   readonly write: object;
   readonly sinceMs: number;
-  readonly timeoutMs: number;
+  /** The longest timeout of the writes that begin meanwhile, so that an impatient one does not limit the others. */
+  timeoutMs: number;
   /** The writes in flight when it began, with itself. */
   readonly ahead: number;
   /** Whether it took the last slot. Only such a write shows that the window may grow. */
   readonly hasFilled: boolean;
   answers: number;
-  answeredMs: number;
-  longestGapMs: number;
+  timeouts: number;
   hasRefusal: boolean;
 };
 
@@ -50,17 +51,18 @@ export class WriteWindow {
     this.#slots = new CallLimiter(callsMax, Infinity, clock);
   }
 
+  /** Whether writes have lately met a queue. */
+  get isLimiting(): boolean {
+    return this.#slots.limit < this.#callsMax;
+  }
+
   /** Like `CallLimiter.acquire`. `write` stands for the write until `release`. */
-  acquire(
-    write: object,
-    deadlineMs: number,
-    timeoutMs: number,
-    signal: AbortSignal | undefined,
-  ): Promise<void> | null {
+  acquire(write: object, deadline: Deadline, signal: AbortSignal | undefined): Promise<void> | null {
     const slots = this.#slots;
-    const mayForget = slots.limit < this.#callsMax && slots.active < slots.limit;
+    const { timeoutMs } = deadline;
+    const mayForget = this.isLimiting && slots.active < slots.limit;
     if (mayForget && this.#clock.nowMs() - this.#resizedMs > 2 * timeoutMs) this.#resize(this.#callsMax);
-    const wait = slots.acquire(deadlineMs, signal);
+    const wait = slots.acquire(deadline, signal);
     if (wait !== null) return wait.then(() => this.#measure(write, timeoutMs));
     this.#measure(write, timeoutMs);
     return null;
@@ -77,13 +79,9 @@ export class WriteWindow {
   release(write: object, end: CallEnd): void {
     const probe = this.#probe;
     if (probe !== null) {
-      const nowMs = this.#clock.nowMs();
-      probe.longestGapMs = Math.max(probe.longestGapMs, nowMs - probe.answeredMs);
-      if (end === 'answered') {
-        probe.answers += 1;
-        probe.answeredMs = nowMs;
-      }
-      if (probe.write === write) this.#judge(probe, end, nowMs - probe.sinceMs);
+      if (end === 'answered') probe.answers += 1;
+      else if (end === 'timed-out') probe.timeouts += 1;
+      if (probe.write === write) this.#judge(probe, end);
     }
     this.#slots.release(end);
   }
@@ -96,32 +94,48 @@ export class WriteWindow {
   #measure(write: object, timeoutMs: number): void {
     const { active, limit } = this.#slots;
     const hasFilled = active >= limit;
-    if (this.#probe !== null && (!hasFilled || this.#probe.hasFilled || this.#probe.hasRefusal)) return;
+    const probe = this.#probe;
+    if (probe !== null && timeoutMs > probe.timeoutMs) probe.timeoutMs = timeoutMs;
+    if (probe !== null && (!hasFilled || probe.hasFilled || probe.hasRefusal)) return;
     const sinceMs = this.#clock.nowMs();
-    const seen = { answers: 0, answeredMs: sinceMs, longestGapMs: 0, hasRefusal: false };
-    this.#probe = { write, sinceMs, timeoutMs, ahead: active, hasFilled, ...seen };
+    this.#probe = {
+      write,
+      sinceMs,
+      timeoutMs,
+      ahead: active,
+      hasFilled,
+      answers: 0,
+      timeouts: 0,
+      hasRefusal: false,
+    };
   }
 
-  #judge(probe: Probe, end: CallEnd, tookMs: number): void {
+  #judge(probe: Probe, end: CallEnd): void {
     const { active, limit } = this.#slots;
+    const tookMs = Math.max(1, this.#clock.nowMs() - probe.sinceMs);
+    // By this factor the probe could have taken longer.
+    const room = probe.timeoutMs / 6 / tookMs;
     this.#probe = null;
     if (end === 'unserved' || probe.hasRefusal) return;
-    if (end === 'answered') this.#compare(probe.ahead, Math.max(1, tookMs));
-    else this.#meetsQueue = true;
-    const targetMs = probe.timeoutMs / 6;
-    const hasRate = this.#meetsQueue && tookMs >= targetMs / 2 && probe.longestGapMs < tookMs / 2;
-    if (hasRate) this.#resize(Math.min(2 * limit, (probe.answers * targetMs) / tookMs));
-    // The cluster may be working only for writes that were given up, so that nothing is answered.
-    else if (end === 'timed-out') this.#resize(Math.min(limit, active) / 4);
-    else if (probe.hasFilled) this.#resize(limit * (tookMs < targetMs / 2 ? 2 : clearChange));
+    if (end === 'timed-out') {
+      // A few may be impatient writes. If there is no answer at all, the cluster may be working for writes that were given up.
+      if (probe.timeouts >= windowMin)
+        this.#resize(Math.min(Math.min(limit, active) / 4, (probe.answers || Infinity) * room));
+      return;
+    }
+    this.#compare(probe, tookMs);
+    if (this.#meetsQueue && room < 2) this.#resize(probe.ahead * room);
+    else if (probe.hasFilled) this.#resize(limit * (room > 1 ? 2 : clearChange));
   }
 
-  /** In a queue, the time of a write grows with the writes ahead of it. A long round trip takes the same time for all. */
-  #compare(ahead: number, tookMs: number): void {
+  /** In a queue, the time of a write grows with the writes ahead of it. A long round trip or a stall does not depend on them. */
+  #compare({ ahead, hasFilled }: Probe, tookMs: number): void {
     const more = Math.log(ahead / this.#reference.ahead);
     const longer = Math.log(tookMs / this.#reference.tookMs);
-    if (Math.abs(more) >= Math.log(clearChange)) this.#meetsQueue = longer / more > 0.5;
+    if (Math.abs(more) >= Math.log(clearChange))
+      this.#meetsQueue = longer / more > 0.5 && (hasFilled || longer / more < 3);
     else if (Math.abs(longer) < Math.log(clearChange)) return;
+    else if (!hasFilled) this.#meetsQueue = false;
     this.#reference = { ahead, tookMs };
   }
 

@@ -2,7 +2,7 @@ import { type Clock, defer } from '../clock.ts';
 import { cancelled, QuorateError } from '../quorate-error.ts';
 import type { Credentials } from '../transport/connection.ts';
 import { Backlog, type CallEnd, type QueueErrors } from '../waiting/backlog.ts';
-import type { Settle, Wait } from '../waiting/wait.ts';
+import type { Deadline, Settle, Wait } from '../waiting/wait.ts';
 import type { WriteId } from './client-session.ts';
 import { type Departure, isBefore, mayFollowChecked, mayFollowInLane, predecessorsOf } from './following.ts';
 import { KeyQueues } from './key-queues.ts';
@@ -168,11 +168,11 @@ export class WriteOrder implements QueueErrors {
    * Resolves when a change lets the write be sent, which may have passed when the caller goes on. Rejects with
    * `client-closed`, `deadline-exceeded` or `cancelled`.
    */
-  wait(ticket: WriteTicket, deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
+  wait(ticket: WriteTicket, deadline: Deadline, signal: AbortSignal | undefined): Promise<void> {
     if (signal?.aborted === true) return Promise.reject(cancelled(signal, 'none'));
     if (this.#isClosed) return Promise.reject(closed());
     return new Promise((resolve) => {
-      const wait = this.beginWait(ticket, deadlineMs, resolve);
+      const wait = this.beginWait(ticket, deadline, resolve);
       if (signal !== undefined) wait.endWith(signal);
     });
   }
@@ -183,26 +183,26 @@ export class WriteOrder implements QueueErrors {
   }
 
   /** Like `wait`, without a promise. `settle` is called amid a change of the queues, so it must not write at once. */
-  beginWait(ticket: WriteTicket, deadlineMs: number, settle: Settle): Wait {
+  beginWait(ticket: WriteTicket, deadline: Deadline, settle: Settle): Wait {
     const blocker = ticket.blocker ?? ticket;
     // The writes that wait for each other share a backlog.
     ticket.backlog ??= blocker.backlog ??= new Backlog(this.#settings.clock, this);
-    return (ticket.wait = ticket.backlog.add(deadlineMs, settle));
+    return (ticket.wait = ticket.backlog.add(deadline, settle));
   }
 
   /** The first wait of a write, or null if it need not wait. Also rejects with `client-overloaded`. */
-  admit(ticket: WriteTicket, deadlineMs: number, signal: AbortSignal | undefined): Promise<void> | null {
+  admit(ticket: WriteTicket, deadline: Deadline, signal: AbortSignal | undefined): Promise<void> | null {
     if (this.maySend(ticket, null)) return null;
-    if (!this.#isFull) return this.wait(ticket, deadlineMs, signal);
+    if (!this.#isFull) return this.wait(ticket, deadline, signal);
     return Promise.reject(
       new QuorateError('client-overloaded', `${this.#tickets - 1} writes are in flight or wait`),
     );
   }
 
   /** Like `admit`, but waits until all earlier writes to the keys have ended. */
-  reach(ticket: WriteTicket, deadlineMs: number, signal: AbortSignal | undefined): Promise<void> | null {
+  reach(ticket: WriteTicket, deadline: Deadline, signal: AbortSignal | undefined): Promise<void> | null {
     ticket.readsFirst = true;
-    return this.admit(ticket, deadlineMs, signal);
+    return this.admit(ticket, deadline, signal);
   }
 
   late(): QuorateError {

@@ -1,7 +1,7 @@
 import type { Clock } from '../clock.ts';
 import type { QuorateError } from '../quorate-error.ts';
 import { Throughput } from './throughput.ts';
-import { type Settle, Wait, WaitTimer } from './wait.ts';
+import { type Deadline, type Settle, Wait, WaitTimer } from './wait.ts';
 
 /** Words the errors of a queue. All have the code `deadline-exceeded` and the outcome `none`. */
 export interface QueueErrors {
@@ -25,10 +25,12 @@ const benefitOfDoubt = 1.25;
 
 /**
  * The calls that wait in one queue. Above its capacity, a queue that only lets calls expire serves each one just before its
- * deadline, so none succeeds. This one keeps its rate by two rules:
+ * deadline, so none succeeds. This one keeps its rate by three rules:
  *
  * - A call goes on only with enough time left to get its answer.
  * - While the queue stands, it measures its rate, and refuses the calls whose turn would come too late.
+ * - Once a call was too late, those that come afterwards wait for half of their time at most, until the queue runs empty. So a
+ *   burst is served as far as it can be, and a lasting overload leaves time for retries.
  *
  * No call is refused as it enters, because a program that retries in a loop would then block its own event loop.
  */
@@ -39,7 +41,7 @@ export class Backlog {
   #timer: WaitTimer | null = null;
   /** Null until a call is answered while others wait. */
   #throughput: Throughput | null = null;
-  #hasLastTimedOut = false;
+  #isOverloaded = false;
 
   constructor(clock: Clock, errors: QueueErrors) {
     this.#clock = clock;
@@ -54,56 +56,63 @@ export class Backlog {
     return this.#waits.size === 0 ? undefined : this.#waits.values().next().value;
   }
 
-  /** The time between two answers, or 0 if it is not known. */
-  get intervalMs(): number {
-    return this.#throughput?.intervalMs ?? 0;
-  }
-
   /** `settle` is called amid a change of the queue, so it must not make a call at once. */
-  add(deadlineMs: number, settle: Settle): Wait {
-    if (this.#waits.size === 0) this.#throughput = null;
-    const dueMs = Math.ceil(deadlineMs);
+  add(deadline: Deadline, settle: Settle): Wait {
+    if (this.#waits.size === 0) {
+      this.#throughput = null;
+      this.#isOverloaded = false;
+    }
+    const dueMs = Math.ceil(deadline.deadlineMs - deadline.timeoutMs / (this.#isOverloaded ? 2 : 20));
     if (this.#timer?.dueMs !== dueMs || !this.#timer.isRunning)
-      this.#timer = new WaitTimer(this.#clock, dueMs, () => this.#errors.late());
-    return new Wait(this.#waits, this.#clock.nowMs(), deadlineMs, this.#timer, settle);
+      this.#timer = new WaitTimer(this.#clock, dueMs, () => this.#late());
+    return new Wait(this.#waits, deadline, this.#timer, settle);
   }
 
   /** Ends a wait whose turn has come. Returns false if the call is refused instead. */
   release(wait: Wait, nowMs: number): boolean {
-    const isInTime = wait.deadlineMs - nowMs > this.#marginMs(nowMs - wait.sinceMs);
-    wait.end(isInTime ? null : this.#errors.late());
+    const isInTime = nowMs < this.#latestMs(wait);
+    wait.end(isInTime ? null : this.#late());
     return isInTime;
   }
 
-  /** Notes the end of a call that the others waited for. It took `serviceMs` after its own wait. */
-  noteEnd(end: CallEnd, serviceMs: number): void {
-    if (end !== 'unserved') this.#hasLastTimedOut = end === 'timed-out';
+  /** Notes the end of a call that the others waited for. It took `serviceMs` after its own wait, or was one of so many `inFlight`. */
+  noteEnd(end: CallEnd, serviceMs: number, inFlight = 0): void {
+    if (end === 'timed-out') this.#isOverloaded = true;
     if (end !== 'answered' || this.#waits.size === 0) return;
     const nowMs = this.#clock.nowMs();
     if (this.#throughput === null) this.#throughput = new Throughput(nowMs);
-    else if (this.#throughput.count(nowMs, serviceMs)) this.#refuseHopeless(this.#throughput, nowMs);
+    else if (this.#throughput.count(nowMs, serviceMs, inFlight))
+      this.#refuseHopeless(this.#throughput, nowMs);
   }
 
   refuseAll(toError: () => QuorateError): void {
     for (const wait of this.#waits) wait.end(toError());
   }
 
+  #late(): QuorateError {
+    this.#isOverloaded = true;
+    return this.#errors.late();
+  }
+
   /**
-   * The time that a call needs after its wait. It is never more than the wait itself, so a call keeps at least the first half
-   * of its time. Without a measurement it is the last fifth of that time, in which no retry begins either.
+   * The last moment at which a call may go on. It keeps at least the first half of its time. Without a measurement it loses the
+   * last fifth, in which no retry begins either.
    */
-  #marginMs(waitedMs: number): number {
-    if (this.#hasLastTimedOut) return waitedMs;
-    const serviceMs = this.#throughput?.serviceMs ?? 0;
-    return serviceMs === 0 ? waitedMs / 4 : Math.min(waitedMs, Math.max(2 * serviceMs, waitedMs / 20));
+  #latestMs({ deadlineMs, timeoutMs, dueMs }: Wait): number {
+    const neededMs = 1.1 * (this.#throughput?.serviceMs ?? 0) || timeoutMs / 5;
+    return Math.min(dueMs, deadlineMs - Math.min(timeoutMs / 2, neededMs));
   }
 
   #refuseHopeless({ intervalMs, serviceMs }: Throughput, nowMs: number): void {
     let ahead = 0;
     for (const wait of this.#waits) {
-      const latestMs = wait.deadlineMs - Math.min(2 * serviceMs, (wait.deadlineMs - wait.sinceMs) / 2);
-      if (ahead * intervalMs <= benefitOfDoubt * Math.max(0, latestMs - nowMs)) ahead += 1;
-      else wait.end(this.#errors.hopeless(ahead, Math.ceil(1_000 / intervalMs)));
+      // All calls in flight may be answered in the next moment.
+      if (ahead * intervalMs - serviceMs <= benefitOfDoubt * Math.max(0, this.#latestMs(wait) - nowMs)) {
+        ahead += 1;
+      } else {
+        this.#isOverloaded = true;
+        wait.end(this.#errors.hopeless(ahead, Math.ceil(1_000 / intervalMs)));
+      }
     }
   }
 }

@@ -84,6 +84,15 @@ const overloads: Record<string, [Load, RegExp]> = {
     },
     /^the call cannot be sent in time: 3 calls are in flight/,
   ],
+  'a server that refuses nothing, with 30 busy keys': [
+    {
+      workMs: 30,
+      roundTripMs: () => 10,
+      callsPerStep: () => 1,
+      call: (client, number) => manyKeys(client, number % 30),
+    },
+    /cannot be sent in time|was not sent/,
+  ],
   'a server that refuses nothing': [
     { workMs: 30, roundTripMs: () => 10, callsPerStep: () => 1, call: manyKeys },
     /^the call cannot be sent in time/,
@@ -120,6 +129,20 @@ const withinCapacity: Record<string, Load> = {
     roundTripMs: () => 20,
     callsPerStep: (nowMs) => (nowMs === 5_000 ? 90 : 0),
     call: kindsInTurn,
+  },
+  'a burst after an impatient write': {
+    workMs: 0,
+    roundTripMs: () => 200,
+    callsPerStep: (nowMs) => ({ 0: 1, 1_000: 1, 2_000: 800 })[nowMs] ?? 0,
+    call: (client, number) =>
+      number === 1 ? assert.rejects(client.delete('a', { timeoutMs: 50 })) : manyKeys(client, number),
+  },
+  'a burst that needs the slots for 90 % of the timeout': {
+    options: { callsMax: 30 },
+    workMs: 0,
+    roundTripMs: () => 300,
+    callsPerStep: (nowMs) => (nowMs === 5_000 ? 180 : 0),
+    call: (client) => client.get('a'),
   },
   'a leader that moves far away': {
     workMs: 0,

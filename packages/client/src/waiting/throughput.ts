@@ -18,15 +18,19 @@ export class Throughput {
     this.#sinceMs = nowMs;
   }
 
-  /** Counts an answer. Returns whether there are new results. */
-  count(nowMs: number, serviceMs: number): boolean {
+  /** Counts an answer that took `serviceMs`, or is one of so many `inFlight`. Returns whether there are new results. */
+  count(nowMs: number, serviceMs: number, inFlight: number): boolean {
     this.#answers += 1;
     this.#longestMs = Math.max(this.#longestMs, serviceMs);
     const elapsedMs = nowMs - this.#sinceMs;
     if (elapsedMs < periodMinMs || this.#answers < periodMinAnswers) return false;
     if (this.#intervalsMs.push(elapsedMs / this.#answers) > periodsMax) this.#intervalsMs.shift();
     const hasResults = this.#intervalsMs.length > 1;
-    if (hasResults) [this.intervalMs, this.serviceMs] = [Math.min(...this.#intervalsMs), this.#longestMs];
+    if (hasResults) {
+      this.intervalMs = Math.min(...this.#intervalsMs);
+      // By Little's law, the product is how long a call is in flight.
+      this.serviceMs = Math.max(this.#longestMs, inFlight * this.intervalMs);
+    }
     [this.#sinceMs, this.#answers, this.#longestMs] = [nowMs, 0, 0];
     return hasResults;
   }

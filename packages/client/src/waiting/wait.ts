@@ -2,6 +2,9 @@ import type { Clock } from '../clock.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { cancelled, type QuorateError } from '../quorate-error.ts';
 
+/** When the time of a call ends, and how long it is. */
+export type Deadline = { readonly deadlineMs: number; readonly timeoutMs: number };
+
 /** Gets nothing if the call may go on, and else a promise that is rejected with its error. */
 export type Settle = (failure?: Promise<never>) => void;
 
@@ -37,21 +40,26 @@ export class WaitTimer {
 
 /** The wait of a call in a queue. A class: see `PreparedCall`. */
 export class Wait {
-  readonly sinceMs: number;
   readonly deadlineMs: number;
+  readonly timeoutMs: number;
   readonly #queue: Set<Wait>;
   readonly #timer: WaitTimer;
   readonly #settle: Settle;
   #linked: LinkedSignal | null = null;
   #isOpen = true;
 
-  constructor(queue: Set<Wait>, sinceMs: number, deadlineMs: number, timer: WaitTimer, settle: Settle) {
-    this.sinceMs = sinceMs;
+  constructor(queue: Set<Wait>, { deadlineMs, timeoutMs }: Deadline, timer: WaitTimer, settle: Settle) {
     this.deadlineMs = deadlineMs;
+    this.timeoutMs = timeoutMs;
     this.#queue = queue.add(this);
     this.#timer = timer;
     this.#settle = settle;
     timer.add(this);
+  }
+
+  /** When it ends at the latest. */
+  get dueMs(): number {
+    return this.#timer.dueMs;
   }
 
   get isOpen(): boolean {
