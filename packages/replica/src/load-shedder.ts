@@ -64,8 +64,10 @@ export class LoadShedder {
     const waitMs = (ahead * this.#sampleMs) / this.#sampleServed;
     if (nowMs - this.#refusedMs > calmMs) this.#tooShortMs = 0;
     if (this.#tooShortMs > 0 && leftMs <= 2 * this.#tooShortMs) {
-      const waitMaxMs = Math.max(this.#tooShortMs / 3, 2 * this.#latencyMs);
-      if (waitMs <= Math.min(waitMaxMs, leftMs * 0.75)) return false;
+      const waitMaxMs = Math.min(Math.max(this.#tooShortMs / 3, 2 * this.#latencyMs), leftMs * 0.75);
+      // A few requests may all be served at once. To refuse them for an estimate would keep the queue short, and the estimate wrong.
+      const isShort = ahead < 2 * sampleMinServed && this.#sampleMs <= waitMaxMs;
+      if (waitMs <= waitMaxMs || isShort) return false;
     } else {
       const isKnown = this.#sampleServed >= sampleMinServed && this.#sampleMs >= leftMs / 4;
       // While nothing queues, the sample shows the latency and the rate of arrivals, and not what the service could do.
