@@ -55,8 +55,8 @@ export const operationsMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/api/src/batch/shared-work.ts',
-        find: 'this.flush(); // Clients',
-        replace: '// Clients',
+        find: 'this.flush(); // Below',
+        replace: '// Below',
       },
     ],
     detectors: [tests('packages/api/src/batch/shared-work.test.ts')],
