@@ -41,17 +41,18 @@ export function predecessorsOf(ticket: WriteTicket): readonly WriteTicket[] | nu
  *
  * A predecessor needs a lower sequence number in the same session. If it is given up, the cluster counts it as finished only
  * with all lower numbers, so its own predecessors are finished then, too. The other conditions only avoid refusals: a write
- * goes to the member of its predecessors, and is sent again only after they have been.
+ * is sent again only after its predecessors have been. It need not go to their member, which may lag behind the cluster.
  */
 export function mayFollowChecked(ticket: WriteTicket, departure: Departure | null): boolean {
   const predecessors = predecessorsOf(ticket);
-  if (predecessors === null) return false;
+  // The attempt must name the predecessors that are judged here, so it cannot wait for a connection first.
+  if (predecessors === null || departure?.route.connection.isReady === false) return false;
   for (const earlier of predecessors) {
     if (earlier.state === 'unsent' || mayWriteAgain(earlier, ticket)) return false;
     if (earlier.batch !== null && earlier.batch === departure?.batch) continue;
     if (earlier.state === 'sent' && earlier.attempt < ticket.attempt) return false;
     if (earlier.route?.connection.isReady === false) return false;
-    if (departure !== null && (earlier.route !== departure.route || !isBefore(earlier.id, departure.id)))
+    if (departure !== null && (earlier.state === 'batched' || !isBefore(earlier.id, departure.id)))
       return false;
   }
   return true;

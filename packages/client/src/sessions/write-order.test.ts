@@ -254,6 +254,16 @@ test('a retry names the write before one that has failed', async (context) => {
   await failed;
 });
 
+test('a write does not wait for a predecessor at a member that the client has left', async (context) => {
+  const { client, open, rounds } = await startChecked(context);
+  void client.delete('a');
+  void client.delete('b');
+  open.pop()?.answer(refused);
+  await settle();
+  void client.delete('a');
+  assert.deepEqual(await rounds(), ['DeleteRange@2 DeleteRange@3 DeleteRange@4<2']);
+});
+
 test('an update reads only when the writes before it have ended', async (context) => {
   const { client, open } = await startChecked(context);
   void client.delete('a');

@@ -114,10 +114,7 @@ export class WriteOrder implements QueueErrors {
       : mayFollowInLane(ticket, departure, this.#turn);
   }
 
-  /**
-   * Where the write before this one has just been sent. A later write does not go there against the choice of the endpoints,
-   * or a key that always has a write under way would never leave that member.
-   */
+  /** Where the write before this one has just been sent. The lanes let a write follow only there. */
   routeToFollow({ blocker }: WriteTicket): Destination | null {
     return blocker?.state === 'sent' && blocker.turn === this.#turn ? blocker.route : null;
   }
