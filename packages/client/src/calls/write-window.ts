@@ -41,6 +41,8 @@ export class WriteWindow {
   /** Whether slow writes are slow because of a queue, and the probe with which the next one is compared to tell that. */
   #meetsQueue = false;
   #reference = { ahead: 1, tookMs: 1 };
+  /** The quickest probe since the window began to limit, or was smallest. */
+  #quickestMs = 0;
   /** When the limit was last set. It is forgotten two timeouts later. */
   #resizedMs = 0;
 
@@ -124,7 +126,10 @@ export class WriteWindow {
       return;
     }
     this.#compare(probe, tookMs);
-    if (this.#meetsQueue && room < 2) this.#resize(probe.ahead * room);
+    this.#quickestMs = this.isLimiting && limit > windowMin ? Math.min(this.#quickestMs, tookMs) : tookMs;
+    // A queue that many clients share hardly follows the writes of one, but it is slower than it has been.
+    const isShared = probe.hasFilled && tookMs > 2 * this.#quickestMs;
+    if ((this.#meetsQueue || isShared) && room < 2) this.#resize(probe.ahead * room);
     else if (probe.hasFilled) this.#resize(limit * (room > 1 ? 2 : clearChange));
   }
 
