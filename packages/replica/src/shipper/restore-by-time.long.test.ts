@@ -115,6 +115,19 @@ for (const [members, byMs, isRestarted, expected] of [
   });
 }
 
+test('small steps of a clock that add up to a jump give no wrong state', async () => {
+  let aheadMs = 0;
+  await using cluster = await begin({ members: 1, dateAheadMs: () => aheadMs });
+  const times = [await write(cluster)];
+  for (let step = 0; step < 5; step += 1) {
+    aheadMs += 1000;
+    times.push(await write(cluster));
+  }
+  times.push(await write(cluster), await write(cluster), await write(cluster));
+  const [restored] = await restoreAt(cluster, [times[6]]);
+  assert.match(String(restored), /^\d+ or (9|10|11)$/);
+});
+
 test('no wrong state comes of clocks that are all set back before a leader is elected', async () => {
   let aheadMs = 0;
   await using cluster = await begin({ dateAheadMs: () => aheadMs });

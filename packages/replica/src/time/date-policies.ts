@@ -154,13 +154,17 @@ export class HistoryDoubt {
   }
 }
 
-/** The date for the marks of a backup. After a jump in either direction, both dates may be right until the probation ends. */
+/**
+ * The date for the marks of a backup. After a jump in either direction, both dates may be right until the probation ends.
+ * Small steps within one probation add up to a jump.
+ */
 export class BackupDate {
   readonly #driver: Driver;
   readonly #date: ClusterDate;
   readonly #startedWithMs: number;
   #answer: DateOffsets | null = null;
   #believedMs: number | null = null;
+  #believedSinceMs: MonotonicMs = -Infinity;
   #doubtedSinceMs: MonotonicMs | null = null;
 
   constructor(driver: Driver, date: ClusterDate) {
@@ -173,10 +177,9 @@ export class BackupDate {
   get offsets(): DateOffsets {
     const ownMs = this.#date.ownMs();
     const { lowMs, highMs } = this.#answer ?? { lowMs: ownMs, highMs: ownMs };
-    return {
-      lowMs: Math.min(lowMs, this.#believedMs ?? lowMs),
-      highMs: Math.max(highMs, this.#believedMs ?? highMs),
-    };
+    const believedMs = this.#believedMs ?? highMs;
+    if (Math.max(lowMs - believedMs, believedMs - highMs) <= clockToleranceMs) return { lowMs, highMs };
+    return { lowMs: Math.min(lowMs, believedMs), highMs: Math.max(highMs, believedMs) };
   }
 
   /** The latest that the date may be now. */
@@ -204,8 +207,10 @@ export class BackupDate {
     if (highMs - lowMs > clockToleranceMs) return;
     const hasJumped = Math.abs(highMs - (this.#believedMs ?? highMs)) > clockToleranceMs;
     if (hasJumped && atMs - this.#doubtedSinceMs < probationMs) return;
-    this.#believedMs = highMs;
     this.#doubtedSinceMs = null;
+    if (!hasJumped && atMs - this.#believedSinceMs < probationMs) return;
+    this.#believedMs = highMs;
+    this.#believedSinceMs = atMs;
   }
 }
 
