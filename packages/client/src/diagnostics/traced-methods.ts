@@ -26,18 +26,30 @@ type Method = (this: unknown, ...values: unknown[]) => Promise<unknown> | Steps;
  */
 type Exception = 'no-call' | 'background';
 
-/** Wraps the methods of a class. Each must return a promise or an async generator, unless it is among the exceptions. */
+/**
+ * Wraps the methods of a class, and those of its base class, which become its own. Each must return a promise or an async
+ * generator, unless it is among the exceptions.
+ */
 export function traceMethods<Instance extends object>(
   { prototype }: { readonly prototype: Instance },
   prefix: string,
   exceptions: { readonly [Name in keyof Instance]?: Exception } = {},
 ): void {
-  for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
+  const base: object = Object.getPrototypeOf(prototype);
+  const methods = {
+    ...(base === Object.prototype ? {} : Object.getOwnPropertyDescriptors(base)),
+    ...Object.getOwnPropertyDescriptors(prototype),
+  };
+  for (const [name, { value }] of Object.entries<PropertyDescriptor>(methods)) {
     const exception = exceptions[name as keyof Instance];
     if (typeof value !== 'function' || name === 'constructor' || exception === 'no-call') continue;
     const plain = value as Method;
     const traced = exception === 'background' ? detached(name, plain) : published(prefix + name, plain);
-    Object.defineProperty(prototype, name, { value: either(plain, traced) });
+    Object.defineProperty(prototype, name, {
+      value: either(plain, traced),
+      configurable: true,
+      writable: true,
+    });
   }
 }
 

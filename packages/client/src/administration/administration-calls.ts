@@ -1,0 +1,175 @@
+import {
+  clusterService,
+  diagnosticsService,
+  reportsService,
+  versionsService,
+} from '@quorate/protocol/internal';
+import { type CallOptions, callOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
+import { optionsOf } from '../method-options.ts';
+import { type Alarm, clearAlarm, readAlarms } from './alarm.ts';
+import type { AddedMember, ClusterMember, Health, MemberStatus } from './cluster.ts';
+import * as cluster from './cluster.ts';
+import { type ClusterVersion, readRelease, toClusterVersion } from './cluster-version.ts';
+import { type MemberDiagnosis, toMemberDiagnosis } from './diagnosis.ts';
+import { type KvHash, readKvHash } from './kv-hash.ts';
+import { type Route, routeTo } from '../endpoints/endpoint-set.ts';
+import type { RevisionTimes } from './revision-times.ts';
+import { readSnapshot, type SnapshotPart } from './snapshot.ts';
+
+const { memberAdd, memberRemove, memberUpdate, memberPromote } = clusterService.methods;
+
+/** The methods of `QuorateClient` that concern the cluster and its members, and no keys. */
+export class AdministrationCalls {
+  readonly #caller: Caller;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  /** Lists the members of the cluster. With `serializable`, any member answers from its own data, even without a leader. */
+  async members(
+    options: CallOptions & { readonly serializable?: boolean } = {},
+  ): Promise<readonly ClusterMember[]> {
+    optionsOf.members.check('members', options, arguments[1]);
+    return cluster.readMembers(this.#caller, options);
+  }
+
+  /**
+   * Adds a member, which must be started afterwards. It joins as a learner. When it has caught up, it becomes a voter
+   * automatically, unless `learner` is set. `isLearner` in the result is the value of `learner`.
+   */
+  async addMember(
+    peerUrls: readonly string[],
+    options: CallOptions & { readonly learner?: boolean } = {},
+  ): Promise<AddedMember> {
+    optionsOf.addMember.check('addMember', options, arguments[2]);
+    const request = { peerURLs: [...peerUrls], isLearner: options.learner === true };
+    return cluster.toAddedMember(await cluster.changeMembers(this.#caller, memberAdd, request, options));
+  }
+
+  /** Removes a member, voter or learner. Resolves to the members that remain. */
+  async removeMember(id: bigint, options: CallOptions = {}): Promise<readonly ClusterMember[]> {
+    callOptions.check('removeMember', options, arguments[2]);
+    return cluster.toMembers(await cluster.changeMembers(this.#caller, memberRemove, { ID: id }, options));
+  }
+
+  /** Changes the peer URLs of a member. */
+  async updateMember(
+    id: bigint,
+    peerUrls: readonly string[],
+    options: CallOptions = {},
+  ): Promise<readonly ClusterMember[]> {
+    callOptions.check('updateMember', options, arguments[3]);
+    const request = { ID: id, peerURLs: [...peerUrls] };
+    return cluster.toMembers(await cluster.changeMembers(this.#caller, memberUpdate, request, options));
+  }
+
+  /** Makes a learner a voter. It must have caught up with the leader. */
+  async promoteMember(id: bigint, options: CallOptions = {}): Promise<readonly ClusterMember[]> {
+    callOptions.check('promoteMember', options, arguments[2]);
+    return cluster.toMembers(await cluster.changeMembers(this.#caller, memberPromote, { ID: id }, options));
+  }
+
+  /** Transfers leadership to a voter. `endpoint` must be the leader's, else it rejects with `not-leader`. */
+  async moveLeader(endpoint: string, id: bigint, options: CallOptions = {}): Promise<void> {
+    callOptions.check('moveLeader', options, arguments[3]);
+    await cluster.moveLeader(this.#caller, this.#route(endpoint), id, options);
+  }
+
+  /** Requests the status of one member, without retries. `endpoint` must be one of the client's endpoints. */
+  async status(endpoint: string, options: CallOptions = {}): Promise<MemberStatus> {
+    callOptions.check('status', options, arguments[2]);
+    return cluster.readStatus(this.#caller, this.#route(endpoint), options);
+  }
+
+  /**
+   * Lets a member check its disk and its peers. `endpoint` must be one of the client's endpoints. Servers other than
+   * Quorate reject it with `unimplemented`.
+   */
+  async diagnose(endpoint: string, options: CallOptions = {}): Promise<MemberDiagnosis> {
+    callOptions.check('diagnose', options, arguments[2]);
+    const method = diagnosticsService.methods.diagnose;
+    const to = this.#route(endpoint);
+    return toMemberDiagnosis(await this.#caller.call({ method, request: {}, kind: 'read', to }, options));
+  }
+
+  /** The checksum of the history up to `revision` (0: all) at the member at `endpoint`, which reads all of it. */
+  async hashKv(endpoint: string, revision: number, options: CallOptions = {}): Promise<KvHash> {
+    callOptions.check('hashKv', options, arguments[3]);
+    return readKvHash(this.#caller, this.#route(endpoint), revision, options);
+  }
+
+  /** When revisions were the latest, as the member at `endpoint` has seen it. Others than Quorate: `unimplemented`. */
+  async revisionTimes(endpoint: string, options: CallOptions = {}): Promise<RevisionTimes> {
+    callOptions.check('revisionTimes', options, arguments[2]);
+    const method = reportsService.methods.revisionTimes;
+    return this.#caller.call({ method, request: {}, kind: 'read', to: this.#route(endpoint) }, options);
+  }
+
+  /** The release of Quorate that the member at `endpoint` runs. Null for another server, such as etcd. */
+  async release(endpoint: string, options: CallOptions = {}): Promise<string | null> {
+    callOptions.check('release', options, arguments[2]);
+    return readRelease(this.#caller, this.#route(endpoint), options);
+  }
+
+  /**
+   * Reads the cluster version, and the release of each member. With `serializable`, a member answers even without a leader.
+   * Rejects with `unimplemented` if the endpoints run etcd or Quorate 0.1.
+   */
+  async clusterVersion(
+    options: CallOptions & { readonly serializable?: boolean } = {},
+  ): Promise<ClusterVersion> {
+    optionsOf.members.check('clusterVersion', options, arguments[1]);
+    const request = { linearizable: options.serializable !== true };
+    const method = versionsService.methods.get;
+    return this.#caller.callFor({ method, request, kind: 'read', to: 'leader' }, options, toClusterVersion);
+  }
+
+  /**
+   * Raises the cluster version to the highest that all members understand, and resolves to it. Earlier releases cannot run
+   * afterwards. Rejects with `failed-precondition` if a member is too old or does not answer; the message names it. After a
+   * timeout the version may still rise.
+   */
+  async raiseClusterVersion(options: CallOptions = {}): Promise<number> {
+    callOptions.check('raiseClusterVersion', options, arguments[1]);
+    // A second raise changes nothing, so it is retried like a read.
+    return (await this.#caller.read(versionsService.methods.raise, {}, options)).clusterVersion;
+  }
+
+  /** Lists the active alarms. */
+  async alarms(options: CallOptions = {}): Promise<readonly Alarm[]> {
+    callOptions.check('alarms', options, arguments[1]);
+    return readAlarms(this.#caller, options);
+  }
+
+  /** Clears an alarm. The member raises it again if the cause persists. */
+  async clearAlarm(alarm: Alarm, options: CallOptions = {}): Promise<void> {
+    callOptions.check('clearAlarm', options, arguments[2]);
+    await clearAlarm(this.#caller, alarm, options);
+  }
+
+  /**
+   * Streams a snapshot from the member at `endpoint`, or from any member: the bytes of a snapshot file, followed by
+   * padding and a checksum as clients of etcd expect. Throws a QuorateError if the snapshot is incomplete. There is no
+   * timeout: use the signal.
+   */
+  async *snapshot(
+    options: { readonly endpoint?: string; readonly signal?: AbortSignal | undefined } = {},
+  ): AsyncIterableIterator<SnapshotPart> {
+    optionsOf.snapshot.check('snapshot', options, arguments[1]);
+    const { endpoint, signal = new AbortController().signal } = options;
+    const { sender } = this.#caller;
+    yield* readSnapshot(sender, endpoint === undefined ? sender.pick('any') : this.#route(endpoint), signal);
+  }
+
+  /** Checks whether a member serves requests: the member at `endpoint`, without retries, or any member. */
+  async health(endpoint?: string, options: CallOptions = {}): Promise<Health> {
+    callOptions.check('health', options, arguments[2]);
+    return cluster.readHealth(this.#caller, endpoint === undefined ? 'any' : this.#route(endpoint), options);
+  }
+
+  #route(endpoint: string): Route {
+    return routeTo(this.#caller.sender.endpoints, endpoint);
+  }
+}
