@@ -72,8 +72,8 @@ export const orderMutations: readonly Mutation[] = [
     edits: [
       {
         file: 'packages/client/src/values/values.ts',
-        find: 'this.#caller.sender, [whole]',
-        replace: 'this.#caller.sender, []',
+        find: 'this.#caller, [whole]',
+        replace: 'this.#caller, []',
       },
     ],
     detectors: [reserved, bursts],

@@ -152,7 +152,7 @@ export const clientOptions = new OptionNames<QuorateClientOptions>(
       requestMaxBytes: ['maxCallSendMsgSize'],
       responseMaxBytes: ['maxCallRecvMsgSize'],
     },
-    instead: { keyPrefix: 'Put the prefix before each key.' },
+    instead: { keyPrefix: 'Use new QuorateClient(options).namespace(prefix).' },
     notes: {
       tls: 'It is an object: { ca, cert, key }.',
       user: 'It is an object: { name, password }.',
@@ -161,6 +161,20 @@ export const clientOptions = new OptionNames<QuorateClientOptions>(
     callback: 'The client connects at its first call.',
   },
 );
+
+/**
+ * Throws `invalid-argument`, or warns. Earlier releases ignored `prefix` and `namespace`. To apply them would hide the keys that
+ * such a program has stored, and to ignore them lets two programs share keys that they take for their own.
+ */
+export function checkClientOptions(options: QuorateClientOptions, surplus: unknown): void {
+  for (const name of ['prefix', 'namespace']) {
+    if (!Reflect.get(Object(options), name)) continue;
+    const message = `QuorateClient has no option ${name}. Use new QuorateClient(options).namespace(prefix).`;
+    const hint = `Releases up to 0.3.0 ignored ${name}. To go on with the keys that they stored, only remove the option.`;
+    throw new QuorateError('invalid-argument', message, { hint });
+  }
+  clientOptions.check('QuorateClient', options, surplus);
+}
 
 /** The options with every default filled in. */
 export type Settings = NetworkSettings & {

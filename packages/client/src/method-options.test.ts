@@ -47,7 +47,7 @@ const clientMethods: Methods = {
   clusterVersion: [], raiseClusterVersion: [], hashKv: [endpoints, 0], revisionTimes: [endpoints], usage: ['k'],
   clearAlarm: [{}], snapshot: [], grantLease: [], createLease: [], renewLease: [1n], revokeLease: [1n],
   leaseStatus: [1n], leases: [], lock: ['k', work], campaign: ['k', 'v'], leader: ['k'], observe: ['k'],
-  values: ['a/', undefined], live: ['k'], liveMap: ['a/'],
+  namespace: ['a/'], values: ['a/', undefined], live: ['k'], liveMap: ['a/'],
   putIfMissing: ['k', 'v'], ttl: ['k'], expire: ['k', 1], tryLock: ['k'],
   schedule: ['job', '* * * * *', work], health: [endpoints], increment: ['k', 1], close: null,
 };

@@ -1,13 +1,12 @@
 import { kvService, leaseService, recognizeAcrossCopies } from '@quorate/protocol/internal';
 import { AdministrationCalls } from './administration/administration-calls.ts';
 import { Authentication } from './administration/authentication.ts';
-import { FastWriter } from './batching/fast-writer.ts';
-import { PutBatcher } from './batching/put-batcher.ts';
 import type { Bytes } from './bytes.ts';
 import { type CallOptions, callOptions } from './calls/call-options.ts';
-import { Caller } from './calls/caller.ts';
+import type { Caller } from './calls/caller.ts';
 import { offerReservations } from './calls/reservation.ts';
-import { clientOptions, type QuorateClientOptions, toSettings } from './client-options.ts';
+import { checkClientOptions, type QuorateClientOptions, toSettings } from './client-options.ts';
+import { ClientParts } from './client-parts.ts';
 import { reportCallers } from './administration/cluster-report.ts';
 import { putExpiring } from './keys/expiring-put.ts';
 import { increment } from './keys/increment.ts';
@@ -45,7 +44,6 @@ import { Transaction } from './keys/transaction.ts';
 import { readUsage, type Usage, type UsageOptions } from './administration/usage.ts';
 import { Users } from './administration/users.ts';
 import { Watch, type WatchOptions } from './keys/watch/watch.ts';
-import { WatchPool } from './keys/watch/watch-pool.ts';
 import type { LiveOptions } from './values/follower.ts';
 import { type Live, LiveOpener } from './values/live.ts';
 import type { StandardSchema } from './values/schema.ts';
@@ -72,27 +70,22 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   readonly authentication: Authentication;
   readonly jobs: Jobs;
   readonly #caller: Caller;
-  readonly #puts: PutBatcher;
-  readonly #fastWriter: FastWriter;
-  readonly #watches: WatchPool;
-  /** The leases that the client renews. */
-  readonly #leases = new Set<Lease>();
+  readonly #parts: ClientParts;
   #closing: Promise<void> | null = null;
 
   /** Throws `invalid-argument` if an option is not valid. Does not connect. */
   constructor(options: QuorateClientOptions) {
-    clientOptions.check('QuorateClient', options, arguments[1]);
-    const caller = new Caller(toSettings(options));
-    super(caller);
-    this.#caller = caller;
-    this.#puts = new PutBatcher(this.#caller);
-    this.#fastWriter = new FastWriter(this.#caller, this.#puts);
-    this.#watches = new WatchPool(this.#caller);
+    // `namespace` gives parts in place of options.
+    if (!(options instanceof ClientParts)) checkClientOptions(options, arguments[1]);
+    const parts = options instanceof ClientParts ? options : ClientParts.of(toSettings(options));
+    super(parts.caller);
+    this.#caller = parts.caller;
+    this.#parts = parts;
     this.users = new Users(this.#caller);
     this.roles = new Roles(this.#caller);
     this.authentication = new Authentication(this.#caller);
     this.jobs = new Jobs(this, this.#caller);
-    offerReservations(this, this.#caller.sender);
+    offerReservations(this, this.#caller);
     reportCallers.set(this, this.#caller);
   }
 
@@ -100,6 +93,16 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   get endpoints(): readonly string[] {
     const all = this.#caller.sender.endpoints.routes.map(({ endpoint }) => endpoint);
     return [...new Set(all.map(({ address, isSecure }) => (isSecure ? `https://${address}` : address)))];
+  }
+
+  /**
+   * A client whose keys all lie below a prefix, such as `shop/`. It takes and returns keys without the prefix, also for watches,
+   * locks, jobs and the permissions of roles. It shares this client's connections, login, limits and order of writes, and
+   * ends with it. It need not be closed. Users, members, leases and revisions are those of the whole cluster.
+   */
+  namespace(prefix: Bytes): QuorateClient {
+    noOptions.check('namespace', arguments[1], arguments[2]);
+    return new QuorateClient(this.#parts.below(prefix) as unknown as QuorateClientOptions);
   }
 
   /** Reads an entry. Resolves to null if the key does not exist. */
@@ -119,7 +122,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
       optionsOf.put.check('put', options, arguments[3]);
       if (isGiven(options.ttlSeconds))
         return putExpiring(this.#caller, key, value, options.ttlSeconds, options);
-      return this.#puts.put(toPutRequest(key, value, options), options);
+      return this.#parts.puts.put(toPutRequest(key, value, options), options);
     } catch (error) {
       return rejected(error);
     }
@@ -133,7 +136,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
     // Not async: see `Caller.callFor`.
     try {
       optionsOf.set.check('set', options, arguments[3]);
-      return this.#fastWriter.write({ $case: 'put', put: toPutRequest(key, value, {}) }, options);
+      return this.#parts.fastWriter.write({ $case: 'put', put: toPutRequest(key, value, {}) }, options);
     } catch (error) {
       return rejected(error);
     }
@@ -170,7 +173,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   async remove(key: Bytes, options: CallOptions = {}): Promise<void> {
     optionsOf.remove.check('remove', options, arguments[2]);
     const deleteRange = toDeleteRequest({ key }, {});
-    await this.#fastWriter.write({ $case: 'deleteRange', deleteRange }, options);
+    await this.#parts.fastWriter.write({ $case: 'deleteRange', deleteRange }, options);
   }
 
   /** Deletes a key. `deleted` is 0 if it does not exist. */
@@ -204,7 +207,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
    */
   watch(target: Bytes | KeyRange, options: WatchOptions = {}): Watch {
     checkRangeCall(optionsOf.watch, 'watch', toKeyRange(target), options, arguments[2]);
-    return new Watch(this.#watches, target, options);
+    return new Watch(this.#parts.watches, target, options);
   }
 
   /** A view of the keys below a prefix, whose values are JSON. A schema, as of zod or valibot, checks them and types them. */
@@ -294,8 +297,10 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
     optionsOf.lease.check('grantLease', options, arguments[1]);
     const askedMs = this.#caller.settings.clock.nowMs();
     const { id, ttlSeconds } = await this.createLease(options);
-    const lease = new Lease(this.#caller, { id, ttlSeconds, askedMs }, (ended) => this.#leases.delete(ended));
-    this.#leases.add(lease);
+    // A lease has no keys, and can still be revoked when its namespace is closed.
+    const { root, scope } = this.#caller;
+    const lease = new Lease(root, { id, ttlSeconds, askedMs }, (ended) => scope.delete(ended));
+    scope.add(lease);
     return lease;
   }
 
@@ -417,12 +422,14 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   /**
    * Closes all connections. Calls in flight reject with `client-closed`, and `outcome` is `unknown` for a write that
    * was sent. Resolves when all calls have settled. Idempotent.
+   *
+   * In a namespace it ends the watches, renewals and jobs of that namespace, and waits for its calls in flight. The parent goes on.
    */
   close(): Promise<void> {
     noOptions.checkLeniently('close', arguments[0]);
-    for (const lease of this.#leases) lease.abandon();
+    this.#caller.scope.close();
     this.#closing ??= this.#caller.close();
-    this.#fastWriter.close();
+    this.#parts.fastWriter.close();
     return this.#closing;
   }
 

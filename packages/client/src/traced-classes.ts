@@ -10,13 +10,14 @@ import { Transaction } from './keys/transaction.ts';
 import { Values } from './values/values.ts';
 
 type ClientClass = {
-  readonly prototype: Record<'watch' | 'values' | 'transaction' | 'close' | 'observe', unknown>;
+  readonly prototype: Record<'namespace' | 'watch' | 'values' | 'transaction' | 'close' | 'observe', unknown>;
 };
 
 /** Lets the client, and the objects that it hands out, publish their calls. A new method is published unless it is named here. */
 export function publishCalls(client: ClientClass): void {
   const none = 'no-call';
   traceMethods(client, '', {
+    namespace: none,
     watch: none,
     values: none,
     transaction: none,

@@ -48,6 +48,10 @@ export class MemberClient extends QuorateClient {
     });
   }
 
+  override namespace(...parameters: Parameters<QuorateClient['namespace']>): QuorateClient {
+    return withQuietEnds(super.namespace(...parameters), () => this.#isClosed);
+  }
+
   override watch(...parameters: Parameters<QuorateClient['watch']>): Watch {
     return super.watch(...parameters).endWithClient();
   }
@@ -61,6 +65,26 @@ export class MemberClient extends QuorateClient {
     this.#isClosed = true;
     return super.close();
   }
+}
+
+/** Lets the loops of a namespace end like those of the member's client. */
+function withQuietEnds(client: QuorateClient, isParentClosed: () => boolean): QuorateClient {
+  const plain = QuorateClient.prototype;
+  let wasClosed = false;
+  const isClosed = (): boolean => wasClosed || isParentClosed();
+  const methods: Pick<QuorateClient, 'namespace' | 'watch' | 'observe' | 'close'> = {
+    namespace: (...parameters) => withQuietEnds(plain.namespace.apply(client, parameters), isClosed),
+    watch: (...parameters) => plain.watch.apply(client, parameters).endWithClient(),
+    observe: (...parameters) => {
+      const leaders = plain.observe.apply(client, parameters);
+      return isClosed() ? leaders : untilClosed(leaders);
+    },
+    close: () => {
+      wasClosed = true;
+      return plain.close.call(client);
+    },
+  };
+  return Object.assign(client, methods);
 }
 
 async function* untilClosed(leaders: AsyncIterable<Leader>): AsyncGenerator<Leader, void, undefined> {

@@ -1,4 +1,4 @@
-import { clusterService, type Member } from '@quorate/protocol/internal';
+import { clusterService, type Compare, type Member } from '@quorate/protocol/internal';
 import { cancelled, QuorateError, rejected } from '../quorate-error.ts';
 import { CallLimiter } from './call-limiter.ts';
 import type { CallOptions } from './call-options.ts';
@@ -10,9 +10,10 @@ import { PreparedCall, type TimeLimit, timeLimitOf, type UnaryCall } from './pre
 import type { UnaryMethod } from '../transport/ask-once.ts';
 import { attemptWithLogin, tryUntilDone } from './retries.ts';
 import { type EndedAttempt, Sender } from './sender.ts';
+import { Scope } from './scope.ts';
 import { laneOf } from '../sessions/lanes.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
-import { writtenKeysOf } from '../sessions/written-keys.ts';
+import { type Span, writtenKeysOf } from '../sessions/written-keys.ts';
 import type { CallEnd } from '../waiting/backlog.ts';
 
 /** Writes that wait for the end of the turn, to travel together. */
@@ -24,20 +25,42 @@ export class Caller implements MemberLister {
   readonly sender: Sender;
   readonly limiter: CallLimiter;
   readonly sessions: ClientSessions;
+  /** The caller of the client itself, which a client and all its namespaces have in common. It takes whole keys. */
+  readonly root: Caller;
+  readonly scope: Scope;
   /** They are sent before any other write, which would overtake them. */
   heldWrites: HeldWrites | null = null;
   readonly #full: FullDatabase;
 
-  constructor(settings: Settings) {
+  /** The caller of a namespace has a `parent`, and shares its parts. */
+  constructor(settings: Settings, parent?: Caller) {
     this.settings = settings;
-    this.sender = new Sender(settings, this);
-    this.limiter = new CallLimiter(settings.callsMax, settings.queuedCallsMax, settings.clock);
-    this.sessions = new ClientSessions(this.sender);
-    this.#full = new FullDatabase(this.sender);
+    this.root = parent?.root ?? this;
+    this.scope = new Scope(parent?.scope ?? null);
+    this.sender = parent?.sender ?? new Sender(settings, this);
+    this.limiter =
+      parent?.limiter ?? new CallLimiter(settings.callsMax, settings.queuedCallsMax, settings.clock);
+    this.sessions = parent?.sessions ?? new ClientSessions(this.sender);
+    this.#full = parent === undefined ? new FullDatabase(this.sender) : parent.#full;
   }
 
   get isClosed(): boolean {
     return this.sender.pauses.isClosed;
+  }
+
+  /** A key as the store has it: with the prefix of the namespace, if there is one. */
+  wholeKey(key: Uint8Array): Uint8Array {
+    return key;
+  }
+
+  wholeRange(range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }): Span {
+    return range;
+  }
+
+  /** Makes a comparison mean the same keys in the transactions of every client and namespace. */
+  pin({ wire }: { readonly wire: Compare }): { readonly wire: Compare } {
+    const pinned = { ...wire, hasWholeKey: true };
+    return { wire: pinned };
   }
 
   /** Makes a call that may always be retried, preferably at the leader. */

@@ -1,5 +1,6 @@
 import { type Bytes, toBytes } from '../bytes.ts';
 import type { CallOptions } from './call-options.ts';
+import type { Caller } from './caller.ts';
 import { timeLimitOf } from './prepared-call.ts';
 import type { Sender } from './sender.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
@@ -18,10 +19,13 @@ export class Reservation implements Disposable {
   readonly #mayBeLast: boolean;
   #ticket: WriteTicket | null;
 
-  constructor(sender: Sender, keys: ReservedKeys) {
+  constructor(caller: Caller, keys: ReservedKeys) {
+    const { sender } = caller;
     this.#sender = sender;
     const spans = keys.map((key) =>
-      typeof key === 'object' && 'rangeEnd' in key ? key : { key: toBytes(key) },
+      typeof key === 'object' && 'rangeEnd' in key
+        ? caller.wholeRange(key)
+        : { key: caller.wholeKey(toBytes(key)) },
     );
     ({ ticket: this.#ticket, isLast: this.#mayBeLast } = sender.order.reserve(spans));
   }
@@ -52,7 +56,7 @@ export class Reservation implements Disposable {
 }
 
 /** The adapters find reservations under this symbol, because their client may be of another copy of this package. */
-export function offerReservations(client: object, sender: Sender): void {
-  const value = (keys: ReservedKeys): Reservation => new Reservation(sender, keys);
+export function offerReservations(client: object, caller: Caller): void {
+  const value = (keys: ReservedKeys): Reservation => new Reservation(caller, keys);
   Object.defineProperty(client, Symbol.for('quorate.reserve'), { value });
 }

@@ -13,7 +13,7 @@ import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 import type { PageOptions, RangePage } from '../keys/read-options.ts';
-import type { Transaction } from '../keys/transaction.ts';
+import { Transaction } from '../keys/transaction.ts';
 import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
 import { readPages } from '../keys/range-pages.ts';
 import { isCandidate } from './candidates.ts';
@@ -169,7 +169,10 @@ export class Ownership {
   readonly key: Uint8Array;
   readonly lease: Lease;
   readonly #client: QueueClient;
+  /** That of the client itself, so that a candidate can leave the queue when its namespace is closed. */
   readonly #caller: Caller;
+  /** With the prefix of the namespace, because several of them may use one lease. */
+  readonly #wholeKey: Uint8Array;
   readonly #prefix: Uint8Array;
   readonly #ownsLease: boolean;
   #revision = 0;
@@ -182,11 +185,12 @@ export class Ownership {
   /** `ownsLease` is true if the lease was granted for this ownership alone. */
   constructor(client: QueueClient, caller: Caller, name: Bytes, lease: Lease, ownsLease: boolean) {
     this.#client = client;
-    this.#caller = caller;
+    this.#caller = caller.root;
     this.#prefix = queuePrefix(name);
     this.lease = lease;
     this.#ownsLease = ownsLease;
     this.key = concat(this.#prefix, toBytes(lease.id.toString(16)));
+    this.#wholeKey = caller.wholeKey(this.key);
   }
 
   /**
@@ -199,7 +203,7 @@ export class Ownership {
 
   /** A condition that is true in a transaction while the key exists. */
   get held(): Comparison {
-    return compare(this.key, 'createRevision', '=', this.#revision);
+    return this.#caller.pin(compare(this.#wholeKey, 'createRevision', '=', this.#revision));
   }
 
   /**
@@ -212,7 +216,7 @@ export class Ownership {
     const { signal } = link;
     try {
       wait.step = steps.sameLease;
-      this.#endTurn = await awaitEntryTurn(this.lease, this.key, signal);
+      this.#endTurn = await awaitEntryTurn(this.lease, this.#wholeKey, signal);
       while (this.#revision === 0) {
         if (!this.#ownsLease) await this.#awaitFreeKey(signal, wait);
         wait.step = steps.entry;
@@ -314,16 +318,16 @@ export class Ownership {
     if (this.#revision === 0) {
       // The answer to `#enter` was lost. A deletion without the revision could arrive late, and hit the next call's key.
       // This asks by a write that changes nothing: it tells the client session to refuse an `#enter` that is still under way.
-      const asking = this.#client.transaction().if(compare(this.key, 'createRevision', '=', 0));
+      const asking = new Transaction(this.#caller).if(compare(this.#wholeKey, 'createRevision', '=', 0));
       const { results } = await asking
-        .then(operation.delete(this.key))
-        .else(operation.get(this.key))
+        .then(operation.delete(this.#wholeKey))
+        .else(operation.get(this.#wholeKey))
         .commit(options);
       const entry = results[0]?.kind === 'range' ? results[0].items[0] : undefined;
       if (entry?.lease !== this.lease.id) return;
       this.#revision = entry.createRevision;
     }
-    await this.#client.transaction().if(this.held).then(operation.delete(this.key)).commit(options);
+    await new Transaction(this.#caller).if(this.held).then(operation.delete(this.#wholeKey)).commit(options);
   }
 
   async #readKey(signal: AbortSignal): Promise<RangePage> {
@@ -358,14 +362,14 @@ export class Ownership {
         const earlier = found?.kind === 'range' ? found.items[0] : undefined;
         if (!succeeded && !this.#ownsLease && !this.#mayHaveEntered) return;
         const created = succeeded ? revision : (earlier?.createRevision ?? 0);
-        if (claimKey(this.lease, this.key, created)) this.#revision = created;
+        if (claimKey(this.lease, this.#wholeKey, created)) this.#revision = created;
         else this.#mayHaveEntered = true;
         return;
       } catch (error) {
         if (error instanceof QuorateError && error.outcome === 'unknown') {
           this.#mayHaveEntered = true;
           if (!this.#ownsLease)
-            void inBackground('lock', () => sweepStrayKey(this.#caller, this.lease, this.key));
+            void inBackground('lock', () => sweepStrayKey(this.#caller, this.lease, this.#wholeKey));
         }
         if (!(error instanceof QuorateError && error.code === 'unknown-outcome')) throw error;
       }

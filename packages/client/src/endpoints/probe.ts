@@ -8,10 +8,10 @@ const { path, request } = kvService.methods.range;
 
 export type ProbeResult = 'serves' | 'alive' | 'fails';
 
-export function probeRequest(): Uint8Array {
-  return request
-    .encode(request.create({ key: new TextEncoder().encode('health'), countOnly: true }))
-    .finish();
+export const probedKey: Uint8Array = new TextEncoder().encode('health');
+
+export function probeRequest(key = probedKey): Uint8Array {
+  return request.encode(request.create({ key, countOnly: true })).finish();
 }
 
 /**
@@ -20,11 +20,11 @@ export function probeRequest(): Uint8Array {
  *
  * Without a valid token it can only find that the member is `alive`, as a learner or a member that is cut off is, too.
  */
-export async function probe(connection: Connection): Promise<ProbeResult> {
+export async function probe(connection: Connection, key = probedKey): Promise<ProbeResult> {
   if (!connection.isReady) return 'fails';
   const result = await connection.unary({
     path,
-    body: probeRequest(),
+    body: probeRequest(key),
     timeoutMs: probeTimeoutMs,
     signal: undefined,
     session: null,

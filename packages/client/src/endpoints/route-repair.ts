@@ -2,7 +2,7 @@ import { backoffDelayMs, type BackoffPolicy } from '../backoff.ts';
 import type { Settings } from '../client-options.ts';
 import type { EndpointSet, Route } from './endpoint-set.ts';
 import type { Pauses } from './pauses.ts';
-import { probe } from './probe.ts';
+import { probe, probedKey } from './probe.ts';
 import { inBackground } from '../diagnostics/call-context.ts';
 
 /** How long the old connection may take for its probe before a new one is opened. */
@@ -18,6 +18,8 @@ const calmMs = 5_000;
  * neither a slow request nor a busy cluster replaces anything. A client makes one check at a time.
  */
 export class RouteRepair {
+  /** The key that probes count. Once the client has a namespace, it lies in the latest one. */
+  probedKey: Uint8Array = probedKey;
   readonly #settings: Settings;
   readonly #endpoints: EndpointSet;
   readonly #pauses: Pauses;
@@ -68,7 +70,7 @@ export class RouteRepair {
 
   async #check(route: Route): Promise<void> {
     const probed = new AbortController();
-    void probe(route.connection).then((found) => {
+    void probe(route.connection, this.probedKey).then((found) => {
       route.health.noteProbe(found);
       probed.abort();
     });
@@ -76,7 +78,8 @@ export class RouteRepair {
     if (!this.#needsRepair(route)) return;
     const candidate = (this.#candidate = this.#endpoints.newRoute(route.endpoint));
     await candidate.connection.connect(this.#settings.connectTimeoutMs, undefined);
-    const isBetter = (await probe(candidate.connection)) !== 'fails' && this.#needsRepair(route);
+    const isBetter =
+      (await probe(candidate.connection, this.probedKey)) !== 'fails' && this.#needsRepair(route);
     this.#candidate = null;
     if (!isBetter) return candidate.connection.close();
     candidate.health.noteServed();

@@ -273,7 +273,7 @@ export class ScheduledJob implements AsyncDisposable {
     signal: AbortSignal,
   ): Promise<{ readonly error: unknown } | null> {
     const { dueAt, attempt } = run;
-    const held = this.#records.held(fencingToken);
+    const held = this.#caller.pin(this.#records.held(fencingToken));
     try {
       await asProgram(() => this.#work({ dueAt, attempt, fencingToken, held, signal }));
       return null;

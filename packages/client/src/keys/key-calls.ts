@@ -66,7 +66,7 @@ export async function putManyInOrder(
   if (options.chunked !== true) return putMany(commit, entries, options);
   const list = [...entries];
   using reservation = new Reservation(
-    caller.sender,
+    caller,
     list.map(([key]) => toBytes(key)),
   );
   return await putMany((...call) => reservation.write(() => commit(...call)), list, options);

@@ -51,7 +51,7 @@ export async function changeTtl(
   if (caller.sender.order.isChecked) return inOneWrite(options);
   const remaining = sharedLimit(caller, options);
   // Later writes to the key wait until all is done.
-  using reservation = new Reservation(caller.sender, [key]);
+  using reservation = new Reservation(caller, [key]);
   await reservation.reached(remaining());
   const [entry] = (await readPage(caller, { key }, remaining())).items;
   if (entry === undefined) return false;

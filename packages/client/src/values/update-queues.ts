@@ -37,7 +37,7 @@ export class UpdateQueues {
       reservations: new Set<Reservation>(),
       isStalled: false,
     };
-    using reservation = new Reservation(this.#caller.sender, [key]);
+    using reservation = new Reservation(this.#caller, [key]);
     if (queue.isStalled) reservation[Symbol.dispose]();
     queue.reservations.add(reservation);
     using _ = { [Symbol.dispose]: () => void queue.reservations.delete(reservation) };

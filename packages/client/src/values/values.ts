@@ -152,7 +152,7 @@ export class Values<Input = unknown, Output = Input> {
   async put(key: string, value: Input, options: ValuePutOptions = {}): Promise<Omit<PutResult, 'previous'>> {
     optionsOf.put.check('values.put', options, arguments[3]);
     const whole = this.#whole(key);
-    using reservation = new Reservation(this.#caller.sender, [whole]);
+    using reservation = new Reservation(this.#caller, [whole]);
     const { text } = await this.#codec.encode(whole, value);
     const written = reservation.write(() => this.#client.put(whole, text, options), true);
     // The put has the position now. A wrapper that makes it again must not wait for the reservation.

@@ -1,6 +1,7 @@
+import type { WatchCreateRequest } from '@quorate/protocol/internal';
 import type { Caller } from '../../calls/caller.ts';
 import { WatchGroup } from './watch-group.ts';
-import type { Watcher, WatcherGroup, WatcherOwner } from './watcher.ts';
+import { type ClusterRevision, Watcher, type WatcherGroup, type WatcherOwner } from './watcher.ts';
 
 /** The most streams for watches. Members and proxies limit the streams of a connection, and calls need some, too. */
 const groupsMax = 64;
@@ -8,6 +9,9 @@ const groupsMax = 64;
 const groupSize = 2_048;
 /** The most that waits for all consumers together. */
 const queuedMaxBytes = 64 * 1024 * 1024;
+
+/** What a watch needs of its client or namespace. */
+export type WatchSource = Pick<WatchPool, 'caller' | 'watcherFor' | 'closeSoon'>;
 
 /** The watchers of a client. It distributes them over a few streams, and limits the memory of their queues. */
 export class WatchPool implements WatcherOwner {
@@ -20,6 +24,10 @@ export class WatchPool implements WatcherOwner {
 
   constructor(caller: Caller) {
     this.caller = caller;
+  }
+
+  watcherFor(request: WatchCreateRequest, patienceMs: number, seen: ClusterRevision): Watcher {
+    return new Watcher(this, request, patienceMs, seen);
   }
 
   assign(watcher: Watcher, except?: WatcherGroup): void {

@@ -11,8 +11,8 @@ import { LinkedSignal } from '../../linked-signal.ts';
 import { QuorateError } from '../../quorate-error.ts';
 import { natural } from '../read-options.ts';
 import type { WatchBatch, WatchEvent } from './watch-event.ts';
-import type { WatchPool } from './watch-pool.ts';
-import { Watcher } from './watcher.ts';
+import type { WatchSource } from './watch-pool.ts';
+import type { Watcher } from './watcher.ts';
 
 export type WatchOptions = {
   /** The first revision to watch, in the past or in the future. Default: the next one. */
@@ -60,7 +60,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   #endsWithClient = false;
 
   /** `QuorateClient.watch` calls it. */
-  constructor(pool: WatchPool, target: Bytes | KeyRange, options: WatchOptions) {
+  constructor(pool: WatchSource, target: Bytes | KeyRange, options: WatchOptions) {
     const { only, patienceMs = Number.POSITIVE_INFINITY } = options;
     const startRevision = natural('startRevision', options.startRevision);
     const request = WatchCreateRequest.create({
@@ -82,7 +82,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
       generation: cluster.generation,
       revision: Math.min(revision, this.#revision),
     };
-    this.#watcher = new Watcher(pool, request, patienceMs, seen);
+    this.#watcher = pool.watcherFor(request, patienceMs, seen);
     this.#signal = options.signal;
     this.#batches = this.#run(pool);
   }
@@ -127,7 +127,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     await this.close();
   }
 
-  async *#run(pool: WatchPool): AsyncGenerator<WatchBatch, void, undefined> {
+  async *#run(pool: WatchSource): AsyncGenerator<WatchBatch, void, undefined> {
     const watcher = this.#watcher;
     // A signal of its own, because one signal with the listeners of many watches is slow, and warns of a leak.
     const link = this.#signal === undefined ? undefined : new LinkedSignal(this.#signal);

@@ -1,0 +1,68 @@
+import { isBytes } from '@quorate/protocol/internal/realms';
+import { FastWriter } from './batching/fast-writer.ts';
+import { putCall } from './batching/put-batch.ts';
+import { PutBatcher } from './batching/put-batcher.ts';
+import { type Bytes, toBytes } from './bytes.ts';
+import { Caller } from './calls/caller.ts';
+import type { Settings } from './client-options.ts';
+import { probedKey } from './endpoints/probe.ts';
+import { toPutResult } from './keys/operation.ts';
+import { WatchPool, type WatchSource } from './keys/watch/watch-pool.ts';
+import { NamespaceCaller } from './namespaces/namespace-caller.ts';
+import { NamespaceWatches } from './namespaces/namespace-watches.ts';
+import { wholeFastWrite, wholePut } from './namespaces/rewriting.ts';
+import { QuorateError } from './quorate-error.ts';
+
+/** What a client shares with all its namespaces. */
+type Shared = { readonly puts: PutBatcher; readonly fastWriter: FastWriter; readonly watches: WatchPool };
+
+/** All the ways by which the keys of a client reach the cluster. In a namespace, each of them adds the prefix. */
+export class ClientParts {
+  readonly caller: Caller;
+  readonly puts: Pick<PutBatcher, 'put'>;
+  readonly fastWriter: Pick<FastWriter, 'write' | 'close'>;
+  readonly watches: WatchSource;
+  readonly #shared: Shared;
+
+  private constructor(caller: Caller, shared: Shared, own: Pick<ClientParts, keyof Shared>) {
+    this.caller = caller;
+    this.puts = own.puts;
+    this.fastWriter = own.fastWriter;
+    this.watches = own.watches;
+    this.#shared = shared;
+  }
+
+  static of(settings: Settings): ClientParts {
+    const caller = new Caller(settings);
+    const puts = new PutBatcher(caller);
+    const shared = { puts, fastWriter: new FastWriter(caller, puts), watches: new WatchPool(caller) };
+    return new ClientParts(caller, shared, shared);
+  }
+
+  /** The parts of a namespace. Nothing here refers to them. */
+  below(prefix: Bytes): ClientParts {
+    if (typeof prefix !== 'string' && !isBytes(prefix)) {
+      const message = `the prefix of a namespace must be a string or a Uint8Array, got ${typeof prefix}`;
+      throw new QuorateError('invalid-argument', message, { hint: "Write client.namespace('shop/')." });
+    }
+    const caller = new NamespaceCaller(this.caller, toBytes(prefix));
+    const { puts, fastWriter, watches } = this.#shared;
+    // The user may have no rights outside the namespace.
+    caller.sender.repair.probedKey = caller.wholeKey(probedKey);
+    return new ClientParts(caller, this.#shared, {
+      puts: {
+        put: (request, options) =>
+          // Only a put that travels alone returns an entry.
+          request.prevKv
+            ? caller.callFor(putCall(request), options, toPutResult)
+            : caller.run(() => puts.put(wholePut(caller.prefix, request), options)),
+      },
+      fastWriter: {
+        write: (write, options) =>
+          caller.run(() => fastWriter.write(wholeFastWrite(caller.prefix, write), options)),
+        close: () => undefined,
+      },
+      watches: new NamespaceWatches(caller, watches),
+    });
+  }
+}
