@@ -28,3 +28,4 @@ export { type HistoryTalk, historyTalkOf } from './identity/history-talk.ts';
 export { CallStages, type Stage, type StageSources, type StageTimes } from './timing/call-stages.ts';
 export { logTimes } from './timing/log-times.ts';
 export { LoopStalls } from './timing/loop-stalls.ts';
+export { transactionTurns } from './turns/transaction-turns.ts';

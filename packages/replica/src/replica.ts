@@ -44,6 +44,7 @@ import { Snapshots } from './snapshot/snapshots.ts';
 import { ClusterDate } from './time/cluster-date.ts';
 import { ExpiryDate } from './time/date-policies.ts';
 import { LogTimes, logTimes } from './timing/log-times.ts';
+import { TransactionTurns, transactionTurns } from './turns/transaction-turns.ts';
 import { ClusterVersion } from './version/cluster-version.ts';
 
 /** One member of a cluster. It combines the driver with the features. */
@@ -177,6 +178,9 @@ export class Replica {
       driver.add(new HistoryRetention(driver, date, this.#times, options.retention));
     driver.add(this.clusterVersion);
     driver.add(new PredecessorGate(driver));
+    const turns = new TransactionTurns(driver.clock);
+    transactionTurns.set(this, turns);
+    driver.add(turns);
     if (this.#shipper !== null) driver.add(this.#shipper);
     if (this.#shipper !== null) chainCheckers.set(this, this.#shipper);
   }

@@ -141,7 +141,8 @@ function contentBytesOf(body: LightWrite): number {
 }
 
 /** Null unless the transaction is one increment and nothing else. */
-function incrementedKey({ compare, success, failure }: TxnRequest): Uint8Array | null {
+function incrementedKey({ compare, success, failure, turn }: TxnRequest): Uint8Array | null {
+  if (turn !== undefined) return null;
   const only =
     compare.length + failure.length === 0 && success.length === 1 ? success[0]?.request : undefined;
   return only?.$case === 'requestIncrement' ? only.requestIncrement.key : null;

@@ -6,6 +6,7 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '@quorate/protocol';
+import { transactionTurns } from '@quorate/replica/internal';
 import { serverStream, unary, type MemberParts, type Method, type UnaryMethod } from '../method.ts';
 import { changesData, readsData, root } from '../rules.ts';
 import type { CallContext } from '../calls/call-context.ts';
@@ -93,6 +94,8 @@ export const kvMethods: readonly Method[] = [
 async function transact(member: Member, request: TxnRequest, context: CallContext): Promise<TxnResponse> {
   if (!isReadOnlyTransaction(request)) {
     member.leases.chooseLeases(request);
+    if (request.turn !== undefined)
+      request.turn.yields = transactionTurns.get(member)?.mustYield(request) ?? false;
     return completeHeader(member, (await execute(member, { $case: 'txn', txn: request }, context)).txn);
   }
   if (!isSerializableTransaction(request)) await (context.batch ?? member).linearize(context);

@@ -52,11 +52,11 @@ type Plan = { readonly succeeded: boolean; readonly steps: readonly Step[] };
 
 /** All comparisons see the state before the transaction, even in nested transactions that follow a put. */
 function* decide(reader: Reader, request: TxnRequest): SlicedRead<Plan> {
-  let succeeded = true;
+  let succeeded = request.turn?.yields !== true;
   for (const compare of request.compare) {
+    if (!succeeded) break;
     yield* reader.pause();
     succeeded = yield* holds(reader, compare);
-    if (!succeeded) break;
   }
   const steps: Step[] = [];
   for (const { request: operation } of succeeded ? request.success : request.failure) {

@@ -139,8 +139,9 @@ export function limitOperations(request: TxnRequest, max: number, maxDepth = tra
   }
 }
 
-/** Whether the transaction cannot change anything, whatever the results of its comparisons. */
+/** Whether the transaction cannot change anything, whatever the results of its comparisons. A turn must reach all members. */
 export function isReadOnlyTransaction(request: TxnRequest): boolean {
+  if (request.turn !== undefined) return false;
   return everyOperation(
     request,
     (operation) =>

@@ -1,4 +1,4 @@
-import type { Author, Command, SessionStamp } from '@quorate/protocol';
+import type { Author, Command, RequestOp, SessionStamp, TxnRequest } from '@quorate/protocol';
 import { bcryptCostOf, bcryptVersion } from './bcrypt-format.ts';
 import { datedLeasesVersion } from './dated-commands.ts';
 import { type OwnOperation, ownOperationsOf, ownOperationsVersion } from './own-operations.ts';
@@ -24,6 +24,9 @@ export const historyIdVersion = 5;
 /** The cluster version from which on a write can name its predecessors, and a put with a TTL can keep the value. */
 const checkedOrderVersion = 5;
 
+/** The cluster version from which on a transaction can take a turn, and compare the number of keys in a range. */
+const turnsVersion = 5;
+
 /** The cluster version from which on each kind of command may be proposed. */
 export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
   put: 1,
@@ -48,6 +51,8 @@ export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
   markTimes: 4,
 };
 
+const noTransactions: readonly TxnRequest[] = [];
+
 /** What the version of a command depends on besides its body. */
 export type CommandEnvelope = {
   readonly session?: SessionStamp | null | undefined;
@@ -63,6 +68,7 @@ export type CommandEnvelope = {
 export function versionOfCommand(body: CommandBody, { session, author, dateMs }: CommandEnvelope): number {
   const own = ownOperationsOf(body);
   if (namesPredecessors(body, session) || own.some(keepsValue)) return checkedOrderVersion;
+  if (transactionsOf(body).some(hasTurnOrCount)) return turnsVersion;
   const isForKeys = body.$case === 'leaseGrant' && body.leaseGrant.forKeys !== undefined;
   if (dateMs !== undefined || isForKeys) return datedLeasesVersion;
   const hasSession = session !== undefined && session !== null;
@@ -80,6 +86,21 @@ function namesPredecessors(body: CommandBody, session: CommandEnvelope['session'
   if (body.$case === 'putMany') return body.putMany.predecessors !== undefined;
   if (body.$case !== 'writeBatch') return false;
   return body.writeBatch.writes.some((write) => write.session?.predecessors !== undefined);
+}
+
+function transactionsOf(body: CommandBody): readonly TxnRequest[] {
+  if (body.$case === 'txn') return [body.txn];
+  if (body.$case !== 'writeBatch') return noTransactions;
+  return body.writeBatch.writes.flatMap(({ operation }) =>
+    operation?.$case === 'txn' ? operation.txn : noTransactions,
+  );
+}
+
+function hasTurnOrCount({ turn, compare, success, failure }: TxnRequest): boolean {
+  if (turn !== undefined || compare.some(({ count }) => count !== undefined)) return true;
+  const isNested = ({ request }: RequestOp): boolean =>
+    request?.$case === 'requestTxn' && hasTurnOrCount(request.requestTxn);
+  return success.some(isNested) || failure.some(isNested);
 }
 
 function keepsValue(operation: OwnOperation): boolean {

@@ -13,21 +13,27 @@ const noBytes = new Uint8Array(0);
 
 /**
  * Whether a comparison holds for a key, or for every key of a range. If there is no key, its numbers count as zero, but
- * comparisons of its value never hold.
+ * comparisons of its value never hold. With `count`, that must also be the number of keys.
  */
 export function* holds(reader: Reader, compare: Compare): SlicedRead<boolean> {
   if (isSingleKey(compare.rangeEnd)) {
     const key = toKey(compare.key);
     const version = reader.versionAt(key, reader.revision);
+    if (!hasCount(compare, version === null ? 0 : 1)) return false;
     return version === null ? holdsForNothing(reader, compare) : holdsFor(reader, compare, key, version);
   }
-  let exists = false;
+  let count = 0;
   const range = toKeyRange(compare.key, compare.rangeEnd);
   const exception = yield* reader.walk(range, reader.revision, (key, version) => {
-    exists = true;
+    count += 1;
     return holdsFor(reader, compare, key, version);
   });
-  return exists ? exception === null : holdsForNothing(reader, compare);
+  if (!hasCount(compare, count)) return false;
+  return count > 0 ? exception === null : holdsForNothing(reader, compare);
+}
+
+function hasCount(compare: Compare, count: number): boolean {
+  return (compare.count ?? count) === count;
 }
 
 function holdsForNothing(reader: Reader, compare: Compare): boolean {

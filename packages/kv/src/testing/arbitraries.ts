@@ -113,6 +113,7 @@ const comparison: fc.Arbitrary<Compare> = fc.record({
     fc.constantFrom(0n, 7n, 8n).map((lease) => ({ $case: 'lease', lease }) as const),
   ),
   rangeEnd,
+  count: fc.constantFrom(undefined, undefined, undefined, undefined, 0, 1, 2),
 });
 
 function transaction(depth: number, writes: boolean): fc.Arbitrary<TxnRequest> {

@@ -291,11 +291,18 @@ export const messageShapes: MessageShapes = {
     {"name":"value","property":"value","isRepeated":false,"oneof":"targetUnion","type":"bytes"},
     {"name":"lease","property":"lease","isRepeated":false,"oneof":"targetUnion","type":"int64","js":"bigint"},
     {"name":"range_end","property":"rangeEnd","isRepeated":false,"oneof":null,"type":"bytes"},
+    {"name":"count","property":"count","isRepeated":false,"oneof":null,"isOptional":true,"type":"int64","js":"number"},
   ],
   "etcdserverpb.TxnRequest": [
     {"name":"compare","property":"compare","isRepeated":true,"oneof":null,"type":"message","message":"etcdserverpb.Compare"},
     {"name":"success","property":"success","isRepeated":true,"oneof":null,"type":"message","message":"etcdserverpb.RequestOp"},
     {"name":"failure","property":"failure","isRepeated":true,"oneof":null,"type":"message","message":"etcdserverpb.RequestOp"},
+    {"name":"turn","property":"turn","isRepeated":false,"oneof":null,"isOptional":true,"type":"message","message":"etcdserverpb.Turn"},
+  ],
+  "etcdserverpb.Turn": [
+    {"name":"id","property":"id","isRepeated":false,"oneof":null,"type":"uint64","js":"number"},
+    {"name":"hold_ms","property":"holdMs","isRepeated":false,"oneof":null,"type":"uint32"},
+    {"name":"yields","property":"yields","isRepeated":false,"oneof":null,"type":"bool"},
   ],
   "etcdserverpb.TxnResponse": [
     {"name":"header","property":"header","isRepeated":false,"oneof":null,"type":"message","message":"etcdserverpb.ResponseHeader"},

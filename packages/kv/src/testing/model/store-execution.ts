@@ -233,8 +233,10 @@ function compareText(first: string, second: string): number {
 
 /** All conditions are evaluated on the state before the transaction, even those of inner transactions. */
 function holdsAll(records: readonly KeyRecord[], transaction: Transaction): boolean {
+  if (transaction.yields === true) return false;
   return transaction.compares.every((comparison) => {
     const found = recordsIn(records, comparison.range);
+    if (comparison.count !== undefined && comparison.count !== found.length) return false;
     // If the key does not exist, all its properties count as zero.
     return found.length === 0 ? holds(null, comparison) : found.every((record) => holds(record, comparison));
   });

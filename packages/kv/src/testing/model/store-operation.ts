@@ -65,6 +65,8 @@ export type SortTarget = 'key' | 'version' | 'create' | 'mod' | 'value';
 export type Transaction = {
   readonly type: 'transaction';
   readonly compares: readonly Comparison[];
+  /** It fails, because it is the turn of another one. */
+  readonly yields?: true;
   readonly success: readonly TransactionOperation[];
   readonly failure: readonly TransactionOperation[];
 };
@@ -79,6 +81,8 @@ export type TransactionOperation =
 export type Comparison = {
   readonly range: KeyRange;
   readonly relation: 'equal' | 'greater' | 'less' | 'not-equal';
+  /** The number of keys that the range must have. */
+  readonly count?: number;
 } & (
   | { readonly target: 'version' | 'create' | 'mod'; readonly operand: number }
   | { readonly target: 'value'; readonly operand: string }

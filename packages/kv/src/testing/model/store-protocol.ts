@@ -130,6 +130,7 @@ function toTransaction(request: TxnRequest): Transaction {
   return {
     type: 'transaction',
     compares: request.compare.map(toComparison),
+    ...(request.turn?.yields === true && { yields: true }),
     success: request.success.map(toTransactionOperation),
     failure: request.failure.map(toTransactionOperation),
   };
@@ -159,8 +160,12 @@ function toTransactionOperation({ request }: RequestOp): TransactionOperation {
 }
 
 /** An operand of another target counts as zero or empty. */
-function toComparison({ key, rangeEnd, result, target, targetUnion: union }: Compare): Comparison {
-  const common = { range: toKeyRange(key, rangeEnd), relation: toRelation(result) };
+function toComparison({ key, rangeEnd, result, target, targetUnion: union, count }: Compare): Comparison {
+  const common = {
+    range: toKeyRange(key, rangeEnd),
+    relation: toRelation(result),
+    ...(count !== undefined && { count }),
+  };
   switch (target) {
     case Compare_CompareTarget.VERSION:
       return { ...common, target: 'version', operand: union?.$case === 'version' ? union.version : 0 };

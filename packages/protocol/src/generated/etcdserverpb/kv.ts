@@ -813,6 +813,11 @@ export type Compare = {
     | undefined;
   /** As in RangeRequest. */
   rangeEnd: Uint8Array;
+  /**
+   * Quorate's own: the comparison holds only if the range also has this many keys. So it can notice a deletion. Needs cluster
+   * version 5.
+   */
+  count?: number | undefined;
 };
 
 export const Compare: MessageCodec<Compare> = {
@@ -838,12 +843,13 @@ export const Compare: MessageCodec<Compare> = {
         break;
     }
     if (message.rangeEnd.length > 0) writer.uint32(514).bytes(message.rangeEnd);
+    if (message.count !== undefined) writer.uint32(8000).int64(message.count);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: Compare = { result: 0, target: 0, key: noBytes, targetUnion: undefined, rangeEnd: noBytes };
+    const message: Compare = { result: 0, target: 0, key: noBytes, targetUnion: undefined, rangeEnd: noBytes, count: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -874,6 +880,9 @@ export const Compare: MessageCodec<Compare> = {
         case 514:
           message.rangeEnd = reader.bytes();
           break;
+        case 8000:
+          message.count = reader.int64Number();
+          break;
         default:
           reader.skip(tag);
       }
@@ -888,6 +897,7 @@ export const Compare: MessageCodec<Compare> = {
       key: base.key ?? noBytes,
       targetUnion: createCase(base.targetUnion, { lease: BigInt }),
       rangeEnd: base.rangeEnd ?? noBytes,
+      count: base.count ?? undefined,
     };
   },
   fromPartial: (base) => Compare.create(base),
@@ -898,6 +908,8 @@ export type TxnRequest = {
   compare: Compare[];
   success: RequestOp[];
   failure: RequestOp[];
+  /** Quorate's own. It has no meaning in a nested transaction. Needs cluster version 5. */
+  turn?: Turn | undefined;
 };
 
 export const TxnRequest: MessageCodec<TxnRequest> = {
@@ -905,12 +917,13 @@ export const TxnRequest: MessageCodec<TxnRequest> = {
     for (const each of message.compare) Compare.encode(each, writer.uint32(10).fork()).join();
     for (const each of message.success) RequestOp.encode(each, writer.uint32(18).fork()).join();
     for (const each of message.failure) RequestOp.encode(each, writer.uint32(26).fork()).join();
+    if (message.turn !== undefined) Turn.encode(message.turn, writer.uint32(8002).fork()).join();
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: TxnRequest = { compare: [], success: [], failure: [] };
+    const message: TxnRequest = { compare: [], success: [], failure: [], turn: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -922,6 +935,9 @@ export const TxnRequest: MessageCodec<TxnRequest> = {
           break;
         case 26:
           message.failure.push(RequestOp.decode(reader, reader.uint32()));
+          break;
+        case 8002:
+          message.turn = Turn.decode(reader, reader.uint32());
           break;
         default:
           reader.skip(tag);
@@ -935,9 +951,66 @@ export const TxnRequest: MessageCodec<TxnRequest> = {
       compare: base.compare?.map(Compare.create) ?? [],
       success: base.success?.map(RequestOp.create) ?? [],
       failure: base.failure?.map(RequestOp.create) ?? [],
+      turn: ifPresent(base.turn, Turn.create),
     };
   },
   fromPartial: (base) => TxnRequest.create(base),
+};
+
+/**
+ * Lets transactions that conflict take turns, so that none of them starves. Turns are advice: only the comparisons decide
+ * whether a transaction is right.
+ */
+export type Turn = {
+  /** A random number that all attempts of one transaction share. */
+  id: number;
+  /**
+   * If it is positive, the transaction fails while it conflicts with one in the queue. If it fails for any reason, it enters the
+   * queue, and its turn lasts so many milliseconds, at most 5,000. With 0 the transaction leaves the queue.
+   */
+  holdMs: number;
+  /** The transaction fails, whatever its comparisons say. The server sets it. */
+  yields: boolean;
+};
+
+export const Turn: MessageCodec<Turn> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.id !== 0) writer.uint32(8).uint64(message.id);
+    if (message.holdMs !== 0) writer.uint32(16).uint32(message.holdMs);
+    if (message.yields) writer.uint32(24).bool(message.yields);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: Turn = { id: 0, holdMs: 0, yields: false };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.id = reader.uint64Number();
+          break;
+        case 16:
+          message.holdMs = reader.uint32();
+          break;
+        case 24:
+          message.yields = reader.bool();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      id: base.id ?? 0,
+      holdMs: base.holdMs ?? 0,
+      yields: base.yields ?? false,
+    };
+  },
+  fromPartial: (base) => Turn.create(base),
 };
 
 export type TxnResponse = {

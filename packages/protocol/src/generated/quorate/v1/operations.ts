@@ -2,8 +2,8 @@
 import { BinaryReader } from '../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../wire/binary-writer.ts';
 import { type MessageCodec, ifPresent, noBytes } from '../../../wire/message-codec.ts';
-import { ResponseHeader } from '../../etcdserverpb/header.ts';
 import { TxnRequest, TxnResponse } from '../../etcdserverpb/kv.ts';
+import { ResponseHeader } from '../../etcdserverpb/header.ts';
 
 /** The methods of etcd's KV service that can be batched, and two of our own. */
 export const OperationMethod = {
@@ -25,6 +25,54 @@ export declare namespace OperationMethod {
   export type PUT_MANY = 4;
   export type EXPIRING_PUT = 5;
 }
+
+export type AwaitTurnRequest = {
+  id: number;
+  /** After so many milliseconds it reads without the turn. */
+  waitMs: number;
+  /** A transaction that only reads. */
+  read: TxnRequest | undefined;
+};
+
+export const AwaitTurnRequest: MessageCodec<AwaitTurnRequest> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.id !== 0) writer.uint32(8).uint64(message.id);
+    if (message.waitMs !== 0) writer.uint32(16).uint32(message.waitMs);
+    if (message.read !== undefined) TxnRequest.encode(message.read, writer.uint32(26).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: AwaitTurnRequest = { id: 0, waitMs: 0, read: undefined };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 8:
+          message.id = reader.uint64Number();
+          break;
+        case 16:
+          message.waitMs = reader.uint32();
+          break;
+        case 26:
+          message.read = TxnRequest.decode(reader, reader.uint32());
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      id: base.id ?? 0,
+      waitMs: base.waitMs ?? 0,
+      read: ifPresent(base.read, TxnRequest.create),
+    };
+  },
+  fromPartial: (base) => AwaitTurnRequest.create(base),
+};
 
 export type OperationBatch = {
   /** At most 4,096. Their PUT_MANY may have 4,096 puts together. */
@@ -540,6 +588,17 @@ export const operationsService = {
       requestStream: false as const,
       responseStream: false as const,
       request: TxnRequest,
+      response: TxnResponse,
+    },
+    /**
+     * Waits for the turn of a transaction that has failed (`etcdserverpb.Turn`), and then reads. The state is at least as new as
+     * that failure. It does not wait for a transaction that is not in the queue.
+     */
+    awaitTurn: {
+      path: '/quorate.v1.Operations/AwaitTurn',
+      requestStream: false as const,
+      responseStream: false as const,
+      request: AwaitTurnRequest,
       response: TxnResponse,
     },
   },
