@@ -152,7 +152,7 @@ export const lockMutations: readonly Mutation[] = [
     fault: 'the key of a lock fails the list of the typed values beside it',
     edits: [
       {
-        file: 'packages/client/src/values/values.ts',
+        file: 'packages/client/src/values/value-entries.ts',
         find: 'if (decoded.error !== null && isLockAmongValues(entry, key)) continue;',
         replace: '',
       },

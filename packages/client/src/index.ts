@@ -74,6 +74,9 @@ export type { Access, Permission, Roles } from './administration/roles.ts';
 export type { JobFunction, JobOptions, JobRun, ScheduledJob } from './jobs/scheduled-job.ts';
 export type { SnapshotPart } from './administration/snapshot.ts';
 export type { Transaction, TransactionResult } from './keys/transaction.ts';
+export type { TxRangeOptions } from './transact/attempt.ts';
+export type { TransactOptions } from './transact/transaction-run.ts';
+export type { Tx, TxPutOptions } from './transact/tx.ts';
 export type { TlsOptions } from './transport/tls-connector.ts';
 export type { TransportFailure } from './transport/transport-failure.ts';
 export type { Users } from './administration/users.ts';
@@ -82,10 +85,11 @@ export { type WatchBatch, WatchEvent } from './keys/watch/watch-event.ts';
 export type { HeldLock, HolderOptions, LockedWork } from './coordination/locked-work.ts';
 export type { LiveOptions } from './values/follower.ts';
 export type { Live, LiveState, LiveUpdate } from './values/live.ts';
+export type { TxListOptions, TxValues } from './values/tx-values.ts';
+export type { ValueEntry } from './values/value-entries.ts';
 export type { StandardSchema } from './values/schema.ts';
 export type {
   UpdateOptions,
-  ValueEntry,
   ValueEvent,
   ValueListOptions,
   ValuePutOptions,

@@ -19,6 +19,7 @@ import type { LockOptions } from './coordination/ownership.ts';
 import type { RangeOptions } from './keys/range-pages.ts';
 import { type PageOptions, pageAdvice, pageNames, type ReadOptions, readNames } from './keys/read-options.ts';
 import type { WatchOptions } from './keys/watch/watch.ts';
+import type { TransactOptions } from './transact/transaction-run.ts';
 
 type Signal = Pick<CallOptions, 'signal'>;
 
@@ -42,6 +43,15 @@ const lockAdvice = {
 
 /** The options of the methods of `QuorateClient` that take more than those of every call. */
 export const optionsOf = {
+  transact: new OptionNames<TransactOptions>(
+    { held: true, attemptsMax: true, ...callNames },
+    {
+      spellings: {
+        attemptsMax: ['retries', 'maxRetries', 'maxAttempts'],
+        held: ['if', 'guard', 'lock', 'leadership', 'condition', 'conditions'],
+      },
+    },
+  ),
   get: new OptionNames<PageOptions & CallOptions>({ ...pageNames, ...callNames }, insteadOfPrefix),
   read: new OptionNames<ReadOptions & CallOptions>({ ...readNames, ...callNames }),
   rangePage: new OptionNames<PageOptions & CallOptions>({ ...pageNames, ...callNames }, pageAdvice),

@@ -35,7 +35,7 @@ import {
 } from './keys/operation.ts';
 import { isGiven, noOptions } from './options/option-names.ts';
 import { type LockOptions, own, ownerOf } from './coordination/ownership.ts';
-import { rejected } from './quorate-error.ts';
+import { QuorateError, rejected } from './quorate-error.ts';
 import { type RangeOptions, readPages } from './keys/range-pages.ts';
 import { natural, type PageOptions, type RangePage, type ReadOptions } from './keys/read-options.ts';
 import { Roles } from './administration/roles.ts';
@@ -48,6 +48,9 @@ import type { LiveOptions } from './values/follower.ts';
 import { type Live, LiveOpener } from './values/live.ts';
 import type { StandardSchema } from './values/schema.ts';
 import { Values } from './values/values.ts';
+import { asProgram } from './diagnostics/call-context.ts';
+import { type TransactOptions, TransactionRun } from './transact/transaction-run.ts';
+import { Tx } from './transact/tx.ts';
 import { publishCalls } from './traced-classes.ts';
 
 /**
@@ -265,7 +268,29 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
     return getMany(committerOf(this), keys, options);
   }
 
-  /** Creates a transaction. Its `commit` sends it. */
+  /**
+   * Runs `work`, commits its writes together, and resolves to its result. The transaction is strictly serializable, and takes effect
+   * once. If `work` throws, nothing is written, and the call rejects with that error.
+   *
+   * If others change what it has read, `work` runs again, so it should have no effects but those on `tx`. Rejects with `conflict`
+   * after `attemptsMax`, and with `unknown-outcome` if the commit gets no answer within `timeoutMs`. See docs/guides/transactions.md.
+   */
+  async transact<Result>(
+    work: (tx: Tx) => Result | Promise<Result>,
+    options: TransactOptions = {},
+  ): Promise<Result> {
+    optionsOf.transact.check('transact', options, arguments[2]);
+    if (typeof work !== 'function')
+      throw new QuorateError(
+        'invalid-argument',
+        'transact needs a function: transact(async (tx) => { ... })',
+      );
+    return new TransactionRun(this.#caller, options).run((attempt) =>
+      asProgram(work, new Tx(attempt, this.#caller)),
+    );
+  }
+
+  /** Creates a transaction of conditions and operations. Its `commit` sends it. `transact` is simpler for what depends on reads. */
   transaction(): Transaction {
     optionsOf.transaction.check('transaction', arguments[0], arguments[1]);
     return new Transaction(this.#caller);

@@ -24,7 +24,7 @@ export function publishCalls(client: ClientClass): void {
     close: none,
     observe: 'background',
   });
-  traceMethods(Values, 'values.', { watch: none });
+  traceMethods(Values, 'values.', { watch: none, in: none });
   // oxlint-disable-next-line unicorn/no-thenable -- it names the method
   traceMethods(Transaction, 'transaction.', { if: none, then: none, else: none });
   traceMethods(Lease, 'lease.', { abandon: none });

@@ -13,7 +13,7 @@ import type { CallKind } from '../transport/call-failure.ts';
 import type { CallOptions } from './call-options.ts';
 import { integer, type Settings } from '../client-options.ts';
 import type { WriteId } from '../sessions/client-session.ts';
-import { noHistory } from '../endpoints/cluster-guard.ts';
+import { type History, noHistory } from '../endpoints/cluster-guard.ts';
 import type { UnaryMethod } from '../transport/ask-once.ts';
 import type { UnaryAnswer, UnaryAttempt } from '../transport/connection.ts';
 import type { Sendable } from '../endpoints/sendable.ts';
@@ -33,6 +33,8 @@ export type UnaryCall<Request, Response> = {
   readonly to: 'leader' | 'any' | Route;
   /** By which it travels on the stream of operations, for a method that not every member has there. */
   readonly operation?: OperationMethod | undefined;
+  /** The history whose revisions the request names. After a restore it is not retried, and rejects with `conflict`. */
+  readonly readIn?: History | undefined;
 };
 
 /** When a call ends, by the client's clock, and how much time it had at first. */
@@ -75,6 +77,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
   readonly retryMinMs: number;
   readonly trace: TracedCall | null;
   readonly signal: AbortSignal | undefined;
+  readonly readIn: History | undefined;
   /** The id of a write in the client session. Null for other calls, and if the cluster has no sessions. */
   writeId: WriteId | null = null;
   /** Null unless it writes keys. */
@@ -93,7 +96,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
 
   /** `body` is the request if it is encoded already. Throws `request-too-large`. */
   constructor(
-    { method, request, kind, to, operation }: UnaryCall<Request, Response>,
+    { method, request, kind, to, operation, readIn }: UnaryCall<Request, Response>,
     { deadlineMs, timeoutMs, trace }: TimeLimit,
     signal: AbortSignal | undefined,
     requestMaxBytes: number,
@@ -106,6 +109,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
     this.retryMinMs = kind === 'read' ? 0 : 2 * answerMarginMs(timeoutMs);
     this.trace = trace;
     this.signal = signal;
+    this.readIn = readIn;
     this.#method = method;
     this.#kind = kind;
     this.#operation = operation ?? operationMethodOf(method.path, request);

@@ -2,7 +2,7 @@ import { QuorateError, rejected } from '../quorate-error.ts';
 import type { UnaryAnswer, UnaryResult } from '../transport/connection.ts';
 import { type CallFailure, type CallKind, judgeFailure } from '../transport/call-failure.ts';
 import type { Settings } from '../client-options.ts';
-import { ClusterGuard } from '../endpoints/cluster-guard.ts';
+import { areDifferent, ClusterGuard } from '../endpoints/cluster-guard.ts';
 import { Discovery, type MemberLister } from '../endpoints/discovery.ts';
 import { EndpointSet, noRoutes, type Route } from '../endpoints/endpoint-set.ts';
 import { HealthTracker } from '../endpoints/health-tracker.ts';
@@ -86,6 +86,11 @@ export class Sender implements LegSender {
         route = this.pick(call.to, tried);
       }
     }
+    if (call.readIn !== undefined && areDifferent(call.readIn, this.cluster.current))
+      throw (
+        call.uncertain ??
+        new QuorateError('conflict', 'the cluster was restored after the transaction had read')
+      );
     // For a call to one given endpoint, connect at once, although that may have failed just now: it may have started.
     if (typeof call.to !== 'string' && !route.connection.isReady) route.connection.forgetFailure();
     return this.judge(call, await this.send(call, route));

@@ -65,7 +65,7 @@ export class Pauses {
   }
 
   /** Throws `cancelled` or `client-closed`, with the outcome of `error`, if the signal or `close` has ended a call. */
-  throwIfEnded(signal: AbortSignal | undefined, { outcome }: QuorateError): void {
+  throwIfEnded(signal: AbortSignal | undefined, { outcome }: Pick<QuorateError, 'outcome'>): void {
     if (signal?.aborted === true) throw cancelled(signal, outcome);
     if (this.isClosed)
       throw new QuorateError('client-closed', 'the client was closed during the call', { outcome });

@@ -1,6 +1,7 @@
-import { kvService, type RequestOp } from '@quorate/protocol/internal';
+import { kvService, type RequestOp, type TxnRequest, type TxnResponse } from '@quorate/protocol/internal';
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import type { UnaryCall } from '../calls/prepared-call.ts';
 import type { Comparison } from './compare.ts';
 import { rejectAsUnsupported } from './increment.ts';
 import { type Operation, type OperationResult, toOperationResult, toTxnRequest } from './operation.ts';
@@ -71,19 +72,24 @@ export class Transaction {
   async commit(options: CallOptions = {}): Promise<TransactionResult> {
     callOptions.check('commit', options, arguments[1]);
     const { request, isRead } = toTxnRequest(this.#parts);
-    const { txn } = kvService.methods;
-    const kind = isRead ? 'read' : 'session-write';
-    const answered = this.#caller.call({ method: txn, request, kind, to: 'leader' }, options);
-    // A put that keeps its lease is the only other reason for `key-not-found`.
-    const response = await (has(request, isOwn) && !has(request, keepsLease)
-      ? answered.catch(rejectAsUnsupported)
-      : answered);
-    return {
-      succeeded: response.succeeded,
-      revision: response.header?.revision ?? 0,
-      results: response.responses.map(toOperationResult),
-    };
+    return sendTransaction(this.#caller, { request, kind: isRead ? 'read' : 'session-write' }, options);
   }
+}
+
+export async function sendTransaction(
+  caller: Caller,
+  call: Pick<UnaryCall<TxnRequest, TxnResponse>, 'request' | 'kind' | 'readIn'>,
+  options: CallOptions,
+): Promise<TransactionResult> {
+  const { request } = call;
+  const answered = caller.call({ ...call, method: kvService.methods.txn, to: 'leader' }, options);
+  // A put that keeps its lease is the only other reason for `key-not-found`.
+  const isOwnOnly = has(request, isOwn) && !has(request, keepsLease);
+  return toTransactionResult(await (isOwnOnly ? answered.catch(rejectAsUnsupported) : answered));
+}
+
+export function toTransactionResult({ succeeded, header, responses }: TxnResponse): TransactionResult {
+  return { succeeded, revision: header?.revision ?? 0, results: responses.map(toOperationResult) };
 }
 
 function keepsLease({ request }: RequestOp): boolean {

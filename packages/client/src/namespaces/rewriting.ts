@@ -14,6 +14,7 @@ import {
   kvService,
   leaseService,
   maintenanceService,
+  operationsService,
   type PutRequest,
   type RangeResponse,
   reportsService,
@@ -42,6 +43,11 @@ const methodsWithKeys = new Map<string, unknown>([
   rule(kv.put, withKey, innerPrevious),
   rule(kv.deleteRange, withRange, innerDeleted),
   rule(kv.txn, wholeTxn, innerTxn),
+  rule(
+    operationsService.methods.awaitTurn,
+    (prefix, request) => ({ ...request, read: request.read && wholeTxn(prefix, request.read) }),
+    innerTxn,
+  ),
   rule(expiringService.methods.put, withKey, innerPrevious),
   // A lease may also have keys of other namespaces.
   rule(leaseService.methods.leaseTimeToLive, unchanged, (prefix, status) => ({

@@ -12,7 +12,7 @@ const { txn } = kvService.methods;
 
 /**
  * Sends a request outside the stream of operations. A transaction with operations that etcd lacks takes `Operations/Txn`,
- * because etcd's gRPC proxy crashes on them in `KV/Txn`.
+ * because etcd's gRPC proxy crashes on them in `KV/Txn`. So does one that compares a count, which etcd would ignore.
  */
 export function askInOwnCall(
   connection: { askAlone(attempt: UnaryAttempt, token: string | null): Promise<UnaryResult> },
@@ -44,7 +44,8 @@ export function isOwn({ request }: RequestOp): boolean {
 
 function isForEtcd(body: Uint8Array): boolean {
   try {
-    return !has(txn.request.decode(body), isOwn);
+    const request = txn.request.decode(body);
+    return !has(request, isOwn) && request.compare.every(({ count }) => count === undefined);
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     // It is beyond the limits of the decoder, and the member says so.

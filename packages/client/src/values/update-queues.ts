@@ -1,28 +1,30 @@
+import { toBytes } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { integer } from '../client-options.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { defer } from '../clock.ts';
-import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { LocalQueues, queueNameOf } from '../transact/local-queues.ts';
 
-/** The updates that wait for one key, in order, and how many the cluster has finished. */
-type Queue = {
-  readonly turns: Set<AbortController>;
-  finished: number;
+/** The updates of one key that have not ended. */
+type Updates = {
   readonly reservations: Set<Reservation>;
   /** Whether a function has waited for something. No update reserves the key then, or it would block those before it. */
   isStalled: boolean;
 };
 
-/** Runs the updates of one client on one key one after the other, because they would only conflict with each other. */
+/** All views of a client and of its namespaces share them, because they may share keys. */
+const updatesOf = new WeakMap<Caller, Map<string, Updates>>();
+
+/** Keeps the updates of a key in the order of their calls, among themselves and among the client's other writes. */
 export class UpdateQueues {
   readonly #caller: Caller;
-  readonly #queues = new Map<string, Queue>();
-  #waiting = 0;
+  readonly #updates: Map<string, Updates>;
 
   constructor(caller: Caller) {
     this.#caller = caller;
+    this.#updates = updatesOf.get(caller.root) ?? new Map();
+    updatesOf.set(caller.root, this.#updates);
   }
 
   async run<Result>(
@@ -30,29 +32,26 @@ export class UpdateQueues {
     options: CallOptions,
     update: (reservation: Reservation) => Promise<Result>,
   ): Promise<Result> {
-    const running = this.#queues.get(key);
-    const queue = running ?? {
-      turns: new Set<AbortController>(),
-      finished: 0,
-      reservations: new Set<Reservation>(),
-      isStalled: false,
-    };
+    const name = queueNameOf(this.#caller, toBytes(key));
+    const updates = this.#updates.get(name) ?? { reservations: new Set<Reservation>(), isStalled: false };
+    this.#updates.set(name, updates);
     using reservation = new Reservation(this.#caller, [key]);
-    if (queue.isStalled) reservation[Symbol.dispose]();
-    queue.reservations.add(reservation);
-    using _ = { [Symbol.dispose]: () => void queue.reservations.delete(reservation) };
-    if (running === undefined) this.#queues.set(key, queue);
-    else await this.#awaitTurn(key, queue, options);
+    if (updates.isStalled) reservation[Symbol.dispose]();
+    updates.reservations.add(reservation);
+    const queues = LocalQueues.of(this.#caller);
+    const entry = queues.enter([name]);
+    let isFinished = false;
     try {
+      if (entry.behind > 0 && !(await queues.reach(this.#caller, entry, options, key)))
+        throw this.#late(key, options);
       await reservation.reached(options);
       const result = await update(reservation);
-      queue.finished += 1;
+      isFinished = true;
       return result;
     } finally {
-      const [next] = queue.turns;
-      if (next === undefined) this.#queues.delete(key);
-      else queue.turns.delete(next);
-      next?.abort();
+      updates.reservations.delete(reservation);
+      if (updates.reservations.size === 0) this.#updates.delete(name);
+      queues.leave(entry, isFinished);
     }
   }
 
@@ -61,13 +60,12 @@ export class UpdateQueues {
    * waiting for a write to its own key, so the updates of the key let other writes pass.
    */
   async awaitChange<Value>(key: string, changed: Value | Promise<Value>): Promise<Value> {
-    const queue = this.#queues.get(key) as Queue;
+    const updates = this.#updates.get(queueNameOf(this.#caller, toBytes(key))) as Updates;
     let isPending = true;
     defer(this.#caller.settings.clock, () => {
-      if (!isPending) return;
-      queue.isStalled = true;
-      for (const reservation of queue.reservations) reservation[Symbol.dispose]();
-      queue.reservations.clear();
+      if (!isPending || updates.isStalled) return;
+      updates.isStalled = true;
+      for (const reservation of updates.reservations) reservation[Symbol.dispose]();
     });
     try {
       return await changed;
@@ -76,31 +74,9 @@ export class UpdateQueues {
     }
   }
 
-  /** Waits as long as the queue moves. So an outage, or an update that awaits another one of its key, ends the wait. */
-  async #awaitTurn(key: string, queue: Queue, { timeoutMs, signal }: CallOptions): Promise<void> {
-    const { settings, sender } = this.#caller;
-    const limitMs = integer('timeoutMs', timeoutMs ?? settings.timeoutMs, 1);
-    if (this.#waiting >= settings.queuedCallsMax)
-      throw new QuorateError('client-overloaded', `${this.#waiting} updates are waiting already`, { key });
-    const turn = new AbortController();
-    // One signal with the listeners of many updates would warn of a leak.
-    using own = new LinkedSignal(signal);
-    queue.turns.add(turn);
-    this.#waiting += 1;
-    try {
-      for (;;) {
-        const { finished } = queue;
-        if (!this.#caller.isClosed) await sender.pauses.wait(limitMs, turn.signal, own.signal);
-        if (turn.signal.aborted) return;
-        const message = `no earlier update of ${JSON.stringify(key)} has succeeded within ${limitMs} ms`;
-        const hint = 'Check the cluster, and that no update awaits another update of its own key.';
-        const late = new QuorateError('deadline-exceeded', message, { key, hint });
-        sender.pauses.throwIfEnded(signal, late);
-        if (queue.finished === finished) throw late;
-      }
-    } finally {
-      queue.turns.delete(turn);
-      this.#waiting -= 1;
-    }
+  #late(key: string, { timeoutMs = this.#caller.settings.timeoutMs }: CallOptions): QuorateError {
+    const message = `no earlier update of ${JSON.stringify(key)} has succeeded within ${timeoutMs} ms`;
+    const hint = 'Check the cluster, and that no update awaits another update of its own key.';
+    return new QuorateError('deadline-exceeded', message, { key, hint });
   }
 }

@@ -1,31 +1,31 @@
-import { backoffDelayMs } from '../backoff.ts';
-import type { Bytes } from '../bytes.ts';
+import { type Bytes, toBytes } from '../bytes.ts';
 import { type CallOptions, callNames, callOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
-import { integer } from '../client-options.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { isLockAmongValues } from '../coordination/candidates.ts';
-import { compare, missing } from '../keys/compare.ts';
 import type { KeyRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import {
   type DeleteResult,
   type ExpiringPutOptions,
   insteadOfCondition,
-  operation,
   type PutOptions,
   type PutResult,
 } from '../keys/operation.ts';
 import type { RangeOptions } from '../keys/range-pages.ts';
-import { natural, type ReadOptions, readNames } from '../keys/read-options.ts';
-import type { Transaction } from '../keys/transaction.ts';
+import { type ReadOptions, readNames } from '../keys/read-options.ts';
 import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
-import { isGiven, OptionNames } from '../options/option-names.ts';
+import { isGiven, noOptions, OptionNames } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
+import type { Attempt } from '../transact/attempt.ts';
+import { attemptsMaxOf, TransactionRun } from '../transact/transaction-run.ts';
+import { attemptOf, type Tx } from '../transact/tx.ts';
 import type { FollowingClient, LiveOptions } from './follower.ts';
 import { checkText, nameAfter } from './key-names.ts';
 import { insteadOfRange, type Live, LiveOpener } from './live.ts';
 import { JsonCodec, type StandardSchema, valueOf } from './schema.ts';
+import { TxValues } from './tx-values.ts';
+import { decodeEntries, type ValueEntry } from './value-entries.ts';
 import { UpdateQueues } from './update-queues.ts';
 import { asProgram } from '../diagnostics/call-context.ts';
 
@@ -35,7 +35,6 @@ type ValuesClient = FollowingClient & {
   put(key: Bytes, value: Bytes, options: ValuePutOptions): Promise<PutResult>;
   delete(key: Bytes, options: CallOptions): Promise<DeleteResult>;
   range(range: KeyRange, options: RangeOptions): AsyncIterableIterator<KeyValue>;
-  transaction(): Transaction;
 };
 
 export type ValuePutOptions = Omit<PutOptions, 'previous'> & ExpiringPutOptions & CallOptions;
@@ -51,9 +50,6 @@ export type UpdateOptions = CallOptions & {
   /** How often the function may run before the update rejects with `conflict`. Default 100. */
   readonly attemptsMax?: number;
 };
-
-/** A value with its key, which is without the prefix, and the revision of its last change. */
-export type ValueEntry<Value> = { readonly key: string; readonly value: Value; readonly revision: number };
 
 /** A change of a key, which is without the prefix. `invalid` is a put of a value that is not valid. */
 export type ValueEvent<Value> =
@@ -106,12 +102,6 @@ const optionsOf = {
   ),
 };
 
-/** The pauses after a conflict. They are shorter than those after an outage, because the cluster is well. */
-const conflictBackoff = { baseMs: 4, maxMs: 200 };
-
-/** All views of a client share their queues, because they may share keys. */
-const queuesOf = new WeakMap<Caller, UpdateQueues>();
-
 /**
  * The keys below a prefix, with values that are JSON. Keys are given and returned without the prefix.
  *
@@ -138,8 +128,7 @@ export class Values<Input = unknown, Output = Input> {
     this.#caller = caller;
     this.#codec = new JsonCodec(schema);
     this.#lives = new LiveOpener(client, caller, async (entry) => this.#codec.decode(entry));
-    this.#queues = queuesOf.get(caller) ?? new UpdateQueues(caller);
-    queuesOf.set(caller, this.#queues);
+    this.#queues = new UpdateQueues(caller);
   }
 
   /** Reads a value. Resolves to undefined if the key does not exist, because null is a value of JSON. */
@@ -186,46 +175,41 @@ export class Values<Input = unknown, Output = Input> {
     if (typeof change !== 'function')
       throw new QuorateError('invalid-argument', 'values.update needs a function that returns the new value');
     const [whole, call] = [this.#whole(key), toCallOptions(options)];
-    const attemptsMax = integer('attemptsMax', options.attemptsMax ?? 100, 1);
-    const { sender, settings } = this.#caller;
-    return this.#queues.run(whole, call, async (reservation) => {
-      for (let attempt = 1; ; attempt += 1) {
-        const entry = await this.#client.get(whole, call);
-        const current = await this.#valueOf(entry);
-        const input = await this.#queues.awaitChange(whole, asProgram(change, current));
-        if (input === undefined) {
-          const message = `the function that updates ${JSON.stringify(whole)} returned undefined`;
-          const hint =
-            'Return the new value, also after changing it in place. To remove the key, use delete.';
-          throw new QuorateError('invalid-value', message, { key: whole, hint });
-        }
-        const { text, value } = await this.#codec.encode(whole, input);
-        const transaction = this.#client
-          .transaction()
-          .if(entry === null ? missing(whole) : compare(whole, 'modRevision', '=', entry.modRevision))
-          .then(operation.put(whole, text, { keepLease: entry !== null }));
-        const { succeeded } = await reservation.write(() => transaction.commit(call));
-        if (succeeded) return value;
-        if (attempt === attemptsMax) {
-          const message = `others changed ${JSON.stringify(whole)} during every attempt to update it (${attempt})`;
-          throw new QuorateError('conflict', message, { key: whole });
-        }
-        await sender.pauses.wait(backoffDelayMs(attempt, conflictBackoff, settings.random), call.signal);
+    const attemptsMax = attemptsMaxOf(options);
+    const bytes = toBytes(whole);
+    const read = (): Promise<KeyValue | null> => this.#client.get(whole, call);
+    const once = async (attempt: Attempt): Promise<Output> => {
+      const entry = await attempt.get(bytes);
+      const current = await this.#valueOf(entry);
+      const input = await this.#queues.awaitChange(whole, asProgram(change, current));
+      if (input === undefined) {
+        const message = `the function that updates ${JSON.stringify(whole)} returned undefined`;
+        const hint = 'Return the new value, also after changing it in place. To remove the key, use delete.';
+        throw new QuorateError('invalid-value', message, { key: whole, hint });
       }
-    });
+      const { text, value } = await this.#codec.encode(whole, input);
+      await attempt.put(bytes, () => toBytes(text), { keepLease: entry !== null });
+      return value;
+    };
+    return this.#queues.run(whole, call, (reservation) =>
+      new TransactionRun(this.#caller, { ...call, attemptsMax }, { key: whole, reservation, read }).run(once),
+    );
+  }
+
+  /** This view inside the function of `QuorateClient.transact`: `await accounts.in(tx).get('ada')`. */
+  in(tx: Tx): TxValues<Input, Output> {
+    noOptions.check('values.in', arguments[1], arguments[2]);
+    return new TxValues(attemptOf(tx, this.#caller), this.prefix, this.#codec);
   }
 
   /** Reads all values in the order of their keys, page by page and at one revision, like `QuorateClient.range`. */
   list(options: ValueListOptions = {}): AsyncIterableIterator<ValueEntry<Output>> {
     optionsOf.list.check('values.list', options, arguments[1]);
-    const { onInvalid, limit, ...rest } = options;
+    const { onInvalid: _, limit, ...rest } = options;
     // The keys of locks do not count towards the limit, so it only bounds the pages.
     const pages = isGiven(limit) ? { pageSize: Math.min(limit, rest.pageSize ?? 500) } : {};
-    return this.#entries(
-      this.#client.range({ prefix: this.prefix }, { ...rest, ...pages }),
-      onInvalid,
-      limit,
-    );
+    const entries = this.#client.range({ prefix: this.prefix }, { ...rest, ...pages });
+    return decodeEntries(entries, this.prefix, this.#codec, options);
   }
 
   /** Watches the prefix like `QuorateClient.watch`. A value that is not valid is an event, and the watch goes on. */
@@ -255,24 +239,6 @@ export class Values<Input = unknown, Output = Input> {
 
   async #valueOf(entry: KeyValue | null): Promise<Output | undefined> {
     return entry === null ? undefined : valueOf(await this.#codec.decode(entry));
-  }
-
-  async *#entries(
-    entries: AsyncIterable<KeyValue>,
-    onInvalid: ValueListOptions['onInvalid'],
-    limit: number | undefined,
-  ): AsyncGenerator<ValueEntry<Output>, void, undefined> {
-    let left = isGiven(limit) ? natural('limit', limit) : Infinity;
-    if (left === 0) return;
-    for await (const entry of entries) {
-      const decoded = await this.#codec.decode(entry);
-      const key = nameAfter(this.prefix, entry.key);
-      if (decoded.error !== null && isLockAmongValues(entry, key)) continue;
-      if (decoded.error !== null && onInvalid) asProgram(onInvalid, decoded.error);
-      else yield { key, value: valueOf(decoded), revision: entry.modRevision };
-      left -= 1;
-      if (left === 0) return;
-    }
   }
 
   async *#events(watch: Watch, hasDeletions: boolean): AsyncGenerator<ValueEvent<Output>, void, undefined> {

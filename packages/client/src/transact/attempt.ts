@@ -1,0 +1,187 @@
+import { Buffer } from 'node:buffer';
+import { decodeText, toBytes } from '../bytes.ts';
+import { type KeyRange, nextKey, toWireRange, type WireRange } from '../keys/key-range.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import { type IncrementOptions, operation, toIncrementRequest } from '../keys/operation.ts';
+import { type RangeOptions, readPages } from '../keys/range-pages.ts';
+import { natural } from '../keys/read-options.ts';
+import { isGiven } from '../options/option-names.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { ReadSet } from './read-set.ts';
+import type { SnapshotReader } from './snapshot-reader.ts';
+import { sumOf } from './sum.ts';
+import { entryOf, type Write, WriteSet } from './write-set.ts';
+
+/** The options of a range in a transaction. */
+export type TxRangeOptions = Pick<RangeOptions, 'limit' | 'keysOnly' | 'order' | 'pageSize'>;
+
+/** One run of a transaction's function: it reads from a snapshot and its own writes, and remembers both. */
+export class Attempt {
+  readonly snapshot: SnapshotReader;
+  readonly reads = new ReadSet();
+  readonly #writes = new WriteSet();
+  #pendingGets = 0;
+  #hasEnded = false;
+
+  constructor(snapshot: SnapshotReader) {
+    this.snapshot = snapshot;
+  }
+
+  /** Runs the function. Resolves to null if the snapshot was lost, whatever the function made of that. */
+  async run<Result>(
+    work: (attempt: Attempt) => Result | Promise<Result>,
+  ): Promise<{ readonly result: Result; readonly writes: readonly Write[] } | null> {
+    try {
+      const result = await work(this);
+      if (this.#pendingGets > 0) {
+        const hint =
+          'Await every get. Array.forEach does not await its callback: use for...of or Promise.all.';
+        throw new QuorateError('invalid-argument', 'the function of transact ended before one of its reads', {
+          hint,
+        });
+      }
+      this.#hasEnded = true;
+      const writes = await this.#writes.finish();
+      return this.snapshot.isLost ? null : { result, writes };
+    } catch (error) {
+      if (this.snapshot.isLost) return null;
+      throw error;
+    } finally {
+      this.#hasEnded = true;
+    }
+  }
+
+  async get(key: Uint8Array): Promise<KeyValue | null> {
+    this.#checkRunning();
+    this.#pendingGets += 1;
+    try {
+      const own = this.#writes.get(key);
+      return await this.#read(key, own === undefined ? undefined : await own);
+    } finally {
+      this.#pendingGets -= 1;
+    }
+  }
+
+  /** It has the writes that were made before this call. */
+  range(range: KeyRange, options: TxRangeOptions): AsyncIterableIterator<KeyValue> {
+    this.#checkRunning();
+    const whole = toWireRange(range);
+    const limit = isGiven(options.limit) ? natural('limit', options.limit) : Infinity;
+    const { order = 'ascending', keysOnly = false, pageSize = 500 } = options;
+    const pages = { order, keysOnly, pageSize: Math.min(limit, natural('pageSize', pageSize)) };
+    const stored = readPages(
+      (part, page) => this.snapshot.page(part, { limit: page.limit ?? 0, keysOnly, sort: { order } }),
+      range,
+      pages,
+    );
+    return this.#merge(whole, stored, this.#writes.in(whole), { order, keysOnly, limit });
+  }
+
+  /** `value` may take a while, as for a schema. */
+  put(
+    key: Uint8Array,
+    value: () => Promise<Uint8Array> | Uint8Array,
+    options: Write['options'],
+  ): Promise<void> {
+    this.#checkRunning();
+    // The options are checked at once, and the value is taken before the program can change it.
+    operation.put(key, '', options);
+    const [given, bytes] = [{ ...options }, Promise.allSettled([value()])];
+    return this.#writes.change(key, async (before) => {
+      const [made] = await bytes;
+      if (made.status === 'rejected') throw made.reason;
+      return { write: toPut(key, made.value, given, before), result: undefined };
+    });
+  }
+
+  delete(key: Uint8Array): void {
+    this.#checkRunning();
+    const write = { key, value: null, options: {}, operation: operation.delete(key) };
+    void this.#writes.change(key, async () => ({ write, result: undefined }));
+  }
+
+  increment(key: Uint8Array, by: number, options: IncrementOptions): Promise<number> {
+    this.#checkRunning();
+    const request = toIncrementRequest(key, by, options);
+    return this.#writes.change(key, async (before) => {
+      const entry = await this.#read(key, before);
+      const result = sumOf(entry, request);
+      const created = request.ttl > 0 ? { ttlSeconds: request.ttl } : {};
+      const write = toPut(
+        key,
+        toBytes(String(result)),
+        entry === null ? created : { keepLease: true },
+        before,
+      );
+      return { write, result };
+    });
+  }
+
+  async #read(key: Uint8Array, own: Write | undefined): Promise<KeyValue | null> {
+    if (own !== undefined && own.options.keepLease !== true) return entryOf(own, null);
+    const stored = await this.snapshot.get(key);
+    this.reads.addKey(key, stored);
+    return own === undefined ? stored : entryOf(own, stored);
+  }
+
+  /** Only the part that the loop has reached counts as read, so a change behind it is no conflict. */
+  async *#merge(
+    whole: WireRange,
+    stored: AsyncIterator<KeyValue, void>,
+    writes: Promise<Write[]>,
+    { order, keysOnly, limit }: Required<Omit<TxRangeOptions, 'pageSize'>>,
+  ): AsyncGenerator<KeyValue, void, undefined> {
+    const isAscending = order === 'ascending';
+    const own = isAscending ? (await writes).reverse() : await writes;
+    const read = this.reads.addRange(whole);
+    let next: IteratorResult<KeyValue, void> | null = null;
+    for (let left = limit; left > 0; ) {
+      next ??= await stored.next();
+      this.#checkRunning();
+      const [found, write] = [next.value ?? null, own.at(-1)];
+      const isOwnFirst =
+        write !== undefined &&
+        (found === null || Buffer.compare(write.key, found.key) * (isAscending ? 1 : -1) <= 0);
+      const key = isOwnFirst ? write.key : found?.key;
+      if (key === undefined || whole.rangeEnd.length === 0) read.seen = whole;
+      else read.seen = isAscending ? { ...whole, rangeEnd: nextKey(key) } : { ...whole, key };
+      if (key === undefined) return;
+      const before = found !== null && Buffer.compare(found.key, key) === 0 ? found : null;
+      if (before !== null) {
+        read.add(key);
+        next = null;
+      }
+      if (isOwnFirst) own.pop();
+      const entry = isOwnFirst ? entryOf(keysOnly ? withoutValue(write) : write, before) : before;
+      if (entry === null) continue;
+      left -= 1;
+      yield entry;
+    }
+  }
+
+  #checkRunning(): void {
+    if (!this.#hasEnded) return;
+    const hint = 'Use tx only inside the function of transact, and await everything that uses it.';
+    throw new QuorateError('invalid-argument', 'tx was used after its function had ended', { hint });
+  }
+}
+
+/** A put that keeps the lease takes it from the transaction's earlier write, if there is one. */
+function toPut(
+  key: Uint8Array,
+  value: Uint8Array,
+  given: Write['options'],
+  before: Write | undefined,
+): Write {
+  const earlier = given.keepLease === true ? before : undefined;
+  if (earlier?.value === null) {
+    const message = `keepLease needs the key ${JSON.stringify(decodeText(key))}, which this transaction has deleted`;
+    throw new QuorateError('key-not-found', message, { key: decodeText(key) });
+  }
+  const options = earlier?.options ?? given;
+  return { key, value, options, operation: operation.put(key, value, options) };
+}
+
+function withoutValue(write: Write): Write {
+  return write.value === null ? write : { ...write, value: toBytes('') };
+}

@@ -1,0 +1,83 @@
+import { operationsService, type TxnRequest } from '@quorate/protocol/internal';
+import type { CallOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
+import { timeLimitOf } from '../calls/prepared-call.ts';
+import { inBackground } from '../diagnostics/call-context.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import { transactionOperationsMax } from '../keys/many.ts';
+import { operation, toTxnRequest } from '../keys/operation.ts';
+import { sendTransaction, toTransactionResult } from '../keys/transaction.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { toKeyText } from './key-text.ts';
+import type { KnownState } from './snapshot-reader.ts';
+
+/** The time of a turn for its requests. Twice the time of the failed attempt is added for the function. */
+const holdMinMs = 250;
+/** The share of `timeoutMs` for which a transaction waits. A read leaves half of its time for another endpoint. */
+const waitShare = 0.4;
+/** A proxy lacks the method, the member has no room for the call, or the entries are too large for one answer. */
+const refusalsOfWait: readonly QuorateError['code'][] = ['unimplemented', 'overloaded', 'response-too-large'];
+
+/** The place of one transaction in the cluster's queue, which a failed commit gives it (decision 0033). */
+export class ClusterTurn implements Disposable {
+  /** Whether the transaction is in the queue. */
+  isQueued = false;
+  readonly #caller: Caller;
+  #id = 0;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  /**
+   * The turn for the next commit. That commit asks for a turn if `wantsTurn`, unless it has had one: then it ends it. So a
+   * transaction that fails because of writes that take no turns pauses outside of the queue.
+   */
+  forCommit(wantsTurn: boolean, attemptMs: number): TxnRequest['turn'] {
+    const { settings, sender } = this.#caller;
+    const hasTurn = this.isQueued;
+    this.isQueued = false;
+    // Both need cluster version 5.
+    if (!sender.order.isChecked || (!hasTurn && !wantsTurn)) return undefined;
+    this.#id ||= 1 + Math.floor(settings.random() * 2 ** 52);
+    const holdMs = hasTurn ? 0 : Math.ceil(Math.min(holdMinMs + 2 * attemptMs, 2 ** 31));
+    return { id: this.#id, holdMs, yields: false };
+  }
+
+  /** Waits for the turn, and reads these keys. Resolves to null if the server does not do that. */
+  async reach(keys: readonly Uint8Array[], call: CallOptions): Promise<KnownState | null> {
+    const { settings, sender } = this.#caller;
+    const wanted = keys.slice(0, transactionOperationsMax);
+    const { request: read } = toTxnRequest({ success: wanted.map((key) => operation.get(key)) });
+    const request = {
+      id: this.#id,
+      waitMs: Math.floor(timeLimitOf(call, settings).timeoutMs * waitShare),
+      read,
+    };
+    try {
+      const { revision, results } = toTransactionResult(
+        await this.#caller.read(operationsService.methods.awaitTurn, request, call),
+      );
+      const entries = new Map<string, KeyValue | null>();
+      for (const [index, result] of results.entries()) {
+        if (result.kind === 'range')
+          entries.set(toKeyText(wanted[index] as Uint8Array), result.items[0] ?? null);
+      }
+      return { revision, history: sender.cluster.current, entries };
+    } catch (error) {
+      if (error instanceof QuorateError && refusalsOfWait.includes(error.code)) return null;
+      throw error;
+    }
+  }
+
+  /** Leaves the queue if the transaction ends without a commit, as when its function throws. */
+  [Symbol.dispose](): void {
+    const turn = this.forCommit(false, 0);
+    if (turn === undefined) return;
+    const request = { compare: [], success: [], failure: [], turn };
+    // It may be sent twice. If it fails, the turn ends with its time.
+    const leave = (): Promise<unknown> =>
+      sendTransaction(this.#caller.root, { request, kind: 'read' }, { timeoutMs: holdMinMs });
+    void Promise.allSettled([inBackground('transact', leave)]);
+  }
+}

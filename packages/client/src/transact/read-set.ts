@@ -1,0 +1,75 @@
+import { compare, type Comparison, exists, missing } from '../keys/compare.ts';
+import { fromWireRange, type WireRange } from '../keys/key-range.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import { isIn, toKeyText } from './key-text.ts';
+
+/** The highest limit on comparisons that a member of Quorate can have. */
+const listedKeysMax = 10_000;
+
+/** A range as far as a loop has got. */
+export class RangeRead {
+  /** The range that the program has asked for. */
+  readonly whole: WireRange;
+  /** The part on which the program's result may depend. Null before it has seen anything. */
+  seen: WireRange | null = null;
+  count = 0;
+  /** Those that were counted, for servers that cannot compare a count. */
+  readonly keys: Uint8Array[] = [];
+
+  constructor(whole: WireRange) {
+    this.whole = whole;
+  }
+
+  add(key: Uint8Array): void {
+    this.count += 1;
+    // The key shares the memory of a whole page.
+    if (this.keys.length < listedKeysMax) this.keys.push(Uint8Array.from(key));
+  }
+}
+
+/** What an attempt has read from its snapshot, and the comparisons that hold while all that is unchanged. */
+export class ReadSet {
+  readonly #keys = new Map<string, { readonly key: Uint8Array; readonly modRevision: number }>();
+  readonly #ranges: RangeRead[] = [];
+
+  get keys(): readonly Uint8Array[] {
+    return Array.from(this.#keys.values(), ({ key }) => key);
+  }
+
+  get hasRanges(): boolean {
+    return this.#ranges.some(({ seen }) => seen !== null);
+  }
+
+  addKey(key: Uint8Array, entry: KeyValue | null): void {
+    this.#keys.set(toKeyText(key), { key, modRevision: entry?.modRevision ?? 0 });
+  }
+
+  addRange(whole: WireRange): RangeRead {
+    const read = new RangeRead(whole);
+    this.#ranges.push(read);
+    return read;
+  }
+
+  /** The ranges that have one of these keys, given as by `toKeyText`. */
+  rangesWith(keys: readonly string[]): readonly WireRange[] {
+    return this.#ranges.map(({ whole }) => whole).filter((range) => keys.some(isIn(range)));
+  }
+
+  /**
+   * If no key of a range is newer than the snapshot, the range can only have lost keys. Its count shows that it has not, and
+   * without `mayCount` a comparison for each key does. Returns null if those would be too many for any server.
+   */
+  comparisons(revision: number, mayCount: boolean): Comparison[] | null {
+    const all = Array.from(this.#keys.values(), ({ key, modRevision }) =>
+      modRevision === 0 ? missing(key) : compare(key, 'modRevision', '=', modRevision),
+    );
+    for (const { seen, count, keys } of this.#ranges) {
+      if (seen === null) continue;
+      const noNewerKey = compare(fromWireRange(seen), 'modRevision', '<', revision + 1);
+      if (mayCount) all.push({ wire: { ...noNewerKey.wire, count } });
+      else if (keys.length === count) all.push(noNewerKey, ...keys.map((key) => exists(key)));
+      else return null;
+    }
+    return all;
+  }
+}

@@ -1,0 +1,72 @@
+import type { CallOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
+import { areDifferent, type History } from '../endpoints/cluster-guard.ts';
+import { readPage } from '../keys/key-calls.ts';
+import type { KeyRange } from '../keys/key-range.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import { type PageOptions, type RangePage, toRangeRequest } from '../keys/read-options.ts';
+import { sendTransaction } from '../keys/transaction.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { toKeyText } from './key-text.ts';
+
+/** A revision, with entries that are known at it, by `toKeyText`. */
+export type KnownState = {
+  readonly revision: number;
+  readonly history: History;
+  readonly entries: ReadonlyMap<string, KeyValue | null>;
+};
+
+/** Reads at one revision, which the first answer fixes unless it is given. */
+export class SnapshotReader {
+  /** Null until the first answer. */
+  state: KnownState | null;
+  /** True once the revision cannot be read any more, because of a compaction or a restore. */
+  isLost = false;
+  readonly #caller: Caller;
+  readonly #call: CallOptions;
+
+  constructor(caller: Caller, call: CallOptions, state: KnownState | null) {
+    this.#caller = caller;
+    this.#call = call;
+    this.state = state;
+  }
+
+  async get(key: Uint8Array): Promise<KeyValue | null> {
+    const known = this.state?.entries.get(toKeyText(key));
+    return known === undefined ? ((await this.page({ key }, {})).items[0] ?? null) : known;
+  }
+
+  async page(range: KeyRange, options: PageOptions): Promise<RangePage> {
+    const { cluster } = this.#caller.sender;
+    if (this.state === null) {
+      // Reads that begin together travel together, and nearly always get the same revision.
+      const page = await this.#readLatest(range, options);
+      this.state ??= { revision: page.revision, history: cluster.current, entries: new Map() };
+      if (page.revision === this.state.revision && !areDifferent(this.state.history, cluster.current))
+        return page;
+    }
+    const { revision, history } = this.state;
+    try {
+      const page = await readPage(this.#caller, range, { ...options, revision, ...this.#call });
+      if (!areDifferent(history, cluster.current)) return page;
+      throw new QuorateError('compacted', 'the cluster was restored during the transaction');
+    } catch (error) {
+      this.isLost ||= error instanceof QuorateError && ['compacted', 'future-revision'].includes(error.code);
+      throw error;
+    }
+  }
+
+  /**
+   * In the mode `nilext`, a range gets a revision that has the acknowledged writes to its own keys. Later reads are for other keys,
+   * and only a transaction gets a revision that has all of them.
+   */
+  async #readLatest(range: KeyRange, options: PageOptions): Promise<RangePage> {
+    const read = {
+      request: { $case: 'requestRange', requestRange: toRangeRequest(range, options) },
+    } as const;
+    const request = { compare: [], success: [read], failure: [] };
+    const { revision, results } = await sendTransaction(this.#caller, { request, kind: 'read' }, this.#call);
+    if (results[0]?.kind === 'range') return { ...results[0], revision };
+    throw new QuorateError('server-error', 'the answer lacks the result of the read');
+  }
+}

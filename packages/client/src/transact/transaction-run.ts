@@ -1,0 +1,197 @@
+import type { TxnRequest } from '@quorate/protocol/internal';
+import { backoffDelayMs } from '../backoff.ts';
+import { toBytes } from '../bytes.ts';
+import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
+import type { Caller } from '../calls/caller.ts';
+import type { Reservation } from '../calls/reservation.ts';
+import { integer } from '../client-options.ts';
+import type { Comparison } from '../keys/compare.ts';
+import { fromWireRange } from '../keys/key-range.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import { operation, toTxnRequest } from '../keys/operation.ts';
+import { sendTransaction } from '../keys/transaction.ts';
+import { isGiven } from '../options/option-names.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { Attempt } from './attempt.ts';
+import { ClusterTurn } from './cluster-turn.ts';
+import { toKeyText } from './key-text.ts';
+import { LocalQueues, type QueueEntry, queueNameOf } from './local-queues.ts';
+import { type KnownState, SnapshotReader } from './snapshot-reader.ts';
+import type { Write } from './write-set.ts';
+
+/** The options of `transact`. `timeoutMs` applies to each request. */
+export type TransactOptions = CallOptions & {
+  /** The `held` of a lock or a leadership. If that is lost, nothing is written, and the call rejects with `not-owner`. */
+  readonly held?: Comparison;
+  /** How often the function may run before the call rejects with `conflict`. Default 100. */
+  readonly attemptsMax?: number;
+};
+
+/** An update has one key, and has waited for the client's earlier updates and writes of it. */
+export type Update = {
+  readonly key: string;
+  readonly reservation: Reservation;
+  read(): Promise<KeyValue | null>;
+};
+
+/** The pauses after a conflict. They are shorter than those after an outage, because the cluster is well. */
+const conflictBackoff = { baseMs: 4, maxMs: 200 };
+
+/**
+ * Runs a function until its writes are committed on the state that it has read. The function runs again only when its writes
+ * have certainly had no effect. The client session makes a commit that is sent twice take effect once.
+ */
+export class TransactionRun {
+  readonly #caller: Caller;
+  readonly #call: CallOptions;
+  readonly #guards: readonly Comparison[];
+  readonly #attemptsMax: number;
+  readonly #update: Update | null;
+  #entry: QueueEntry | null = null;
+
+  /** Throws `invalid-argument`. */
+  constructor(caller: Caller, options: TransactOptions, update: Update | null = null) {
+    const { held } = options;
+    if (isGiven(held) && held.wire === undefined)
+      throw new QuorateError(
+        'invalid-argument',
+        'transact: held must be the `held` of a lock or a leadership',
+      );
+    this.#caller = caller;
+    this.#call = toCallOptions(options);
+    this.#guards = isGiven(held) ? [caller.pin(held)] : [];
+    this.#attemptsMax = attemptsMaxOf(options);
+    this.#update = update;
+  }
+
+  async run<Result>(work: (attempt: Attempt) => Result | Promise<Result>): Promise<Result> {
+    let isFinished = false;
+    try {
+      const result = await this.#repeat(work);
+      isFinished = true;
+      return result;
+    } finally {
+      if (this.#entry !== null) LocalQueues.of(this.#caller).leave(this.#entry, isFinished);
+    }
+  }
+
+  async #repeat<Result>(work: (attempt: Attempt) => Result | Promise<Result>): Promise<Result> {
+    const { sender, settings } = this.#caller;
+    using turn = new ClusterTurn(this.#caller);
+    let state: KnownState | null = null;
+    for (let number = 1; number <= this.#attemptsMax; number += 1) {
+      sender.pauses.throwIfEnded(this.#call.signal, { outcome: 'none' });
+      const isLast = number === this.#attemptsMax;
+      const startMs = settings.clock.nowMs();
+      if (this.#update !== null) state ??= await this.#stateFor(this.#update);
+      const attempt: Attempt = new Attempt(new SnapshotReader(this.#caller, this.#call, state));
+      state = null;
+      const made = await attempt.run(work);
+      if (made === null) continue;
+      const { result, writes } = made;
+      // A transaction that only reads takes place at its snapshot, so it cannot conflict.
+      if (writes.length === 0) return this.#checkGuards().then(() => result);
+      const hasRead = attempt.snapshot.state !== null;
+      if (hasRead && !isLast && (await this.#waitsForOwn(attempt, writes))) continue;
+      const wantsTurn = hasRead && !isLast && (this.#entry?.behind ?? 0) === 0;
+      const asked = turn.forCommit(wantsTurn, settings.clock.nowMs() - startMs);
+      if (await this.#commit(attempt, writes, asked)) return result;
+      turn.isQueued = (asked?.holdMs ?? 0) > 0;
+      await this.#checkGuards();
+      if (turn.isQueued) state = await turn.reach(attempt.reads.keys, this.#call);
+      if (state === null && !isLast)
+        await sender.pauses.wait(backoffDelayMs(number, conflictBackoff, settings.random), this.#call.signal);
+    }
+    const key = this.#update?.key;
+    const message =
+      key === undefined
+        ? `others changed what the transaction had read during every attempt (${this.#attemptsMax})`
+        : `others changed ${JSON.stringify(key)} during every attempt to update it (${this.#attemptsMax})`;
+    throw new QuorateError('conflict', message, key === undefined ? {} : { key });
+  }
+
+  /** An update reads nothing else, so it needs no revision. */
+  async #stateFor({ key, read }: Update): Promise<KnownState> {
+    const entries = new Map([[toKeyText(toBytes(key)), await read()]]);
+    return { revision: 0, history: this.#caller.sender.cluster.current, entries };
+  }
+
+  /** Enters the client's own queues before the first commit. True if it had to wait, so that what it has read is outdated. */
+  async #waitsForOwn({ reads }: Attempt, writes: readonly Write[]): Promise<boolean> {
+    if (this.#entry !== null || this.#update !== null) return false;
+    const nameOf = ({ key }: { readonly key: Uint8Array }): string => queueNameOf(this.#caller, key);
+    const ranges = reads.rangesWith(writes.map(({ key }) => toKeyText(key)));
+    const queues = LocalQueues.of(this.#caller);
+    // No name of a key has this character.
+    this.#entry = queues.enter([...writes.map(nameOf), ...ranges.map((range) => `${nameOf(range)}\u{100}`)]);
+    if (this.#entry.behind === 0) return false;
+    // If the queue stands still, the transaction goes on without it, and finds out why.
+    await queues.reach(this.#caller, this.#entry, this.#call);
+    return true;
+  }
+
+  /** Resolves to false after a conflict. */
+  async #commit(
+    attempt: Attempt,
+    writes: readonly Write[],
+    turn: TxnRequest['turn'],
+    mayCount = this.#caller.sender.order.isChecked,
+  ): Promise<boolean> {
+    const { reads, snapshot } = attempt;
+    const conditions = reads.comparisons(snapshot.state?.revision ?? 0, mayCount);
+    if (conditions === null) throw tooLarge(attempt, writes, mayCount);
+    const { request } = toTxnRequest({
+      conditions: [...conditions, ...this.#guards],
+      success: writes.map((write) => write.operation),
+    });
+    const call = {
+      request: { ...request, turn },
+      kind: 'session-write',
+      readIn: snapshot.state?.history,
+    } as const;
+    const send = (): ReturnType<typeof sendTransaction> => sendTransaction(this.#caller, call, this.#call);
+    try {
+      return (await (this.#update?.reservation.write(send) ?? send())).succeeded;
+    } catch (error) {
+      if (!(error instanceof QuorateError) || error.outcome !== 'none') throw error;
+      if (error.code === 'conflict') return false;
+      // A proxy for etcd passes on no count.
+      if (error.code === 'unimplemented' && mayCount && reads.hasRanges)
+        return this.#commit(attempt, writes, turn, false);
+      throw error.code === 'too-many-operations' ? tooLarge(attempt, writes, mayCount, error) : error;
+    }
+  }
+
+  async #checkGuards(): Promise<void> {
+    const [held] = this.#guards;
+    if (held === undefined) return;
+    // It has a whole key. A transaction without a read would be answered from a member's own state.
+    const read = operation.range(fromWireRange(held.wire), { countOnly: true });
+    const { request } = toTxnRequest({ conditions: [held], success: [read] });
+    if ((await sendTransaction(this.#caller.root, { request, kind: 'read' }, this.#call)).succeeded) return;
+    throw new QuorateError(
+      'not-owner',
+      'the transaction had no effect, because its lock or leadership is lost',
+    );
+  }
+}
+
+/** Throws `invalid-argument`. */
+export function attemptsMaxOf(options: { readonly attemptsMax?: number }): number {
+  return integer('attemptsMax', options.attemptsMax ?? 100, 1);
+}
+
+function tooLarge(
+  { reads }: Attempt,
+  writes: readonly Write[],
+  mayCount: boolean,
+  cause?: QuorateError,
+): QuorateError {
+  const comparisons = reads.comparisons(0, mayCount)?.length ?? 'over 10000';
+  const message = `the transaction needs ${comparisons} comparisons and ${writes.length} writes, and the server takes fewer (by default 128 of each)`;
+  const hint =
+    reads.hasRanges && !mayCount
+      ? 'At etcd, and below cluster version 5, each key of a range takes a comparison. Read fewer keys, or raise --max-txn-ops.'
+      : 'Each get and each range takes a comparison. Read many keys with one range, write fewer, or raise --max-txn-ops.';
+  return new QuorateError('too-many-operations', message, { hint, cause });
+}

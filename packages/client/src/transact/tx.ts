@@ -1,0 +1,111 @@
+import { type Bytes, toBytes } from '../bytes.ts';
+import type { Caller } from '../calls/caller.ts';
+import { checkRangeCall, insteadOfPrefix, type KeyRange } from '../keys/key-range.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import {
+  type ExpiringPutOptions,
+  type IncrementOptions,
+  incrementNames,
+  type PutOptions,
+} from '../keys/operation.ts';
+import { OptionNames } from '../options/option-names.ts';
+import { QuorateError } from '../quorate-error.ts';
+import type { Attempt, TxRangeOptions } from './attempt.ts';
+import { toKeyText } from './key-text.ts';
+
+/** The options of a put in a transaction. */
+export type TxPutOptions = Omit<PutOptions, 'previous'> & ExpiringPutOptions;
+
+const forAll = 'Give it to transact, as its second argument.';
+export const insteadInTx = {
+  timeoutMs: forAll,
+  signal: forAll,
+  previous: 'Read the key with tx.get before you write it.',
+  revision: 'A transaction reads at its own revision.',
+};
+
+export const txOptions = {
+  none: new OptionNames<Record<never, never>>(
+    {},
+    {
+      instead: { ...insteadInTx, prefix: 'Use tx.range({ prefix }).' },
+      spellings: insteadOfPrefix.spellings,
+    },
+  ),
+  put: new OptionNames<TxPutOptions>(
+    { ttlSeconds: true, lease: true, keepLease: true },
+    { instead: insteadInTx },
+  ),
+  increment: new OptionNames<IncrementOptions>(incrementNames, { instead: insteadInTx }),
+  range: new OptionNames<TxRangeOptions>(
+    { limit: true, keysOnly: true, order: ['ascending', 'descending'], pageSize: true },
+    { instead: insteadInTx },
+  ),
+};
+
+/** The attempt of each `Tx`, and its caller, for typed views. It is no part of the public type. */
+const attempts = new WeakMap<object, { readonly attempt: Attempt; readonly caller: Caller }>();
+
+/** Throws `invalid-argument` unless `tx` is a transaction of this caller's client and prefix. */
+export function attemptOf(tx: Tx, caller: Caller): Attempt {
+  const found = attempts.get(tx);
+  const prefixOf = (each: Caller): string => toKeyText(each.wholeKey(toBytes('/')));
+  if (found?.caller.root === caller.root && prefixOf(found.caller) === prefixOf(caller)) return found.attempt;
+  const problem =
+    found === undefined
+      ? 'is not the argument of the function of transact'
+      : 'is a transaction of another client or namespace';
+  throw new QuorateError('invalid-argument', `the argument of values.in ${problem}`);
+}
+
+/**
+ * What the function of `QuorateClient.transact` reads and writes with. Reads see one snapshot, and the writes of the transaction
+ * itself. An entry that it has written has 0 for its revisions and its version, and no lease for `ttlSeconds` yet.
+ *
+ * Writes take effect together, when the function has returned. They need not be awaited.
+ */
+export class Tx {
+  readonly #attempt: Attempt;
+
+  /** `QuorateClient.transact` calls it. */
+  constructor(attempt: Attempt, caller: Caller) {
+    this.#attempt = attempt;
+    attempts.set(this, { attempt, caller });
+  }
+
+  /** Reads an entry. Resolves to null if the key does not exist. */
+  async get(key: Bytes): Promise<KeyValue | null> {
+    txOptions.none.check('tx.get', arguments[1], arguments[2]);
+    return this.#attempt.get(toBytes(key));
+  }
+
+  /**
+   * Reads a range in the order of keys, page by page. The transaction runs again if somebody else adds, changes or deletes a key
+   * in the part that the loop has reached.
+   */
+  range(range: KeyRange, options: TxRangeOptions = {}): AsyncIterableIterator<KeyValue> {
+    checkRangeCall(txOptions.range, 'tx.range', range, options, arguments[2]);
+    return this.#attempt.range(range, options);
+  }
+
+  /** Sets the value of a key. */
+  put(key: Bytes, value: Bytes, options: TxPutOptions = {}): void {
+    txOptions.put.check('tx.put', options, arguments[3]);
+    void this.#attempt.put(toBytes(key), () => toBytes(value), options);
+  }
+
+  /** Deletes a key, if it exists. */
+  delete(key: Bytes): void {
+    txOptions.none.check('tx.delete', arguments[1], arguments[2]);
+    this.#attempt.delete(toBytes(key));
+  }
+
+  /**
+   * Like `QuorateClient.increment`, but it reads the key, so a change by others is a conflict. If you do not await it, its refusal
+   * fails the transaction.
+   */
+  increment(key: Bytes, by = 1, options: IncrementOptions = {}): Promise<number> {
+    txOptions.increment.check('tx.increment', options, arguments[3]);
+    return this.#attempt.increment(toBytes(key), by, options);
+  }
+}

@@ -1,0 +1,88 @@
+import type { WireRange } from '../keys/key-range.ts';
+import { KeyValue } from '../keys/key-value.ts';
+import type { Operation } from '../keys/operation.ts';
+import { isIn, toKeyText } from './key-text.ts';
+
+/** What an attempt will do to a key. `value` is null for a deletion. */
+export type Write = {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | null;
+  readonly options: { readonly ttlSeconds?: number; readonly lease?: bigint; readonly keepLease?: boolean };
+  readonly operation: Operation;
+};
+
+/** The entry that a write will make. It has no revisions yet. */
+export function entryOf({ key, value, options }: Write, stored: KeyValue | null): KeyValue | null {
+  if (value === null) return null;
+  const lease = (options.keepLease === true ? stored?.lease : options.lease) ?? 0n;
+  return new KeyValue({ key, value, createRevision: 0, modRevision: 0, version: 0, lease });
+}
+
+/** Knows whether the program has awaited it. */
+class Outcome<Value> extends Promise<Value> {
+  static override get [Symbol.species](): PromiseConstructor {
+    return Promise;
+  }
+
+  isAwaited = false;
+
+  // oxlint-disable-next-line unicorn/no-thenable -- it is a promise
+  override then<Fulfilled = Value, Rejected = never>(
+    fulfilled?: ((value: Value) => Fulfilled | PromiseLike<Fulfilled>) | null,
+    rejected?: ((reason: unknown) => Rejected | PromiseLike<Rejected>) | null,
+  ): Promise<Fulfilled | Rejected> {
+    this.isAwaited = true;
+    return super.then(fulfilled, rejected);
+  }
+}
+
+/** The writes of an attempt. Those of one key take effect in the order of their calls, also if they must wait for a read or a schema. */
+export class WriteSet {
+  /** The latest of each key. They never reject. */
+  readonly #writes = new Map<string, Promise<Write | undefined>>();
+  readonly #failures: { readonly outcome: Outcome<unknown>; readonly error: unknown }[] = [];
+
+  get(key: Uint8Array): Promise<Write | undefined> | undefined {
+    return this.#writes.get(toKeyText(key));
+  }
+
+  /** The present writes to a range, in the order of their keys. */
+  async in(range: WireRange): Promise<Write[]> {
+    const keys = [...this.#writes.keys()].filter(isIn(range)).sort();
+    return (await Promise.all(keys.map((key) => this.#writes.get(key)))).filter(
+      (write) => write !== undefined,
+    );
+  }
+
+  /**
+   * Replaces the write of a key by what `next` makes of it. If `next` fails, the key stays as it was. The program can handle
+   * that by the result. If it does not await the result, the attempt fails.
+   */
+  change<Result>(
+    key: Uint8Array,
+    next: (before: Write | undefined) => Promise<{ readonly write: Write; readonly result: Result }>,
+  ): Promise<Result> {
+    const before = this.get(key);
+    const changed = Promise.resolve(before).then(next);
+    const outcome = new Outcome<Result>((resolve) => resolve(changed.then(({ result }) => result)));
+    // `finish` reports the failure. It must not end the process as an unhandled rejection, too.
+    void Promise.prototype.then.call(outcome, null, () => undefined);
+    const after = changed.then(
+      ({ write }) => write,
+      (error: unknown) => {
+        this.#failures.push({ outcome, error });
+        return before;
+      },
+    );
+    this.#writes.set(toKeyText(key), after);
+    return outcome;
+  }
+
+  /** Waits for all writes. Rejects with the first failure that the program has not awaited. */
+  async finish(): Promise<readonly Write[]> {
+    const writes = await Promise.all(this.#writes.values());
+    const ignored = this.#failures.find(({ outcome }) => !outcome.isAwaited);
+    if (ignored !== undefined) throw ignored.error;
+    return writes.filter((write) => write !== undefined);
+  }
+}

@@ -1,0 +1,72 @@
+import { toBytes } from '../bytes.ts';
+import { isGiven, OptionNames } from '../options/option-names.ts';
+import type { QuorateError } from '../quorate-error.ts';
+import type { Attempt, TxRangeOptions } from '../transact/attempt.ts';
+import { insteadInTx, type TxPutOptions, txOptions } from '../transact/tx.ts';
+import { checkText } from './key-names.ts';
+import { insteadOfRange } from './live.ts';
+import { type JsonCodec, valueOf } from './schema.ts';
+import { decodeEntries, type ValueEntry } from './value-entries.ts';
+
+export type TxListOptions = Omit<TxRangeOptions, 'keysOnly'> & {
+  /** Gets the `invalid-value` of each entry that is not valid, and the list goes on without it. Default: the list fails. */
+  readonly onInvalid?: (error: QuorateError) => void;
+};
+
+const listOptions = new OptionNames<TxListOptions>(
+  { limit: true, order: ['ascending', 'descending'], pageSize: true, onInvalid: true },
+  { instead: { ...insteadOfRange, ...insteadInTx }, callback: 'Loop over it with `for await`.' },
+);
+
+/** A typed view in a transaction. Its keys, values and errors are those of `Values`, and its reads and writes those of `Tx`. */
+export class TxValues<Input = unknown, Output = Input> {
+  readonly #attempt: Attempt;
+  readonly #prefix: string;
+  readonly #codec: JsonCodec<Input, Output>;
+
+  /** `Values.in` calls it. */
+  constructor(attempt: Attempt, prefix: string, codec: JsonCodec<Input, Output>) {
+    this.#attempt = attempt;
+    this.#prefix = prefix;
+    this.#codec = codec;
+  }
+
+  /** Reads a value. Resolves to undefined if the key does not exist. */
+  async get(key: string): Promise<Output | undefined> {
+    txOptions.none.check('values.get', arguments[1], arguments[2]);
+    const entry = await this.#attempt.get(toBytes(this.#whole(key)));
+    return entry === null ? undefined : valueOf(await this.#codec.decode(entry));
+  }
+
+  /** Sets a value. If you do not await it, an `invalid-value` fails the transaction. */
+  put(key: string, value: Input, options: TxPutOptions = {}): Promise<void> {
+    txOptions.put.check('values.put', options, arguments[3]);
+    const whole = this.#whole(key);
+    const encode = async (): Promise<Uint8Array> => toBytes((await this.#codec.encode(whole, value)).text);
+    return this.#attempt.put(toBytes(whole), encode, options);
+  }
+
+  /** Deletes a key, if it exists. */
+  delete(key: string): void {
+    txOptions.none.check('values.delete', arguments[1], arguments[2]);
+    this.#attempt.delete(toBytes(this.#whole(key)));
+  }
+
+  /** Reads all values in the order of their keys, like `Tx.range`. */
+  list(options: TxListOptions = {}): AsyncIterableIterator<ValueEntry<Output>> {
+    listOptions.check('values.list', options, arguments[1]);
+    const { limit, order = 'ascending', pageSize = 500 } = options;
+    // The keys of locks do not count towards the limit, so it only bounds the pages.
+    const pages = { order, pageSize: isGiven(limit) ? Math.min(limit, pageSize) : pageSize };
+    return decodeEntries(
+      this.#attempt.range({ prefix: this.#prefix }, pages),
+      this.#prefix,
+      this.#codec,
+      options,
+    );
+  }
+
+  #whole(key: string): string {
+    return this.#prefix + checkText('the key of a typed value', key);
+  }
+}

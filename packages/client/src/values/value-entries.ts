@@ -1,0 +1,31 @@
+import { isLockAmongValues } from '../coordination/candidates.ts';
+import { asProgram } from '../diagnostics/call-context.ts';
+import type { KeyValue } from '../keys/key-value.ts';
+import { natural } from '../keys/read-options.ts';
+import { isGiven } from '../options/option-names.ts';
+import type { QuorateError } from '../quorate-error.ts';
+import { nameAfter } from './key-names.ts';
+import { type JsonCodec, valueOf } from './schema.ts';
+
+/** A value with its key, which is without the prefix, and the revision of its last change. */
+export type ValueEntry<Value> = { readonly key: string; readonly value: Value; readonly revision: number };
+
+/** Decodes the entries of a view's list, and leaves out the keys of locks. */
+export async function* decodeEntries<Input, Output>(
+  entries: AsyncIterable<KeyValue>,
+  prefix: string,
+  codec: JsonCodec<Input, Output>,
+  { onInvalid, limit }: { readonly onInvalid?: (error: QuorateError) => void; readonly limit?: number },
+): AsyncGenerator<ValueEntry<Output>, void, undefined> {
+  let left = isGiven(limit) ? natural('limit', limit) : Infinity;
+  if (left === 0) return;
+  for await (const entry of entries) {
+    const decoded = await codec.decode(entry);
+    const key = nameAfter(prefix, entry.key);
+    if (decoded.error !== null && isLockAmongValues(entry, key)) continue;
+    if (decoded.error !== null && onInvalid) asProgram(onInvalid, decoded.error);
+    else yield { key, value: valueOf(decoded), revision: entry.modRevision };
+    left -= 1;
+    if (left === 0) return;
+  }
+}
