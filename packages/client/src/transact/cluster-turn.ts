@@ -13,6 +13,8 @@ import type { KnownState } from './snapshot-reader.ts';
 
 /** The time of a turn for its requests. Twice the time of the failed attempt is added for the function. */
 const holdMinMs = 250;
+/** The first can fail by a commit that was on its way before the members knew of the turn. */
+const attemptsPerTurn = 2;
 /** The share of `timeoutMs` for which a transaction waits. A read leaves half of its time for another endpoint. */
 const waitShare = 0.4;
 /** A proxy lacks the method, the member has no room for the call, or the entries are too large for one answer. */
@@ -20,28 +22,37 @@ const refusalsOfWait: readonly QuorateError['code'][] = ['unimplemented', 'overl
 
 /** The place of one transaction in the cluster's queue, which a failed commit gives it (decision 0033). */
 export class ClusterTurn implements Disposable {
-  /** Whether the transaction is in the queue. */
-  isQueued = false;
   readonly #caller: Caller;
   #id = 0;
+  /** The commits that have failed since it entered the queue, with the one that entered it. 0 outside of the queue. */
+  #failures = 0;
 
   constructor(caller: Caller) {
     this.#caller = caller;
   }
 
+  get isQueued(): boolean {
+    return this.#failures > 0;
+  }
+
   /**
-   * The turn for the next commit. That commit asks for a turn if `wantsTurn`, unless it has had one: then it ends it. So a
-   * transaction that fails because of writes that take no turns pauses outside of the queue.
+   * Sends a commit with its turn, and resolves to whether it has succeeded. With `wantsTurn`, a failure leaves the transaction in
+   * the queue, unless its turn is used up. So one that fails because of writes that take no turns pauses outside of the queue.
    */
-  forCommit(wantsTurn: boolean, attemptMs: number): TxnRequest['turn'] {
+  async commit(
+    wantsTurn: boolean,
+    attemptMs: number,
+    send: (turn: TxnRequest['turn']) => Promise<boolean>,
+  ): Promise<boolean> {
     const { settings, sender } = this.#caller;
-    const hasTurn = this.isQueued;
-    this.isQueued = false;
     // Both need cluster version 5.
-    if (!sender.order.isChecked || (!hasTurn && !wantsTurn)) return undefined;
+    if (!sender.order.isChecked || (!this.isQueued && !wantsTurn)) return send(undefined);
     this.#id ||= 1 + Math.floor(settings.random() * 2 ** 52);
-    const holdMs = hasTurn ? 0 : Math.ceil(Math.min(holdMinMs + 2 * attemptMs, 2 ** 31));
-    return { id: this.#id, holdMs, yields: false };
+    const stays = wantsTurn && this.#failures < attemptsPerTurn;
+    const holdMs = stays ? Math.ceil(Math.min(holdMinMs + 2 * attemptMs, 2 ** 31)) : 0;
+    const succeeded = await send({ id: this.#id, holdMs, yields: false });
+    this.#failures = stays && !succeeded ? this.#failures + 1 : 0;
+    return succeeded;
   }
 
   /** Waits for the turn, and reads these keys. Resolves to null if the server does not do that. */
@@ -72,8 +83,8 @@ export class ClusterTurn implements Disposable {
 
   /** Leaves the queue if the transaction ends without a commit, as when its function throws. */
   [Symbol.dispose](): void {
-    const turn = this.forCommit(false, 0);
-    if (turn === undefined) return;
+    if (!this.isQueued) return;
+    const turn = { id: this.#id, holdMs: 0, yields: false };
     const request = { compare: [], success: [], failure: [], turn };
     // It may be sent twice. If it fails, the turn ends with its time.
     const leave = (): Promise<unknown> =>

@@ -94,9 +94,9 @@ export class TransactionRun {
       const hasRead = attempt.snapshot.state !== null;
       if (hasRead && !isLast && (await this.#waitsForOwn(attempt, writes))) continue;
       const wantsTurn = hasRead && !isLast && (this.#entry?.behind ?? 0) === 0;
-      const asked = turn.forCommit(wantsTurn, settings.clock.nowMs() - startMs);
-      if (await this.#commit(attempt, writes, asked)) return result;
-      turn.isQueued = (asked?.holdMs ?? 0) > 0;
+      const attemptMs = settings.clock.nowMs() - startMs;
+      if (await turn.commit(wantsTurn, attemptMs, (asked) => this.#commit(attempt, writes, asked)))
+        return result;
       await this.#checkGuards();
       if (turn.isQueued) state = await turn.reach(attempt.reads.keys, this.#call);
       if (state === null && !isLast)

@@ -45,13 +45,10 @@ export class TransactionTurns implements Feature {
   /** Whether a transaction that asks for a turn must fail, so that it enters the queue behind those with which it conflicts. */
   mustYield(txn: TxnRequest): boolean {
     const { turn } = txn;
-    if (turn === undefined || turn.holdMs === 0 || this.#queue.size === 0) return false;
+    if (turn === undefined || turn.holdMs === 0 || this.#queue.size === 0 || this.has(turn.id)) return false;
     const footprint = new Footprint(txn);
     if (!this.#hasRoomFor(footprint)) return false;
-    for (const { id, footprint: other } of this.#queue.values()) {
-      if (id !== turn.id && other.conflictsWith(footprint)) return true;
-    }
-    return false;
+    return this.#queue.values().some((queued) => queued.footprint.conflictsWith(footprint));
   }
 
   has(id: number): boolean {
@@ -79,9 +76,10 @@ export class TransactionTurns implements Feature {
       if (txn?.turn === undefined || this.#isStopped) continue;
       const { id, holdMs } = txn.turn;
       const hasFailed = outcome.ok && outcome.response.$case === 'txn' && !outcome.response.txn.succeeded;
-      // A duplicate of the failed request leaves the transaction where it is.
+      const queued = this.#queue.get(id);
       if (!hasFailed || holdMs === 0) this.#leave(id);
-      else if (!this.#queue.has(id)) this.#enter(id, new Footprint(txn), Math.min(holdMs, holdMaxMs));
+      else if (queued === undefined) this.#enter(id, new Footprint(txn), Math.min(holdMs, holdMaxMs));
+      else if (queued.earlier === 0) this.#beginTurn(queued);
     }
   }
 
@@ -108,6 +106,7 @@ export class TransactionTurns implements Feature {
   }
 
   #beginTurn(queued: Queued): void {
+    queued.timer?.cancel();
     queued.timer = this.#clock.setTimer(queued.holdMs, () => this.#leave(queued.id));
     queued.wake?.();
   }

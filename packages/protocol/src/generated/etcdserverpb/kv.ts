@@ -965,8 +965,8 @@ export type Turn = {
   /** A random number that all attempts of one transaction share. */
   id: number;
   /**
-   * If it is positive, the transaction fails while it conflicts with one in the queue. If it fails for any reason, it enters the
-   * queue, and its turn lasts so many milliseconds, at most 5,000. With 0 the transaction leaves the queue.
+   * If it is positive, a transaction outside the queue fails while it conflicts with one inside. If it fails for any reason, it
+   * enters the queue or keeps its place, and its turn lasts so many milliseconds, at most 5,000. With 0 it leaves the queue.
    */
   holdMs: number;
   /** The transaction fails, whatever its comparisons say. The server sets it. */
