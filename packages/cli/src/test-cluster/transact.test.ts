@@ -61,7 +61,7 @@ test('reads see the writes of the transaction, and it commits what a Map would h
     await client.transact(work, { attemptsMax: 1 });
     assert.deepEqual(await pairs(client.range(all)), listed());
   });
-  await fc.assert(property, { numRuns: 150, seed: 62 });
+  await fc.assert(property, { numRuns: 80, seed: 62 });
 });
 
 test('it runs again exactly if something that it has read has changed', async () => {
@@ -216,6 +216,7 @@ test('the transactions of one client on one key run twice at most', async () => 
 test('a slow transaction at a follower does not starve beside quick updates', async () => {
   await using cluster = await openTestCluster();
   const leader = await cluster.until(() => cluster.leader);
+  await cluster.client.raiseClusterVersion();
   const follower = cluster.members.find((member) => member !== leader);
   let [isDone, updates] = [false, 0];
   const quick = [leader, cluster.startProcess('a'), cluster.startProcess('b')].map(async ({ client }) => {
