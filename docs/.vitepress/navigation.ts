@@ -27,6 +27,7 @@ const sections: readonly Section[] = [
       'docs/guides/nodejs.md',
       'packages/client/README.md',
       'docs/guides/watches.md',
+      'docs/guides/transactions.md',
       'docs/guides/values.md',
       'docs/guides/locks.md',
       'docs/guides/jobs.md',

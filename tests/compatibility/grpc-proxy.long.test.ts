@@ -39,6 +39,16 @@ test("behind etcd's gRPC proxy leases are renewed, and Quorate's own operations 
     .commit();
   assert.equal(await cluster.client.increment('count'), 2);
 
+  // The proxy would drop the count of a range, and has no turns.
+  await client.putMany(['r/a', 'r/b'].map((key) => [key, '']));
+  const listed = await client.transact(async (tx) => {
+    const { length } = await Array.fromAsync(tx.range({ prefix: 'r/' }));
+    await cluster.client.delete('r/a');
+    tx.put('listed', String(length));
+    return length;
+  });
+  assert.equal(listed, 1);
+
   const { id } = await client.createLease({ ttlSeconds: 3_600 });
   // The proxy forgets a stream a moment after its end, and does not answer a renewal that comes sooner.
   const renew = async (): Promise<number> =>
