@@ -58,25 +58,28 @@ test('the programs of the guide run', async (context) => {
   assert.equal(await run(guide.block('reporter')), 'the total is 200\n');
 });
 
-test('what was read before a restore is not committed after it, although the revisions match', async (context) => {
-  const { open, endpoints, guide } = await setUp(context);
-  const member = await open('data');
-  await guide.succeeds(`quorate snapshot save backup --endpoints ${endpoints}`);
-  await guide.succeeds('quorate snapshot restore backup --data-dir restored');
-  await using client = new QuorateClient({ endpoints, timeoutMs });
-  const { revision } = await client.put('k', 'lost');
-  let runs = 0;
-  await client.transact(async (tx) => {
-    tx.put('copy', (await tx.get('k')).value);
-    if ((runs += 1) > 1) return;
-    await member.close();
-    assert.equal(
-      (await (await open('restored')).client.put('k', 'restored', { timeoutMs })).revision,
-      revision,
-    );
+for (const hasMoved of [false, true]) {
+  test(`what was read before a restore is not committed after it, if the client has ${hasMoved ? 'moved' : 'not moved'} to it`, async (context) => {
+    const { open, endpoints, guide } = await setUp(context);
+    const member = await open('data');
+    await guide.succeeds(`quorate snapshot save backup --endpoints ${endpoints}`);
+    await guide.succeeds('quorate snapshot restore backup --data-dir restored');
+    await using client = new QuorateClient({ endpoints, timeoutMs });
+    const { revision } = await client.put('k', 'lost');
+    let runs = 0;
+    await client.transact(async (tx) => {
+      tx.put('copy', (await tx.get('k')).value);
+      if ((runs += 1) > 1) return;
+      await member.close();
+      assert.equal(
+        (await (await open('restored')).client.put('k', 'restored', { timeoutMs })).revision,
+        revision,
+      );
+      if (hasMoved) await client.put('other', '');
+    });
+    assert.equal((await client.get('copy'))?.text(), 'restored');
   });
-  assert.equal((await client.get('copy'))?.text(), 'restored');
-});
+}
 
 test('at etcd it loses no update and misses no deletion, and a long range is refused with the reason', async () => {
   await using etcd = await EtcdProcess.start();

@@ -6,6 +6,7 @@ import { operationMethods } from './batch/operation-methods.ts';
 import { clusterMethods } from './cluster/cluster-methods.ts';
 import { leadershipMethods } from './cluster/leadership-methods.ts';
 import { versionMethods } from './cluster/version-methods.ts';
+import { awaitTurn } from './concurrency/await-turn.ts';
 import { electionMethods } from './concurrency/election-methods.ts';
 import { lockMethods } from './concurrency/lock-methods.ts';
 import { browseMethods } from './kv/browse-methods.ts';
@@ -32,6 +33,7 @@ export const declarations = [
   ...electionMethods,
   ...sessionMethods,
   ...operationMethods,
+  awaitTurn,
   ...fastWriteMethods,
   ...authMethods,
   ...clusterMethods,

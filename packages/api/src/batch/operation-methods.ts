@@ -1,7 +1,6 @@
 import { type Operation, type OperationBatch, operationsService, type ResultBatch } from '@quorate/protocol';
 import { Reservation } from '../calls/reservation.ts';
 import type { StreamContext } from '../calls/stream-context.ts';
-import { awaitTurn } from '../kv/await-turn.ts';
 import { txn } from '../kv/kv-methods.ts';
 import { bidiStream, type Method } from '../method.ts';
 import { readsData, user } from '../rules.ts';
@@ -35,7 +34,6 @@ export const operationMethods: readonly Method<BatchParts>[] = [
     handle: executeAll,
   }),
   { ...txn, rpc: methods.txn, routes: [] },
-  awaitTurn,
 ];
 
 async function* executeAll(

@@ -135,12 +135,32 @@ test('an error of the function, or a refusal that it has not awaited, writes not
   await using cluster = await openTestCluster({ members: 1 });
   const { client } = cluster;
   const users = client.values('users/', z.object({ name: z.string() }));
+  const unfinished = { code: 'invalid-argument', message: /still in use/ };
   const failing = [
     [() => Promise.reject(new RangeError('mine')), RangeError],
     [(tx) => void tx.increment('stock', -1, { min: 0 }), { code: 'out-of-bounds', key: 'stock' }],
     [(tx) => void tx.increment('written'), { code: 'not-a-number', key: 'written' }],
     [(tx) => void users.in(tx).put('a', { name: 7 }), { code: 'invalid-value', key: 'users/a' }],
-    [(tx) => void tx.get('a'), { code: 'invalid-argument', message: /before one of its reads/ }],
+    [(tx) => void tx.get('a'), unfinished],
+    [
+      (tx) =>
+        void tx
+          .range(all)
+          .next()
+          .catch(() => undefined),
+      unfinished,
+    ],
+    [(tx) => void Promise.allSettled([tx.increment('a').then(() => tx.put('b', ''))]), unfinished],
+    [
+      (tx) =>
+        void Promise.allSettled([
+          users
+            .in(tx)
+            .put('a', { name: '' })
+            .then(() => tx.put('b', '')),
+        ]),
+      unfinished,
+    ],
     [(tx) => tx.put('a', 7), { code: 'invalid-argument' }],
     [(tx) => tx.put('a', '', { ttl: 7 }), { code: 'invalid-argument', message: /ttlSeconds/ }],
     [
@@ -158,14 +178,14 @@ test('an error of the function, or a refusal that it has not awaited, writes not
   const handled = await client.transact(async (tx) => {
     tx.put('written', 'x');
     try {
-      return await tx.increment('stock', -1, { min: 0 });
+      return await tx.increment('stock', -1, { min: 0 }).then(String);
     } catch ({ code }) {
       return code;
     }
   });
   assert.deepEqual([handled, await pairs(client.range(all))], ['out-of-bounds', ['written=x']]);
   const ended = await client.transact((tx) => tx);
-  assert.throws(() => ended.put('late', ''), { message: /after its function had ended/ });
+  assert.throws(() => ended.put('late', ''), { message: /still in use/ });
 });
 
 test('TTLs are set, kept and removed as by the calls of the client', async () => {
@@ -211,6 +231,39 @@ test('the transactions of one client on one key run twice at most', async () => 
   for (const work of [(tx) => tx.increment('n'), append])
     await Promise.all(Array.from({ length: 60 }, () => client.transact(work, { attemptsMax: 2 })));
   assert.deepEqual([(await client.get('n')).text(), await client.count({ prefix: 'r/' })], ['60', 60]);
+});
+
+test('a buffer that the function uses again does not change what it has read or written', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client } = cluster;
+  await client.transact(async (tx) => {
+    const bytes = Buffer.alloc(1);
+    for (const key of ['a', 'b']) {
+      const found = await tx.get(bytes.fill(key));
+      if (key === 'a' && found === null) await client.put('a', 'other');
+      tx.put(bytes, found?.value ?? bytes);
+    }
+  });
+  assert.deepEqual(await pairs(client.range(all)), ['a=other', 'b=b']);
+});
+
+test('the updates and transactions of one client do not block each other', async () => {
+  await using cluster = await openTestCluster({ members: 1 });
+  const { client, clock } = cluster;
+  const update = (key) => client.values('').update(key, (n = 0) => n + 1);
+  const add = (...keys) => client.transact((tx) => Promise.all(keys.map((key) => tx.increment(key))));
+  const repeat = async (call) => {
+    for (let count = 0; count < 10; count += 1) await call('n');
+  };
+  await Promise.all([add, add, update].map(repeat));
+  const slow = Array.from({ length: 4 }, () =>
+    client.transact((tx) => tx.increment('hot').then(() => clock.sleep(3_000))),
+  );
+  await cluster.advance(3_100);
+  const both = add('hot', 'cold');
+  await cluster.advance(100);
+  await Promise.all([...slow, both, update('cold')]);
+  assert.deepEqual(await pairs(client.range(all)), ['cold=2', 'hot=5', 'n=30']);
 });
 
 test('a slow transaction at a follower does not starve beside quick updates', async () => {

@@ -86,11 +86,6 @@ export class Sender implements LegSender {
         route = this.pick(call.to, tried);
       }
     }
-    if (call.readIn !== undefined && areDifferent(call.readIn, this.cluster.current))
-      throw (
-        call.uncertain ??
-        new QuorateError('conflict', 'the cluster was restored after the transaction had read')
-      );
     // For a call to one given endpoint, connect at once, although that may have failed just now: it may have started.
     if (typeof call.to !== 'string' && !route.connection.isReady) route.connection.forgetFailure();
     return this.judge(call, await this.send(call, route));
@@ -118,11 +113,18 @@ export class Sender implements LegSender {
 
   /**
    * Sends a request, and copies of it to other members if this one is silent. Never throws, because the call would keep
-   * its slot. Rejects only if a connection has a fault.
+   * its slot. Rejects only if a connection has a fault, or if the request is for a history that the client has left.
    */
   send(request: Sendable, route: Route): Promise<Delivery> {
     this.#trail.note(request, route);
-    if (request instanceof PreparedCall) request.named = this.cluster.current;
+    if (request instanceof PreparedCall) {
+      request.named = this.cluster.current;
+      if (request.readIn !== undefined && areDifferent(request.readIn, request.named))
+        return rejected(
+          request.uncertain ??
+            new QuorateError('conflict', 'the cluster was restored after the transaction had read'),
+        );
+    }
     if (this.hedger !== null && typeof request.to === 'string' && promptMethods.has(request.path))
       return this.hedger.send(request, route);
     const { token } = this.settings.login;

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { decodeText, toBytes } from '../bytes.ts';
-import { type KeyRange, nextKey, toWireRange, type WireRange } from '../keys/key-range.ts';
+import { fromWireRange, type KeyRange, nextKey, toWireRange, type WireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { type IncrementOptions, operation, toIncrementRequest } from '../keys/operation.ts';
 import { type RangeOptions, readPages } from '../keys/range-pages.ts';
@@ -20,8 +20,10 @@ export class Attempt {
   readonly snapshot: SnapshotReader;
   readonly reads = new ReadSet();
   readonly #writes = new WriteSet();
-  #pendingGets = 0;
+  #pendingReads = 0;
   #hasEnded = false;
+  /** Whether a part of the function has gone on after its end. To commit would leave out the writes of that part. */
+  #isUnfinished = false;
 
   constructor(snapshot: SnapshotReader) {
     this.snapshot = snapshot;
@@ -33,15 +35,10 @@ export class Attempt {
   ): Promise<{ readonly result: Result; readonly writes: readonly Write[] } | null> {
     try {
       const result = await work(this);
-      if (this.#pendingGets > 0) {
-        const hint =
-          'Await every get. Array.forEach does not await its callback: use for...of or Promise.all.';
-        throw new QuorateError('invalid-argument', 'the function of transact ended before one of its reads', {
-          hint,
-        });
-      }
       this.#hasEnded = true;
+      this.#isUnfinished = this.#pendingReads > 0 || this.#writes.isAwaited;
       const writes = await this.#writes.finish();
+      if (this.#isUnfinished) throw endedEarly();
       return this.snapshot.isLost ? null : { result, writes };
     } catch (error) {
       if (this.snapshot.isLost) return null;
@@ -53,25 +50,23 @@ export class Attempt {
 
   async get(key: Uint8Array): Promise<KeyValue | null> {
     this.#checkRunning();
-    this.#pendingGets += 1;
-    try {
-      const own = this.#writes.get(key);
-      return await this.#read(key, own === undefined ? undefined : await own);
-    } finally {
-      this.#pendingGets -= 1;
-    }
+    const own = this.#writes.get(key);
+    return this.#awaitRead(
+      own === undefined ? this.#read(key, own) : own.then((write) => this.#read(key, write)),
+    );
   }
 
   /** It has the writes that were made before this call. */
   range(range: KeyRange, options: TxRangeOptions): AsyncIterableIterator<KeyValue> {
     this.#checkRunning();
-    const whole = toWireRange(range);
+    const { key, rangeEnd } = toWireRange(range);
+    const whole = { key: new Uint8Array(key), rangeEnd: new Uint8Array(rangeEnd) };
     const limit = isGiven(options.limit) ? natural('limit', options.limit) : Infinity;
     const { order = 'ascending', keysOnly = false, pageSize = 500 } = options;
     const pages = { order, keysOnly, pageSize: Math.min(limit, natural('pageSize', pageSize)) };
     const stored = readPages(
       (part, page) => this.snapshot.page(part, { limit: page.limit ?? 0, keysOnly, sort: { order } }),
-      range,
+      fromWireRange(whole),
       pages,
     );
     return this.#merge(whole, stored, this.#writes.in(whole), { order, keysOnly, limit });
@@ -84,7 +79,7 @@ export class Attempt {
     options: Write['options'],
   ): Promise<void> {
     this.#checkRunning();
-    // The options are checked at once, and the value is taken before the program can change it.
+    // Check the options at once, and take the value before the program can change its object.
     operation.put(key, '', options);
     const [given, bytes] = [{ ...options }, Promise.allSettled([value()])];
     return this.#writes.change(key, async (before) => {
@@ -132,11 +127,12 @@ export class Attempt {
     { order, keysOnly, limit }: Required<Omit<TxRangeOptions, 'pageSize'>>,
   ): AsyncGenerator<KeyValue, void, undefined> {
     const isAscending = order === 'ascending';
-    const own = isAscending ? (await writes).reverse() : await writes;
+    const own = await this.#awaitRead(writes);
+    if (isAscending) own.reverse();
     const read = this.reads.addRange(whole);
     let next: IteratorResult<KeyValue, void> | null = null;
     for (let left = limit; left > 0; ) {
-      next ??= await stored.next();
+      next ??= await this.#awaitRead(stored.next());
       this.#checkRunning();
       const [found, write] = [next.value ?? null, own.at(-1)];
       const isOwnFirst =
@@ -144,7 +140,10 @@ export class Attempt {
         (found === null || Buffer.compare(write.key, found.key) * (isAscending ? 1 : -1) <= 0);
       const key = isOwnFirst ? write.key : found?.key;
       if (key === undefined || whole.rangeEnd.length === 0) read.seen = whole;
-      else read.seen = isAscending ? { ...whole, rangeEnd: nextKey(key) } : { ...whole, key };
+      else
+        read.seen = isAscending
+          ? { ...whole, rangeEnd: nextKey(key) }
+          : { ...whole, key: new Uint8Array(key) };
       if (key === undefined) return;
       const before = found !== null && Buffer.compare(found.key, key) === 0 ? found : null;
       if (before !== null) {
@@ -159,11 +158,28 @@ export class Attempt {
     }
   }
 
+  async #awaitRead<Value>(read: Promise<Value>): Promise<Value> {
+    this.#pendingReads += 1;
+    try {
+      return await read;
+    } finally {
+      this.#pendingReads -= 1;
+    }
+  }
+
   #checkRunning(): void {
     if (!this.#hasEnded) return;
-    const hint = 'Use tx only inside the function of transact, and await everything that uses it.';
-    throw new QuorateError('invalid-argument', 'tx was used after its function had ended', { hint });
+    this.#isUnfinished = true;
+    throw endedEarly();
   }
+}
+
+function endedEarly(): QuorateError {
+  const hint =
+    'Await everything that uses tx. Array.forEach does not await its callback: use for...of or Promise.all.';
+  return new QuorateError('invalid-argument', 'the function of transact ended while tx was still in use', {
+    hint,
+  });
 }
 
 /** A put that keeps the lease takes it from the transaction's earlier write, if there is one. */

@@ -5,12 +5,15 @@ import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { toKeyText } from './key-text.ts';
 
-/** The entries for one name, in order, and how many of them the cluster has finished. */
-type Queue = { readonly entries: Set<QueueEntry>; finished: number };
+/** The entries for one name, in order; how many of them are no updates; and how many the cluster has finished. */
+type Queue = { readonly entries: Set<QueueEntry>; transactions: number; finished: number };
 
 /** A transaction in the queues of its names. */
 export type QueueEntry = {
   readonly names: readonly string[];
+  readonly isUpdate: boolean;
+  /** Whether an entry before it is no update. */
+  followsTransaction: boolean;
   /** The number of queues in which it is not the first. */
   behind: number;
   /** Aborted when it has become the first in all. */
@@ -40,11 +43,19 @@ export class LocalQueues {
   #waiting = 0;
 
   /** `leave` must follow. */
-  enter(names: Iterable<string>): QueueEntry {
-    const entry: QueueEntry = { names: [...new Set(names)], behind: 0, first: null };
+  enter(names: Iterable<string>, isUpdate: boolean): QueueEntry {
+    const entry: QueueEntry = {
+      names: [...new Set(names)],
+      isUpdate,
+      followsTransaction: false,
+      behind: 0,
+      first: null,
+    };
     for (const name of entry.names) {
-      const queue = this.#queues.get(name) ?? { entries: new Set(), finished: 0 };
+      const queue = this.#queues.get(name) ?? { entries: new Set(), transactions: 0, finished: 0 };
       if (queue.entries.size > 0) entry.behind += 1;
+      if (queue.transactions > 0) entry.followsTransaction = true;
+      if (!isUpdate) queue.transactions += 1;
       queue.entries.add(entry);
       this.#queues.set(name, queue);
     }
@@ -56,6 +67,7 @@ export class LocalQueues {
       const queue = this.#queues.get(name) as Queue;
       const [first] = queue.entries;
       queue.entries.delete(entry);
+      if (!entry.isUpdate) queue.transactions -= 1;
       if (isFinished) queue.finished += 1;
       const [next] = queue.entries;
       if (next === undefined) this.#queues.delete(name);

@@ -123,7 +123,10 @@ export class TransactionRun {
     const ranges = reads.rangesWith(writes.map(({ key }) => toKeyText(key)));
     const queues = LocalQueues.of(this.#caller);
     // No name of a key has this character.
-    this.#entry = queues.enter([...writes.map(nameOf), ...ranges.map((range) => `${nameOf(range)}\u{100}`)]);
+    this.#entry = queues.enter(
+      [...writes.map(nameOf), ...ranges.map((range) => `${nameOf(range)}\u{100}`)],
+      false,
+    );
     if (this.#entry.behind === 0) return false;
     // If the queue stands still, the transaction goes on without it, and finds out why.
     await queues.reach(this.#caller, this.#entry, this.#call);

@@ -76,7 +76,7 @@ export class Tx {
   /** Reads an entry. Resolves to null if the key does not exist. */
   async get(key: Bytes): Promise<KeyValue | null> {
     txOptions.none.check('tx.get', arguments[1], arguments[2]);
-    return this.#attempt.get(toBytes(key));
+    return this.#attempt.get(copyOf(key));
   }
 
   /**
@@ -91,13 +91,13 @@ export class Tx {
   /** Sets the value of a key. */
   put(key: Bytes, value: Bytes, options: TxPutOptions = {}): void {
     txOptions.put.check('tx.put', options, arguments[3]);
-    void this.#attempt.put(toBytes(key), () => toBytes(value), options);
+    void this.#attempt.put(copyOf(key), () => copyOf(value), options);
   }
 
   /** Deletes a key, if it exists. */
   delete(key: Bytes): void {
     txOptions.none.check('tx.delete', arguments[1], arguments[2]);
-    this.#attempt.delete(toBytes(key));
+    this.#attempt.delete(copyOf(key));
   }
 
   /**
@@ -106,6 +106,11 @@ export class Tx {
    */
   increment(key: Bytes, by = 1, options: IncrementOptions = {}): Promise<number> {
     txOptions.increment.check('tx.increment', options, arguments[3]);
-    return this.#attempt.increment(toBytes(key), by, options);
+    return this.#attempt.increment(copyOf(key), by, options);
   }
+}
+
+/** A program may use its buffer again, and has nothing to wait for before that. */
+function copyOf(given: Bytes): Uint8Array {
+  return typeof given === 'string' ? toBytes(given) : new Uint8Array(toBytes(given));
 }

@@ -18,21 +18,20 @@ export function entryOf({ key, value, options }: Write, stored: KeyValue | null)
   return new KeyValue({ key, value, createRevision: 0, modRevision: 0, version: 0, lease });
 }
 
-/** Knows whether the program has awaited it. */
-class Outcome<Value> extends Promise<Value> {
-  static override get [Symbol.species](): PromiseConstructor {
-    return Promise;
-  }
+/** What the program has done with the result of a write, or with promises that it has made of it. */
+type Use = { isAwaited: boolean; isCaught: boolean };
 
-  isAwaited = false;
+class Outcome<Value> extends Promise<Value> {
+  use: Use = { isAwaited: false, isCaught: false };
 
   // oxlint-disable-next-line unicorn/no-thenable -- it is a promise
   override then<Fulfilled = Value, Rejected = never>(
     fulfilled?: ((value: Value) => Fulfilled | PromiseLike<Fulfilled>) | null,
     rejected?: ((reason: unknown) => Rejected | PromiseLike<Rejected>) | null,
   ): Promise<Fulfilled | Rejected> {
-    this.isAwaited = true;
-    return super.then(fulfilled, rejected);
+    this.use.isAwaited = true;
+    this.use.isCaught ||= typeof rejected === 'function';
+    return Object.assign(super.then(fulfilled, rejected), { use: this.use });
   }
 }
 
@@ -40,7 +39,13 @@ class Outcome<Value> extends Promise<Value> {
 export class WriteSet {
   /** The latest of each key. They never reject. */
   readonly #writes = new Map<string, Promise<Write | undefined>>();
-  readonly #failures: { readonly outcome: Outcome<unknown>; readonly error: unknown }[] = [];
+  readonly #pending = new Set<Use>();
+  readonly #failures: { readonly use: Use; readonly error: unknown }[] = [];
+
+  /** Whether the program is waiting for the result of a write. */
+  get isAwaited(): boolean {
+    return this.#pending.values().some(({ isAwaited }) => isAwaited);
+  }
 
   get(key: Uint8Array): Promise<Write | undefined> | undefined {
     return this.#writes.get(toKeyText(key));
@@ -67,10 +72,16 @@ export class WriteSet {
     const outcome = new Outcome<Result>((resolve) => resolve(changed.then(({ result }) => result)));
     // `finish` reports the failure. It must not end the process as an unhandled rejection, too.
     void Promise.prototype.then.call(outcome, null, () => undefined);
+    const { use } = outcome;
+    this.#pending.add(use);
     const after = changed.then(
-      ({ write }) => write,
+      ({ write }) => {
+        this.#pending.delete(use);
+        return write;
+      },
       (error: unknown) => {
-        this.#failures.push({ outcome, error });
+        this.#pending.delete(use);
+        this.#failures.push({ use, error });
         return before;
       },
     );
@@ -78,10 +89,10 @@ export class WriteSet {
     return outcome;
   }
 
-  /** Waits for all writes. Rejects with the first failure that the program has not awaited. */
+  /** Waits for all writes. Rejects with the first failure that the program has not caught. */
   async finish(): Promise<readonly Write[]> {
     const writes = await Promise.all(this.#writes.values());
-    const ignored = this.#failures.find(({ outcome }) => !outcome.isAwaited);
+    const ignored = this.#failures.find(({ use }) => !use.isCaught);
     if (ignored !== undefined) throw ignored.error;
     return writes.filter((write) => write !== undefined);
   }

@@ -36,14 +36,16 @@ export class UpdateQueues {
     const updates = this.#updates.get(name) ?? { reservations: new Set<Reservation>(), isStalled: false };
     this.#updates.set(name, updates);
     using reservation = new Reservation(this.#caller, [key]);
-    if (updates.isStalled) reservation[Symbol.dispose]();
     updates.reservations.add(reservation);
     const queues = LocalQueues.of(this.#caller);
-    const entry = queues.enter([name]);
+    const entry = queues.enter([name], true);
+    // The commit of an earlier transaction would wait for the reservation.
+    if (updates.isStalled || entry.followsTransaction) reservation[Symbol.dispose]();
     let isFinished = false;
     try {
-      if (entry.behind > 0 && !(await queues.reach(this.#caller, entry, options, key)))
-        throw this.#late(key, options);
+      const isReached = entry.behind === 0 || (await queues.reach(this.#caller, entry, options, key));
+      // A transaction may be waiting for other keys, so its delay says nothing about the cluster.
+      if (!isReached && !entry.followsTransaction) throw this.#late(key, options);
       await reservation.reached(options);
       const result = await update(reservation);
       isFinished = true;

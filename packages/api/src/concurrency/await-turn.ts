@@ -1,26 +1,33 @@
 import { isReadOnlyTransaction } from '@quorate/kv';
 import { operationsService } from '@quorate/protocol';
 import { transactionTurns } from '@quorate/replica/internal';
+import type { WaitingParts } from './waiting-call.ts';
 import { ApiError } from '../errors/api-error.ts';
-import { type UnaryMethod, unary } from '../method.ts';
+import { type Method, unary } from '../method.ts';
 import { readsData } from '../rules.ts';
-import { readTransaction } from './kv-reads.ts';
+import { readTransaction } from '../kv/kv-reads.ts';
 
 /** Lets a transaction that has failed wait for its turn, and gives it the state for its next attempt. */
-export const awaitTurn: UnaryMethod = unary({
+export const awaitTurn: Method<WaitingParts> = unary({
   rpc: operationsService.methods.awaitTurn,
   ...readsData,
   pool: 'waiting',
   slowness: 'expected',
   routes: [],
-  handle: async ({ member }, { id, waitMs, read = { compare: [], success: [], failure: [] } }, context) => {
+  handle: async (
+    { member, waitingCalls }: WaitingParts,
+    { id, waitMs, read = { compare: [], success: [], failure: [] } },
+    context,
+  ) => {
     if (!isReadOnlyTransaction(read))
       throw new ApiError('invalid-argument', 'the transaction of AwaitTurn must only read', 'none');
     const turns = transactionTurns.get(member);
     // A member that has the transaction in its queue has applied the failure, so it need not ask the leader.
     if (turns?.has(id) !== true) await member.linearize(context);
     const deadlineMs = Math.min(context.deadlineMs, member.clock.monotonicMs() + waitMs);
-    await turns?.wait(id, { deadlineMs, signal: context.signal });
+    const waiting = waitingCalls.begin(context);
+    await turns?.wait(id, { deadlineMs, signal: waiting.signal });
+    waiting.close();
     return readTransaction(member, read, context.untilClientDeadline());
   },
 });
