@@ -76,6 +76,23 @@ describe('jobs, backups and users in the console', { skip: noBrowser }, () => {
     await page.close();
   });
 
+  test('a job in a namespace is found and run from the page', async () => {
+    const ran = Promise.withResolvers<void>();
+    await using _job = await member.client
+      .namespace('grün/')
+      .schedule('report', '0 0 1 1 *', () => ran.resolve());
+    const page = await browser.visit(endpointOf(member), '#/live?view=jobs');
+    await page.getByRole('row', { name: 'grün/ report' }).getByRole('button', { name: 'Run now' }).click();
+    await page
+      .getByRole('dialog', { name: 'Run report in grün/ now?' })
+      .getByRole('button', { name: 'Run now' })
+      .click();
+    await ran.promise;
+    await page.getByRole('region', { name: 'Runs' }).getByText('succeeded').waitFor();
+    await page.getByText(/quorate jobs history report --namespace .*grün/).waitFor();
+    await page.close();
+  });
+
   test('backups say how to turn them on, and then what can be restored', async () => {
     const off = await browser.visit(endpointOf(member), '#/backups');
     await off.getByText('The continuous backup is off').waitFor();

@@ -1,2 +1,3 @@
 // `@quorate/client/internal/reports`: for the command line. It can change in any release.
 export { readClusterReport } from './administration/cluster-report.ts';
+export { searchJobs } from './jobs/job-search.ts';

@@ -17,7 +17,8 @@ import type {
 import { AnswerMemory } from './reads/answer-memory.ts';
 import type { AuthTable } from './auth/auth-table.ts';
 import { checkAuthor, checkReader } from './auth/command-rights.ts';
-import { listDeleted, listFolders, listVersions } from './reads/browse.ts';
+import { toKeyRange } from './key-range.ts';
+import { listDeleted, listFolders, listVersions, searchKeys } from './reads/browse.ts';
 import type { CommandBody } from './commands/command.ts';
 import { type Page, type PageBounds, readPage } from './reads/page.ts';
 import { executeRange, type RangePart, readPart } from './reads/range.ts';
@@ -121,7 +122,13 @@ export class StoreReads {
 
   /** Lists keys as folders, like the next two for people who look around: see browse.proto. */
   folders(request: ListRequest, author?: Author): SlicedRead<ListResponse> {
-    return this.#readRange(request, author, (reader) => listFolders(reader, request));
+    if (request.suffix === undefined)
+      return this.#readRange(request, author, (reader) => listFolders(reader, request));
+    if (request.key.length === 0) throw new StoreError('key-not-provided');
+    const range = toKeyRange(request.key, request.rangeEnd);
+    return this.#readSteadily((reader) =>
+      searchKeys(reader, request, this.#auth.rightsOf(author).readableParts(range)),
+    );
   }
 
   versions(request: VersionsRequest, author?: Author): SlicedRead<VersionsResponse> {

@@ -25,6 +25,12 @@ describe('keys as folders', () => {
   }
   driver.delete('gone/x');
 
+  test('a search lists the keys with a suffix, at any depth', () => {
+    assert.deepEqual(list(driver, '', { suffix: bytes('/c') }), ['a/b/c', 'a/c']);
+    assert.deepEqual(list(driver, '', { suffix: bytes('/c'), limit: 1 }), ['a/b/c', '~a/b/d']);
+    assert.deepEqual(list(driver, '', { suffix: bytes('/x') }), []);
+  });
+
   test('what is deeper is one entry, and a deleted key leaves no folder', () => {
     assert.deepEqual(list(driver, ''), ['/r/*', 'a', 'a!', 'a/*', 'z/*']);
     assert.deepEqual(list(driver, 'a/'), ['a/b/*', 'a/c']);

@@ -16,6 +16,7 @@ import { responseHeader } from '../response-header.ts';
 import type { SlicedRead } from '../sliced-read.ts';
 
 const defaultLimit = 1_000;
+const searchedKeysMax = 100_000;
 const entryOverheadBytes = 256;
 const noKey = new Uint8Array(0);
 
@@ -50,6 +51,34 @@ export function* listFolders(reader: Reader, request: ListRequest): SlicedRead<L
       return { header: responseHeader(reader.revision), entries, next: toBytes(stoppedAt) };
     }
     rest = found.folder === null ? null : after(found.folder, rest);
+    yield* reader.pause();
+  }
+  return { header: responseHeader(reader.revision), entries, next: noKey };
+}
+
+/** Lists the keys with the request's suffix in some ranges, which are in order: see browse.proto. */
+export function* searchKeys(
+  reader: Reader,
+  request: ListRequest,
+  ranges: readonly KeyRange[],
+): SlicedRead<ListResponse> {
+  const limit = request.limit || defaultLimit;
+  const suffix = toKey(request.suffix ?? noKey);
+  const entries: ListEntry[] = [];
+  let searched = 0;
+  for (const range of ranges) {
+    const stoppedAt = yield* reader.walk(range, reader.revision, (key, stored) => {
+      if (entries.length === limit || searched === searchedKeysMax) return false;
+      searched += 1;
+      if (!key.endsWith(suffix)) return true;
+      reader.hold(entryOverheadBytes + key.length);
+      const { modRevision, version } = stored;
+      const preview = previewOf(reader, key, stored, request.previewBytes);
+      entries.push({ key: toBytes(key), isFolder: false, modRevision, version, preview });
+      return true;
+    });
+    if (stoppedAt !== null)
+      return { header: responseHeader(reader.revision), entries, next: toBytes(stoppedAt) };
     yield* reader.pause();
   }
   return { header: responseHeader(reader.revision), entries, next: noKey };

@@ -576,6 +576,7 @@ export const messageShapes: MessageShapes = {
     {"name":"prefix_length","property":"prefixLength","isRepeated":false,"oneof":null,"type":"uint32"},
     {"name":"limit","property":"limit","isRepeated":false,"oneof":null,"type":"uint32"},
     {"name":"preview_bytes","property":"previewBytes","isRepeated":false,"oneof":null,"isOptional":true,"type":"uint32"},
+    {"name":"suffix","property":"suffix","isRepeated":false,"oneof":null,"isOptional":true,"type":"bytes"},
   ],
   "quorate.v1.ListResponse": [
     {"name":"header","property":"header","isRepeated":false,"oneof":null,"type":"message","message":"etcdserverpb.ResponseHeader"},

@@ -1,4 +1,4 @@
-import type { JobStatus, RunRecord } from '@quorate/client';
+import type { RunRecord } from '@quorate/client';
 import { printable } from '@quorate/protocol/printable';
 import type { Command } from 'commander';
 import { usageError } from '../cli-error.ts';
@@ -7,6 +7,12 @@ import { formatTable } from '../format/table.ts';
 import { parseCount, parseDuration } from '../format/units.ts';
 import { Interruption } from '../interruption.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
+import { findJob, type ListedJob, listJobs } from './job-finder.ts';
+
+type JobsOptions = RequestOptions & { readonly namespace?: string };
+
+const namespaceFlag = '--namespace <prefix>';
+const whichNamespace = 'the namespace of the job; needed if several have a job of this name';
 
 /** `quorate jobs` */
 export function addJobs(program: Command, cli: Invocation): void {
@@ -24,11 +30,22 @@ function addList(jobs: Command, cli: Invocation): void {
     .command('list')
     .alias('ls')
     .summary('print the jobs')
-    .description('Prints each job with its schedule, its next due time and its last run.')
+    .description(
+      'Prints each job with its schedule, its next due time and its last run, also those in namespaces.',
+    )
+    .option(namespaceFlag, 'print only the jobs of this namespace')
     .option('--json', 'print JSON');
-  withConnection(command).action(async (options: RequestOptions) => {
-    const found = await cli.request(options, (client) => client.jobs.list());
-    const table = formatTable(['JOB', 'SCHEDULE', 'NEXT DUE', 'LAST RUN', 'STARTED'], found.map(jobRow));
+  withConnection(command).action(async (options: JobsOptions) => {
+    const { jobs: found, warnings } = await cli.request(options, (client) =>
+      listJobs(client, options.namespace),
+    );
+    const titles = ['NAMESPACE', 'JOB', 'SCHEDULE', 'NEXT DUE', 'LAST RUN', 'STARTED'];
+    const first = found.some(({ namespace }) => namespace !== undefined) ? 0 : 1;
+    const table = formatTable(
+      titles.slice(first),
+      found.map((job) => jobRow(job).slice(first)),
+    );
+    for (const warning of warnings) cli.context.stderr.write(`warning: ${warning}\n`);
     await cli.print(
       options,
       { jobs: found },
@@ -45,24 +62,22 @@ function addHistory(jobs: Command, cli: Invocation): void {
       'Prints the latest runs of a job, the latest first, and the latest error among them in full.',
     )
     .argument('<name>', 'the name of the job')
+    .option(namespaceFlag, whichNamespace)
     .option('--limit <count>', 'how many runs to print', '20')
     .option('--json', 'print JSON, with every error in full');
-  withConnection(command).action(
-    async (name: string, options: RequestOptions & { readonly limit: string }) => {
-      const limit = parseCount('--limit', options.limit, 1, 1_000);
-      const runs = await cli.request(options, async (client) => {
-        const job = (await client.jobs.list()).find((each) => each.name === name);
-        if (job === undefined)
-          throw usageError(`there is no job ${shown(name)}`, '"quorate jobs list" prints the jobs.');
-        return client.jobs.runs(name, { limit });
-      });
-      await cli.print(
-        options,
-        { runs },
-        runs.length === 0 ? `${shown(name)} has not run yet\n` : historyText(runs),
-      );
-    },
-  );
+  withConnection(command).action(async (name: string, options: JobsOptions & { readonly limit: string }) => {
+    const limit = parseCount('--limit', options.limit, 1, 1_000);
+    const { title, runs } = await cli.request(options, async (client) => {
+      const prefix = await findJob(client, name, options.namespace);
+      if (prefix === null)
+        throw usageError(`there is no job ${shown(name)}`, '"quorate jobs list" prints the jobs.');
+      return {
+        title: titleOf(name, prefix),
+        runs: await client.namespace(prefix).jobs.runs(name, { limit }),
+      };
+    });
+    await cli.print(options, { runs }, runs.length === 0 ? `${title} has not run yet\n` : historyText(runs));
+  });
 }
 
 function addRun(jobs: Command, cli: Invocation): void {
@@ -73,27 +88,39 @@ function addRun(jobs: Command, cli: Invocation): void {
       'Runs the job once in one of the processes that schedule it, after any current run. The command does not wait for it to finish. It fails if no process takes the job.',
     )
     .argument('<name>', 'the name of the job')
+    .option(namespaceFlag, whichNamespace)
     .option('--wait <duration>', 'how long to wait for a process to take the job', '5s')
     .option('--json', 'print JSON');
-  withConnection(command).action(
-    async (name: string, options: RequestOptions & { readonly wait: string }) => {
-      const waitMs = Math.ceil(parseDuration(options.wait));
-      const run = await cli.request(options, async (client) => {
-        // A request that is left behind would start the job whenever a process appears.
-        using interruption = new Interruption(cli.context);
-        return await client.jobs.trigger(name, { waitMs, signal: interruption.signal });
-      });
-      const text =
-        run === null ? 'is running, and runs again afterwards' : `was started on ${shown(run.process)}`;
-      await cli.print(options, { isQueued: run === null, run }, `${shown(name)} ${text}\n`);
-    },
-  );
+  withConnection(command).action(async (name: string, options: JobsOptions & { readonly wait: string }) => {
+    const waitMs = Math.ceil(parseDuration(options.wait));
+    const { title, run } = await cli.request(options, async (client) => {
+      // `trigger` says that there is no such job.
+      const prefix = (await findJob(client, name, options.namespace)) ?? Buffer.from(options.namespace ?? '');
+      // A request that is left behind would start the job whenever a process appears.
+      using interruption = new Interruption(cli.context);
+      const run = await client.namespace(prefix).jobs.trigger(name, { waitMs, signal: interruption.signal });
+      return { title: titleOf(name, prefix), run };
+    });
+    const text =
+      run === null ? 'is running, and runs again afterwards' : `was started on ${shown(run.process)}`;
+    await cli.print(options, { isQueued: run === null, run }, `${title} ${text}\n`);
+  });
 }
 
-function jobRow({ name, expression, timeZone, nextDueAt, latestRun, isRunning }: JobStatus): string[] {
+function titleOf(name: string, prefix: Uint8Array): string {
+  return prefix.length === 0 ? shown(name) : `${shown(name)} in ${printable(prefix)}`;
+}
+
+function jobRow(job: ListedJob): string[] {
+  const { namespace = '', name, expression, timeZone, nextDueAt, latestRun, isRunning } = job;
   // Its process has died, and no other one has recorded that yet.
   const state = latestRun?.state === 'running' && !isRunning ? 'abandoned' : latestRun?.state;
-  const cells = [name, `${expression} ${timeZone}`, nextDueAt === null ? 'never' : timeText(nextDueAt)];
+  const cells = [
+    namespace,
+    name,
+    `${expression} ${timeZone}`,
+    nextDueAt === null ? 'never' : timeText(nextDueAt),
+  ];
   return [...cells, state ?? 'none yet', latestRun === null ? '' : timeText(latestRun.startedAt)].map(shown);
 }
 

@@ -6,7 +6,6 @@ import type { PageProps } from '../page.ts';
 import { ChangeFeed } from './changes/change-feed.ts';
 import { ChangesView } from './changes/changes-view.tsx';
 import { defaultPrefix } from './changes/default-prefix.ts';
-import { jobKeys } from './jobs/job-api.ts';
 import { JobsView } from './jobs/jobs-view.tsx';
 import { LeasesView } from './leases/leases-view.tsx';
 import { QueuesView } from './queues/queues-view.tsx';
@@ -16,7 +15,7 @@ const views = [
   { name: 'changes', title: 'Changes' },
   { name: 'locks', title: 'Locks' },
   { name: 'leases', title: 'Leases' },
-  { name: 'jobs', title: 'Jobs', isOffered: () => may.read(jobKeys) },
+  { name: 'jobs', title: 'Jobs', isOffered: () => readableSpans().length > 0 },
   { name: 'sessions', title: 'Sessions', isOffered: may.administer },
 ] as const;
 

@@ -1,11 +1,15 @@
 import { Cron } from 'croner';
 import type { Api } from '../../../api/api.ts';
-import { base64OfText, bytesOf } from '../../../api/json-values.ts';
+import { bytesOf } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
 
 /** A job that processes have scheduled. docs/internals/jobs.md explains its keys. */
 export type Job = {
   readonly name: string;
+  /** The prefix of its namespace, as text. Empty outside all namespaces. */
+  readonly namespace: string;
+  /** What its keys begin with, up to the slash after the name, with one character for each byte. */
+  readonly path: string;
   readonly expression: string;
   readonly timeZone: string;
   /** Null if the expression is never due again. */
@@ -44,9 +48,10 @@ const transaction = method<
 const prefix = 'schedule/';
 /** The first text after all that begin with the prefix. */
 const end = 'schedule0';
-const listedMax = 100;
+export const listedMax = 100;
+const jobsPerRequest = 25;
 
-/** What a user must be permitted to read to see the jobs. */
+/** What a user must be permitted to read to see the jobs outside all namespaces. */
 export const jobKeys = { start: prefix, end };
 
 /** The first entry of each range, all at one revision. */
@@ -61,34 +66,51 @@ export async function readFirsts(
 }
 
 /** The range of the latest runs of a job, the latest first. */
-export function latestRuns(name: string, limit: number): Range {
-  const runs = `${prefix}${name}/runs`;
-  return { key: base64OfText(`${runs}/`), range_end: base64OfText(`${runs}0`), limit, sort_order: 'DESCEND' };
+export function latestRuns(path: string, limit: number): Range {
+  return { key: btoa(`${path}/runs/`), range_end: btoa(`${path}/runs0`), limit, sort_order: 'DESCEND' };
 }
 
-/** Reads the first jobs by name. Each takes one request, however long its history is. */
+/** The ranges whose first entries are the definition of a job, its current run and its latest run. */
+function stateOf(path: string): readonly Range[] {
+  return [{ key: btoa(`${path}/job`) }, { key: btoa(`${path}/running`) }, latestRuns(path, 1)];
+}
+
+/** Reads the jobs that a search has found. */
+export async function readFoundJobs(
+  api: Api,
+  paths: readonly string[],
+  signal?: AbortSignal,
+): Promise<readonly Job[]> {
+  const jobs: Job[] = [];
+  for (let start = 0; start < paths.length; start += jobsPerRequest) {
+    const some = paths.slice(start, start + jobsPerRequest);
+    const entries = await readFirsts(api, some.flatMap(stateOf), signal);
+    for (const [index, path] of some.entries()) {
+      const [job, running, latest] = entries.slice(3 * index);
+      if (job !== undefined) jobs.push(...jobOf(path, job, running, latest));
+    }
+  }
+  return jobs;
+}
+
+/** Reads the first jobs outside all namespaces, by name. Each takes one request, however long its history is. */
 export async function readJobs(api: Api, signal?: AbortSignal): Promise<readonly Job[]> {
   const read = async (...ranges: readonly Range[]) => readFirsts(api, ranges, signal);
   const jobs: Job[] = [];
   let [next] = await read(firstFrom(prefix));
   while (next !== undefined && jobs.length < listedMax) {
-    const [name = ''] = textOf(next.key).slice(prefix.length).split('/', 1);
-    const own = `${prefix}${name}/`;
-    const [job, running, latest, following] = await read(
-      { key: base64OfText(`${own}job`) },
-      { key: base64OfText(`${own}running`) },
-      latestRuns(name, 1),
-      firstFrom(`${prefix}${name}0`),
-    );
-    if (job !== undefined) jobs.push(...jobOf(name, job, running, latest));
+    const [name = ''] = atob(next.key).slice(prefix.length).split('/', 1);
+    const path = `${prefix}${name}`;
+    const [job, running, latest, following] = await read(...stateOf(path), firstFrom(`${path}0`));
+    if (job !== undefined) jobs.push(...jobOf(path, job, running, latest));
     next = following;
   }
   return jobs;
 }
 
 /** The latest runs of a job, the latest first. Leaves out what somebody else has written among them. */
-export async function readRuns(api: Api, name: string, signal?: AbortSignal): Promise<readonly JobRun[]> {
-  const success = [{ request_range: latestRuns(name, listedMax) }];
+export async function readRuns(api: Api, path: string, signal?: AbortSignal): Promise<readonly JobRun[]> {
+  const success = [{ request_range: latestRuns(path, listedMax) }];
   const { responses } = await api.call(transaction, { success }, signal);
   return (responses[0]?.response_range.kvs ?? []).flatMap((entry) => {
     try {
@@ -101,12 +123,12 @@ export async function readRuns(api: Api, name: string, signal?: AbortSignal): Pr
 }
 
 function firstFrom(key: string): Range {
-  return { key: base64OfText(key), range_end: base64OfText(end), limit: 1, keys_only: true };
+  return { key: btoa(key), range_end: btoa(end), limit: 1, keys_only: true };
 }
 
 /** Empty if somebody else has written these keys, so that they are no job. */
 function jobOf(
-  name: string,
+  path: string,
   job: JsonEntry,
   running: JsonEntry | undefined,
   latest: JsonEntry | undefined,
@@ -116,7 +138,10 @@ function jobOf(
     const nextDue = nextDueOf(expression, timeZone);
     const runningOn = running === undefined ? null : jsonOf<Pick<JobRun, 'process'>>(running).process;
     const latestRun = latest === undefined ? null : jsonOf<JobRun>(latest);
-    return [{ name, expression, timeZone, nextDue, runningOn, latestRun }];
+    const nameStart = path.lastIndexOf('/') + 1;
+    const name = textOf(btoa(path.slice(nameStart)));
+    const namespace = textOf(btoa(path.slice(0, nameStart - prefix.length)));
+    return [{ name, namespace, path, expression, timeZone, nextDue, runningOn, latestRun }];
   } catch {
     return [];
   }

@@ -1,6 +1,5 @@
 import { useState } from 'preact/hooks';
 import type { Api } from '../../../api/api.ts';
-import { base64OfText } from '../../../api/json-values.ts';
 import { may } from '../../../api/rights.ts';
 import { usePolled } from '../../../api/use-polled.ts';
 import { Button } from '../../../components/button.tsx';
@@ -16,9 +15,10 @@ import { triggerJob } from './trigger-job.ts';
 type JobProps = { readonly api: Api; readonly job: Job };
 
 /** The latest runs of a job, with their errors. */
-export function JobHistory({ api, job: { name, latestRun, runningOn } }: JobProps) {
+export function JobHistory({ api, job }: JobProps) {
+  const { path, latestRun, runningOn } = job;
   // The list of jobs is polled, and tells when there is something new.
-  const { value, error } = usePolled(async (signal) => readRuns(api, name, signal), null, [
+  const { value, error } = usePolled(async (signal) => readRuns(api, path, signal), null, [
     JSON.stringify(latestRun),
   ]);
   const columns: readonly Column<JobRun>[] = [
@@ -50,7 +50,7 @@ export function JobHistory({ api, job: { name, latestRun, runningOn } }: JobProp
   ];
   return (
     <>
-      <h2>Runs of {name}</h2>
+      <h2>Runs of {titleOf(job)}</h2>
       <Notice title="Cannot read the runs" error={error} />
       {value !== null && (
         <Table
@@ -61,9 +61,23 @@ export function JobHistory({ api, job: { name, latestRun, runningOn } }: JobProp
           empty="It has not run yet."
         />
       )}
-      <CommandBlock command={shellCommand(['quorate', 'jobs', 'history', name])} />
+      <CommandBlock command={commandOf('history', job)} />
     </>
   );
+}
+
+function titleOf({ name, namespace }: Job): string {
+  return namespace === '' ? name : `${name} in ${namespace}`;
+}
+
+function commandOf(verb: string, { name, namespace }: Job): string {
+  return shellCommand([
+    'quorate',
+    'jobs',
+    verb,
+    name,
+    ...(namespace === '' ? [] : ['--namespace', namespace]),
+  ]);
 }
 
 function tookOf({ startedAt, endedAt }: JobRun): string {
@@ -73,16 +87,12 @@ function tookOf({ startedAt, endedAt }: JobRun): string {
 }
 
 /** A button that has a process run the job, if the user may ask for that. */
-export function RunNow({
-  api,
-  job: { name },
-  onAsked,
-}: JobProps & { readonly onAsked: (news: string) => void }) {
+export function RunNow({ api, job, onAsked }: JobProps & { readonly onAsked: (news: string) => void }) {
   const [isAsking, setAsking] = useState(false);
-  const start = atob(base64OfText(`schedule/${name}`));
-  if (!may.write({ start: `${start}/`, end: `${start}0` })) return null;
+  const name = titleOf(job);
+  if (!may.write({ start: `${job.path}/`, end: `${job.path}0` })) return null;
   const run = async (): Promise<void> => {
-    const outcome = await triggerJob(api, name);
+    const outcome = await triggerJob(api, job.path);
     onAsked(
       outcome === 'started' ? `${name} was started.` : `${name} is running, and runs again afterwards.`,
     );
@@ -95,7 +105,7 @@ export function RunNow({
           title={`Run ${name} now?`}
           consequence="One process runs it once, after the present run if there is one. The schedule stays."
           action="Run now"
-          command={shellCommand(['quorate', 'jobs', 'run', name])}
+          command={commandOf('run', job)}
           onConfirm={run}
           onClose={() => setAsking(false)}
         />

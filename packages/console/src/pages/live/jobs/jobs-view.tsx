@@ -7,19 +7,31 @@ import { Notice } from '../../../components/notice.tsx';
 import { type Column, Table } from '../../../components/table.tsx';
 import { useNow } from '../../../components/use-now.ts';
 import { durationText } from '../time-left.ts';
-import { type Job, jobKeys, readJobs } from './job-api.ts';
+import { type Job, jobKeys, listedMax, readFoundJobs, readJobs } from './job-api.ts';
 import { JobHistory, RunNow } from './job-details.tsx';
+import { searchJobs } from './job-search.ts';
 
 const intervalMs = 2_000;
+/** A search looks at every key, so it is made less often. */
+const searchIntervalMs = 30_000;
+
+const namespaces: Column<Job> = { title: 'Namespace', cell: ({ namespace }) => <code>{namespace}</code> };
 
 /** The jobs of which one process in a cluster runs each due time. */
 export function JobsView({ api }: { readonly api: Api }) {
   const [chosen, choose] = useState<string | null>(null);
   const [news, setNews] = useState({ text: '' });
-  const { value, error } = usePolled(async (signal) => readJobs(api, signal), intervalMs, [news]);
-  const shown = value?.find(({ name }) => name === chosen);
+  const search = usePolled(async (signal) => searchJobs(api, signal), searchIntervalMs);
+  const paths = search.value?.paths ?? [];
+  const mayReadOutside = may.read(jobKeys);
+  const read = async (signal: AbortSignal): Promise<readonly Job[]> => [
+    ...(mayReadOutside ? await readJobs(api, signal) : []),
+    ...(await readFoundJobs(api, paths, signal)),
+  ];
+  const { value, error } = usePolled(read, intervalMs, [news, mayReadOutside, JSON.stringify(paths)]);
+  const shown = value?.find(({ path }) => path === chosen);
   const onAsked = (job: Job, text: string): void => {
-    choose(job.name);
+    choose(job.path);
     setNews({ text });
   };
   const actions: Column<Job> = {
@@ -30,6 +42,7 @@ export function JobsView({ api }: { readonly api: Api }) {
   return (
     <>
       <Notice title="Cannot read the jobs" error={error} />
+      <Notice title="Cannot search the namespaces for jobs" error={search.error} />
       {value !== null && (
         <>
           <p class="muted">
@@ -38,29 +51,40 @@ export function JobsView({ api }: { readonly api: Api }) {
           </p>
           <Table
             caption="Jobs"
-            columns={[...columnsFor(nowMs, choose), ...(may.writeSome(jobKeys) ? [actions] : [])]}
+            columns={[
+              ...(paths.length > 0 ? [namespaces] : []),
+              ...columnsFor(nowMs, choose),
+              ...(value.some(({ path }) => may.writeKey(`${path}/requested`)) ? [actions] : []),
+            ]}
             rows={value}
-            keyOf={({ name }) => name}
-            empty="No process has scheduled a job."
+            keyOf={({ path }) => path}
+            empty={
+              search.value === null && search.error === null
+                ? 'Searching the namespaces…'
+                : 'No process has scheduled a job.'
+            }
           />
+          {search.value?.isComplete === false && (
+            <p class="muted">Namespaces may have more jobs. This page shows at most {listedMax} of them.</p>
+          )}
         </>
       )}
       <p role="status">{news.text}</p>
       {shown === undefined ? (
         <CommandBlock command="quorate jobs list" />
       ) : (
-        <JobHistory key={shown.name} api={api} job={shown} />
+        <JobHistory key={shown.path} api={api} job={shown} />
       )}
     </>
   );
 }
 
-function columnsFor(nowMs: number, choose: (name: string) => void): readonly Column<Job>[] {
+function columnsFor(nowMs: number, choose: (path: string) => void): readonly Column<Job>[] {
   return [
     {
       title: 'Job',
-      cell: ({ name }) => (
-        <button type="button" class="link" onClick={() => choose(name)}>
+      cell: ({ name, path }) => (
+        <button type="button" class="link" onClick={() => choose(path)}>
           {name}
         </button>
       ),

@@ -1,5 +1,4 @@
 import type { Api } from '../../../api/api.ts';
-import { base64OfText } from '../../../api/json-values.ts';
 import { method } from '../../../api/method.ts';
 import { passed } from '../../../api/use-polled.ts';
 import { latestRuns, readFirsts } from './job-api.ts';
@@ -13,8 +12,8 @@ const pollMs = 250;
 const pollsMax = 20;
 
 /** Does what `client.jobs.trigger` does. Rejects if no process takes the request. */
-export async function triggerJob(api: Api, name: string): Promise<'started' | 'queued'> {
-  const keyOf = (part: string) => ({ key: base64OfText(`schedule/${name}/${part}`) });
+export async function triggerJob(api: Api, path: string): Promise<'started' | 'queued'> {
+  const keyOf = (part: string) => ({ key: btoa(`${path}/${part}`) });
   const [job, requested] = [keyOf('job'), keyOf('requested')];
   const asked = await api.call(transaction, {
     compare: [{ ...job, target: 'VERSION', result: 'GREATER', version: '0' }],
@@ -25,7 +24,7 @@ export async function triggerJob(api: Api, name: string): Promise<'started' | 'q
     const [request, running, latest] = await readFirsts(api, [
       requested,
       keyOf('running'),
-      latestRuns(name, 1),
+      latestRuns(path, 1),
     ]);
     if (request === undefined) {
       if (Number(latest?.mod_revision ?? 0) > Number(asked.header.revision)) return 'started';

@@ -16,6 +16,11 @@ export type ListRequest = {
   limit: number;
   /** Unless this is 0, each key has a preview with at most so many bytes of its value. */
   previewBytes?: number | undefined;
+  /**
+   * Searches: lists only the keys that end with these bytes and that the caller may read, without folders. An answer covers at
+   * most 100,000 keys, so it may have `next` and no entries. Releases up to 0.3.0 ignore it.
+   */
+  suffix?: Uint8Array | undefined;
 };
 
 export const ListRequest: MessageCodec<ListRequest> = {
@@ -26,12 +31,13 @@ export const ListRequest: MessageCodec<ListRequest> = {
     if (message.prefixLength !== 0) writer.uint32(32).uint32(message.prefixLength);
     if (message.limit !== 0) writer.uint32(40).uint32(message.limit);
     if (message.previewBytes !== undefined) writer.uint32(48).uint32(message.previewBytes);
+    if (message.suffix !== undefined) writer.uint32(58).bytes(message.suffix);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: ListRequest = { key: noBytes, rangeEnd: noBytes, separator: noBytes, prefixLength: 0, limit: 0, previewBytes: undefined };
+    const message: ListRequest = { key: noBytes, rangeEnd: noBytes, separator: noBytes, prefixLength: 0, limit: 0, previewBytes: undefined, suffix: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -53,6 +59,9 @@ export const ListRequest: MessageCodec<ListRequest> = {
         case 48:
           message.previewBytes = reader.uint32();
           break;
+        case 58:
+          message.suffix = reader.bytes();
+          break;
         default:
           reader.skip(tag);
       }
@@ -68,6 +77,7 @@ export const ListRequest: MessageCodec<ListRequest> = {
       prefixLength: base.prefixLength ?? 0,
       limit: base.limit ?? 0,
       previewBytes: base.previewBytes ?? undefined,
+      suffix: base.suffix ?? undefined,
     };
   },
   fromPartial: (base) => ListRequest.create(base),

@@ -1,0 +1,52 @@
+import { Buffer } from 'node:buffer';
+import { browseService, type ListEntry, ListRequest } from '@quorate/protocol/internal';
+import { reportCallers } from '../administration/cluster-report.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { jobsPrefix } from './job-records.ts';
+
+export type FoundJob = { readonly namespace: Uint8Array; readonly name: string };
+
+export type JobSearch = {
+  readonly jobs: readonly FoundJob[];
+  /** False if the search has reached its limit. */
+  readonly isComplete: boolean;
+};
+
+/** A member looks at 100,000 keys for each request, and one of an earlier release at 1,000. */
+const requestsMax = 200;
+const jobsMax = 10_000;
+const definitionKey = new RegExp(`^(.+)${jobsPrefix}([^/]+)/job$`, 's');
+const definitionStart = '{"expression":';
+
+/**
+ * Finds the jobs in all namespaces that the user may read. There is no list of them, because the user of a namespace may
+ * write nowhere else. So a member searches its keys, and sends only those that end like the definition of a job.
+ */
+export async function searchJobs(client: object): Promise<JobSearch> {
+  const caller = reportCallers.get(client);
+  if (caller === undefined) throw new TypeError('the client is not from this copy of the package');
+  const all = Uint8Array.of(0);
+  const search = { rangeEnd: all, suffix: Buffer.from('/job'), previewBytes: definitionStart.length };
+  const jobs: FoundJob[] = [];
+  let key: Uint8Array = all;
+  try {
+    for (let requests = 0; key.length > 0 && requests < requestsMax && jobs.length < jobsMax; requests += 1) {
+      const page = await caller.read(browseService.methods.list, ListRequest.create({ ...search, key }), {});
+      jobs.push(...page.entries.flatMap(jobOf));
+      key = page.next;
+    }
+  } catch (error) {
+    // etcd cannot search, and earlier releases only for a user who may read all keys.
+    if (!(error instanceof QuorateError && ['unimplemented', 'permission-denied'].includes(error.code)))
+      throw error;
+    return { jobs, isComplete: jobs.length === 0 };
+  }
+  return { jobs, isComplete: key.length === 0 };
+}
+
+function jobOf({ key, preview }: ListEntry): FoundJob[] {
+  const [, namespace, name] = definitionKey.exec(Buffer.from(key).toString('latin1')) ?? [];
+  if (namespace === undefined || name === undefined) return [];
+  if (Buffer.from(preview?.beginning ?? []).toString() !== definitionStart) return [];
+  return [{ namespace: Buffer.from(namespace, 'latin1'), name: Buffer.from(name, 'latin1').toString() }];
+}
