@@ -50,7 +50,8 @@ export type WriteRules = {
   readonly newTtlSeconds: number;
 };
 
-const jobKey = new RegExp(`^${jobsPrefix}[^/]+/(?:job|requested|running|runs/[\\d:.T-]{23}Z)$`);
+const jobKey = new RegExp(`${jobsPrefix}[^/]+/(?:job|requested|running|runs/[\\d:.T-]{23}Z)$`);
+const jobValue = /^\{(?:\}|"(?:expression|dueAt|state)":)/;
 const shownValueBytes = 256;
 /** The leases of so many keys are looked up at the same time. */
 const group = { keysMax: 128, bytes: 4 * 1024 * 1024 };
@@ -135,7 +136,10 @@ async function* groupsThatDiffer(pairs: AsyncIterable<Pair>): AsyncGenerator<Pai
  */
 function isOfJob(entry: Entry | null): boolean {
   // Their values are JSON objects.
-  return entry?.value[0] === 0x7b && jobKey.test(Buffer.from(entry.key).toString('latin1'));
+  if (entry?.value[0] !== 0x7b) return false;
+  const start = Buffer.from(entry.key).toString('latin1').search(jobKey);
+  // Any prefix can be a namespace, so below one the value must also begin like a record.
+  return start === 0 || (start > 0 && jobValue.test(Buffer.from(entry.value.subarray(0, 16)).toString()));
 }
 
 function copyOf(entry: Entry | null): Entry | null {

@@ -192,6 +192,15 @@ describe('undo', () => {
     assert.equal(await state('schedule/'), 'bills/requested={}');
   });
 
+  test('so do the jobs of a namespace', async () => {
+    const shop = client.namespace('tenant/');
+    const { revision } = await shop.put('schedule/bills/requested', '{}');
+    await shop.delete('schedule/bills/requested');
+    await shop.put('schedule/monday/job', '{"driver":"Ada"}');
+    assert.match((await undo('tenant/', revision, '--yes')).stdout, /--include-jobs/);
+    assert.equal(await state('tenant/'), '');
+  });
+
   for (const end of ['completed', 'discarded']) {
     test(`the only copy of the old values is kept, in private, until the undo is ${end}`, async () => {
       const to = await fill(end, 'abcdef');
