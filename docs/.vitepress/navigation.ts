@@ -33,6 +33,7 @@ const sections: readonly Section[] = [
       'docs/guides/values.md',
       'docs/guides/locks.md',
       'docs/guides/jobs.md',
+      'docs/guides/namespaces.md',
       'packages/adapters/README.md',
       'docs/guides/recipes.md',
       'docs/guides/embedded-deployment.md',
