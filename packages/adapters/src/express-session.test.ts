@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
 import { QuorateClient } from '@quorate/client';
-import { FakeMember } from '@quorate/client/testing';
+import { FakeMember, inTestNamespace } from '@quorate/client/testing';
 import session, { type Session, type SessionData } from 'express-session';
 import { QuorateSessionStore } from './express-session.ts';
 import { startMember } from './testing/test-member.ts';
@@ -245,7 +245,7 @@ test('two servers share the sessions of express-session, and requests that only 
 
 test('a request that only reads its session makes one call to the cluster', async (context) => {
   const member = await FakeMember.start();
-  const remote = new QuorateClient({ endpoints: member.endpoint });
+  const remote = inTestNamespace(new QuorateClient({ endpoints: member.endpoint }));
   context.after(async () => {
     await remote.close();
     await member.stop();

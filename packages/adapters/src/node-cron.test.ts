@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { QuorateClient } from '@quorate/client';
-import { FakeMember } from '@quorate/client/testing';
+import { FakeMember, inTestNamespace } from '@quorate/client/testing';
 import cron from 'node-cron';
 import { QuorateRunCoordinator } from './node-cron.ts';
 import { startMember } from './testing/test-member.ts';
@@ -53,7 +53,7 @@ test('node-cron runs a job of two schedulers once', async () => {
 test('runs the job if only the answer to the claim was lost', async (context) => {
   // Like etcd, this store cannot recognize a request that is repeated.
   const member = await FakeMember.start();
-  const remote = new QuorateClient({ endpoints: member.endpoint });
+  const remote = inTestNamespace(new QuorateClient({ endpoints: member.endpoint }));
   context.after(async () => {
     await remote.close();
     await member.stop();

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
 import { QuorateClient } from '@quorate/client';
-import { FakeMember, InstantClock, warningsOf } from '@quorate/client/testing';
+import { FakeMember, InstantClock, warningsOf, inTestNamespace } from '@quorate/client/testing';
 import { Server } from 'socket.io';
 import { io, type Socket } from 'socket.io-client';
 import { MessageChannel } from './message-channel.ts';
@@ -143,11 +143,13 @@ test('a channel skips foreign text, and limits what waits', async () => {
 test('in an outage, waiting writes fail together, and later ones arrive', async (context) => {
   const member = await FakeMember.start();
   context.after(() => member.stop());
-  await using own = new QuorateClient({
-    endpoints: [member.endpoint],
-    clock: new InstantClock(),
-    retry: { retriesMax: 0 },
-  });
+  await using own = inTestNamespace(
+    new QuorateClient({
+      endpoints: [member.endpoint],
+      clock: new InstantClock(),
+      retry: { retriesMax: 0 },
+    }),
+  );
   const channel = new MessageChannel(own, 'outage/');
   member.always = { kind: 'status', code: 14, details: 'etcdserver: no leader', outcome: 'none' };
   await warningsOf(async () => {

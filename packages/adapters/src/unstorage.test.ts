@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { QuorateClient } from '@quorate/client';
-import { FakeMember, type FakeWatch } from '@quorate/client/testing';
+import { FakeMember, type FakeWatch, inTestNamespace } from '@quorate/client/testing';
 import { createStorage } from 'unstorage';
 import { startMember } from './testing/test-member.ts';
 import { quorateDriver } from './unstorage.ts';
@@ -124,7 +124,7 @@ test('goes on watching when a listener throws, which nobody can catch', async (c
 
 test('goes on watching after a gap, and tells when it cannot', async (context) => {
   const member = await FakeMember.start();
-  const remote = new QuorateClient({ endpoints: member.endpoint });
+  const remote = inTestNamespace(new QuorateClient({ endpoints: member.endpoint }));
   context.after(async () => {
     await remote.close();
     await member.stop();

@@ -5,13 +5,14 @@ import type { QuorateClientOptions } from './client-options.ts';
 import { operation } from './keys/operation.ts';
 import { QuorateClient } from './quorate-client.ts';
 import { FakeMember } from './testing/fake-member.ts';
+import { inTestNamespace } from './testing/test-namespace.ts';
 
 async function start(
   context: TestContext,
   options: Partial<QuorateClientOptions> = {},
 ): Promise<{ client: QuorateClient; member: FakeMember }> {
   const member = await FakeMember.start();
-  const client = new QuorateClient({ endpoints: member.endpoint, ...options });
+  const client = inTestNamespace(new QuorateClient({ endpoints: member.endpoint, ...options }));
   context.after(async () => {
     await client.close();
     await member.stop();

@@ -1,17 +1,34 @@
+import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after } from 'node:test';
 import type { QuorateClient } from '@quorate/client';
+import { inTestNamespace, testPrefix, testUser } from '@quorate/client/testing';
 import { openMember } from 'quorate';
+
+const user = { name: testUser, password: 'secret' };
 
 /** Runs a real member in this process until the tests of the file have ended, and returns its client. */
 export async function startMember(): Promise<QuorateClient> {
   const dataDir = await mkdtemp(join(tmpdir(), 'quorate-adapters-'));
-  const member = await openMember({ dataDir, engine: 'memory' });
+  const member = await openMember({ dataDir, engine: 'memory', ...(testPrefix !== '' && { user }) });
   after(async () => {
     await member.close();
     await rm(dataDir, { recursive: true });
   });
-  return member.client;
+  if (testPrefix !== '') await confine(member.client);
+  return inTestNamespace(member.client);
+}
+
+/** Lets the client's user touch nothing but the namespace. */
+async function confine(client: QuorateClient): Promise<void> {
+  for (const name of ['root', user.name]) {
+    await client.roles.add(name);
+    await client.users.add(name, { password: user.password });
+    await client.users.grantRole(name, name);
+  }
+  await client.roles.grantPermission(user.name, 'readwrite', { prefix: testPrefix });
+  await client.authentication.enable();
+  await assert.rejects(client.get('outside', { timeoutMs: 600_000 }), { code: 'permission-denied' });
 }

@@ -6,6 +6,7 @@ import { QuorateClient } from '../quorate-client.ts';
 import type { QuorateError } from '../quorate-error.ts';
 import type { Fault } from '../testing/fake-member.ts';
 import { startClient } from '../testing/start-client.ts';
+import { inTestNamespace } from '../testing/test-namespace.ts';
 
 const overloaded: Fault = { kind: 'status', code: 8, details: 'etcdserver: too many requests' };
 const noLeader: Fault = { kind: 'status', code: 14, details: 'etcdserver: no leader', outcome: 'none' };
@@ -56,13 +57,15 @@ test('a write is sent to the next endpoint when connecting to the first does not
   await once(silent, 'listening');
   const endpoint = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
   const { cluster } = await startClient(context);
-  const client = new QuorateClient({
-    endpoints: [endpoint, cluster.member(0).endpoint],
-    connectTimeoutMs: 50,
-    timeoutMs: 300_000,
-    preferLeader: false,
-    random: () => 0,
-  });
+  const client = inTestNamespace(
+    new QuorateClient({
+      endpoints: [endpoint, cluster.member(0).endpoint],
+      connectTimeoutMs: 50,
+      timeoutMs: 300_000,
+      preferLeader: false,
+      random: () => 0,
+    }),
+  );
   assert.equal((await client.put('a', '1')).revision, 2);
   await client.close();
   accepted?.destroy();
@@ -97,7 +100,9 @@ test('a call to one given endpoint connects at once, even after a recent failure
 });
 
 test('the error for an unknown host names it', async () => {
-  const client = new QuorateClient({ endpoints: 'no-such-host.invalid:2379', retry: { retriesMax: 0 } });
+  const client = inTestNamespace(
+    new QuorateClient({ endpoints: 'no-such-host.invalid:2379', retry: { retriesMax: 0 } }),
+  );
   await assert.rejects(client.put('a', '1'), {
     code: 'unavailable',
     outcome: 'none',

@@ -6,15 +6,18 @@ import { systemClock } from '../clock.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import { FakeCluster, type Fault, toPut } from '../testing/index.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
+import { inTestNamespace } from '../testing/test-namespace.ts';
 
 const noLeader: Fault = { kind: 'status', code: grpcStatus.unavailable, details: 'etcdserver: no leader' };
 
 /** A client that makes one attempt for each call. */
 function impatient(cluster: FakeCluster): QuorateClient {
-  return new QuorateClient({
-    endpoints: cluster.endpoints,
-    retry: { retriesMax: 0, baseMs: 1, maxMs: 100 },
-  });
+  return inTestNamespace(
+    new QuorateClient({
+      endpoints: cluster.endpoints,
+      retry: { retriesMax: 0, baseMs: 1, maxMs: 100 },
+    }),
+  );
 }
 
 /** Puts the key of another candidate into the queue of `job`. */
@@ -53,13 +56,15 @@ test('a lock backs off while its requests have an unknown outcome', async () => 
     delaysMs.push(delayMs);
     return systemClock.setTimer(delayMs, callback);
   };
-  await using client = new QuorateClient({
-    endpoints: cluster.endpoints,
-    timeoutMs: 600_000,
-    retry: { retriesMax: 0, baseMs: 14, maxMs: 100 },
-    clock: { ...systemClock, setTimer },
-    random: () => 0,
-  });
+  await using client = inTestNamespace(
+    new QuorateClient({
+      endpoints: cluster.endpoints,
+      timeoutMs: 600_000,
+      retry: { retriesMax: 0, baseMs: 14, maxMs: 100 },
+      clock: { ...systemClock, setTimer },
+      random: () => 0,
+    }),
+  );
   const lost: Fault = { kind: 'status', code: grpcStatus.internal, details: 'lost', outcome: 'unknown' };
   cluster.member(0).faults.push(lost, lost, lost);
   await using lock = await client.lock('job', { ttlSeconds: 3_600 });
@@ -137,7 +142,9 @@ test('a wait ends at its time limit if no member answers', async () => {
   await using cluster = await FakeCluster.start(1);
   // A call alone would wait longer than the test.
   const clock = new ManualClock();
-  await using client = new QuorateClient({ endpoints: cluster.endpoints, timeoutMs: 600_000, clock });
+  await using client = inTestNamespace(
+    new QuorateClient({ endpoints: cluster.endpoints, timeoutMs: 600_000, clock }),
+  );
   const member = cluster.member(0);
   const lease = await client.grantLease({ ttlSeconds: 60 });
   await enter(client, 9n, 'other');

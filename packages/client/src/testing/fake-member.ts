@@ -33,6 +33,7 @@ import {
 import { probeRequest } from '../endpoints/probe.ts';
 import { FakeWatch } from './fake-watch.ts';
 import { incomingCall, SharedApi } from './shared-api.ts';
+import { testPrefix } from './test-namespace.ts';
 
 /** What goes wrong with a call. */
 export type Fault =
@@ -104,6 +105,7 @@ export class FakeMember {
 
   /** Starts on a free port, or on a given one. */
   static async start(id = 1n, api = new SharedApi(), port = 0): Promise<FakeMember> {
+    await api.confineToTestNamespace();
     const member = new FakeMember(id, api, port);
     member.leader = id;
     await member.restart();
@@ -201,7 +203,7 @@ export class FakeMember {
   async #answer(method: Method, body: Buffer, metadata: Metadata, done: Done): Promise<void> {
     const name = method.path.slice(method.path.lastIndexOf('/') + 1);
     // Probes come at any time, so they are not recorded, and only a lasting fault meets them.
-    const isProbe = body.equals(probeRequest());
+    const isProbe = body.equals(probeRequest(Buffer.from(`${testPrefix}health`)));
     if (!isProbe) this.calls.push(name);
     const faults = isProbe ? [] : this.faults;
     const fault = this.faultyMethods.has(name) ? (faults.shift() ?? this.always) : null;

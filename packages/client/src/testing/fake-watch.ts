@@ -1,5 +1,6 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js';
 import { type Event, type WatchCreateRequest, WatchRequest, WatchResponse } from '@quorate/protocol';
+import { testPrefix } from './test-namespace.ts';
 
 /** A stream of watches as a member sees it. The test decides what is answered. */
 export class FakeWatch {
@@ -68,7 +69,14 @@ export function toPut(text: string): Event {
   const value = Buffer.from(`${key}-${revision}`);
   return {
     type: 0,
-    kv: { key: Buffer.from(key), value, createRevision: modRevision, modRevision, version: 1, lease: 0n },
+    kv: {
+      key: Buffer.from(testPrefix + key),
+      value,
+      createRevision: modRevision,
+      modRevision,
+      version: 1,
+      lease: 0n,
+    },
     prevKv: undefined,
   };
 }

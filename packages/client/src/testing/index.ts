@@ -5,3 +5,4 @@ export { ManualClock } from './manual-clock.ts';
 export { FakeWatch, toPut } from './fake-watch.ts';
 export { type SecureFake, serveByTls } from './serve-by-tls.ts';
 export { warningsOf } from './warnings.ts';
+export { inTestNamespace, testPrefix, testUser } from './test-namespace.ts';

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { leaseService } from '@quorate/protocol';
+import { kvService, leaseService } from '@quorate/protocol';
 import { toRangeRequest } from '../keys/read-options.ts';
 import { QuorateClient } from '../quorate-client.ts';
 import type { JobFunction, JobOptions, JobRun, ScheduledJob } from '../jobs/scheduled-job.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import type { Fault } from './fake-member.ts';
 import { ManualClock } from './manual-clock.ts';
+import { inTestNamespace, testPrefix } from './test-namespace.ts';
 
 export async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
   const endMs = performance.now() + 300_000;
@@ -52,12 +53,14 @@ export class JobProcesses implements AsyncDisposable {
   }
 
   add(clock = this.clock): QuorateClient {
-    const client = new QuorateClient({
-      endpoints: this.cluster.endpoints,
-      timeoutMs: 100_000_000,
-      retry: { retriesMax: 0 },
-      clock,
-    });
+    const client = inTestNamespace(
+      new QuorateClient({
+        endpoints: this.cluster.endpoints,
+        timeoutMs: 100_000_000,
+        retry: { retriesMax: 0 },
+        clock,
+      }),
+    );
     this.clients.push(client);
     return client;
   }
@@ -70,7 +73,8 @@ export class JobProcesses implements AsyncDisposable {
 
   async endLease(): Promise<void> {
     const { api } = this.cluster;
-    const [running] = api.store.range(toRangeRequest({ key: 'schedule/job/running' }, {})).kvs;
+    const request = toRangeRequest({ key: `${testPrefix}schedule/job/running` }, {});
+    const [running] = (await api.call(kvService.methods.range, request)).kvs;
     assert.ok(running !== undefined, 'a run lasts');
     await api.call(leaseService.methods.leaseRevoke, { ID: running.lease });
   }

@@ -1,8 +1,17 @@
 import assert from 'node:assert/strict';
 import type { ApiMethod, IncomingCall } from '@quorate/api/internal';
 import { soloApi, SoloMember } from '@quorate/api/testing';
-import { authService, AuthUserAddRequest, type Codec, kvService, sessionsService } from '@quorate/protocol';
+import {
+  auth as permissions,
+  authService,
+  AuthUserAddRequest,
+  type Codec,
+  kvService,
+  sessionsService,
+} from '@quorate/protocol';
+import { toWireRange } from '../keys/key-range.ts';
 import { toPutRequest } from '../keys/operation.ts';
+import { testPrefix, testUser } from './test-namespace.ts';
 
 const auth = authService.methods;
 
@@ -70,6 +79,20 @@ export class SharedApi {
       await this.call(auth.userAdd, AuthUserAddRequest.create(user));
       await this.call(auth.userGrantRole, { user: user.name, role: 'root' });
     }
+  }
+
+  /** When tests run in a namespace, takes every client for a user who may touch nothing else. It needs no login. */
+  async confineToTestNamespace(): Promise<void> {
+    if (testPrefix === '' || this.store.auth.isEnabled) return;
+    for (const name of ['root', testUser]) {
+      await this.call(auth.roleAdd, { name });
+      await this.call(auth.userAdd, AuthUserAddRequest.create({ name, options: { noPassword: true } }));
+      await this.call(auth.userGrantRole, { user: name, role: name });
+    }
+    const perm = { permType: permissions.Permission_Type.READWRITE, ...toWireRange({ prefix: testPrefix }) };
+    await this.call(auth.roleGrantPermission, { name: testUser, perm });
+    await this.requireLogins(true);
+    this.certifiedName = testUser;
   }
 
   async requireLogins(isRequired: boolean): Promise<void> {

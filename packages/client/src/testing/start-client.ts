@@ -5,6 +5,7 @@ import { QuorateClient } from '../quorate-client.ts';
 import { FakeCluster } from './fake-cluster.ts';
 import { SharedApi } from './shared-api.ts';
 import { InstantClock } from './instant-clock.ts';
+import { inTestNamespace } from './test-namespace.ts';
 
 /**
  * Three members and a client of theirs. Calls start at the first, streams go to the second, third, first, ...; pauses
@@ -27,11 +28,14 @@ export async function startClient(
     ...options,
   };
   const overNetwork = networkConnector(all);
-  const client = new QuorateClient({
-    // The timers of probes would move this clock, and count as pauses.
-    connect: (...to) => Object.assign(overNetwork(...to), { isReplaceable: false, reachesAllMembers: true }),
-    ...all,
-  });
+  const client = inTestNamespace(
+    new QuorateClient({
+      // The timers of probes would move this clock, and count as pauses.
+      connect: (...to) =>
+        Object.assign(overNetwork(...to), { isReplaceable: false, reachesAllMembers: true }),
+      ...all,
+    }),
+  );
   context.after(async () => {
     await client.close();
     await cluster[Symbol.asyncDispose]();

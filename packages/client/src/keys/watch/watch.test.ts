@@ -4,6 +4,7 @@ import { systemClock } from '../../clock.ts';
 import type { FakeCluster } from '../../testing/fake-cluster.ts';
 import { type FakeWatch, toPut } from '../../testing/fake-watch.ts';
 import { startClient } from '../../testing/start-client.ts';
+import { testPrefix } from '../../testing/test-namespace.ts';
 import type { Watch } from './watch.ts';
 
 /** Records the events of a watch until it ends. */
@@ -72,8 +73,8 @@ test('the request has all options, and events are delivered one by one', async (
       fragment,
     },
     {
-      key: 'a',
-      rangeEnd: 'b',
+      key: `${testPrefix}a`,
+      rangeEnd: `${testPrefix}b`,
       startRevision: 4,
       prevKv: true,
       filters: [1],
