@@ -23,12 +23,13 @@ export async function startMember(): Promise<QuorateClient> {
 
 /** Lets the client's user touch nothing but the namespace. */
 async function confine(client: QuorateClient): Promise<void> {
+  const patient = { timeoutMs: 600_000 };
   for (const name of ['root', user.name]) {
-    await client.roles.add(name);
-    await client.users.add(name, { password: user.password });
-    await client.users.grantRole(name, name);
+    await client.roles.add(name, patient);
+    await client.users.add(name, { password: user.password, ...patient });
+    await client.users.grantRole(name, name, patient);
   }
-  await client.roles.grantPermission(user.name, 'readwrite', { prefix: testPrefix });
-  await client.authentication.enable();
-  await assert.rejects(client.get('outside', { timeoutMs: 600_000 }), { code: 'permission-denied' });
+  await client.roles.grantPermission(user.name, 'readwrite', { prefix: testPrefix }, patient);
+  await client.authentication.enable(patient);
+  await assert.rejects(client.get('outside', patient), { code: 'permission-denied' });
 }
