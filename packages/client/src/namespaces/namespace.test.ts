@@ -195,7 +195,7 @@ test('the permissions of roles are given and shown within the namespace', async 
   ])
     await client.roles.grantPermission('r', 'read', range);
   const seen = async (): Promise<string[]> =>
-    (await shop.roles.permissions('r')).map(({ access, range }) => `${access} ${Buffer.from(range.prefix)}`);
+    (await shop.roles.permissions('r')).map(({ access, range }) => `${access} ${textOf(range.prefix)}`);
   assert.deepEqual(await seen(), ['read ', 'write a/']);
   await shop.roles.revokePermission('r', { prefix: 'a/' });
   assert.deepEqual(await seen(), ['read ']);
@@ -224,7 +224,7 @@ test('closing a namespace ends what it and its own namespaces have started, and 
   await events.next();
   const written = inner.put('last', '');
   await outer.close();
-  assert.notEqual(await Promise.race([written, 'pending']), 'pending');
+  assert.notEqual(await Promise.race([written, Promise.resolve('pending')]), 'pending');
   await Promise.all([...ends, Array.fromAsync(live), job.close()]);
   assert.deepEqual([lease.lost.aborted, run.aborted, kept.lost.aborted], [true, true, false]);
   // The candidate has left the queue, although its lease goes on.
