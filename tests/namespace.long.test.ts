@@ -14,10 +14,13 @@ const usesTools = /\b(startClient|JobProcesses|startMember|inTestNamespace)\b/;
 const leftOut = ['sessions/login.test.ts', 'namespaces/namespace.test.ts'];
 
 const testsLeftOut = [
-  // It compacts, which only `root` may.
+  // They compact, which only `root` may.
+  'a range fails with .compacted. if its revision is compacted',
   'every kind of write is retried',
   // The user may not learn the prefixes of others.
   'refused writes share one question for the largest prefixes',
+  // A member checks the user's permission for the empty key before it refuses that key.
+  'calls with wrong arguments reject without sending a request',
   // It has no client.
   'a session whose first write gets no answer is left',
 ];

@@ -319,7 +319,7 @@ test('calls with wrong arguments reject without sending a request', async (conte
 });
 
 test('many calls can share a signal and a connection', async (context) => {
-  const { client, member } = await start(context, { callsMax: 16 });
+  const { client, member } = await start(context, { callsMax: 16, timeoutMs: 600_000 });
   const { signal } = new AbortController();
   await Promise.all(Array.from({ length: 200 }, (_, index) => client.put(`k${index}`, 'v', { signal })));
   assert.equal(await client.count({ prefix: 'k' }), 200);

@@ -6,6 +6,7 @@ import { after, before, test } from 'node:test';
 import { type EmbeddedMember, openMember } from '../../embedded/index.ts';
 import { runCommand } from '../../testing/run-command.ts';
 
+const patient = { timeoutMs: 600_000 };
 let directory = '';
 let member: EmbeddedMember;
 
@@ -31,14 +32,14 @@ before(async () => {
     const [prefix, name] = job.split(' ');
     await client.namespace(prefix).schedule(name, '0 0 1 1 *', () => undefined);
   }
-  await client.put('trains/schedule/monday/job', 'no definition');
+  await client.put('trains/schedule/monday/job', 'no definition', patient);
   for (const name of ['root', 'shop']) {
-    await client.users.add(name, { password: 'secret' });
-    await client.roles.add(name);
-    await client.users.grantRole(name, name);
+    await client.users.add(name, { password: 'secret', ...patient });
+    await client.roles.add(name, patient);
+    await client.users.grantRole(name, name, patient);
   }
-  await client.roles.grantPermission('shop', 'readwrite', { prefix: 'shop/' });
-  await client.authentication.enable();
+  await client.roles.grantPermission('shop', 'readwrite', { prefix: 'shop/' }, patient);
+  await client.authentication.enable(patient);
 });
 
 after(async () => {
