@@ -47,12 +47,13 @@ export function offer({ chain }: Chain, mark: Mark): Advice {
   return advice`${describeMark(mark)}, with ${flags({ chain, index: mark.index })}`;
 }
 
-/** Refuses a time, and offers the states on both sides of it. */
+/** Refuses a time, and offers the states on both sides of it. `mayPrecede` says that it may be before all of the backup. */
 export function unknownMoment(
   chain: Chain,
   wallMs: number,
   reason: 'clocks' | 'unrecorded',
   sides: readonly { readonly revision: number; readonly index?: number; readonly chain?: string }[],
+  mayPrecede = false,
 ): BackupError {
   const why =
     reason === 'clocks'
@@ -64,9 +65,10 @@ export function unknownMoment(
       ({ revision, index, chain: name = chain.chain }) =>
         advice`revision ${revision}, with ${flags({ chain: name, ...(index === undefined ? { revision } : { index }) })}`,
     );
+  const opening = mayPrecede ? 'It may be before the oldest backup. If not, on' : 'On';
   return new BackupError(
     'moment',
-    advice`the state at ${new Date(wallMs).toISOString()} is not known: ${why}. On its two sides are ${joinAdvice(offers, ', and ')}`,
+    advice`the state at ${new Date(wallMs).toISOString()} is not known: ${why}. ${opening} its two sides are ${joinAdvice(offers, ', and ')}`,
   );
 }
 
@@ -183,6 +185,17 @@ export function chooseSpan(chains: readonly Chain[], target: Target): ChainSpan 
 export function spansAfter(chains: readonly Chain[], place: ChainSpan): readonly Span[] {
   const spans = spansByAge(chains).map(({ span }) => span);
   return spans.slice(spans.indexOf(place.span) + 1);
+}
+
+/** The spans that may hold the history of one, itself among them, in the order of their entries. */
+export function spansAround(chains: readonly Chain[], place: ChainSpan): readonly ChainSpan[] {
+  const { chain: own, span } = place;
+  // A chain may continue one that it does not name. If their indexes contradict their ages, they are of two histories.
+  const isInOrder = ({ chain, span: { start } }: ChainSpan): boolean =>
+    chain.chain < own.chain ? start.index < span.start.index : start.index >= span.start.index;
+  return spansByAge(withinHistory(chains, own))
+    .filter((other) => isInOrder(other) || isSameHistory(other.chain, own, chains))
+    .toSorted((a, b) => a.span.start.index - b.span.start.index);
 }
 
 /** The next state after a span, if writes are missing between them. Throws a BackupError if none after the gap can be restored. */

@@ -18,12 +18,13 @@ const logged = { revision: 7, dateMs: 2000 };
 async function revisionIn(
   stored: ReturnType<typeof encodeSegment> | ReturnType<typeof encodeSegment>[],
   others: BackupObject[],
+  first: BackupObject = start,
 ): Promise<number> {
   const [bucket, sealer] = [new MemoryBucket(), createSealer(null)];
   const segments = [stored].flat();
   for (const { object, bytes } of segments)
     await bucket.create(objectName(object), sealer.seal(objectName(object), bytes));
-  const names = [start, ...segments.map(({ object }) => object), ...others].map(objectName).toSorted();
+  const names = [first, ...segments.map(({ object }) => object), ...others].map(objectName).toSorted();
   const catalog = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
   const reader = new BackupReader(
     { bucket, sealer, openScratch: () => assert.fail(), nowMs: 60_000 },
@@ -89,4 +90,54 @@ test('in the older format, what a restarted member has found may fill several se
   const first = encodeSegment(chain, 0, { entries: [entry(6, 1), entry(7, 2)], marks: marks(7) });
   const second = encodeSegment(chain, first.object.link, { entries: [entry(8, 2)], marks: marks(8) });
   await assert.rejects(revisionIn([first, second], []), /sides are revision 5, .* and revision 8, /);
+});
+
+/** A segment of one entry for each mark, from `index` on. Each has its revision, its earliest date and its time. */
+function segmentOf(id: typeof chain, link: number, index: number, ...dates: [number, number, number][]) {
+  const marks = dates.map(([revision, earliestMs, wallMs], at) => ({
+    index: index + at,
+    revision,
+    earliestMs,
+    wallMs,
+  }));
+  const entries = marks.map((mark) => ({ index: mark.index, term: 2, data: null }));
+  return encodeSegment(id, link, { entries, marks });
+}
+
+test('a refusal offers the state after all writes whose doubted dates may be before the time', async () => {
+  const ahead = segmentOf(chain, 0, 6, [6, 0, 20_000]);
+  const back = segmentOf(chain, ahead.object.link, 7, [7, 0, 3000], [8, 3500, 20_000], [9, 4500, 20_100]);
+  await assert.rejects(revisionIn([ahead, back], []), /On its two sides are revision 5, .* and revision 8, /);
+});
+
+test('a refusal offers a state of a later chain if that began with a doubted date', async () => {
+  const doubted = segmentOf(chain, 0, 6, [6, 2000, 8000]);
+  const later = segmentOf(next, 0, 21, [13, 3000, 9100], [14, 3900, 9900], [15, 4100, 10_100]);
+  const sides = new RegExp(`sides are revision 5, .* revision 14, with --chain ${next.chain} --index 22`);
+  await assert.rejects(revisionIn([doubted, later], [next]), sides);
+  await assert.rejects(revisionIn([segmentOf(chain, 0, 6, [6, 0, 8000]), later], [next]), sides);
+});
+
+test('logged times do not end the search if the next chain began with a doubted date', async () => {
+  const data = encodeCommand({
+    requestId: undefined,
+    body: { $case: 'markTimes', markTimes: { marks: [logged] } },
+  });
+  const late = encodeSegment(chain, 0, {
+    entries: [{ index: 6, term: 2, data }],
+    marks: [{ index: 6, revision: 7, wallMs: 5000, earliestMs: 0 }],
+  });
+  const continued = (earliestMs: number) =>
+    revisionIn([late, segmentOf(next, 0, 21, [8, earliestMs, 9500])], [{ ...next, revision: 7 }]);
+  assert.equal(await continued(9500), 7);
+  await assert.rejects(continued(3000), /On its two sides are revision 7, .* and revision 8, /);
+});
+
+test('a refusal offers no lower side that is dated after the time without saying so', async () => {
+  const behind = segmentOf(next, 0, 21, [13, 2000, 2000]);
+  await assert.rejects(revisionIn(behind, [next]), /On its two sides are revision 5, .* and revision 13, /);
+  await assert.rejects(
+    revisionIn(behind, [], next),
+    /may be before the oldest backup. If not, on its two sides are revision 12, .* and revision 13, /,
+  );
 });

@@ -4,7 +4,7 @@ import type { Chain } from '../format/catalog.ts';
 import { type BackupObject, clockToleranceMs, type Mark, type SegmentObject } from '../format/object-name.ts';
 import type { SegmentMark } from '../format/segment.ts';
 import { type BackupSource, fetchSegment, type ReadSegment, segmentsBetween } from './chain-reader.ts';
-import { type ChainSpan, spansAfter, stateAfterGap, unknownMoment } from './choose-span.ts';
+import { type ChainSpan, spansAfter, spansAround, stateAfterGap, unknownMoment } from './choose-span.ts';
 import { LoggedTimes, precisionMs } from './logged-times.ts';
 
 /** The state had `revision` at `wallMs`. `index` is null if no mark has that revision. */
@@ -51,13 +51,12 @@ class TimeSearch {
 
   async run(): Promise<TimedState> {
     const before = await this.#lastMarkBefore();
-    if (await this.#seemsTooEarly(before)) {
-      throw this.#clocksDisagree(await this.#lastUndatedAfter(before), await this.#firstCandidate());
-    }
+    if (await this.#seemsTooEarly(before))
+      throw await this.#clocksDisagree(await this.#firstCandidate(), before);
     for await (const step of this.#stepsAfter(before)) {
       if (step.earliestMs > this.#wallMs - precisionMs) {
         const doubted = this.#lastDoubtedFrom(step);
-        if (doubted !== undefined) throw this.#clocksDisagree(before, doubted);
+        if (doubted !== undefined) throw await this.#clocksDisagree(before, doubted);
         return before;
       }
       const hasChange =
@@ -81,7 +80,7 @@ class TimeSearch {
       start.wallMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs ||
       segments.some(({ wallMs }) => wallMs + clockToleranceMs < start.wallMs) ||
       (segments[0] !== undefined && (await this.#mayBeginBefore(segments[0])));
-    if (isDoubted) throw this.#clocksDisagree(before, end);
+    if (isDoubted) throw await this.#clocksDisagree(before, end);
   }
 
   async #mayBeginBefore(object: SegmentObject): Promise<boolean> {
@@ -114,27 +113,68 @@ class TimeSearch {
     return named;
   }
 
-  /** The state that the time means if the earlier of two clocks was right. */
+  /** The searches in all spans of this history, in the order of their entries. */
+  #searches(): readonly TimeSearch[] {
+    return spansAround(this.#chains, this.#place).map((place) =>
+      place.span === this.#place.span
+        ? this
+        : new TimeSearch(this.#source, this.#chains, place, this.#wallMs),
+    );
+  }
+
+  /** The state that the time means if the earlier of two clocks was right. It is the oldest state if all are dated later. */
   async #firstCandidate(): Promise<Mark> {
+    const { start } = this.#place.span;
+    if (start.wallMs > this.#wallMs) {
+      const earlier = this.#searches()
+        .flatMap((search) => search.#objects)
+        .filter(({ index }) => index <= start.index);
+      const at = earlier.findIndex(({ wallMs }) => wallMs > this.#wallMs);
+      return earlier[Math.max(0, at - 1)] ?? start;
+    }
     const at = this.#objects.findIndex(({ wallMs }, next) => {
       const isLast = (this.#objects[next + 1]?.wallMs ?? 0) < wallMs;
       return isLast || wallMs > this.#wallMs;
     });
-    const object = this.#objects[at] ?? this.#place.span.start;
+    const object = this.#objects[at] ?? start;
     const marks = object.kind === 'segment' ? (await this.#fetch(object)).marks : [];
-    return marks.findLast(({ wallMs }) => wallMs <= this.#wallMs) ?? this.#objects[at - 1] ?? object;
+    const mark = marks.findLast(({ index, wallMs }) => index >= start.index && wallMs <= this.#wallMs);
+    return mark ?? this.#objects[at - 1] ?? object;
   }
 
-  /** The entries that an uploader has only found may all be from before the time. */
-  async #lastUndatedAfter(before: Mark): Promise<Mark> {
-    let last = before;
+  /**
+   * The newest state that the time may mean, which is at least `from`. Only an entry that is known to be later ends the search,
+   * and that may be in another span: the date of a snapshot does not show whether its writer doubted it.
+   */
+  async #lastCandidate(from: Mark): Promise<Mark> {
+    const searches = this.#searches();
+    let last = searches
+      .flatMap((search) => search.#objects)
+      .reduce((a: Mark, b) => (b.index > a.index && b.wallMs <= this.#wallMs ? b : a), from);
+    for (const search of searches) {
+      const { start, end } = search.#place.span;
+      if (end.index <= last.index) continue;
+      last = await search.#reachFrom(start.index > last.index ? start : last);
+      if (last.index < end.index) break;
+    }
+    return last;
+  }
+
+  /** The last state of this span before an entry that is known to be later than the time. */
+  async #reachFrom(from: Mark): Promise<Mark> {
+    let last: Mark & { readonly chain?: string } = from;
     let firstMs: number | undefined;
-    for await (const step of this.#stepsAfter(before)) {
-      // In the older format, what an uploader has found at its start looks like a burst of new writes.
-      if (step.earliestMs > 0) firstMs ??= step.wallMs;
-      const mayBeFound = lacksEarliest(step.segment) && step.wallMs - (firstMs ?? 0) < precisionMs;
-      if (step.earliestMs > 0 && !mayBeFound) break;
-      last = step;
+    try {
+      for await (const step of this.#stepsAfter(from)) {
+        // In the older format, what an uploader has found at its start looks like a burst of new writes.
+        if (step.earliestMs > 0) firstMs ??= step.wallMs;
+        const mayBeFound = lacksEarliest(step.segment) && step.wallMs - (firstMs ?? 0) < precisionMs;
+        if (step.earliestMs > this.#wallMs && !mayBeFound) break;
+        last = { ...step, chain: this.#place.chain.chain };
+      }
+    } catch (error) {
+      // After a change of the key, only the names can be read.
+      if (!(error instanceof BackupError) || error.code !== 'key') throw error;
     }
     return last;
   }
@@ -185,12 +225,15 @@ class TimeSearch {
     const isOpenEnded = after === null && times.nextMs === 0;
     const last = (isOpenEnded ? this.#afterGap() : undefined) ?? open.at(-1) ?? before;
     const isFuture = times.nextMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs;
-    if (isClockDoubted || isFuture || !times.isInOrder) throw this.#clocksDisagree(before, last);
+    if (isClockDoubted || isFuture || !times.isInOrder) throw await this.#clocksDisagree(before, last);
     const { revision, wallMs, highest, isKnown } = times.conclude(last.revision);
-    if (isKnown)
+    if (isKnown) {
+      if (isOpenEnded) await this.#expectNextSpanLater(last);
       return { revision, wallMs, index: open.find((mark) => mark.revision === revision)?.index ?? null };
-    const upper = highest > this.#place.span.end.revision ? last : { revision: highest };
-    const sides = revision === highest ? [before, last] : [{ revision }, upper];
+    }
+    const reach = isOpenEnded ? await this.#lastCandidate(last) : last;
+    const upper = reach.revision > this.#place.span.end.revision ? reach : { revision: highest };
+    const sides = revision === highest ? [before, reach] : [{ revision }, upper];
     throw unknownMoment(this.#place.chain, this.#wallMs, 'unrecorded', sides);
   }
 
@@ -220,8 +263,12 @@ class TimeSearch {
     return this.#fetched;
   }
 
-  #clocksDisagree(...sides: readonly Mark[]): Error {
-    return unknownMoment(this.#place.chain, this.#wallMs, 'clocks', sides);
+  /** The state at the time is `lower` or later, and may be as late as `upper` or later still. */
+  async #clocksDisagree(lower: Mark, upper: Mark): Promise<Error> {
+    const sides = [lower, await this.#lastCandidate(upper)];
+    const mayPrecede =
+      lower.wallMs > this.#wallMs && lower === spansAround(this.#chains, this.#place)[0]?.span.start;
+    return unknownMoment(this.#place.chain, this.#wallMs, 'clocks', sides, mayPrecede);
   }
 }
 
