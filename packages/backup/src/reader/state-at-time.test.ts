@@ -141,3 +141,13 @@ test('a refusal offers no lower side that is dated after the time without saying
     /may be before the oldest backup. If not, on its two sides are revision 12, .* and revision 13, /,
   );
 });
+
+test('a time is refused if the dates go back later, and the writes around that may be before it', async () => {
+  const corrected = (earliestMs: number, foundMs: number) => {
+    const ahead = segmentOf(chain, 0, 6, [6, 4500, 4500], [7, earliestMs, 9000]);
+    return revisionIn([ahead, segmentOf(chain, ahead.object.link, 8, [8, 0, foundMs], [9, 6000, 6000])], []);
+  };
+  assert.equal(await corrected(9000, 5000), 5);
+  await assert.rejects(corrected(3500, 5000), /sides are revision 5, .* and revision 9, /);
+  await assert.rejects(corrected(9000, 4200), /sides are revision 5, .* and revision 9, /);
+});

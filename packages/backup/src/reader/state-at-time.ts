@@ -55,7 +55,7 @@ class TimeSearch {
       throw await this.#clocksDisagree(await this.#firstCandidate(), before);
     for await (const step of this.#stepsAfter(before)) {
       if (step.earliestMs > this.#wallMs - precisionMs) {
-        const doubted = this.#lastDoubtedFrom(step);
+        const doubted = this.#lastDoubtedFrom(step) ?? (await this.#stepBackOver(step));
         if (doubted !== undefined) throw await this.#clocksDisagree(before, doubted);
         return before;
       }
@@ -204,6 +204,24 @@ class TimeSearch {
       later.findLast((one) => lacksEarliest(step.segment) && isHeldAt(step, one)) ??
       (isFuture ? this.#place.span.end : undefined)
     );
+  }
+
+  /**
+   * The first segment with which the dates go back, if entries on either side of that may precede `step`. Their dates count
+   * without a tolerance, because one of two clocks is known to be wrong.
+   */
+  async #stepBackOver(step: Step): Promise<Mark | undefined> {
+    const isEarly = ({ earliestMs = 0 }: Partial<SegmentMark> = {}): boolean =>
+      earliestMs > 0 && earliestMs <= this.#wallMs - precisionMs;
+    for (const [at, object] of this.#segments.entries()) {
+      const previous = this.#segments[at - 1];
+      if (previous === undefined || previous.index < step.index) continue;
+      if (object.wallMs + clockToleranceMs >= previous.wallMs) continue;
+      if (isEarly((await this.#fetch(previous)).marks.at(-1))) return object;
+      const first = (await this.#fetch(object)).marks.find(({ index }) => index > previous.index);
+      if (isEarly(first) || (first ?? object).wallMs < step.earliestMs) return object;
+    }
+    return undefined;
   }
 
   /** The uploader does not know on which side of the time the entries after `before` lie. The cluster's log may. */

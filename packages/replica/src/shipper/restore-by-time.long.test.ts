@@ -96,7 +96,7 @@ for (const [members, byMs, isRestarted, expected] of [
   [2, yearMs, false, [3, '3 or 4', '3 or 5', 6, 7]],
   [1, -yearMs, false, ['3 or 5', '4 or 5', 5, 6, 7]],
   [1, -yearMs, true, ['3 or 5', '3 or 5', '3 or 5', 6, 7]],
-  [1, yearMs, true, ['3 or 6', '3 or 6', '3 or 6', '3 or 6', '3 or 7']],
+  [1, yearMs, true, ['3 or 5', '3 or 5', '3 or 5', '3 or 6', '3 or 7']],
 ] as const) {
   test(`no wrong state comes of one clock of ${members} that ${isRestarted ? 'starts off' : 'jumps'} by ${byMs} ms`, async () => {
     let aheadMs = 0;
@@ -114,6 +114,26 @@ for (const [members, byMs, isRestarted, expected] of [
     assert.deepEqual(await restoreAt(cluster, times), expected);
   });
 }
+
+test('a correction of the date shows although the next upload comes after the wrong dates', async () => {
+  let aheadMs = 0;
+  await using cluster = await begin({ members: 1, dateAheadMs: () => aheadMs });
+  await write(cluster);
+  await restart(cluster, () => (aheadMs = 5000));
+  await write(cluster);
+  await cluster.shipped();
+  await cluster.close();
+  aheadMs = 0;
+  cluster.bucket.isDown = true;
+  await cluster.open(cluster.ids[0]);
+  await cluster.lead(1);
+  const wallMs = await write(cluster);
+  await cluster.clock.advance(6000);
+  await write(cluster);
+  cluster.bucket.isDown = false;
+  await cluster.shipped();
+  assert.deepEqual(await restoreAt(cluster, [wallMs]), ['3 or 5']);
+});
 
 test('small steps of a clock that add up to a jump give no wrong state', async () => {
   let aheadMs = 0;

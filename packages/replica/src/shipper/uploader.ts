@@ -1,4 +1,5 @@
 import {
+  clockToleranceMs,
   encodeSegment,
   type SegmentMark,
   objectName,
@@ -63,6 +64,9 @@ export class Uploader {
     const marks = hasEarliest
       ? divided
       : divided.map(({ index, revision, wallMs }) => ({ index, revision, wallMs }));
+    // A restore finds a step back of the date by the names, which have only the last mark. The older format needs the later
+    // marks, because only their term shows that the first was found in the log.
+    const isStepBack = hasEarliest && (marks[0]?.wallMs ?? Infinity) + clockToleranceMs < end.wallMs;
     const entries: StoreEntry[] = [];
     let bytes = 0;
     let taken = 0;
@@ -73,7 +77,7 @@ export class Uploader {
         entries.push(entry);
         if (entry.index !== marks[taken]?.index) continue;
         taken += 1;
-        if (bytes >= wantedBytes) break reading;
+        if (bytes >= wantedBytes || isStepBack) break reading;
       }
     }
     const last = marks[taken - 1];
