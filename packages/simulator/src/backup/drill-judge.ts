@@ -130,17 +130,27 @@ function isJustified(
 }
 
 /** The revisions that a refusal offers for an unknown moment must enclose it: the rule holds for the writes outside them. */
-function offersBothSides({ task, before }: Drill, { message }: BackupError, timeline: Timeline): boolean {
+function offersBothSides(
+  { task, before, after }: Drill,
+  { message }: BackupError,
+  timeline: Timeline,
+): boolean {
   if (task.kind === 'verify' || task.target.kind !== 'time') return true;
-  if (!message.includes('is not known')) return true;
+  if (!message.includes('its two sides')) return true;
   const offered = Array.from(message.matchAll(/revision (\d+)/g), ([, revision]) => Number(revision));
   const [lowest, highest] = [Math.min(...offered), Math.max(...offered)];
+  const hasNoLowerSide =
+    message.includes('may be before the oldest backup') &&
+    [before, after].some(({ spans }) => spans.every(({ start }) => start.revision >= lowest));
   const outside = [
-    ...timeline.writeDates(lowest, lowest),
+    ...(hasNoLowerSide ? [] : timeline.writeDates(lowest, lowest)),
     ...timeline.writeDates(highest + 1, Math.min(highest + 1, before.newest)),
   ];
   const doubted = outside.map((write) => ({ ...write, believed: write.possible }));
-  return misplacedWrite(doubted, task.target.wallMs, lowest) === undefined;
+  const { wallMs } = task.target;
+  return doubted.every(
+    (write) => misplacedWrite([write], wallMs, write.revision > highest ? highest : lowest) === undefined,
+  );
 }
 
 /** The digest also covers the history of the keys, leases, users and client sessions. */

@@ -30,6 +30,22 @@ test('a date that is behind misleads unless an earlier date that is beyond doubt
   assert.deepEqual(allowed(2000, [at(1000)], [at(3000), at(-1000, 3000)], [at(0, 4000)]), [1, 3]);
 });
 
+test('a write that was only found contradicts an earlier one only if its mark is before the time', () => {
+  const lacked = (foundMs: number, revision: number) => {
+    const dates = [at(1000), at(1100, 7000), at(1200)];
+    const writes = dates.map((date, place) => ({
+      revision: place + 1,
+      believed: date,
+      possible: date,
+      foundMs,
+    }));
+    return misplacedWrite(writes, 2000, revision)?.revision;
+  };
+  assert.equal(lacked(9000, 1), undefined);
+  assert.equal(lacked(1500, 1), 3);
+  assert.equal(lacked(9000, 2), 3);
+});
+
 test('the cluster has the true date while most voters have it', () => {
   assert.deepEqual(clusterDateError([-5, 0, 0, 0, 9]), { lowMs: 0, highMs: 0 });
   assert.deepEqual(clusterDateError([-5, 0, 9]), { lowMs: -5, highMs: 9 });

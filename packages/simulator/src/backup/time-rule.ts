@@ -13,12 +13,14 @@ export type WriteDate = {
   readonly believed: DateRange;
   /** Also by those that they had to doubt. */
   readonly possible: DateRange;
+  /** If an uploader has only found it in its log: the date of its mark, which says no more than that it existed by then. */
+  readonly foundMs?: number | undefined;
 };
 
 /**
  * The rule for a restore by time: no write is on the wrong side of the time. The two writes between which it ends are judged
  * by what their uploaders could believe, because a restore must not rest on a date that is in doubt. The others are judged by
- * all that was possible, because such a date contradicts nothing.
+ * all that was possible, because such a date contradicts nothing. Nor does the late date of a write that was only found.
  *
  * Returns a write that the state at `revision` must have or must lack, or undefined.
  */
@@ -30,6 +32,7 @@ export function misplacedWrite(
   return writes.find((write) => {
     const isAtEnd = write.revision === revision || write.revision === revision + 1;
     const { earliestMs, latestMs } = isAtEnd ? write.believed : write.possible;
-    return write.revision <= revision ? earliestMs > dateMs : latestMs <= dateMs - precisionMs;
+    if (write.revision <= revision) return earliestMs > dateMs;
+    return latestMs <= dateMs - precisionMs && (isAtEnd || (write.foundMs ?? dateMs) <= dateMs);
   });
 }

@@ -25,6 +25,7 @@ type Birth = {
   /** See `WriteDate`. These are the errors of the date, without the tolerance. */
   believed: DateError;
   possible: DateError;
+  foundMs?: number;
 };
 
 /**
@@ -88,9 +89,12 @@ export class Timeline {
     const { revision = 0, wallMs = 0, earliestMs } = marks.at(-1) ?? {};
     const isOlderFormat = earliestMs === undefined;
     this.#widen(previous + 1, revision, upload, isOlderFormat);
-    for (const birth of this.#births.slice(previous + 1, revision + 1)) {
+    for (const [at, birth] of this.#births.slice(previous + 1, revision + 1).entries()) {
       const hasTime = !isOlderFormat || birth.term === entries.at(-1)?.term;
       birth.uploaders.add(hasTime ? life : null);
+      const mark = marks.find((one) => one.revision > previous + at);
+      if (mark !== undefined && (!hasTime || mark.earliestMs === 0))
+        birth.foundMs = Math.max(birth.foundMs ?? 0, mark.wallMs);
       if (!isOlderFormat || !hasTime || life === birth.life) continue;
       const highMs = wallOriginMs + atUs / 1000 - birth.dateMs + this.#errors.until(life, atUs).highMs;
       birth.believed = widest(birth.believed, { lowMs: 0, highMs });
@@ -112,10 +116,11 @@ export class Timeline {
       earliestMs: dateMs + lowMs - this.#toleranceMs,
       latestMs: dateMs + highMs + this.#toleranceMs,
     });
-    return this.#births.slice(first, last + 1).map(({ dateMs, believed, possible }, at) => ({
+    return this.#births.slice(first, last + 1).map(({ dateMs, believed, possible, foundMs }, at) => ({
       revision: first + at,
       believed: rangeOf(dateMs, believed),
       possible: rangeOf(dateMs, possible),
+      foundMs,
     }));
   }
 
