@@ -43,6 +43,7 @@ export async function tryUntilDone<Response extends object>(
   const policy = new RetryPolicy(call, settings, sender.endpoints);
   let logins = 0;
   let again: Route | null = null;
+  let refuser: Route | null = null;
   for (let made = first; ; made = null) {
     const { route, token, answer, failure }: EndedAttempt =
       made ??
@@ -60,6 +61,11 @@ export async function tryUntilDone<Response extends object>(
     pauses.throwIfEnded(call.signal, call.uncertain ?? error);
     // A member that accepts only its own tokens and issues none is of no use, but the others may be.
     const loginRefusal = logins > 1 && failure.advice === 'log-in' ? route.health.loginRefusal : null;
+    if (failure.advice === 'log-in' && route !== refuser) {
+      // A call that moves between members with different dates needs a login at each, so only refusals in a row add up.
+      logins = Math.min(logins, 1);
+      refuser = route;
+    }
     if (loginRefusal !== null) {
       sender.health.reportUnavailable(route);
     } else if (

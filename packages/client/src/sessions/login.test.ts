@@ -75,6 +75,17 @@ test('a call leaves a learner that refuses the tokens of the voters, as with a w
   assert.equal(await client.get('a'), null);
 });
 
+test('a call that moves between members with different dates logs in at each', async (context) => {
+  const { client, cluster } = await start(context, ada, direct);
+  await client.get('a');
+  const refusal = { kind: 'status', code: 16, details: 'etcdserver: invalid auth token' } as const;
+  for (const member of cluster.members) {
+    member.faultyMethods = new Set(['Range']);
+    member.faults.push(refusal, refusal, { kind: 'status', code: 14, details: 'etcdserver: no leader' });
+  }
+  assert.equal(await client.get('a'), null);
+});
+
 test('a login is retried like any call if only learners have answered', async (context) => {
   const { client, cluster } = await start(context);
   for (const member of cluster.members) {
