@@ -45,6 +45,8 @@ export type { RunRecord, RunState } from './jobs/job-records.ts';
 export type { Jobs, JobStatus } from './jobs/jobs.ts';
 export { KeyValue, type KeyValueJson } from './keys/key-value.ts';
 export type { UserOptions } from './sessions/login.ts';
+export type { Candidacy, LeaderFunction, LeaderTerm, LeadOptions } from './coordination/candidacy.ts';
+export type { RegisterOptions, Registration } from './coordination/registration.ts';
 export type { Leader, Leadership } from './coordination/election.ts';
 export type { Lease, LeaseOptions, LeaseStatus } from './keys/lease.ts';
 export type { Lock, TryLockOptions } from './coordination/lock.ts';

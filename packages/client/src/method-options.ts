@@ -14,6 +14,8 @@ import {
   putNames,
 } from './keys/operation.ts';
 import { type NameList, type OptionAdvice, OptionNames } from './options/option-names.ts';
+import type { LeadOptions } from './coordination/candidacy.ts';
+import type { RegisterOptions } from './coordination/registration.ts';
 import type { TryLockOptions } from './coordination/lock.ts';
 import type { LockOptions } from './coordination/ownership.ts';
 import type { RangeOptions } from './keys/range-pages.ts';
@@ -27,6 +29,8 @@ const { signal } = callNames;
 const chain = 'Write transaction().if(...).then(...).else(...).commit().';
 const loop = 'Loop over what it returns with `for await`.';
 const withoutTimeout = { timeoutMs: 'It has no time limit: end it by a signal.' };
+const untilClosed = { timeoutMs: 'It goes on until it is closed.' };
+const ownLease = 'It grants its own leases: give ttlSeconds.';
 const onlyPut = 'Use put, which has it.';
 const onlyRangePage = 'Use rangePage, which has it.';
 
@@ -172,5 +176,23 @@ export const optionsOf = {
     ...lockAdvice,
     callback: 'Write `await using leadership = await client.campaign(name, value)`, and the work after it.',
   }),
+  lead: new OptionNames<LeadOptions>(
+    { value: true, ttlSeconds: true, signal, onError: true },
+    {
+      spellings: { value: ['holder', 'identity'], onError: ['errorHandler', 'catch'] },
+      instead: { lease: ownLease },
+      notes: untilClosed,
+      callback: 'It takes a name, one function and options.',
+    },
+  ),
+  register: new OptionNames<RegisterOptions>(
+    { ttlSeconds: true, signal, onError: true },
+    {
+      spellings: { onError: ['errorHandler', 'catch'] },
+      instead: { lease: ownLease },
+      notes: untilClosed,
+      callback: 'Give a function for errors as onError.',
+    },
+  ),
   observe: new OptionNames<Signal>({ signal }, { notes: withoutTimeout, callback: loop }),
 } as const;

@@ -13,6 +13,8 @@ import { increment } from './keys/increment.ts';
 import { committerOf, deleteKeys, putIfMissing, putManyInOrder, readPage } from './keys/key-calls.ts';
 import { changeTtl, readTtl } from './keys/key-ttl.ts';
 import { checkRangeCall, type KeyRange, toKeyRange } from './keys/key-range.ts';
+import { Candidacy, type LeaderFunction, type LeadOptions } from './coordination/candidacy.ts';
+import { type RegisterOptions, Registration } from './coordination/registration.ts';
 import { type Leader, Leadership, observeLeaders, toLeader } from './coordination/election.ts';
 import { Jobs } from './jobs/jobs.ts';
 import type { KeyValue } from './keys/key-value.ts';
@@ -400,6 +402,33 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   async campaign(name: Bytes, value: Bytes, options: LockOptions = {}): Promise<Leadership> {
     optionsOf.campaign.check('campaign', options, arguments[3]);
     return new Leadership(await own(this, this.#caller, name, value, options));
+  }
+
+  /**
+   * Campaigns, runs `work` while this process leads, and campaigns again after every loss, until the result is closed. When
+   * `work` returns or throws, the next candidate leads. See docs/guides/leader-election.md.
+   *
+   * Resolves when the cluster has accepted the candidate or cannot be reached, and does not wait for the leadership. Rejects
+   * if the cluster refuses it, as with `permission-denied`. Later errors go to `onError`.
+   */
+  async lead(name: Bytes, work: LeaderFunction, options: LeadOptions = {}): Promise<Candidacy> {
+    if (typeof work !== 'function') {
+      throw new QuorateError('invalid-argument', 'lead takes a name, a function and options');
+    }
+    optionsOf.lead.check('lead', options, arguments[3]);
+    return Candidacy.open(this, this.#caller, name, work, options || {});
+  }
+
+  /**
+   * Keeps a key present until the result is closed or the process dies, and puts it back after a lost lease, a deletion or a
+   * restore. See docs/guides/service-discovery.md.
+   *
+   * Resolves when the key is in place or the cluster cannot be reached: `ready` waits for the key. Rejects if the cluster refuses
+   * it, as with `permission-denied`. Later errors go to `onError`.
+   */
+  async register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<Registration> {
+    optionsOf.register.check('register', options, arguments[3]);
+    return Registration.open(this, this.#caller, key, value, options || {});
   }
 
   /** The current leader of an election, or the holder of a lock. Null if there is none. */

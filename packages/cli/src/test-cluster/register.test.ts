@@ -1,0 +1,104 @@
+/** `client.register` against real members, in simulated time. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { QuorateError } from '@quorate/client';
+import { type TestCluster, withTestCluster } from './index.ts';
+
+const options = { members: 1, seed: 1 };
+
+async function register(cluster: TestCluster, name: string, process = cluster.startProcess(name)) {
+  const codes: string[] = [];
+  const onError = (error: unknown): void => void codes.push((error as QuorateError).code);
+  return { process, codes, handle: await process.client.register('k', name, { ttlSeconds: 5, onError }) };
+}
+
+const valueOf = async ({ client }: TestCluster) => (await client.get('k'))?.text();
+
+test('the key is there when the call resolves, and is gone after close', () =>
+  withTestCluster(options, async (cluster) => {
+    const { handle, codes } = await register(cluster, 'a');
+    assert.deepEqual([handle.isRegistered, await valueOf(cluster)], [true, 'a']);
+    await cluster.advance(30_000);
+    assert.equal((await cluster.client.get('k'))?.version, 1);
+    await Promise.all([handle.close(), handle.close()]);
+    assert.deepEqual([handle.isRegistered, await valueOf(cluster), codes], [false, undefined, []]);
+    assert.deepEqual(await cluster.client.leases(), []);
+  }));
+
+test('the key returns after a deletion, a revocation and an overwrite', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client } = cluster;
+    await register(cluster, 'a');
+    const revoke = async () => client.revokeLease((await client.get('k'))?.lease ?? 0n);
+    for (const harm of [() => client.delete('k'), revoke, () => client.put('k', 'other')]) {
+      await harm();
+      await cluster.advance(500);
+      assert.equal(await valueOf(cluster), 'a');
+    }
+  }));
+
+test('the key is back within two seconds of healing', () =>
+  withTestCluster({ members: 3, seed: 1 }, async (cluster) => {
+    const { process, handle } = await register(cluster, 'a');
+    for (const outageMs of [7_000, 9_500, 21_000]) {
+      cluster.partition(process);
+      await cluster.advance(outageMs);
+      assert.deepEqual([handle.isRegistered, await valueOf(cluster)], [false, undefined]);
+      cluster.heal();
+      await cluster.advance(2_000);
+      assert.deepEqual([handle.isRegistered, await valueOf(cluster)], [true, 'a']);
+    }
+  }));
+
+test('a registration that begins in an outage says when it is in place', () =>
+  withTestCluster(options, async (cluster) => {
+    const process = cluster.startProcess('a');
+    cluster.partition(process);
+    const [kept, closed] = [await register(cluster, 'a', process), await register(cluster, 'b', process)];
+    assert.deepEqual([kept.handle.isRegistered, kept.codes.length], [false, 1]);
+    await closed.handle.close();
+    await assert.rejects(closed.handle.ready, { code: 'cancelled' });
+    cluster.heal();
+    await kept.handle.ready;
+    assert.equal(await valueOf(cluster), 'a');
+  }));
+
+test('the newer of two processes has the key, and neither fights for it', () =>
+  withTestCluster(options, async (cluster) => {
+    const [a, b, c] = [
+      await register(cluster, 'a'),
+      await register(cluster, 'b'),
+      await register(cluster, 'c'),
+    ];
+    await cluster.advance(1_000);
+    assert.deepEqual([a.codes, a.handle.isRegistered], [['not-owner'], false]);
+    cluster.partition(a.process);
+    await cluster.advance(10_000);
+    cluster.heal();
+    await b.handle.close();
+    await cluster.advance(10_000);
+    const entry = await cluster.client.get('k');
+    assert.deepEqual([entry?.text(), entry?.version], ['c', 3]);
+    await c.handle.close();
+    await cluster.advance(1_500);
+    assert.equal(await valueOf(cluster), 'a');
+  }));
+
+test('the key has no gap when the whole cluster was down for longer than the lease', () =>
+  withTestCluster(options, async (cluster) => {
+    await register(cluster, 'a');
+    const before = await cluster.client.get('k');
+    cluster.kill(cluster.members[0]);
+    await cluster.advance(20_000);
+    await cluster.restart(cluster.members[0]);
+    await cluster.advance(20_000);
+    assert.equal((await cluster.client.get('k'))?.createRevision, before?.createRevision);
+  }));
+
+test('a key that can never be written is refused, and leaves no lease', () =>
+  withTestCluster(options, async ({ client }) => {
+    await assert.rejects(client.register('', 'v'), { code: 'key-not-provided' });
+    await assert.rejects(client.register('k', undefined as never), { code: 'invalid-argument' });
+    await assert.rejects(client.register('k', 'v'.repeat(2 ** 21)), { code: 'request-too-large' });
+    assert.deepEqual(await client.leases(), []);
+  }));

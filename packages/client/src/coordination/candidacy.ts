@@ -1,0 +1,186 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { isError } from '@quorate/protocol/internal/realms';
+import { type Bytes, decodeText, toBytes } from '../bytes.ts';
+import type { Caller } from '../calls/caller.ts';
+import { asProgram } from '../diagnostics/call-context.ts';
+import { compare, type Comparison } from '../keys/compare.ts';
+import { operation } from '../keys/operation.ts';
+import { LinkedSignal } from '../linked-signal.ts';
+import { noOptions } from '../options/option-names.ts';
+import { QuorateError } from '../quorate-error.ts';
+import { type Ownership, own, type QueueClient, queuePrefix } from './ownership.ts';
+import { type SupervisionOptions, Supervisor } from './supervisor.ts';
+
+export type LeadOptions = SupervisionOptions & {
+  /** Describes this process, for example by its address. Others read it with `leader` and `observe`. Default: empty. */
+  readonly value?: Bytes;
+};
+
+/** What the function of `QuorateClient.lead` is told about one term of leadership. */
+export type LeaderTerm = {
+  /** Aborted when the leadership may be lost, when the candidacy or the client is closed, and when the function has ended. */
+  readonly signal: AbortSignal;
+  /** A number that is greater for each new term. A resource that has seen a greater one must refuse this leader. */
+  readonly fencingToken: number;
+  /** A condition for `transact(fn, { held })` and `transaction().if(held)`: true while this term lasts. */
+  readonly held: Comparison;
+};
+
+/** May return a promise. The term ends when that settles. */
+export type LeaderFunction = (term: LeaderTerm) => unknown;
+
+/** One run of the function. `leave` ends the term without waiting for the function. */
+type Run = { readonly signal: AbortSignal; readonly leave: () => void };
+
+/** The run to which the present code belongs, so that `close` does not wait for its own caller. */
+const runs = new AsyncLocalStorage<Run>();
+
+/**
+ * This process's part in an election. It campaigns, runs its function while it leads, and campaigns again, until it is closed.
+ * The function never runs twice at once. See docs/guides/leader-election.md.
+ */
+export class Candidacy implements AsyncDisposable {
+  readonly #client: QueueClient;
+  readonly #caller: Caller;
+  readonly #name: Uint8Array;
+  readonly #value: Uint8Array;
+  readonly #work: LeaderFunction;
+  readonly #supervisor: Supervisor;
+  #run: Run | null = null;
+
+  private constructor(
+    client: QueueClient,
+    caller: Caller,
+    name: Bytes,
+    work: LeaderFunction,
+    options: LeadOptions,
+  ) {
+    this.#client = client;
+    this.#caller = caller;
+    this.#name = Uint8Array.from(toBytes(name));
+    this.#value = Uint8Array.from(toBytes(options.value ?? ''));
+    this.#work = work;
+    this.#supervisor = new Supervisor(caller, `the candidacy for ${decodeText(this.#name)}`, options);
+  }
+
+  /** `QuorateClient.lead` calls it. */
+  static async open(
+    client: QueueClient,
+    caller: Caller,
+    name: Bytes,
+    work: LeaderFunction,
+    options: LeadOptions,
+  ): Promise<Candidacy> {
+    const candidacy = new Candidacy(client, caller, name, work, options);
+    await candidacy.#supervisor.start('lead', {
+      begin: async () => candidacy.#checkPermission(),
+      takeTurn: async () => candidacy.#serveTerm(),
+    });
+    return candidacy;
+  }
+
+  /** True while the function runs and its signal is not aborted. Guard writes by `held`, because a paused process learns late. */
+  get isLeader(): boolean {
+    return this.#run?.signal.aborted === false;
+  }
+
+  /**
+   * Leaves the election. A leader aborts the signal of its function, waits up to `ttlSeconds` for its end, and resigns, so that
+   * the next candidate leads at once. Called from the function itself, it resigns without waiting. Close it before the client,
+   * or the successor waits for `ttlSeconds`. Idempotent, and never rejects: a failure to resign goes to `onError`.
+   */
+  async close(): Promise<void> {
+    noOptions.checkLeniently('candidacy.close', arguments[0]);
+    const stopped = this.#supervisor.stop();
+    if (runs.getStore() === this.#run) this.#run?.leave();
+    await stopped;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  /** A campaign may last for ever, so ask with a transaction that needs the same permissions and never writes. */
+  async #checkPermission(): Promise<void> {
+    const prefix = queuePrefix(this.#name);
+    await this.#client
+      .transaction()
+      .if(compare(prefix, 'version', '<', 0))
+      .then(operation.put(prefix, this.#value))
+      .commit({ signal: this.#supervisor.signal });
+  }
+
+  async #serveTerm(): Promise<void> {
+    const supervisor = this.#supervisor;
+    const { ttlSeconds, signal } = supervisor;
+    const ownership = await own(this.#client, this.#caller, this.#name, this.#value, { ttlSeconds, signal });
+    supervisor.clearProblem();
+    const term = new LinkedSignal(ownership.lease.lost, signal);
+    const end = (reason: unknown): void => asProgram(() => term.abort(reason));
+    // The lease does not tell that somebody has deleted the key, and tells of its revocation only at the next renewal.
+    const guarding = ownership.guard(term.signal).catch(end);
+    // A process that was paused may not have been told yet that its lease has ended.
+    if (!term.signal.aborted && ownership.lease.safeForMs > 0) await this.#perform(ownership, term.signal);
+    const isLost = term.signal.aborted && term.signal.reason !== signal.reason;
+    end(new QuorateError('not-owner', 'the leadership was given up, because its function has ended'));
+    await guarding;
+    await ownership.giveUp({}).catch((error: unknown) => {
+      if (!isLost && !this.#caller.isClosed) supervisor.report(error);
+    });
+  }
+
+  /** Runs the function, and reports its error and the loss of the leadership. */
+  async #perform({ fencingToken, held }: Ownership, signal: AbortSignal): Promise<void> {
+    const supervisor = this.#supervisor;
+    const { promise: left, resolve: leave } = Promise.withResolvers<void>();
+    const run = { signal, leave };
+    let cancelTimer = (): void => undefined;
+    const limitWait = (): void => {
+      cancelTimer = this.#caller.settings.clock.setTimer(supervisor.ttlSeconds * 1000, () => {
+        supervisor.report(ignoredSignal(supervisor.ttlSeconds));
+        // Unless this was the last term, the next one must wait, or two runs would overlap.
+        if (supervisor.isOver) leave();
+        else supervisor.signal.addEventListener('abort', onStop);
+      });
+    };
+    const onStop = (): void => leave();
+    const onAbort = (): void => {
+      limitWait();
+      // The client abandons its leases before it counts as closed.
+      const isClosing = signal.reason instanceof QuorateError && signal.reason.code === 'client-closed';
+      if (!supervisor.isOver && !isClosing) supervisor.report(signal.reason);
+    };
+    signal.addEventListener('abort', onAbort);
+    this.#run = run;
+    const work = async (): Promise<unknown> =>
+      runs.run(run, () => asProgram(this.#work, { signal, fencingToken, held }));
+    void work()
+      .catch((error: unknown) => {
+        if (!isCausedBy(signal, error)) supervisor.report(error);
+      })
+      .finally(leave);
+    await left;
+    this.#run = null;
+    cancelTimer();
+    signal.removeEventListener('abort', onAbort);
+    supervisor.signal.removeEventListener('abort', onStop);
+  }
+}
+
+/** True if the error says only that the term has ended, which the program has been told. */
+function isCausedBy(signal: AbortSignal, error: unknown): boolean {
+  if (!signal.aborted) return false;
+  if (error === signal.reason) return true;
+  if (!(error instanceof QuorateError)) return isError(error) && error.name === 'AbortError';
+  return ['cancelled', 'not-owner', 'client-closed'].includes(error.code);
+}
+
+function ignoredSignal(seconds: number): QuorateError {
+  return new QuorateError(
+    'not-owner',
+    `the leader's function still runs ${seconds} s after its term has ended`,
+    {
+      hint: 'End the function when its signal is aborted. This process cannot lead again before that.',
+    },
+  );
+}

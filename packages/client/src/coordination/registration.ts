@@ -1,0 +1,187 @@
+import { type Bytes, decodeText, toBytes } from '../bytes.ts';
+import type { Caller } from '../calls/caller.ts';
+import { compare } from '../keys/compare.ts';
+import type { Lease } from '../keys/lease.ts';
+import { operation } from '../keys/operation.ts';
+import { hasMissedChanges } from '../keys/watch/restore-check.ts';
+import { LinkedSignal } from '../linked-signal.ts';
+import { noOptions } from '../options/option-names.ts';
+import { QuorateError } from '../quorate-error.ts';
+import type { QueueClient } from './ownership.ts';
+import { type SupervisionOptions, Supervisor } from './supervisor.ts';
+
+export type RegisterOptions = SupervisionOptions;
+
+/** At `revision` the key had the lease `holder`. `lease` is the one that this process renews. */
+type Placement = { readonly lease: Lease; readonly holder: bigint; readonly revision: number };
+
+/** How many lost leases are remembered. The key of an older one counts as another process's until it expires. */
+const lostLeasesMax = 8;
+/** How often a turn tries to write the key before it pauses. */
+const attemptsMax = 3;
+
+/**
+ * A key that exists while this process lives. See docs/guides/service-discovery.md.
+ *
+ * The key's lease says whose it is. A new registration takes the key from any other, once. The other one then waits until the
+ * key is gone, so two never fight. Closing revokes only its own leases, so it cannot delete the key of a successor.
+ */
+export class Registration implements AsyncDisposable {
+  /** Resolves when the key is in place for the first time. Rejects with `cancelled` if the registration ends before. */
+  readonly ready: Promise<void>;
+  readonly #ready = Promise.withResolvers<void>();
+  readonly #client: QueueClient;
+  readonly #caller: Caller;
+  readonly #key: Uint8Array;
+  readonly #value: Uint8Array;
+  readonly #supervisor: Supervisor;
+  #lease: Lease | null = null;
+  /** Leases that are no longer renewed. After an outage the cluster may still have one, with the key. */
+  #lostLeases: Lease[] = [];
+  /** The generation of `ClusterGuard` in which the key was last in place. A restored key may be a dead process's. */
+  #generation: number | null = null;
+  #isInPlace = false;
+
+  private constructor(
+    client: QueueClient,
+    caller: Caller,
+    key: Bytes,
+    value: Bytes,
+    options: RegisterOptions,
+  ) {
+    this.#client = client;
+    this.#caller = caller;
+    this.#key = Uint8Array.from(toBytes(key));
+    this.#value = Uint8Array.from(toBytes(value));
+    this.#supervisor = new Supervisor(caller, `the registration of ${decodeText(this.#key)}`, options);
+    this.ready = this.#ready.promise;
+    // A program need not look at `ready`.
+    this.ready.catch(() => undefined);
+  }
+
+  /** `QuorateClient.register` calls it. */
+  static async open(
+    client: QueueClient,
+    caller: Caller,
+    key: Bytes,
+    value: Bytes,
+    options: RegisterOptions,
+  ): Promise<Registration> {
+    const registration = new Registration(client, caller, key, value, options);
+    await registration.#supervisor.start('registration', {
+      begin: async () => void (await registration.#place()),
+      takeTurn: async () => registration.#follow(await registration.#place()),
+      end: async () => registration.#end(),
+    });
+    return registration;
+  }
+
+  /** True while the key is this registration's, as far as this process knows. */
+  get isRegistered(): boolean {
+    return this.#isInPlace && !this.#supervisor.isOver && (this.#lease?.safeForMs ?? 0) > 0;
+  }
+
+  /**
+   * Deletes the key, unless another process has taken it. Close it before the client, or the key stays for `ttlSeconds`.
+   * Idempotent, and never rejects: in an outage the error goes to `onError`, and the key expires.
+   */
+  async close(): Promise<void> {
+    noOptions.checkLeniently('registration.close', arguments[0]);
+    await this.#supervisor.stop();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  /** Writes the key, unless it is in place or a later registration has it. */
+  async #place(): Promise<Placement> {
+    for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
+      const placement = await this.#tryToPlace(await this.#currentLease());
+      if (placement === null) continue;
+      this.#isInPlace = placement.holder === placement.lease.id;
+      if (this.#isInPlace) {
+        this.#generation = this.#caller.sender.cluster.generation;
+        this.#lostLeases = [];
+        this.#supervisor.clearProblem();
+        this.#ready.resolve();
+      } else {
+        this.#supervisor.reportProblem(this.#takenByAnother());
+      }
+      return placement;
+    }
+    throw new QuorateError('conflict', 'others changed the key or revoked its lease during every attempt', {
+      key: decodeText(this.#key),
+      hint: 'Let only its registration write the key.',
+    });
+  }
+
+  /** Resolves to null if the key has changed meanwhile, or the lease has ended. */
+  async #tryToPlace(lease: Lease): Promise<Placement | null> {
+    const { signal } = this.#supervisor;
+    const key = this.#key;
+    const { revision, items } = await this.#client.rangePage({ key }, { signal });
+    const { lease: holder = 0n, modRevision = 0 } = items[0] ?? {};
+    if (holder === lease.id || this.#isOfSuccessor(holder)) return { lease, holder, revision };
+    try {
+      // The condition keeps a request that arrives late from taking the key of a successor.
+      const written = await this.#client
+        .transaction()
+        .if(compare(key, 'modRevision', '=', modRevision))
+        .then(operation.put(key, this.#value, { lease: lease.id }))
+        .commit({ signal });
+      return written.succeeded ? { lease, holder: lease.id, revision: written.revision } : null;
+    } catch (error) {
+      if (!(error instanceof QuorateError && error.code === 'lease-not-found')) throw error;
+      await lease.revoke({ signal });
+      return null;
+    }
+  }
+
+  #isOfSuccessor(holder: bigint): boolean {
+    if (holder === 0n || this.#generation !== this.#caller.sender.cluster.generation) return false;
+    return !this.#lostLeases.some(({ id }) => id === holder);
+  }
+
+  async #currentLease(): Promise<Lease> {
+    if (this.#lease?.lost.aborted === false) return this.#lease;
+    if (this.#lease !== null) this.#lostLeases = [...this.#lostLeases, this.#lease].slice(-lostLeasesMax);
+    this.#lease = null;
+    this.#isInPlace = false;
+    const { ttlSeconds, signal } = this.#supervisor;
+    this.#lease = await this.#client.grantLease({ ttlSeconds, signal });
+    return this.#lease;
+  }
+
+  /** Resolves when the key is deleted or gets another lease. Rejects when the lease of this process is lost. */
+  async #follow({ lease, holder, revision }: Placement): Promise<void> {
+    using link = new LinkedSignal(lease.lost, this.#supervisor.signal);
+    const watch = this.#client.watch(this.#key, { startRevision: revision + 1, signal: link.signal });
+    try {
+      for await (const { type, entry } of watch) if (type === 'delete' || entry.lease !== holder) return;
+    } catch (error) {
+      // After a compaction or a restore, the next turn reads the key again.
+      if (!hasMissedChanges(error)) throw lease.lost.aborted ? lease.lost.reason : error;
+    } finally {
+      this.#isInPlace = false;
+      await watch.close();
+    }
+  }
+
+  async #end(): Promise<void> {
+    this.#ready.reject(this.#supervisor.signal.reason);
+    const leases = this.#lostLeases.concat(this.#lease ?? []);
+    await Promise.all(leases.map(async (lease) => lease.revoke()));
+  }
+
+  #takenByAnother(): QuorateError {
+    return new QuorateError(
+      'not-owner',
+      'another process has registered the key; this one waits until it is gone',
+      {
+        key: decodeText(this.#key),
+        hint: 'Give each process a key of its own.',
+      },
+    );
+  }
+}

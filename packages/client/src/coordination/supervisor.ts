@@ -1,0 +1,146 @@
+import { inspect } from 'node:util';
+import { isError } from '@quorate/protocol/internal/realms';
+import type { Caller } from '../calls/caller.ts';
+import { integer } from '../client-options.ts';
+import { asProgram, inBackground } from '../diagnostics/call-context.ts';
+import { LinkedSignal } from '../linked-signal.ts';
+import { isGiven } from '../options/option-names.ts';
+import { cancelled, QuorateError, type QuorateErrorCode } from '../quorate-error.ts';
+
+/** The options that `QuorateClient.lead` and `QuorateClient.register` share. */
+export type SupervisionOptions = {
+  /** How long the key stays after this process has died, in seconds. Default 10. */
+  readonly ttlSeconds?: number;
+  /** Closes the handle when aborted. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called with each loss and each error. A problem that lasts is reported once. Default: `process.emitWarning`. */
+  readonly onError?: (error: unknown) => void;
+};
+
+/** Work that a `Supervisor` keeps going. */
+export type Supervised = {
+  /** The first attempt, which the program awaits. */
+  begin(): Promise<void>;
+  /** Establishes the state, and lasts until it is lost or the supervisor's signal is aborted. */
+  takeTurn(): Promise<void>;
+  /** Cleans up after the last turn. */
+  end?(): Promise<void>;
+};
+
+/** Only a change of the program or of its permissions ends these errors. */
+const refusals: ReadonlySet<QuorateErrorCode> = new Set([
+  'invalid-argument',
+  'key-not-provided',
+  'request-too-large',
+  'unauthenticated',
+  'wrong-password',
+  'permission-denied',
+]);
+
+/** Repeats the turns of some work until it is stopped or the client is closed, and reports their errors. */
+export class Supervisor {
+  readonly ttlSeconds: number;
+  readonly #caller: Caller;
+  readonly #subject: string;
+  readonly #onError: (error: unknown) => unknown;
+  readonly #stopping: LinkedSignal;
+  #ended: Promise<void> = Promise.resolve();
+  /** The problem that was reported last, unless a turn has succeeded since. */
+  #problem: string | null = null;
+
+  /** `subject` names the work in warnings. Throws `invalid-argument`. `start` must follow. */
+  constructor(caller: Caller, subject: string, { ttlSeconds, signal, onError }: SupervisionOptions) {
+    if (isGiven(onError) && typeof onError !== 'function') {
+      throw new QuorateError('invalid-argument', 'onError must be a function');
+    }
+    if (isGiven(signal) && typeof signal.addEventListener !== 'function') {
+      throw new QuorateError('invalid-argument', 'signal must be an AbortSignal, such as controller.signal');
+    }
+    this.ttlSeconds = integer('ttlSeconds', ttlSeconds ?? 10, 1);
+    this.#caller = caller;
+    this.#subject = subject;
+    this.#onError = onError ?? ((error) => process.emitWarning(`${subject}: ${textOf(error)}`));
+    this.#stopping = new LinkedSignal(signal);
+  }
+
+  /** Aborted by `stop`, by the program's signal, and after the last turn. */
+  get signal(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  get isOver(): boolean {
+    return this.signal.aborted || this.#caller.isClosed;
+  }
+
+  /** Makes the first attempt, and goes on in the background. Rejects if that attempt is refused or cancelled. */
+  async start(name: string, work: Supervised): Promise<void> {
+    try {
+      if (this.signal.aborted) throw cancelled(this.signal, 'none');
+      await work.begin();
+    } catch (error) {
+      if (this.isOver || !(error instanceof QuorateError) || refusals.has(error.code)) {
+        await this.#end(work);
+        throw error;
+      }
+      this.reportProblem(error);
+    }
+    this.#ended = inBackground(name, () => this.#run(work));
+  }
+
+  /** Resolves when the last turn and the cleanup have ended. Idempotent, and never rejects. */
+  async stop(): Promise<void> {
+    this.#abort();
+    await this.#ended;
+  }
+
+  /** Calls `onError`. The work goes on if that throws or rejects. */
+  report(error: unknown): void {
+    const call = async (): Promise<unknown> => asProgram(this.#onError, error);
+    call().catch((thrown: unknown) => {
+      process.emitWarning(`onError of ${this.#subject} has thrown: ${textOf(thrown)}`);
+    });
+  }
+
+  /** Reports an error, unless the problem before it was of the same kind. */
+  reportProblem(error: unknown): void {
+    const problem = error instanceof QuorateError ? error.code : textOf(error);
+    if (problem !== this.#problem) this.report(error);
+    this.#problem = problem;
+  }
+
+  /** Says that the work has succeeded, so that the next problem is a new one. */
+  clearProblem(): void {
+    this.#problem = null;
+  }
+
+  async #run(work: Supervised): Promise<void> {
+    const { settings, sender } = this.#caller;
+    let shortTurns = 0;
+    while (!this.isOver) {
+      const startMs = settings.clock.nowMs();
+      await work.takeTurn().catch((error: unknown) => {
+        if (!this.isOver) this.reportProblem(error);
+      });
+      // The pause grows while turns end at once, for whatever reason, so that none makes a busy loop.
+      shortTurns = settings.clock.nowMs() - startMs < settings.backoff.maxMs ? shortTurns + 1 : 0;
+      if (!this.isOver && shortTurns > 0) await sender.pauses.before(shortTurns, this.signal);
+    }
+    await this.#end(work);
+  }
+
+  async #end(work: Supervised): Promise<void> {
+    this.#abort();
+    await work.end?.().catch((error: unknown) => {
+      if (!this.#caller.isClosed) this.report(error);
+    });
+  }
+
+  #abort(): void {
+    asProgram(() => this.#stopping.abort(new QuorateError('cancelled', `${this.#subject} was closed`)));
+  }
+}
+
+/** A program can throw anything, even a value that `String` refuses. */
+function textOf(thrown: unknown): string {
+  return isError(thrown) ? thrown.message : inspect(thrown);
+}
