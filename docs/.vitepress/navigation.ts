@@ -32,6 +32,8 @@ const sections: readonly Section[] = [
       'docs/guides/feature-flags.md',
       'docs/guides/values.md',
       'docs/guides/locks.md',
+      'docs/guides/leader-election.md',
+      'docs/guides/service-discovery.md',
       'docs/guides/jobs.md',
       'docs/guides/namespaces.md',
       'packages/adapters/README.md',

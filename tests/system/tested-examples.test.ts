@@ -1,2 +1,3 @@
 /** Examples that are tests. */
+import '../../examples/outbox/outbox.test.ts';
 import '../../examples/tested-leader/counter.test.ts';

@@ -1,0 +1,2 @@
+/** Runs the tests of the outbox, and ends with code 0 if they pass. */
+import './outbox.test.ts';
