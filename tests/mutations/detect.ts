@@ -74,8 +74,9 @@ function argumentsOf(detector: Detector): readonly string[] {
         String(seeds),
         '--no-shrink',
         '--json',
-        // Only the mutations of `/kv/` ask for its programs, which would change the seeds that the others rely on.
+        // Only their own mutations ask for these programs, which would change the seeds that the others rely on.
         '--no-http',
+        '--no-services',
         ...further,
       ];
     }

@@ -33,6 +33,7 @@ export class Tally {
     accessWatchersEnded: 0,
     jobRuns: 0,
     increments: 0,
+    transactions: 0,
     fastWrites: 0,
     httpAnswers: 0,
     httpPages: 0,
@@ -92,6 +93,7 @@ export class Tally {
     sum.accessWatchersEnded += access.watchersEnded;
     sum.jobRuns += figures.jobRuns;
     sum.increments += figures.increments;
+    sum.transactions += figures.transactions ?? 0;
     sum.fastWrites += figures.fastWrites;
     sum.backupObjects += figures.backup?.objects ?? 0;
     sum.backupRemovals += figures.backup?.removals ?? 0;
@@ -142,7 +144,7 @@ export class Tally {
       `${sum.compactions} compactions of ${sum.compactedEntries} entries in ${sum.runsWithCompaction} runs, ${sum.installs} snapshots installed in ${sum.runsWithInstall} runs`,
       `${sum.lockTurns} turns of holders of locks, ${sum.lockActs} acts accepted, ${sum.lockRefusals} refused by the store, ${sum.lockOvertaken} outside after a later holder; leaders seen ${sum.leaderSightings} times`,
       `${sum.accessChanges} changes of permissions; ${sum.accessAllowed} requests and events allowed, ${sum.accessRefused} refused, ${sum.accessWatchersEnded} watchers ended`,
-      `${sum.jobRuns} runs of scheduled jobs, ${sum.increments} increments answered`,
+      `${sum.jobRuns} runs of scheduled jobs, ${sum.increments} increments answered, ${sum.transactions} calls of transact resolved`,
       `${sum.httpAnswers} answers of /kv/ checked, ${sum.httpPages} further pages, ${sum.httpEvents} events; ${sum.httpResumptions} streams resumed, ${sum.httpCuts} cut within a revision`,
       `${sum.fastWrites} writes complete after one round trip`,
       `${sum.backupObjects} objects backed up in ${sum.backupChains} chains, ${sum.backupRemovals} removed; ${sum.backupRestores} restores, ${sum.backupDates} dates, ${sum.backupRefusals} refusals and ${sum.backupDeadlines} deadlines checked`,

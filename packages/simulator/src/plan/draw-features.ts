@@ -13,6 +13,7 @@ export const features = [
   { name: 'memberLimits', flag: 'member-limits', help: 'give the members different limits' },
   { name: 'balancer', flag: 'balancer', help: 'give clients one address, that of a load balancer' },
   { name: 'http', flag: 'http', help: 'read, write, watch and log in over the routes of /kv/' },
+  { name: 'services', flag: 'services', help: 'transact, lead and register in a namespace' },
   { name: 'slips', flag: 'slips', help: 'start members with missing, old and foreign volumes' },
 ] as const;
 
@@ -28,6 +29,8 @@ export const lowLimits = { transactionMaxOperations: 16, requestMaxBytes: 65_536
 const slipsChance = 0.25;
 /** The programs of plain HTTP are cheap, and need faults more than other features. */
 const httpChance = 0.3;
+/** Services need faults, too, and cost about as much as the other clients together. */
+const servicesChance = 0.15;
 
 /** The features share one probability, so that most runs stay cheap and some have nearly all of them. */
 export function drawFeatures(random: RandomStream): DrawnFeatures {
@@ -42,6 +45,7 @@ export function drawFeatures(random: RandomStream): DrawnFeatures {
     ...(random.chance(density / 2) ? { engine: random.pick(['sqlite', 'lmdb'] as const) } : {}),
     slips: random.chance(slipsChance),
     http: random.chance(httpChance),
+    services: random.chance(servicesChance),
   };
 }
 
@@ -54,6 +58,9 @@ export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: 
   }
   if (chosen.http === true) {
     plan = { ...plan, http: true, quotaBytes: plan.quotaBytes && plan.quotaBytes + 3000 };
+  }
+  if (chosen.services === true) {
+    plan = { ...plan, services: true, quotaBytes: plan.quotaBytes && plan.quotaBytes + 6000 };
   }
   // The keys of the undos need room.
   if (chosen.backup === true) plan = { ...plan, quotaBytes: plan.quotaBytes && plan.quotaBytes + 1500 };

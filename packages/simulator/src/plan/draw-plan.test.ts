@@ -21,7 +21,7 @@ test('the fixed seeds draw everything between them', () => {
   const drawn = fixedSeeds.map((seed) => traitsOf(drawPlan(seed, {})));
   const names = features
     .map(({ name }) => name)
-    .filter((name) => !['balancer', 'slips', 'http'].includes(name));
+    .filter((name) => !['balancer', 'slips', 'http', 'services'].includes(name));
   const alone = [
     ['vanilla', 'pipelined', 'nilext', 'read-index', 'lease', 'memory', 'durable-memory', 'sqlite', 'lmdb'],
     ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 2', 'version 3'],
@@ -42,6 +42,8 @@ test('the fixed seeds draw everything between them', () => {
     [...names, 'sqlite', 'release', 'membership'],
     ['progress', 'release', 'membership', 'slow flushes'],
     ['progress', 'backup'],
+    ['services', 'release'],
+    ['services', 'nilext'],
     ['http', 'users'],
     ['http', 'nilext'],
     ['http', 'balanced by request'],

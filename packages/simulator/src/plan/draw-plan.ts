@@ -77,8 +77,10 @@ export type PlanChoices = FeatureChoices & {
  * cluster that crashes every second never shows the effects of a slow disk.
  */
 export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
-  // An overload has its own cluster and clients, so any choice rules it out, except that of no plain HTTP.
-  const isFree = Object.entries(choices).every(([name, choice]) => name === 'http' && choice === false);
+  // An overload has its own cluster and clients, so any choice rules it out, except those of no plain HTTP and no services.
+  const isFree = Object.entries(choices).every(
+    ([name, choice]) => ['http', 'services'].includes(name) && choice === false,
+  );
   const overload = isFree ? drawOverload(seededRandom(seed, 'plan.load')) : null;
   if (overload !== null) return withOverload(drawPlan(seed, quietChoices), overload);
   const { faults, allFaults, drop, durationMs } = choices;

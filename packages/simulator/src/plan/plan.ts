@@ -271,6 +271,8 @@ export type RunPlan = ClusterPlan & {
   readonly overload?: OverloadPlan | undefined;
   /** The number of programs that increment counters. Default 0. */
   readonly counters?: number | undefined;
+  /** Whether programs use `transact`, `lead` and `register` in a namespace. Default: none does. */
+  readonly services?: true | undefined;
   /** Whether programs use the routes of `/kv/`. Default: none does. */
   readonly http?: true | undefined;
   /** Default: the live data fits into the quota. */

@@ -6,7 +6,10 @@ import { runPlan } from './run-plan.ts';
 test('what a failing bucket holds restores the true history, and undoes mistakes', async () => {
   const sums = { removals: 0, restores: 0, dates: 0, refusals: 0, deadlines: 0, resumed: 0, fromBackup: 0 };
   for (let seed = 1; seed <= (process.env['QUORATE_TEST_SHORT'] === '1' ? 6 : 40); seed += 1) {
-    const { violation, figures } = await runPlan(drawPlan(seed, { backup: true, http: false }), 'off');
+    const { violation, figures } = await runPlan(
+      drawPlan(seed, { backup: true, http: false, services: false }),
+      'off',
+    );
     assert.equal(violation, null, `seed ${seed}`);
     const counts = { ...figures.backup, ...figures.undo };
     for (const name of Object.keys(sums) as (keyof typeof sums)[]) sums[name] += counts[name] ?? 0;

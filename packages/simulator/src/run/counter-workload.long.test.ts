@@ -13,6 +13,7 @@ const others = {
   usersMax: 0,
   workersMax: 0,
   http: false,
+  services: false,
 };
 
 for (const mode of modes) {

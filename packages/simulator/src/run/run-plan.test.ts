@@ -74,7 +74,7 @@ describe('simulated clusters', () => {
     const calm = ['duplication', 'flaky-connections'] as const;
     const few = { clientsMax: 1, operationsMax: 10, watchersMax: 0, lessorsMax: 0, usersMax: 0 };
     const { violation, trace } = await runPlan(
-      drawPlan(1652, { ...few, durationMs: 1500, drop: [0, 1, 2], calm, http: false }),
+      drawPlan(1652, { ...few, durationMs: 1500, drop: [0, 1, 2], calm, http: false, services: false }),
       'story',
     );
     assert.equal(violation, null);

@@ -40,6 +40,7 @@ import { OverloadWorkload } from './overload-workload.ts';
 import { type PlainFigures, PlainWorkload } from './plain-workload.ts';
 import { ProgressWorkload } from './progress-workload.ts';
 import { Recovery } from './recovery.ts';
+import { ServiceWorkload } from './service-workload.ts';
 import { SnapshotCounts, type SnapshotFigures } from './snapshot-counts.ts';
 import { type UndoFigures, UndoWorkload } from './undo-workload.ts';
 import { WatchWorkload } from './watch-workload.ts';
@@ -71,6 +72,8 @@ export type RunFigures = {
   readonly jobRuns: number;
   /** The increments that were answered with a sum. */
   readonly increments: number;
+  /** The calls of `transact` that have resolved. */
+  readonly transactions?: number | undefined;
   /** The one-round-trip writes that were complete without the leader's answer. */
   readonly fastWrites: number;
   /** How often live data filled the quota. */
@@ -125,6 +128,7 @@ class Run {
   readonly #backup: BackupWorkload | null;
   readonly #undo: UndoWorkload | null;
   readonly #plain: PlainWorkload | null;
+  readonly #services: ServiceWorkload | null;
   #recovery: Recovery | null = null;
   #violation: Violation | null = null;
   readonly #snapshotCounts = new SnapshotCounts();
@@ -133,6 +137,7 @@ class Run {
   #deaths = 0;
   #latestLeaderTerm = 0;
   #servingSinceUs: number | null = null;
+  #quietSinceUs: number | null = null;
 
   constructor(plan: RunPlan, level: TraceLevel, engineHosts: EngineHosts) {
     this.#plan = plan;
@@ -187,6 +192,7 @@ class Run {
     this.#backup = plan.backup === undefined ? null : new BackupWorkload(plan, plan.backup, parts);
     this.#undo = this.#backup === null ? null : new UndoWorkload(this.#backup, parts);
     this.#plain = plan.http === undefined ? null : new PlainWorkload(plan, parts, recorder);
+    this.#services = plan.services === undefined ? null : new ServiceWorkload(parts);
     this.#workloads = [
       new OrderWorkload(plan, parts),
       ...(plan.overload === undefined ? [] : [new OverloadWorkload(plan.overload, parts)]),
@@ -197,7 +203,7 @@ class Run {
       this.#jobs,
       new ApplicationWorkload(plan, parts, this.#checkers.stateMachineSafety),
       this.#counters,
-      ...[this.#progress, this.#ballast, this.#backup, this.#undo, this.#plain].filter(
+      ...[this.#progress, this.#ballast, this.#backup, this.#undo, this.#plain, this.#services].filter(
         (workload) => workload !== null,
       ),
     ];
@@ -254,6 +260,7 @@ class Run {
         access: this.#access.figures,
         jobRuns: this.#jobs.starts.length,
         increments: this.#counters.answered,
+        transactions: this.#services?.resolved,
         fastWrites: this.#recorder.completeWrites.length,
         fills: this.#ballast?.fills,
         versions: this.#upgrades.figures,
@@ -343,12 +350,15 @@ class Run {
 
   #haveWorkloadsSettled(): boolean {
     this.#servingSinceUs ??= this.#kernel.nowUs;
-    const servingMs = (this.#kernel.nowUs - this.#servingSinceUs) / 1000;
-    return this.#workloads.every((workload) => {
-      const state = workload.settle?.(servingMs) ?? true;
+    const hasSettled = (workload: Workload, sinceUs: number): boolean => {
+      const state = workload.settle?.((this.#kernel.nowUs - sinceUs) / 1000) ?? true;
       if (typeof state !== 'boolean') this.#report(state);
       return state === true;
-    });
+    };
+    // Services go on after the faults. The bounds of the other workloads assume that nobody writes or renews a lease.
+    if (this.#services !== null && !hasSettled(this.#services, this.#servingSinceUs)) return false;
+    const quietSinceUs = (this.#quietSinceUs ??= this.#kernel.nowUs);
+    return this.#workloads.every((workload) => hasSettled(workload, quietSinceUs));
   }
 
   #judgeEnd(replay: LogReplay): void {

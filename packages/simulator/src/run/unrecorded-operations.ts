@@ -8,7 +8,7 @@ import { toOperation, toResult } from '../workload/call-translation.ts';
 /** A change of the store that is in no history of a client. */
 export type UnrecordedOperation = { readonly operation: StoreOperation; readonly result: StoreResult };
 
-/** The prefixes of keys that only clients with leases, locks, permissions, jobs, counters and typed values use. These clients record no history. */
+/** The prefixes of keys that only clients with leases, locks, permissions, jobs, counters, typed values and `transact` use. These clients record no history. */
 const unrecordedPrefixes: readonly string[] = [
   'leased/',
   'locks/',
@@ -16,6 +16,7 @@ const unrecordedPrefixes: readonly string[] = [
   'schedule/',
   'counters/',
   'typed/',
+  'apps/',
 ];
 
 /** The keys of the lease that a command ends. */

@@ -1,0 +1,135 @@
+import { thisMember } from '@quorate/kv';
+import { checkTransactions, marksOf, statesOfNamespace } from '../checkers/serial-transactions.ts';
+import type { Violation } from '../cluster/run-observer.ts';
+import { Programs, type RunParts } from '../workload/programs.ts';
+import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
+import { ServiceInstance, serviceTtlSeconds } from '../workload/service-instance.ts';
+import { servicePrefix, type TransactionCall } from '../workload/transaction-record.ts';
+import { Transactor } from '../workload/transactor.ts';
+import type { LogReplay } from './log-replay.ts';
+import type { Workload } from './workload.ts';
+
+/** How soon after the faults each registration must be in place. */
+const registeredMaxMs = 2_000;
+/** How soon somebody must lead: the leases of dead candidates end first, and a new leader of the cluster renews them all. */
+const ledMaxMs = serviceTtlSeconds * 1000 + 6_000;
+/** The slow transaction lasts as long as several quick ones. */
+const slowMs = 100;
+const quickPauseMs = 20;
+/** The time limit of a client that nobody has configured. */
+const client = { timeoutMs: 5_000 };
+
+/** The programs that use `transact`, `lead` and `register` in a namespace. */
+export class ServiceWorkload implements Workload {
+  readonly #parts: RunParts;
+  readonly #calls: TransactionCall[] = [];
+  readonly #instances = new Map<string, ServiceInstance>();
+  readonly #transactors: Programs;
+  readonly #services: Programs;
+  #phase: 'faults' | 'recovery' | 'contention' | 'done' = 'faults';
+  #stoppedUs = 0;
+  /** The keys that have been in place since the members serve again. */
+  readonly #registered = new Set<string>();
+  #starvation: Violation | null = null;
+
+  constructor(parts: RunParts) {
+    this.#parts = parts;
+    this.#transactors = new Programs(parts);
+    this.#services = new Programs(parts);
+  }
+
+  /** The number of transactions that have resolved. */
+  get resolved(): number {
+    return this.#calls.filter(({ outcome }) => typeof outcome === 'object').length;
+  }
+
+  start(): void {
+    for (const name of ['t0', 't1', 't2']) {
+      this.#transactors.start(name, {}, async (program) => new Transactor(program, this.#calls).run());
+    }
+    for (const name of ['s0', 's1']) {
+      this.#services.start(name, { client }, async (program) => {
+        const instance = new ServiceInstance(program, this.#calls);
+        this.#instances.set(name, instance);
+        await instance.run(this.#phase !== 'faults');
+      });
+    }
+  }
+
+  stop(): void {
+    this.#phase = 'recovery';
+    this.#stoppedUs = this.#parts.kernel.nowUs;
+    this.#transactors.stop();
+    for (const instance of this.#instances.values()) instance.calm();
+  }
+
+  settle(servingMs: number): boolean | Violation {
+    if (this.#phase !== 'recovery') return this.#starvation ?? this.#phase === 'done';
+    const recovered = this.#haveRecovered(servingMs);
+    if (recovered !== true) return recovered;
+    this.#services.stop();
+    this.#contend();
+    return false;
+  }
+
+  judge({ truth }: LogReplay): Violation | null {
+    return checkTransactions(this.#calls, statesOfNamespace(truth), marksOf(truth));
+  }
+
+  /** The time counts from when the members serve and the processes are no longer paused. */
+  #haveRecovered(servingMs: number): boolean | Violation {
+    const instances = [...this.#instances.values()];
+    const awakeUs = Math.max(...instances.map((instance) => instance.awakeUs));
+    const waitedMs = Math.min(servingMs, (this.#parts.kernel.nowUs - awakeUs) / 1000);
+    for (const instance of instances) if (this.#isInPlace(instance)) this.#registered.add(instance.key);
+    const absent = instances.find(({ key }) => !this.#registered.has(key));
+    if (absent !== undefined && waitedMs > registeredMaxMs) {
+      return {
+        property: 'registration',
+        explanation: `${absent.key} is not back ${registeredMaxMs} ms after the faults`,
+      };
+    }
+    const hasLed = instances.some(({ ledUs }) => ledUs >= this.#stoppedUs);
+    if (!hasLed && waitedMs > ledMaxMs) {
+      return {
+        property: 'leadership',
+        explanation: `no leader has written within ${ledMaxMs} ms after the faults`,
+      };
+    }
+    return absent === undefined && hasLed;
+  }
+
+  #isInPlace({ key, value, isRegistered }: ServiceInstance): boolean {
+    const store = this.#parts.cluster.leader?.store;
+    if (!isRegistered || this.#registered.has(key) || store?.isInstalling !== false) return false;
+    const [entry] = store.range(rangeRequest({ key: toBytes(servicePrefix + key) }), thisMember).kvs;
+    return entry !== undefined && toText(entry.value) === value;
+  }
+
+  /** There are no faults any more, and the cluster has the newest version. So a slow transaction must get its turn. */
+  #contend(): void {
+    this.#phase = 'contention';
+    const contenders = new Programs(this.#parts);
+    const options = { client, hosts: this.#parts.cluster.usable.map(({ identity }) => identity.host) };
+    let quickCommits = 0;
+    for (const name of ['quick0', 'quick1']) {
+      contenders.start(name, options, async (program) => {
+        const transactor = new Transactor(program, this.#calls);
+        for (;;) {
+          if ((await transactor.contend(0)) === null) quickCommits += 1;
+          await program.process.sleep(quickPauseMs);
+        }
+      });
+    }
+    contenders.start('slow', options, async (program) => {
+      for (let wait = 0; wait < 100 && quickCommits < 2; wait += 1) await program.process.sleep(quickPauseMs);
+      const error = await new Transactor(program, this.#calls).contend(slowMs);
+      if (error !== null) {
+        const explanation = `a slow transaction failed beside ${quickCommits} quick ones: ${error.message}`;
+        this.#starvation = { property: 'starvation', explanation };
+      }
+      this.#phase = 'done';
+      contenders.stop();
+    });
+  }
+}

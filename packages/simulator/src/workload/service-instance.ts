@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import type { Candidacy, LeaderTerm, Registration } from '@quorate/client';
+import type { Program } from './programs.ts';
+import { electionName, type TransactionCall } from './transaction-record.ts';
+import { checkExplained, Transactor } from './transactor.ts';
+
+export const serviceTtlSeconds = 1;
+
+/** A process of a service, which registers itself and stands for election. */
+export class ServiceInstance {
+  readonly key: string;
+  /** Differs from that of each earlier process with the same key. */
+  readonly value: string;
+  /** The true times at which its latest pause ends, and at which its latest successful write as the leader began. */
+  awakeUs = 0;
+  ledUs = -1;
+  readonly #program: Program;
+  readonly #transactor: Transactor;
+  /** The hosts of the members that its client knows. */
+  readonly #hosts: readonly number[];
+  readonly #healed = Promise.withResolvers<void>();
+  #registration: Registration | null = null;
+  #candidacy: Candidacy | null = null;
+  #isCalm = false;
+  #isLeading = false;
+
+  constructor(program: Program, calls: TransactionCall[]) {
+    this.key = `instances/${program.name}`;
+    this.value = String(program.kernel.nowUs);
+    this.#program = program;
+    this.#transactor = new Transactor(program, calls);
+    this.#hosts = program.cluster.members.map(({ identity }) => identity.host);
+  }
+
+  get isRegistered(): boolean {
+    return this.#registration?.isRegistered === true;
+  }
+
+  /** Pauses for longer than its leases last, until `calm` is called. Returns to die, with or without closing. */
+  async run(areFaultsOver: boolean): Promise<void> {
+    const { name, process, random, trace } = this.#program;
+    const { client } = this.#transactor;
+    this.#isCalm = areFaultsOver;
+    const onError = (error: unknown): void => {
+      trace.detail(name, () => `is told: ${String(error)}`);
+      // What `onError` throws is only a warning.
+      process.clock.setTimer(0, () => checkExplained(error, 'lease-lost', 'lease-not-found', 'not-owner'));
+    };
+    const options = { ttlSeconds: serviceTtlSeconds, onError };
+    [this.#registration, this.#candidacy] = await Promise.all([
+      client.register(this.key, this.value, options),
+      client.lead(electionName, async (term) => this.#lead(term), { ...options, value: name }),
+    ]);
+    for (;;) {
+      await process.sleep(random.exponential(2000));
+      if (this.#isCalm) return this.#healed.promise;
+      if (random.chance(0.25)) break;
+      this.#pause();
+    }
+    if (random.chance(0.5)) await Promise.all([this.#registration.close(), this.#candidacy.close()]);
+  }
+
+  /** Makes no more faults of its own. If all members that it knows are gone, it ends, as an operator would restart it. */
+  calm(): void {
+    this.#isCalm = true;
+    const { usable } = this.#program.cluster;
+    if (!usable.some(({ identity }) => this.#hosts.includes(identity.host))) this.#healed.resolve();
+  }
+
+  /** Writes once more after the end of its term, as a function does that looks at its signal too late. */
+  async #lead(term: LeaderTerm): Promise<void> {
+    const { kernel, process, random } = this.#program;
+    assert(!this.#isLeading, 'the function of a leader runs twice at once');
+    this.#isLeading = true;
+    do {
+      await process.sleep(random.exponential(300));
+      const startUs = kernel.nowUs;
+      if (await this.#transactor.writeAsLeader(term)) this.ledUs = startUs;
+    } while (!term.signal.aborted && (this.#isCalm || random.chance(0.9)));
+    this.#isLeading = false;
+  }
+
+  #pause(): void {
+    const { kernel, process, random } = this.#program;
+    const pauseMs = random.pick([300, 2500, 2500]);
+    this.awakeUs = kernel.nowUs + pauseMs * 1000;
+    process.pause(pauseMs);
+  }
+}
