@@ -29,6 +29,7 @@ import { snapshotMutations } from './snapshot-mutations.ts';
 import { storageMutations } from './storage-mutations.ts';
 import { storeMutations } from './store-mutations.ts';
 import { tlsMutations } from './tls-mutations.ts';
+import { transactMutations } from './transact-mutations.ts';
 import { versionMutations } from './version-mutations.ts';
 import { watchMutations } from './watch-mutations.ts';
 
@@ -47,6 +48,7 @@ export const mutations: readonly Mutation[] = [
   ...downtimeMutations,
   ...lockMutations,
   ...jobMutations,
+  ...transactMutations,
   ...permissionMutations,
   ...plainMutations,
   ...replicaMutations,
