@@ -140,6 +140,31 @@ test('an onError that throws or rejects stops nothing', async () => {
   assert.match(String(warnings[0]), /onError of the candidacy for e has thrown: first/);
 });
 
+test('in a namespace, a candidacy and a registration have its prefix, and end with it', () =>
+  withTestCluster(options, async (cluster) => {
+    const { client } = cluster;
+    const inner = client.namespace('app/');
+    const errors: unknown[] = [];
+    const given = { ttlSeconds: 3, onError: (error: unknown) => errors.push(error) };
+    const work = async ({ signal, held }: LeaderTerm): Promise<void> => {
+      await inner.transact((tx) => tx.put('led', ''), { held });
+      await once(signal, 'abort');
+    };
+    const handles = [
+      await inner.lead('e', work, given),
+      await inner.lead('e', work, given),
+      await inner.register('k', '', given),
+    ];
+    await cluster.until(() => client.get('app/led'));
+    await cluster.advance(500);
+    assert.deepEqual([await client.count({ prefix: 'app/' }), await client.count({ prefix: '' })], [4, 4]);
+    await inner.close();
+    await cluster.advance(5_000);
+    assert.equal(await client.count({ prefix: '' }), 1);
+    await Promise.all(handles.map(async (handle) => handle.close()));
+    assert.deepEqual(errors, []);
+  }));
+
 test('wrong arguments are refused', () =>
   withTestCluster(options, async ({ client }) => {
     const invalid = { code: 'invalid-argument' };

@@ -1,4 +1,4 @@
-import { type KeyValue, type LeaderTerm, type QuorateClient, QuorateError } from '@quorate/client';
+import { type KeyValue, type LeaderTerm, type QuorateClient, QuorateError, type Tx } from '@quorate/client';
 import { outcomeOf, type Program } from './programs.ts';
 import {
   accountPrefix,
@@ -12,7 +12,6 @@ import {
   type TransactionRun,
 } from './transaction-record.ts';
 
-type Tx = Parameters<Parameters<QuorateClient['transact']>[0]>[0];
 type Work = (reader: Reader, tx: Tx) => Promise<void>;
 
 /** The most transactions of a run under faults, so that its history can be checked quickly. */
@@ -100,7 +99,8 @@ export class Transactor {
 
   /** Takes a key that is missing, or frees it. */
   async #claim(reader: Reader, tx: Tx): Promise<void> {
-    if ((await reader.get('seat')) === null) tx.put('seat', this.#program.name);
+    const values = this.client.values('');
+    if ((await reader.get('seat')) === null) await values.in(tx).put('seat', this.#program.name);
     else tx.delete('seat');
   }
 
@@ -163,7 +163,8 @@ class Reader {
 
   /** Resolves to the keys. */
   async range(prefix: string, pageSize: number): Promise<readonly string[]> {
-    const entries = await Array.fromAsync(this.#tx.range({ prefix }, { pageSize }));
+    const entries: KeyValue[] = [];
+    for await (const entry of this.#tx.range({ prefix }, { pageSize })) entries.push(entry);
     this.#note({ prefix }, entries);
     return entries.map((entry) => entry.keyText());
   }
