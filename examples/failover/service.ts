@@ -17,5 +17,6 @@ async function count({ signal, held }: LeaderTerm): Promise<void> {
 }
 
 // The next process takes over at once after one of these signals, and after `ttlSeconds` if this one dies.
-await using _candidacy = await member.client.lead('counter', count, { value: name, ttlSeconds: 3 });
+const candidacy = await member.client.lead('counter', count, { value: name, ttlSeconds: 3 });
 await Promise.race([once(process, 'SIGTERM'), once(process, 'SIGINT')]);
+await candidacy.close();

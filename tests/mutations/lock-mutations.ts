@@ -240,8 +240,8 @@ export const lockMutations: readonly Mutation[] = [
     fault: 'an update of a typed value overwrites what another client has written since its read',
     edits: [
       {
-        file: 'packages/client/src/values/values.ts',
-        find: "'modRevision', '=', entry.modRevision",
+        file: 'packages/client/src/transact/read-set.ts',
+        find: "'modRevision', '=', modRevision",
         replace: "'modRevision', '>', 0",
       },
     ],

@@ -70,7 +70,7 @@ export const transactMutations: readonly Mutation[] = [
   {
     name: 'transact-takes-no-turn',
     fault: 'a transaction asks for no turn after a conflict, so quick ones starve a slow one',
-    edits: [{ file: run, find: 'turn.forCommit(wantsTurn,', replace: 'turn.forCommit(false,' }],
+    edits: [{ file: run, find: 'turn.commit(wantsTurn,', replace: 'turn.commit(false,' }],
     detectors: [current],
   },
   {

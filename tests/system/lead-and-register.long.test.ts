@@ -107,8 +107,8 @@ test('both come back after a restore, also if the backup has the key of an earli
   await using client = new QuorateClient({ endpoints, timeoutMs });
   let terms = 0;
   const options = { ttlSeconds, onError: () => undefined };
-  await using _candidacy = await client.lead('leader', (term) => ++terms && untilAborted(term), options);
-  await using _registration = await client.register('instance', 'alive', options);
+  await using candidacy = await client.lead('leader', (term) => ++terms && untilAborted(term), options);
+  await using registration = await client.register('instance', 'alive', options);
   await eventually('it leads', () => assert.equal(terms, 1));
   await member.close();
   await guide.succeeds('quorate snapshot restore backup --data-dir restored');
@@ -119,7 +119,7 @@ test('both come back after a restore, also if the backup has the key of an earli
   await eventually('both are back', async () => {
     assert.deepEqual([terms, (await restored.client.get('instance'))?.text()], [2, 'alive']);
   });
-  await Promise.all([_candidacy.close(), _registration.close()]);
+  await Promise.all([candidacy.close(), registration.close()]);
 });
 
 test('both work at etcd', async () => {
