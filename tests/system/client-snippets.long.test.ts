@@ -94,6 +94,15 @@ test('a watch of a prefix', async () => {
   assert.deepEqual((await seen).slice(0, 3), ['put', 'users/2', 'Bob']);
 });
 
+test('a request and its reply', async () => {
+  await using requests = client.watch('requests/1');
+  await requests.ready;
+  const seen = firstRound(watches.block('replies.ready'));
+  await requests.batches().next();
+  await client.put('replies/1', 'pong');
+  assert.deepEqual(await seen, ['pong']);
+});
+
 test('a watch from an earlier revision', async () => {
   while ((await client.put('other', '')).revision < 7);
   const { revision } = await client.put('config', 'new');

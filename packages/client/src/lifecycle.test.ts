@@ -67,6 +67,26 @@ test('a process ends by itself, whether or not it has closed its client', async 
   assert.equal(stdout, '1\n1\n1\n');
 });
 
+test('a watch without a loop does not keep a process alive', async () => {
+  await using cluster = await FakeCluster.start(1);
+  cluster.member(0).tellsWatches = true;
+  const script = `import { QuorateClient } from '@quorate/client';
+    new QuorateClient({ endpoints: '127.0.0.1:1', timeoutMs: 50 }).watch('a');
+    const client = new QuorateClient({ endpoints: ${JSON.stringify(cluster.endpoints)}, timeoutMs: 300_000 });
+    client.watch('a');
+    await client.watch('b').ready;
+    const read = client.watch('c');
+    await read.ready;
+    await client.put('c', '1');
+    for await (const event of read) {
+      console.log(event.text());
+      break;
+    }`;
+  const args = ['--conditions=quorate-source', '--input-type=module', '--eval', script];
+  const { stdout } = await run(process.execPath, args, { cwd: import.meta.dirname, timeout: 300_000 });
+  assert.equal(stdout, '1\n');
+});
+
 test('a call frees its slot however it ends', async () => {
   const fault = new Error('a fault of the connection');
   const refusal = { grpcCode: 3, details: 'nested too deep', isStated: true };

@@ -199,6 +199,8 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   /**
    * Watches a key or a range of keys: `for await (const event of client.watch({ prefix: 'users/' }))`.
    *
+   * The watch starts now. It misses no later write of this client, and after `await watch.ready` none of any other.
+   *
    * Every event is delivered exactly once, even if connections, members or leaders fail: see `Watch`. Throws
    * `invalid-argument`. Other errors end the iteration.
    */

@@ -1,4 +1,4 @@
-import { clusterService, type Member } from '@quorate/protocol/internal';
+import { clusterService, leaseService, type Member } from '@quorate/protocol/internal';
 import { cancelled, QuorateError, rejected } from '../quorate-error.ts';
 import { CallLimiter } from './call-limiter.ts';
 import type { CallOptions } from './call-options.ts';
@@ -10,6 +10,7 @@ import { PreparedCall, type TimeLimit, timeLimitOf, type UnaryCall } from './pre
 import type { UnaryMethod } from '../transport/ask-once.ts';
 import { attemptWithLogin, tryUntilDone } from './retries.ts';
 import { type EndedAttempt, Sender } from './sender.ts';
+import { WatchStarts } from './watch-starts.ts';
 import { laneOf } from '../sessions/lanes.ts';
 import type { WriteTicket } from '../sessions/write-ticket.ts';
 import { writtenKeysOf } from '../sessions/written-keys.ts';
@@ -18,12 +19,15 @@ import type { CallEnd } from '../waiting/backlog.ts';
 /** Writes that wait for the end of the turn, to travel together. */
 export type HeldWrites = { sendIndividually(): void };
 
+const revokePath = leaseService.methods.leaseRevoke.path;
+
 /** Takes a call from its beginning to its end: a slot, for a write an id in the client session, and the attempts. */
 export class Caller implements MemberLister {
   readonly settings: Settings;
   readonly sender: Sender;
   readonly limiter: CallLimiter;
   readonly sessions: ClientSessions;
+  readonly watchStarts: WatchStarts;
   /** They are sent before any other write, which would overtake them. */
   heldWrites: HeldWrites | null = null;
   readonly #full: FullDatabase;
@@ -33,6 +37,7 @@ export class Caller implements MemberLister {
     this.sender = new Sender(settings, this);
     this.limiter = new CallLimiter(settings.callsMax, settings.queuedCallsMax, settings.clock);
     this.sessions = new ClientSessions(this.sender);
+    this.watchStarts = new WatchStarts(this.sender);
     this.#full = new FullDatabase(this.sender);
   }
 
@@ -84,7 +89,8 @@ export class Caller implements MemberLister {
   ): Promise<Result> {
     try {
       const call = this.prepare(unary, options);
-      const wait = this.admit(call.ticket, call, call.signal);
+      const wait =
+        call.path === revokePath ? this.#admitRevocation(call) : this.admit(call.ticket, call, call.signal);
       return wait === null ? this.begin(call, toResult) : wait.then(() => this.begin(call, toResult));
     } catch (error) {
       return rejected(error);
@@ -107,8 +113,8 @@ export class Caller implements MemberLister {
   }
 
   /**
-   * Like `CallLimiter.acquire`. A write first waits for those before it, so that a hot key does not take all slots, and at
-   * last for room in the window.
+   * Like `CallLimiter.acquire`. A write first waits for those before it, so that a hot key does not take all slots, then
+   * for the start of new watches of its keys, and at last for room in the window.
    */
   admit(ticket: WriteTicket | null, limit: TimeLimit, signal: AbortSignal | undefined): Promise<void> | null {
     if (ticket === null) return this.limiter.acquire(limit, signal);
@@ -122,6 +128,13 @@ export class Caller implements MemberLister {
       this.sender.order.leave(ticket, 'unserved');
       throw error;
     });
+  }
+
+  /** The end of a lease names no keys, but watches see their deletion. */
+  #admitRevocation(call: PreparedCall): Promise<void> | null {
+    const follow = (): Promise<void> | null =>
+      this.watchStarts.before(null, call, call.signal)?.catch(this.#giveBackSlot) ?? null;
+    return this.limiter.acquire(call, call.signal)?.then(() => follow() ?? undefined) ?? follow();
   }
 
   #acquireSlot(
@@ -139,11 +152,19 @@ export class Caller implements MemberLister {
     limit: TimeLimit,
     signal: AbortSignal | undefined,
   ): Promise<void> | undefined {
-    return this.sender.window.acquire(ticket, limit, signal)?.catch((error: unknown) => {
-      this.limiter.release('unserved');
-      throw error;
-    });
+    const { window } = this.sender;
+    const starts = this.watchStarts.before(ticket, limit, signal);
+    const wait =
+      starts === null
+        ? window.acquire(ticket, limit, signal)
+        : starts.then(() => window.acquire(ticket, limit, signal) ?? undefined);
+    return wait?.catch(this.#giveBackSlot);
   }
+
+  readonly #giveBackSlot = (error: unknown): never => {
+    this.limiter.release('unserved');
+    throw error;
+  };
 
   /** Begins a call that has its slot, and ends it. */
   begin<Response extends object, Result>(

@@ -2,16 +2,17 @@ import { Buffer } from 'node:buffer';
 import type { Bytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import { timeLimitOf } from '../calls/prepared-call.ts';
 import { integer } from '../client-options.ts';
 import { isLockAmongValues } from '../coordination/candidates.ts';
 import { type KeyRange, toWireRange } from '../keys/key-range.ts';
 import { KeyValue } from '../keys/key-value.ts';
 import { readPages } from '../keys/range-pages.ts';
-import type { PageOptions, RangePage } from '../keys/read-options.ts';
+import { natural, type PageOptions, type RangePage } from '../keys/read-options.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
 import { LinkedSignal } from '../linked-signal.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { cancelled, QuorateError } from '../quorate-error.ts';
 import { type Change, Mirror, type Step } from './mirror.ts';
 import type { Decoded } from './schema.ts';
 import { inBackground } from '../diagnostics/call-context.ts';
@@ -46,6 +47,8 @@ export interface FollowerListener<Value> {
 
 /** A quiet watch is asked for progress several times within `silenceMs`, because a request may be lost. */
 const ticksPerSilence = 4;
+/** While somebody waits for a revision, the watch is asked for progress this often. */
+const progressIntervalMs = 50;
 /** The approximate memory for a step, and for each change, without keys and values. */
 const overheadBytes = 384;
 
@@ -66,6 +69,9 @@ export class Follower<Value> {
   #quietTicks = 0;
   #failures = 0;
   #loops: Promise<unknown> | null = null;
+  /** Aborted when the revision changes. Null unless somebody waits for that. */
+  #advance: AbortController | null = null;
+  #nextProgressMs = Number.NEGATIVE_INFINITY;
 
   constructor(client: FollowingClient, caller: Caller, source: Source<Value>, options: LiveOptions) {
     this.#client = client;
@@ -90,6 +96,30 @@ export class Follower<Value> {
     await this.#loops;
   }
 
+  /** See `Live.waitForRevision`. */
+  async waitForRevision(revision: number, options: CallOptions): Promise<void> {
+    const { settings, sender } = this.#caller;
+    natural('revision', revision ?? Number.NaN);
+    const { deadlineMs, timeoutMs } = timeLimitOf(options, settings);
+    while (this.mirror.revision < revision) {
+      if (options.signal?.aborted === true) throw cancelled(options.signal, 'none');
+      if (!this.#goesOn) throw closed();
+      const nowMs = settings.clock.nowMs();
+      if (nowMs >= deadlineMs) {
+        const message = `the live value did not reach revision ${revision} within ${timeoutMs} ms; it is at revision ${this.mirror.revision}`;
+        throw new QuorateError('deadline-exceeded', message, { cause: this.mirror.outage ?? undefined });
+      }
+      // The revision may have changed other keys, and then no event comes.
+      if (nowMs >= this.#nextProgressMs) {
+        this.#nextProgressMs = nowMs + progressIntervalMs;
+        this.#watch?.requestProgress();
+      }
+      this.#advance ??= new AbortController();
+      using link = new LinkedSignal(this.#advance.signal, this.#call.signal, options.signal);
+      await sender.pauses.wait(Math.min(progressIntervalMs, deadlineMs - nowMs), link.signal);
+    }
+  }
+
   get #goesOn(): boolean {
     return !this.#call.signal.aborted && !this.#caller.isClosed;
   }
@@ -110,7 +140,7 @@ export class Follower<Value> {
     } finally {
       this.#closing.abort();
       this.isEnded = true;
-      this.mirror.outage = new QuorateError('client-closed', 'the live value or its client was closed');
+      this.mirror.outage = closed();
       for (const listener of this.listeners) listener.ended();
     }
   }
@@ -163,6 +193,11 @@ export class Follower<Value> {
       await this.#caller.settings.clock.shareTurn?.();
     }
     this.#quietTicks = 0;
+    if (this.#advance !== null && revision !== this.mirror.revision) {
+      this.#advance.abort();
+      this.#advance = null;
+      this.#nextProgressMs = Number.NEGATIVE_INFINITY;
+    }
     if (changes.length === 0 && this.mirror.outage === null) this.mirror.revision = revision;
     else this.#publish({ revision, changes, outage: null }, bytes);
   }
@@ -205,6 +240,10 @@ export class Follower<Value> {
     this.mirror.apply(step);
     for (const listener of this.listeners) listener.stepped(step, bytes);
   }
+}
+
+function closed(): QuorateError {
+  return new QuorateError('client-closed', 'the live value or its client was closed');
 }
 
 /** Revisions alone do not tell, because a restored cluster uses them again. */

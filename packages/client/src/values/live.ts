@@ -1,5 +1,5 @@
 import { type Bytes, decodeText, toBytes } from '../bytes.ts';
-import { callNames } from '../calls/call-options.ts';
+import { type CallOptions, callNames, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { printAs } from '../keys/printing.ts';
@@ -41,6 +41,11 @@ export type LiveUpdate<Current> = LiveState<Current> & {
 export type Live<Current> = LiveState<Current> &
   AsyncIterable<LiveUpdate<Current>> &
   AsyncDisposable & {
+    /**
+     * Resolves when `current` has all changes up to a revision, such as that of a put. Rejects with `deadline-exceeded` after
+     * `timeoutMs`, with `cancelled`, and with `client-closed` after `close`.
+     */
+    waitForRevision(revision: number, options?: CallOptions): Promise<void>;
     /** Stops following, and ends the loops. Leaving a loop does not. Idempotent. */
     close(): Promise<void>;
   };
@@ -128,6 +133,10 @@ function toLive<Value, Current>(follower: Follower<Value>, select: Select<Value,
     },
     get errors() {
       return [...mirror.errors.values()];
+    },
+    async waitForRevision(revision, options = {}) {
+      callOptions.check('waitForRevision', options, arguments[2]);
+      await follower.waitForRevision(revision, options);
     },
     close,
     [Symbol.asyncDispose]: close,

@@ -68,7 +68,11 @@ export type ValueEvent<Value> =
 
 /** The events of a view. It ends like a `Watch`: with its loop, with `close`, or with the client. */
 export type ValueWatch<Value> = AsyncIterableIterator<ValueEvent<Value>> &
-  AsyncDisposable & { close(): Promise<void> };
+  AsyncDisposable & {
+    /** See `Watch.ready`. */
+    readonly ready: Promise<void>;
+    close(): Promise<void>;
+  };
 
 const optionsOf = {
   get: new OptionNames<ReadOptions & CallOptions>({ ...readNames, ...callNames }),
@@ -233,7 +237,9 @@ export class Values<Input = unknown, Output = Input> {
     optionsOf.watch.check('values.watch', options, arguments[1]);
     const watch = this.#client.watch({ prefix: this.prefix }, options);
     const close = async (): Promise<void> => watch.close();
-    return Object.assign(this.#events(watch, options.only !== 'puts'), {
+    const events = this.#events(watch, options.only !== 'puts');
+    Object.defineProperty(events, 'ready', { get: () => watch.ready });
+    return Object.assign(events as typeof events & Pick<Watch, 'ready'>, {
       close,
       [Symbol.asyncDispose]: close,
     });

@@ -34,9 +34,13 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
   readonly #caller: Caller;
   readonly #owner: WatcherOwner;
   readonly #watchers = new Set<Watcher>();
+  /** The watchers that somebody waits for. Without any, the group does not keep the process alive. */
+  readonly #attended = new Set<Watcher>();
   readonly #ended = new AbortController();
   readonly #monitor: StreamMonitor;
   #stream: WatchStream | null = null;
+  /** Starts the monitor for the current stream. Null if that needs none. */
+  #startMonitor: (() => void) | null = null;
   /** The streams of this round whose tokens were refused. */
   #refusals = 0;
 
@@ -73,7 +77,28 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     watcher.group = this;
     watcher.unservedSinceMs = this.#caller.settings.clock.nowMs();
     this.#watchers.add(watcher);
+    this.attendanceChanged(watcher);
     this.#stream?.add(watcher);
+  }
+
+  attendanceChanged(watcher: Watcher): void {
+    const wasIdle = this.#attended.size === 0;
+    if (!watcher.isAttended || watcher.group !== this) {
+      this.#attended.delete(watcher);
+    } else if (!this.#attended.has(watcher)) {
+      this.#attended.add(watcher);
+      // Its patience begins now.
+      if (watcher.unservedSinceMs !== null) watcher.unservedSinceMs = this.#caller.settings.clock.nowMs();
+    }
+    if (wasIdle !== (this.#attended.size === 0)) this.#applyAttendance();
+  }
+
+  /** The stream and the timer of the monitor would each keep the process alive. */
+  #applyAttendance(): void {
+    const isIdle = this.#attended.size === 0;
+    this.#stream?.setIdle(isIdle);
+    this.#monitor.stop();
+    if (!isIdle && this.#stream !== null) this.#startMonitor?.();
   }
 
   remove(watcher: Watcher): void {
@@ -84,6 +109,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       this.reopen();
     }
     this.#stream?.remove(watcher);
+    this.attendanceChanged(watcher);
   }
 
   /** Ends the stream. The watchers continue on a new one. */
@@ -144,11 +170,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       if (advice === 'give-up' || rounds >= this.#caller.sender.endpoints.routes.length) throw error;
       again = advice === 'log-in' && this.#refusals > (rounds === 0 ? 1 : 0) ? route : null;
       if (again !== null) this.#caller.sender.health.reportRefusedToken(again);
-      const nowMs = this.#caller.settings.clock.nowMs();
-      for (const watcher of this.#watchers) {
-        watcher.unservedSinceMs ??= nowMs;
-        if (nowMs - watcher.unservedSinceMs >= watcher.patienceMs) watcher.fail(error);
-      }
+      this.#checkPatience(error);
       if (advice === 'log-in') continue;
       mayRecover ||= !lastingProblems.has(error.code);
       if (advice === 'next-endpoint' && tried.size < this.#caller.sender.endpoints.routes.length) continue;
@@ -160,6 +182,21 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       await this.#caller.sender.pauses.before(pauses, signal);
     }
     if (!signal.aborted) throw new QuorateError('client-closed', 'the client was closed during the watch');
+  }
+
+  /** A watcher that nobody waits for is tried as long as a call, and again when its loop begins. */
+  #checkPatience(error: QuorateError): void {
+    const { clock, timeoutMs } = this.#caller.settings;
+    const nowMs = clock.nowMs();
+    for (const watcher of this.#watchers) {
+      const unservedMs = nowMs - (watcher.unservedSinceMs ??= nowMs);
+      if (watcher.isAttended) {
+        if (unservedMs >= watcher.patienceMs) watcher.fail(error);
+      } else if (unservedMs >= timeoutMs) {
+        this.remove(watcher);
+        this.#owner.setUnattended(watcher, true);
+      }
+    }
   }
 
   /** Watches at one endpoint until the stream ends. */
@@ -174,13 +211,14 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
     opened.route.addStream(leave);
     const { spreadsCalls = false, isReplaceable = false } = opened.route.connection;
     const mayBeBalanced = spreadsCalls || (isReplaceable && sender.settings.endpoints.length === 1);
-    if (sender.settings.hedging && mayBeBalanced) {
-      this.#monitor.start(stream, () => {
-        sender.health.reportNoAnswer(opened.route);
-        // Otherwise only a new connection can reach another member.
-        if (spreadsCalls || sender.endpoints.routes.length > 1) leave();
-      });
-    }
+    const onSilence = (): void => {
+      sender.health.reportNoAnswer(opened.route);
+      // Otherwise only a new connection can reach another member.
+      if (spreadsCalls || sender.endpoints.routes.length > 1) leave();
+    };
+    this.#startMonitor =
+      sender.settings.hedging && mayBeBalanced ? () => this.#monitor.start(stream, onSilence) : null;
+    this.#applyAttendance();
     try {
       for (const watcher of this.#watchers) stream.add(watcher);
       const failure = signal.aborted ? null : await stream.run();

@@ -8,6 +8,8 @@ const groupsMax = 64;
 const groupSize = 2_048;
 /** The most that waits for all consumers together. */
 const queuedMaxBytes = 64 * 1024 * 1024;
+/** The most watchers that are kept up to date although nobody iterates over them. A program may have forgotten them. */
+const unattendedMax = 1_024;
 
 /** The watchers of a client. It distributes them over a few streams, and limits the memory of their queues. */
 export class WatchPool implements WatcherOwner {
@@ -17,6 +19,8 @@ export class WatchPool implements WatcherOwner {
   readonly #behind = new Set<Watcher>();
   #queuedBytes = 0;
   readonly #closing = new Set<Watcher>();
+  /** The oldest is first. */
+  readonly #unattended = new Set<Watcher>();
 
   constructor(caller: Caller) {
     this.caller = caller;
@@ -38,6 +42,28 @@ export class WatchPool implements WatcherOwner {
       if (watcher.needsNewToken && !smallest.hasCurrentToken) smallest.reopen();
       smallest.add(watcher);
     }
+  }
+
+  /** Starts a new watcher that has no start revision. No later write of the client gets ahead of it. */
+  start(watcher: Watcher): void {
+    this.caller.watchStarts.add(watcher);
+    // A loop that follows at once starts the watcher itself.
+    void Promise.resolve().then(() => watcher.open());
+  }
+
+  started(watcher: Watcher): void {
+    this.caller.watchStarts.delete(watcher);
+  }
+
+  setUnattended(watcher: Watcher, isUnattended: boolean): void {
+    if (isUnattended) this.#unattended.add(watcher);
+    else this.#unattended.delete(watcher);
+    if (this.#unattended.size <= unattendedMax) return;
+    const [oldest = watcher] = this.#unattended;
+    // It keeps its position, and continues there if a loop begins. The client no longer refers to it.
+    this.#unattended.delete(oldest);
+    this.started(oldest);
+    oldest.rewind();
   }
 
   queued(watcher: Watcher, bytes: number): void {

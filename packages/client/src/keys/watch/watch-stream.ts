@@ -73,6 +73,7 @@ export class WatchStream {
   #revision = 0;
   #startRevisionMax = 0;
   #hasBookmarks = false;
+  #isUnreferenced = false;
   #pingsSinceEvent = 0;
   #wrongCluster: TransportFailure | null = null;
   /** Compacted watchers read their keys one at a time, which leaves room for the program's calls. */
@@ -106,6 +107,12 @@ export class WatchStream {
     this.#ended.abort();
     this.#cancelProgressTimer?.();
     this.#stream.cancel();
+  }
+
+  /** While it is idle, the stream does not keep the process alive. */
+  setIdle(isIdle: boolean): void {
+    if (isIdle !== this.#isUnreferenced) this.#stream.setIdle(isIdle);
+    this.#isUnreferenced = isIdle;
   }
 
   add(watcher: Watcher): void {
@@ -283,6 +290,12 @@ export class WatchStream {
     subscription.id = response.watchId;
     this.#byId.set(subscription.id, subscription);
     const { clusterId = 0n, revision = 0 } = response.header ?? {};
+    if (subscription.startRevision === 0 && watcher.next !== 0 && watcher.next <= revision) {
+      // A write of the client has fixed the start meanwhile, and this member is past it.
+      this.remove(watcher);
+      this.add(watcher);
+      return;
+    }
     const { cluster, endpoints } = this.#caller.sender;
     // `RestoreCheck` ends a watcher that has seen another cluster, and the next read decides which one the client uses.
     const isNew = watcher.seen.clusterId === 0n;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { systemClock } from '../../clock.ts';
+import type { QuorateClient } from '../../quorate-client.ts';
 import type { FakeCluster } from '../../testing/fake-cluster.ts';
 import { type FakeWatch, toPut } from '../../testing/fake-watch.ts';
 import { startClient } from '../../testing/start-client.ts';
@@ -453,4 +454,114 @@ test('an observer reads the leader again after a restore', async (context) => {
   stream.clusterId = 0xc2n;
   stream.respond(1, { created: true });
   assert.equal((await next).value?.entry.text(), 'Bob');
+});
+
+test('a watch starts without a loop, and is ready when a member has created it', async (context) => {
+  const { client, cluster } = await startClient(context);
+  const watch = client.values('a').watch();
+  const stream = await opened(cluster, 1);
+  let isReady = false;
+  const ready = watch.ready.then(() => (isReady = true));
+  await client.get('other');
+  assert.equal(isReady, false);
+  stream.respond(3, { created: true });
+  await ready;
+  stream.respond(4, { events: [{ ...toPut('a1@4'), type: 1 }] });
+  await client.get('other');
+  assert.deepEqual((await watch.next()).value, { type: 'delete', key: '1', revision: 4 });
+});
+
+test('ready rejects if the watch is refused, closed or cancelled first', async (context) => {
+  const { client, cluster } = await startClient(context);
+  const refused = client.watch('a');
+  const cancelReason = 'etcdserver: permission denied';
+  (await opened(cluster, 1)).respond(1, { created: true, canceled: true, cancelReason });
+  await assert.rejects(refused.ready, { code: 'permission-denied' });
+  const controller = new AbortController();
+  const [closed, cancelled, last] = [{}, { signal: controller.signal }, { startRevision: 5 }].map(
+    (options) => {
+      const watch = client.watch('a', options);
+      return { watch, ready: watch.ready };
+    },
+  );
+  assert.ok(closed && cancelled && last);
+  await closed.watch.close();
+  controller.abort();
+  await assert.rejects(closed.ready, { code: 'cancelled' });
+  await assert.rejects(cancelled.ready, { code: 'cancelled' });
+  await client.close();
+  await assert.rejects(last.ready, { code: 'client-closed' });
+});
+
+for (const [name, write] of Object.entries<(client: QuorateClient, lease: bigint) => Promise<unknown>>({
+  put: (client) => client.put('a1', 'new'),
+  set: (client) => client.set('a1', 'new'),
+  transaction: (client) =>
+    client.putMany([
+      ['b', ''],
+      ['a2', ''],
+    ]),
+  'deletion of a range': (client) => client.deleteRange({ from: '0' }),
+  revocation: (client, lease) => client.revokeLease(lease),
+})) {
+  test(`a watch starts before a later ${name} of its client that has overtaken it`, async (context) => {
+    const { client, cluster } = await startClient(context);
+    const { id: lease } = await client.createLease({ ttlSeconds: 3_600 });
+    const { revision } = await client.put('a1', 'old', { lease });
+    client.watch({ prefix: 'a' });
+    const stream = await opened(cluster, 1);
+    await write(client, lease);
+    stream.respond(revision + 1, { created: true });
+    await until('it is requested again', () => stream.requests.length === 3);
+    const union = stream.requests[2]?.requestUnion;
+    assert.equal(union?.$case === 'createRequest' && union.createRequest.startRevision, revision + 1);
+    assert.deepEqual(idsOf(stream, 'cancelRequest'), [1n]);
+  });
+}
+
+test('only a write to a key of an unconfirmed watch reads the revision, and a refusal does not fail it', async (context) => {
+  const { client, cluster } = await startClient(context);
+  const member = cluster.member(0);
+  await client.put('b', '');
+  const watch = client.watch('a');
+  const stream = await opened(cluster, 1);
+  member.calls.length = 0;
+  await client.put('b', '');
+  member.faults.push({ kind: 'status', code: 7, details: 'etcdserver: permission denied' });
+  await client.put('a', '');
+  stream.respond(4, { created: true });
+  await watch.ready;
+  await client.put('a', '');
+  assert.deepEqual(member.calls, ['Put', 'Range', 'Put', 'Put']);
+});
+
+test('the oldest of too many watches without a loop leaves the stream, and keeps its position', async (context) => {
+  const { client, cluster } = await startClient(context);
+  const [oldest] = Array.from({ length: 1_025 }, () => client.watch('a'));
+  const stream = await opened(cluster, 1);
+  for (let id = 1; id <= 1_025; id += 1) {
+    await until('the next is requested', () => stream.requests.length >= id);
+    stream.respond(7, { created: true, watchId: BigInt(id) });
+  }
+  await until('one is cancelled', () => stream.requests.length === 1_026);
+  assert.deepEqual(idsOf(stream, 'cancelRequest'), [1n]);
+  assert.ok(oldest !== undefined);
+  void new Reader(oldest);
+  await until('it returns', () => stream.requests.length === 1_027);
+  const union = stream.requests.at(-1)?.requestUnion;
+  assert.equal(union?.$case === 'createRequest' && union.createRequest.startRevision, 8);
+});
+
+test('a live value waits for a revision, also for one that changed another key', async (context) => {
+  const { client, cluster } = await startClient(context, { clock: systemClock, timeoutMs: 300_000 });
+  for (const member of cluster.members) member.tellsWatches = true;
+  const live = await client.live('a');
+  await live.waitForRevision((await client.put('a', '1')).revision);
+  assert.equal(live.current?.text(), '1');
+  const { revision } = await client.put('b', '');
+  await live.waitForRevision(revision);
+  await assert.rejects(live.waitForRevision(revision + 1, { timeoutMs: 1 }), { code: 'deadline-exceeded' });
+  const waiting = assert.rejects(live.waitForRevision(revision + 1), { code: 'client-closed' });
+  await live.close();
+  await waiting;
 });

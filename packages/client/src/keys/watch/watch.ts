@@ -15,7 +15,7 @@ import type { WatchPool } from './watch-pool.ts';
 import { Watcher } from './watcher.ts';
 
 export type WatchOptions = {
-  /** The first revision to watch, in the past or in the future. Default: the next one. */
+  /** The first revision to watch, in the past or in the future. Default: the next one after the watch is opened. */
   readonly startRevision?: number;
   /** Include the state before each change. Default false. */
   readonly previous?: boolean;
@@ -33,7 +33,8 @@ export type WatchOptions = {
  * Delivers every change in a range of keys exactly once, in the order of revisions.
  *
  * Iterate either over the watch, for single events, or over `batches()`, for all events of a revision together. The
- * watch starts with the iteration, and ends with it, with `close`, or with the client. If the connection breaks, or the
+ * watch starts when it is opened, and keeps its events until the iteration begins. It sees every later write of its own client,
+ * and after `ready` those of all others. It ends with the iteration, with `close`, or with the client. If the connection breaks, or the
  * member fails or loses its leader, the watch continues at another endpoint after the last event. The watches of a client
  * share a few streams. A slow consumer delays no other: its watch pauses when 4 MiB wait for it, and continues later.
  *
@@ -55,6 +56,10 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   readonly #watcher: Watcher;
   readonly #signal: AbortSignal | undefined;
   readonly #batches: AsyncGenerator<WatchBatch, void, undefined>;
+  readonly #pool: WatchPool;
+  /** A signal of its own, because one signal with the listeners of many watches is slow, and warns of a leak. */
+  #link: LinkedSignal | null = null;
+  #ready: Promise<void> | null = null;
   #revision: number;
   #isEnded = false;
   #endsWithClient = false;
@@ -84,7 +89,27 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     };
     this.#watcher = new Watcher(pool, request, patienceMs, seen);
     this.#signal = options.signal;
-    this.#batches = this.#run(pool);
+    this.#pool = pool;
+    this.#batches = this.#run();
+    // A watch with a start revision misses nothing by waiting for its loop.
+    if (startRevision !== 0) return;
+    pool.start(this.#watcher);
+    this.#followSignal();
+  }
+
+  /**
+   * Resolves when a member serves the watch. No write that begins afterwards is missed, whoever makes it at whichever member.
+   * It waits through outages, up to `patienceMs`. Rejects with the error of a watch that fails before, and with `cancelled` if it
+   * is closed before.
+   */
+  get ready(): Promise<void> {
+    if (this.#ready === null) {
+      this.#followSignal();
+      this.#ready = this.#watcher.ready();
+      // The iteration gets the same error, so a program need not await this.
+      this.#ready.catch(() => undefined);
+    }
+    return this.#ready;
   }
 
   /** All changes up to this revision have been delivered, or are in the current batch. 0 before the watch is served. */
@@ -119,6 +144,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   /** Ends the watch and its iteration. */
   async close(): Promise<void> {
     this.#isEnded = true;
+    this.#link?.[Symbol.dispose]();
     this.#watcher.close();
     await this.#batches.return();
   }
@@ -127,12 +153,17 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     await this.close();
   }
 
-  async *#run(pool: WatchPool): AsyncGenerator<WatchBatch, void, undefined> {
+  #followSignal(): void {
+    if (this.#signal === undefined || this.#link !== null || this.#isEnded) return;
+    const [pool, watcher] = [this.#pool, this.#watcher];
+    this.#link = new LinkedSignal(this.#signal);
+    if (this.#link.signal.aborted) watcher.close();
+    else this.#link.signal.addEventListener('abort', () => pool.closeSoon(watcher));
+  }
+
+  async *#run(): AsyncGenerator<WatchBatch, void, undefined> {
     const watcher = this.#watcher;
-    // A signal of its own, because one signal with the listeners of many watches is slow, and warns of a leak.
-    const link = this.#signal === undefined ? undefined : new LinkedSignal(this.#signal);
-    const onAbort = (): void => pool.closeSoon(watcher);
-    link?.signal.addEventListener('abort', onAbort);
+    this.#followSignal();
     try {
       while (this.#goesOn()) {
         const batches = await watcher.take();
@@ -143,7 +174,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
         }
       }
     } finally {
-      link?.[Symbol.dispose]();
+      this.#link?.[Symbol.dispose]();
       watcher.close();
     }
   }

@@ -1,5 +1,5 @@
 import { type Event, type WatchCreateRequest, WatchRequest } from '@quorate/protocol/internal';
-import type { QuorateError } from '../../quorate-error.ts';
+import { QuorateError } from '../../quorate-error.ts';
 import { toBatches, type WatchBatch } from './watch-event.ts';
 
 /** A watcher leaves its stream when this much waits for its consumer, and returns when a quarter of it is left. */
@@ -14,6 +14,10 @@ export type ClusterRevision = { clusterId: bigint; generation: number; revision:
 export interface WatcherOwner {
   /** Puts a watcher into a group, but not into `except`. */
   assign(watcher: Watcher, except?: WatcherGroup): void;
+  /** The watcher's start is known, or no longer matters. */
+  started(watcher: Watcher): void;
+  /** Notes whether the client keeps a watcher that nobody waits for. */
+  setUnattended(watcher: Watcher, isUnattended: boolean): void;
   /** Counts the bytes that a watcher's queue has gained, or lost if they are negative. */
   queued(watcher: Watcher, bytes: number): void;
 }
@@ -22,6 +26,8 @@ export interface WatcherOwner {
 export interface WatcherGroup {
   remove(watcher: Watcher): void;
   requestProgress(watcher: Watcher): void;
+  /** Notes the watcher's `isAttended`. */
+  attendanceChanged(watcher: Watcher): void;
 }
 
 /** The batches of one response, and the revision at which to receive them again. */
@@ -36,7 +42,7 @@ type Queued = { readonly batches: readonly WatchBatch[]; readonly bytes: number;
 export class Watcher {
   readonly request: WatchCreateRequest;
   readonly patienceMs: number;
-  /** Null before the start, while the queue is too full, and after the end. */
+  /** Null before the start, while the queue is too full, while it is set aside because nobody waits for it, and after the end. */
   group: WatcherGroup | null = null;
   /** The next revision to receive. 0 means that it is not known yet, because the watch starts with the next change. */
   next: number;
@@ -63,6 +69,8 @@ export class Watcher {
   #consumer: ((batches: readonly WatchBatch[]) => void) | null = null;
   #failure: QuorateError | null = null;
   #isEnded = false;
+  #hasConsumer = false;
+  #readiness: { readonly resolve: () => void; readonly reject: (error: QuorateError) => void } | null = null;
 
   constructor(owner: WatcherOwner, request: WatchCreateRequest, patienceMs: number, seen: ClusterRevision) {
     this.#owner = owner;
@@ -76,6 +84,35 @@ export class Watcher {
   /** Whether the consumer waits, so that the next response does not enter the queue. */
   get isAwaited(): boolean {
     return this.#consumer !== null;
+  }
+
+  /** Whether somebody iterates over the watch, or waits until it is ready. Only then it keeps the process alive. */
+  get isAttended(): boolean {
+    return this.#hasConsumer || this.#readiness !== null;
+  }
+
+  /** Asks a member for the watcher, unless that has happened. */
+  open(): void {
+    if (this.group === null && !this.#isEnded && !this.wasServed) this.#owner.assign(this);
+  }
+
+  /** Resolves when a member has created the watcher. Rejects if it ends before. Call it once. */
+  ready(): Promise<void> {
+    if (this.wasServed) return Promise.resolve();
+    if (this.#isEnded) return Promise.reject(this.#failure ?? closedEarly());
+    return new Promise((resolve, reject) => {
+      this.#readiness = { resolve, reject };
+      this.#noteAttendance();
+      this.open();
+    });
+  }
+
+  /** Fixes the start, unless a member has created the watcher meanwhile. */
+  startAfter(revision: number, clusterId: bigint, generation: number): void {
+    if (this.next !== 0) return;
+    this.next = revision + 1;
+    this.firstRevision = this.next;
+    Object.assign(this.seen, { clusterId, generation, revision });
   }
 
   /** The first revision that may have events for it. 0 while no member has confirmed that its start is in the history. */
@@ -93,6 +130,10 @@ export class Watcher {
    * meanwhile. After the last batches it throws the reason of the end, if there is one.
    */
   take(): readonly WatchBatch[] | Promise<readonly WatchBatch[]> {
+    if (!this.#hasConsumer) {
+      this.#hasConsumer = true;
+      this.#noteAttendance();
+    }
     const first = this.#queue.shift();
     if (first !== undefined) this.#count(-first.bytes);
     if (this.group === null && !this.#isEnded && this.#queuedBytes <= queueMaxBytes / 4)
@@ -120,6 +161,12 @@ export class Watcher {
     this.firstRevision ||= this.next;
     this.#wasUpToDate ||= this.next === revision + 1;
     this.#eventsFrom = this.next;
+    this.#owner.started(this);
+    this.#readiness?.resolve();
+    this.#readiness = null;
+    if (this.#hasConsumer) return;
+    this.group?.attendanceChanged(this);
+    this.#owner.setUnattended(this, true);
   }
 
   /** Takes all events of a response, which had so many bytes. Without events it reports progress up to `revision`. */
@@ -167,14 +214,27 @@ export class Watcher {
     this.#isEnded = true;
     this.#failure = error;
     this.group?.remove(this);
-    this.#wake([]);
+    this.#end();
   }
 
   /** Ends the watcher, and drops what is queued. */
   close(): void {
     this.#isEnded = true;
     this.rewind();
+    this.#end();
+  }
+
+  #end(): void {
+    this.#owner.started(this);
+    this.#owner.setUnattended(this, false);
+    this.#readiness?.reject(this.#failure ?? closedEarly());
+    this.#readiness = null;
     this.#wake([]);
+  }
+
+  #noteAttendance(): void {
+    this.#owner.setUnattended(this, false);
+    this.group?.attendanceChanged(this);
   }
 
   #wake(batches: readonly WatchBatch[]): boolean {
@@ -188,4 +248,8 @@ export class Watcher {
     this.#queuedBytes += bytes;
     this.#owner.queued(this, bytes);
   }
+}
+
+function closedEarly(): QuorateError {
+  return new QuorateError('cancelled', 'the watch was closed or cancelled before it was ready');
 }
