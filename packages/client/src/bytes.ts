@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { isBytes } from '@quorate/protocol/internal/realms';
 import { QuorateError } from './quorate-error.ts';
 
@@ -29,6 +30,18 @@ function encodeText(text: string): Uint8Array {
     bytes[index] = code;
   }
   return bytes;
+}
+
+/** The same memory as a Buffer. Results have Buffers, whose `toString` gives text, however the answer has travelled. */
+export function asBuffer(bytes: Uint8Array): Buffer {
+  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** A copy that keeps no other bytes in memory. */
+export function copyOf(bytes: Uint8Array): Buffer {
+  const copy = Buffer.allocUnsafeSlow(bytes.length);
+  copy.set(bytes);
+  return copy;
 }
 
 /** Decodes UTF-8; invalid sequences become U+FFFD, as in `Response.text()`. */

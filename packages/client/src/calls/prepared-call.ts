@@ -8,6 +8,7 @@ import {
   versionsService,
   WireError,
 } from '@quorate/protocol/internal';
+import { asBuffer } from '../bytes.ts';
 import { answerMarginMs } from '../transport/answer-margin.ts';
 import type { CallKind } from '../transport/call-failure.ts';
 import type { CallOptions } from './call-options.ts';
@@ -174,7 +175,7 @@ export class PreparedCall<Response extends object = object, Request extends obje
   /** The header of an answer, if it has one. `decodeResponse` reports a malformed answer. */
   headerOf({ body }: UnaryAnswer): ResponseHeader | undefined {
     try {
-      this.#response = this.#method.response.decode(body);
+      this.#response = this.#method.response.decode(asBuffer(body));
     } catch {
       this.#response = null;
     }
@@ -206,7 +207,7 @@ export function decodeAnswer<Response>(
   outcome: Outcome = 'none',
 ): Response {
   try {
-    return codec.decode(body);
+    return codec.decode(asBuffer(body));
   } catch (cause) {
     const message = `${endpoint} answered with a malformed message`;
     throw new QuorateError('server-error', message, { outcome, endpoint, cause });

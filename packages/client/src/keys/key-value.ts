@@ -1,4 +1,4 @@
-import { isUtf8 } from 'node:buffer';
+import { Buffer, isUtf8 } from 'node:buffer';
 import type { KeyValue as WireKeyValue } from '@quorate/protocol';
 import { recognizeAcrossCopies } from '@quorate/protocol/internal';
 import { decodeText } from '../bytes.ts';
@@ -18,7 +18,9 @@ export type KeyValueJson = {
   readonly text: string | null;
 };
 
-/** The state of a key at one revision. */
+const noValue = Buffer.alloc(0);
+
+/** The state of a key at one revision. The keys and values that a client returns are Buffers. */
 export class KeyValue {
   static {
     recognizeAcrossCopies(KeyValue, 'KeyValue');
@@ -42,7 +44,8 @@ export class KeyValue {
 
   constructor(wire: WireKeyValue) {
     this.key = wire.key;
-    this.value = wire.value;
+    // An empty value is not in the answer, so it is no view of that.
+    this.value = wire.value.length === 0 ? noValue : wire.value;
     this.createRevision = wire.createRevision;
     this.modRevision = wire.modRevision;
     this.version = wire.version;

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import type { Bytes } from '../bytes.ts';
+import { type Bytes, copyOf } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { timeLimitOf } from '../calls/prepared-call.ts';
@@ -184,7 +184,7 @@ export class Follower<Value> {
         if (this.#entries.delete(key)) changes.push({ key, value: undefined, error: null });
         continue;
       }
-      const entry = copyOf(shared);
+      const entry = detached(shared);
       const decoded = await this.#source.decode(entry);
       if (decoded.error !== null && isLockAmongValues(entry, key) && !this.#entries.has(key)) continue;
       this.#entries.set(key, entry);
@@ -256,7 +256,7 @@ function isSame(entry: KeyValue, known: KeyValue | undefined): boolean {
 }
 
 /** An entry shares the memory of its whole answer, which one long-lived key would keep. */
-function copyOf({ key, value, createRevision, modRevision, version, lease }: KeyValue): KeyValue {
-  const bytes = { key: new Uint8Array(key), value: new Uint8Array(value) };
+function detached({ key, value, createRevision, modRevision, version, lease }: KeyValue): KeyValue {
+  const bytes = { key: copyOf(key), value: copyOf(value) };
   return new KeyValue({ ...bytes, createRevision, modRevision, version, lease });
 }

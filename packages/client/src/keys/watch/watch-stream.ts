@@ -1,5 +1,5 @@
-import { Buffer } from 'node:buffer';
 import { WatchRequest, WatchResponse } from '@quorate/protocol/internal';
+import { copyOf } from '../../bytes.ts';
 import type { Caller } from '../../calls/caller.ts';
 import { noHistory } from '../../endpoints/cluster-guard.ts';
 import { decodeAnswer } from '../../calls/prepared-call.ts';
@@ -401,11 +401,4 @@ export class WatchStream {
 
 function isProgress({ events, fragment }: WatchResponse, { fragments }: Subscription): boolean {
   return events.length === 0 && !fragment && fragments === null;
-}
-
-/** A copy that shares its memory with nothing else. */
-function copyOf(bytes: Uint8Array): Uint8Array {
-  const copy = Buffer.allocUnsafeSlow(bytes.length);
-  copy.set(bytes);
-  return copy;
 }
