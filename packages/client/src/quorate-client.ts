@@ -51,6 +51,7 @@ import { type Live, LiveOpener } from './values/live.ts';
 import type { StandardSchema } from './values/schema.ts';
 import { Values } from './values/values.ts';
 import { publishCalls } from './traced-classes.ts';
+import { withJson } from './with-json.ts';
 
 /**
  * A client of a Quorate cluster, or of another server with the etcd v3 API.
@@ -334,7 +335,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   async leases(options: CallOptions = {}): Promise<readonly bigint[]> {
     callOptions.check('leases', options, arguments[1]);
     const { leases } = await this.#caller.read(leaseService.methods.leaseLeases, {}, options);
-    return leases.map(({ ID }) => ID);
+    return withJson(leases.map(({ ID }) => ID));
   }
 
   /** Runs `work` with the lock, releases it, and resolves to the result. Rejects with `not-owner` if it was lost meanwhile. */

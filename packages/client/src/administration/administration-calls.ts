@@ -16,6 +16,7 @@ import { type KvHash, readKvHash } from './kv-hash.ts';
 import { type Route, routeTo } from '../endpoints/endpoint-set.ts';
 import type { RevisionTimes } from './revision-times.ts';
 import { readSnapshot, type SnapshotPart } from './snapshot.ts';
+import { withDeepJson } from '../with-json.ts';
 
 const { memberAdd, memberRemove, memberUpdate, memberPromote } = clusterService.methods;
 
@@ -91,7 +92,8 @@ export class AdministrationCalls {
     callOptions.check('diagnose', options, arguments[2]);
     const method = diagnosticsService.methods.diagnose;
     const to = this.#route(endpoint);
-    return toMemberDiagnosis(await this.#caller.call({ method, request: {}, kind: 'read', to }, options));
+    const response = await this.#caller.call({ method, request: {}, kind: 'read', to }, options);
+    return withDeepJson(toMemberDiagnosis(response));
   }
 
   /** The checksum of the history up to `revision` (0: all) at the member at `endpoint`, which reads all of it. */
@@ -104,7 +106,8 @@ export class AdministrationCalls {
   async revisionTimes(endpoint: string, options: CallOptions = {}): Promise<RevisionTimes> {
     callOptions.check('revisionTimes', options, arguments[2]);
     const method = reportsService.methods.revisionTimes;
-    return this.#caller.call({ method, request: {}, kind: 'read', to: this.#route(endpoint) }, options);
+    const to = this.#route(endpoint);
+    return this.#caller.callFor({ method, request: {}, kind: 'read', to }, options, withDeepJson);
   }
 
   /** The release of Quorate that the member at `endpoint` runs. Null for another server, such as etcd. */

@@ -6,6 +6,7 @@ import {
 } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
+import { withJson } from '../with-json.ts';
 
 /** A fault that the cluster reports until it is cleared. Member 0n means the whole cluster. */
 export type Alarm = {
@@ -32,7 +33,7 @@ const types: Readonly<Record<AlarmName, AlarmType>> = {
 };
 
 export function toAlarm({ memberID, alarm }: AlarmMember): Alarm {
-  return { memberId: memberID, type: names[alarm] ?? 'UNKNOWN' };
+  return withJson({ memberId: memberID, type: names[alarm] ?? 'UNKNOWN' });
 }
 
 export function fromAlarm({ memberId, type }: Alarm): AlarmMember {

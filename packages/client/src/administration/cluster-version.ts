@@ -3,6 +3,7 @@ import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Route } from '../endpoints/endpoint-set.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { withDeepJson } from '../with-json.ts';
 
 /** The cluster version, and what the members understand. docs/operating/upgrades.md lists the versions with their releases. */
 export type ClusterVersion = {
@@ -48,7 +49,7 @@ export function toClusterVersion({
   isNilext,
   version4EndRevision,
 }: GetVersionsResponse): ClusterVersion {
-  return {
+  return withDeepJson({
     version: clusterVersion,
     members: members.map(({ id, name, release, versionMax, isHolding }) => ({
       id,
@@ -60,5 +61,5 @@ export function toClusterVersion({
     delayMs,
     isNilext,
     ...(version4EndRevision !== undefined && { version4EndRevision }),
-  };
+  });
 }

@@ -12,6 +12,7 @@ import type { Caller } from '../calls/caller.ts';
 import type { Route } from '../endpoints/endpoint-set.ts';
 import type { UnaryMethod } from '../transport/ask-once.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { withJson } from '../with-json.ts';
 
 /** An entry in the cluster's list of members. */
 export type ClusterMember = {
@@ -76,19 +77,19 @@ export function toAddedMember(response: MemberAddResponse): AddedMember {
 }
 
 function toMember(member: Member): ClusterMember {
-  return {
+  return withJson({
     id: member.ID,
     name: member.name,
     peerUrls: member.peerURLs,
     clientUrls: member.clientURLs,
     isLearner: member.isLearner,
-  };
+  });
 }
 
 function toMemberStatus(endpoint: string, response: StatusResponse): MemberStatus {
   const { header } = response;
   const memberId = header?.memberId ?? 0n;
-  return {
+  return withJson({
     endpoint,
     clusterId: header?.clusterId ?? 0n,
     ...(header?.historyId !== undefined && { historyId: header.historyId }),
@@ -105,7 +106,7 @@ function toMemberStatus(endpoint: string, response: StatusResponse): MemberStatu
     databaseInUseBytes: response.dbSizeInUse,
     quotaBytes: response.dbSizeQuota,
     errors: response.errors,
-  };
+  });
 }
 
 function toHealth({ status }: health.HealthCheckResponse): Health {

@@ -11,6 +11,7 @@ import { type PutResult, toPutResult } from '../keys/operation.ts';
 import { rejected } from '../quorate-error.ts';
 import { refusalOf, toFailure, type TransportFailure } from '../transport/transport-failure.ts';
 import { BatchedPut, type Entry, PutBatch, putCall, WaitingPut } from './put-batch.ts';
+import { withJson } from '../with-json.ts';
 
 /** A larger put is a call of its own. Few would fit into a batch, and it would be copied more often. */
 const putMaxBytes = 64 * 1024;
@@ -169,7 +170,7 @@ export class PutBatcher implements HeldWrites {
     const failures = new Map(response.failures.map(({ place: index, failure }) => [index, failure]));
     puts.forEach((put, index) => {
       const revision = response.revisions[index] ?? 0;
-      if (revision !== 0) return this.#end(put, { revision, previous: null, lease: 0n });
+      if (revision !== 0) return this.#end(put, withJson({ revision, previous: null, lease: 0n }));
       const stated = failures.get(index);
       continueAlone(put, index, stated === undefined ? noResult : refusalOf(stated));
     });

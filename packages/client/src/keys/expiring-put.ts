@@ -3,6 +3,7 @@ import type { Bytes } from '../bytes.ts';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { type PutOptions, type PutResult, toExpiringPut, toPutResult } from './operation.ts';
+import { withJson } from '../with-json.ts';
 
 /** Grants a lease and puts a key with it, in one write. */
 export async function putExpiring(
@@ -20,5 +21,5 @@ export async function putExpiring(
     { method, request, kind: 'session-write', to: 'leader', operation },
     options,
   );
-  return { ...toPutResult(answer), lease: answer.lease };
+  return withJson({ ...toPutResult(answer), lease: answer.lease });
 }

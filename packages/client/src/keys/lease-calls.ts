@@ -2,6 +2,7 @@ import { leaseService } from '@quorate/protocol/internal';
 import type { CallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { type LeaseOptions, type LeaseStatus, toLeaseRequest } from './lease.ts';
+import { withJson } from '../with-json.ts';
 
 /** Grants a lease that nobody renews. */
 export async function createLease(
@@ -13,7 +14,7 @@ export async function createLease(
   // Without a given id it is safe to retry the request: a lease that was granted without an answer expires.
   const kind = request.ID === 0n ? 'read' : 'session-write';
   const { ID, TTL } = await caller.call({ method, request, kind, to: 'leader' }, options);
-  return { id: ID, ttlSeconds: TTL };
+  return withJson({ id: ID, ttlSeconds: TTL });
 }
 
 /** Resolves to null if there is no such lease. */
@@ -26,5 +27,5 @@ export async function readLeaseStatus(
   const answer = await caller.read(leaseService.methods.leaseTimeToLive, request, options);
   if (answer.TTL < 0) return null;
   const { TTL: remainingSeconds, grantedTTL: ttlSeconds, keys, forKeys } = answer;
-  return { id, ttlSeconds, remainingSeconds, keys, ...(forKeys === true && { forKeys }) };
+  return withJson({ id, ttlSeconds, remainingSeconds, keys, ...(forKeys === true && { forKeys }) });
 }

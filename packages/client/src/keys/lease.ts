@@ -5,6 +5,7 @@ import type { Clock } from '../clock.ts';
 import { integer } from '../client-options.ts';
 import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 import { asProgram, inBackground } from '../diagnostics/call-context.ts';
+import { withJson } from '../with-json.ts';
 
 export type LeaseOptions = {
   /** How long the lease lasts after its last renewal, in seconds. The cluster may raise it to its minimum. */
@@ -50,6 +51,10 @@ const pauseMaxMs = 60 * 60 * 1000;
  * shows what is safe.
  */
 export class Lease implements AsyncDisposable {
+  static {
+    withJson(Lease.prototype);
+  }
+
   readonly id: bigint;
   readonly ttlSeconds: number;
   /**

@@ -26,6 +26,7 @@ import {
   toRangeRequest,
 } from './read-options.ts';
 import { QuorateError } from '../quorate-error.ts';
+import { withJson } from '../with-json.ts';
 
 /** The options of a put. */
 export type PutOptions = {
@@ -267,7 +268,7 @@ function checkWhole(name: string, value: unknown): void {
 
 export function toPutResult({ header, prevKv }: PutResponse): PutResult {
   const previous = prevKv === undefined ? null : new KeyValue(prevKv);
-  return { revision: header?.revision ?? 0, previous, lease: 0n };
+  return withJson({ revision: header?.revision ?? 0, previous, lease: 0n });
 }
 
 export function toDeleteRequest(range: KeyRange, options: DeleteOptions): DeleteRangeRequest {
@@ -281,14 +282,16 @@ export function toDeleteResult({ header, deleted, prevKvs }: DeleteRangeResponse
 export function toOperationResult(wire: ResponseOp): OperationResult {
   const { response } = wire;
   switch (response?.$case) {
-    case 'responsePut':
-      return { kind: 'put', previous: toPutResult(response.responsePut).previous };
+    case 'responsePut': {
+      const { prevKv } = response.responsePut;
+      return { kind: 'put', previous: prevKv === undefined ? null : new KeyValue(prevKv) };
+    }
     case 'responseDeleteRange': {
       const { deleted, previous } = toDeleteResult(response.responseDeleteRange);
       return { kind: 'delete', deleted, previous };
     }
     case 'responseIncrement':
-      return { kind: 'increment', ...response.responseIncrement };
+      return withJson({ kind: 'increment', ...response.responseIncrement });
     case 'responseRange':
       return { kind: 'range', ...toRangePage(response.responseRange) };
     case 'responseTxn': {

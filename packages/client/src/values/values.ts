@@ -28,6 +28,7 @@ import { insteadOfRange, type Live, LiveOpener } from './live.ts';
 import { JsonCodec, type StandardSchema, valueOf } from './schema.ts';
 import { UpdateQueues } from './update-queues.ts';
 import { asProgram } from '../diagnostics/call-context.ts';
+import { withJson } from '../with-json.ts';
 
 /** The methods of the client that a view needs. */
 type ValuesClient = FollowingClient & {
@@ -162,7 +163,7 @@ export class Values<Input = unknown, Output = Input> {
     // The put has the position now. A wrapper that makes it again must not wait for the reservation.
     reservation[Symbol.dispose]();
     const { revision, lease } = await written;
-    return { revision, lease };
+    return withJson({ revision, lease });
   }
 
   /** Deletes a key, also one whose value is not valid. Resolves to false if it did not exist. */
