@@ -5,7 +5,7 @@ import { type Endpoint, parseEndpoints } from './transport/endpoint.ts';
 import { Login, type UserOptions } from './sessions/login.ts';
 import type { NetworkSettings } from './transport/network-settings.ts';
 import { OptionNames } from './options/option-names.ts';
-import { QuorateError } from './quorate-error.ts';
+import { describeArgument, QuorateError } from './quorate-error.ts';
 import { TlsConnector, type TlsOptions } from './transport/tls-connector.ts';
 
 /** The options of a client. Durations are in milliseconds. */
@@ -223,7 +223,7 @@ export function integer(name: string, value: number, min: number): number {
   if (!Number.isSafeInteger(value) || value < min || value > timerMaxMs) {
     throw new QuorateError(
       'invalid-argument',
-      `${name} must be an integer from ${min} to ${timerMaxMs}, got ${value}`,
+      `${name} must be an integer from ${min} to ${timerMaxMs}, got ${describeArgument(value)}`,
     );
   }
   return value;

@@ -11,7 +11,14 @@ import { clientOptions, type QuorateClientOptions, toSettings } from './client-o
 import { reportCallers } from './administration/cluster-report.ts';
 import { putExpiring } from './keys/expiring-put.ts';
 import { increment } from './keys/increment.ts';
-import { committerOf, deleteKeys, putIfMissing, putManyInOrder, readPage } from './keys/key-calls.ts';
+import {
+  committerOf,
+  deleteKeys,
+  putIfMissing,
+  putManyInOrder,
+  readPage,
+  readRange,
+} from './keys/key-calls.ts';
 import { changeTtl, readTtl } from './keys/key-ttl.ts';
 import { checkRangeCall, type KeyRange, toKeyRange } from './keys/key-range.ts';
 import { type Leader, Leadership, observeLeaders, toLeader } from './coordination/election.ts';
@@ -37,7 +44,7 @@ import {
 import { isGiven, noOptions } from './options/option-names.ts';
 import { type LockOptions, own, ownerOf } from './coordination/ownership.ts';
 import { rejected } from './quorate-error.ts';
-import { type RangeOptions, readPages } from './keys/range-pages.ts';
+import type { RangeOptions } from './keys/range-pages.ts';
 import { natural, type PageOptions, type RangePage, type ReadOptions } from './keys/read-options.ts';
 import { Roles } from './administration/roles.ts';
 import { type JobFunction, type JobOptions, jobOptions, type ScheduledJob } from './jobs/scheduled-job.ts';
@@ -194,7 +201,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
    */
   range(range: KeyRange, options: RangeOptions = {}): AsyncIterableIterator<KeyValue> {
     checkRangeCall(optionsOf.range, 'range', range, options, arguments[2]);
-    return readPages(async (part, page) => readPage(this.#caller, part, page), range, options);
+    return readRange(this.#caller, range, options);
   }
 
   /**

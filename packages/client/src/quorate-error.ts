@@ -1,5 +1,5 @@
 import { recognizeAcrossCopies } from '@quorate/protocol/internal';
-import { toError } from '@quorate/protocol/internal/realms';
+import { tagOf, toError } from '@quorate/protocol/internal/realms';
 
 /** The reason why a call failed. Programs may depend on the codes. `errorCodes` explains them. */
 export type QuorateErrorCode = keyof typeof errorCodes;
@@ -276,6 +276,10 @@ export type QuorateErrorDetails = {
   readonly compactedRevision?: number;
   /** See `QuorateError.key`. */
   readonly key?: string;
+  /** See `QuorateError.operationIndex`. */
+  readonly operationIndex?: number;
+  /** See `QuorateError.reason`. */
+  readonly reason?: 'taken' | 'unreachable';
   readonly cause?: unknown;
 };
 
@@ -296,8 +300,21 @@ export class QuorateError extends Error {
   readonly completed: number;
   /** If a watch failed with `compacted`: the oldest revision at which it can start. Otherwise null. */
   readonly compactedRevision: number | null;
-  /** The whole key, if the error is about one typed value. */
+  /** The method that has failed, such as `put`, `values.update` or `transaction.commit`. */
+  declare readonly operation?: string;
+  /**
+   * The key of the call as text, the prefix or the start of its range, or the key of the refused operation of a transaction. For a
+   * typed value it includes the prefix. A key may be a secret, so only messages about typed values repeat it.
+   */
   declare readonly key?: string;
+  /** The name of the lock or the election. */
+  declare readonly lock?: string;
+  /** The name of the job. */
+  declare readonly job?: string;
+  /** The refused operation of a transaction. It counts from 0 through `then` and `else`, and an inner transaction is followed by its own. */
+  declare readonly operationIndex?: number;
+  /** Why a lock or a campaign ran out of time: somebody else has it, or the cluster did not answer. */
+  declare readonly reason?: 'taken' | 'unreachable';
 
   constructor(code: QuorateErrorCode, message: string, details: QuorateErrorDetails = {}) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause });
@@ -310,6 +327,8 @@ export class QuorateError extends Error {
     this.completed = details.completed ?? 0;
     this.compactedRevision = details.compactedRevision ?? null;
     if (details.key !== undefined) this.key = details.key;
+    if (details.operationIndex !== undefined) this.operationIndex = details.operationIndex;
+    if (details.reason !== undefined) this.reason = details.reason;
   }
 
   /** True if the cluster, the connection to it or the login failed, and the call had no effect. It may succeed later. */
@@ -334,10 +353,11 @@ export function withWait(error: QuorateError, step: string): QuorateError {
 
 /** The same error in other words. */
 export function restate(error: QuorateError, message: string, outcome = error.outcome): QuorateError {
-  const { code, grpcCode, endpoint, hint } = error;
+  const { code, grpcCode, endpoint, hint, reason } = error;
   return new QuorateError(code, message, {
     outcome,
     cause: error,
+    ...(reason !== undefined && { reason }),
     ...(grpcCode !== null && { grpcCode }),
     ...(endpoint !== null && { endpoint }),
     ...(hint !== null && { hint }),
@@ -352,4 +372,32 @@ export function rejected(error: unknown): Promise<never> {
 /** The error of a call whose signal was aborted. */
 export function cancelled(signal: AbortSignal, outcome: Outcome): QuorateError {
   return new QuorateError('cancelled', 'the call was cancelled', { outcome, cause: signal.reason });
+}
+
+/** What a call was about. */
+export type ErrorSubject = Pick<QuorateError, 'key' | 'lock' | 'job' | 'operationIndex'> & {
+  readonly operation: string;
+};
+
+/**
+ * Puts the subject of a call into its error. An error that has a subject already is copied, because it comes from an inner call,
+ * or is shared by several, such as that of a login. Other errors than QuorateErrors stay as they are.
+ */
+export function withSubject<Thrown>(error: Thrown, subject: ErrorSubject): Thrown {
+  if (!(error instanceof QuorateError)) return error;
+  if (error.operation === undefined)
+    return Object.assign(error, subject, error.key === undefined ? {} : { key: error.key });
+  const { operation, key, lock: _lock, job: _job, operationIndex: _index, ...fields } = { ...error };
+  const copy = new QuorateError(error.code, error.message, { cause: error.cause });
+  // Only an inner transaction knows which of several keys was refused.
+  const refused = operation === 'transaction.commit' && key !== undefined ? { key } : {};
+  return Object.assign(copy, fields, { stack: error.stack }, refused, subject) as Thrown;
+}
+
+/** Says what a wrong argument was, with its type unless it is a number. Not for keys and values, which may be secrets. */
+export function describeArgument(value: unknown): string {
+  if (typeof value === 'string') return `the string ${JSON.stringify(value.slice(0, 40))}`;
+  if (typeof value === 'bigint' || typeof value === 'boolean') return `the ${typeof value} ${value}`;
+  if (typeof value === 'number' || value === undefined || value === null) return String(value);
+  return `a value of the type ${tagOf(value)}`;
 }

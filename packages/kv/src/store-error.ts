@@ -103,9 +103,14 @@ export function isAccessRefusal(code: StoreErrorCode): code is AccessRefusal {
 export class StoreError extends Error {
   override readonly name = 'StoreError';
   readonly code: StoreErrorCode;
+  /** The refused operation of a transaction, as an index into `operationsOf`. An answer that was stored has lost it. */
+  declare readonly operationIndex?: number;
 
-  constructor(code: StoreErrorCode) {
+  constructor(code: StoreErrorCode, operationIndex?: number) {
     super(messages[code]);
     this.code = code;
+    // It is no part of the replicated state, so comparisons of answers must not see it.
+    if (operationIndex !== undefined)
+      Object.defineProperty(this, 'operationIndex', { value: operationIndex });
   }
 }

@@ -17,3 +17,4 @@ export { MalformedValue } from './malformed-value.ts';
 export * from './messages.ts';
 export { describeUsage } from './usage-text.ts';
 export { formatDate } from './format-date.ts';
+export { operationsOf } from './transaction-operations.ts';

@@ -29,6 +29,6 @@ export function checkCount({ length }: readonly unknown[], what: string): void {
   );
 }
 
-export function toOperationFailure({ status, message, outcome }: ApiError): OperationFailure {
-  return { code: statusNumbers[status], message, mayHaveEffect: outcome === 'unknown' };
+export function toOperationFailure({ status, message, outcome, operationIndex }: ApiError): OperationFailure {
+  return { code: statusNumbers[status], message, mayHaveEffect: outcome === 'unknown', operationIndex };
 }

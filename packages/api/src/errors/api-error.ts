@@ -1,3 +1,5 @@
+import { StoreError } from '@quorate/kv';
+
 /** The gRPC statuses that this server answers with. */
 export type StatusName =
   | 'cancelled'
@@ -33,5 +35,10 @@ export class ApiError extends Error {
     super(message, cause === undefined ? undefined : { cause });
     this.status = status;
     this.outcome = outcome;
+  }
+
+  /** Which operation of a transaction the store has refused, if that is known. */
+  get operationIndex(): number | undefined {
+    return this.cause instanceof StoreError ? this.cause.operationIndex : undefined;
   }
 }

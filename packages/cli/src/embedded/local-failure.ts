@@ -4,13 +4,14 @@ import { ApiError, statusNumbers } from '@quorate/server';
 /** Translates an error of the member's API for the client. Throws errors that are faults of the member. */
 export function failureOf(error: unknown): TransportFailure {
   if (!(error instanceof ApiError)) throw error;
-  const { status, message, outcome } = error;
+  const { status, message, outcome, operationIndex } = error;
   return {
     grpcCode: statusNumbers[status],
     details: message,
     isStated: true,
     statedOutcome: outcome,
     neverSent: false,
+    ...(operationIndex !== undefined && { operationIndex }),
   };
 }
 

@@ -3,8 +3,9 @@ import type { Bytes } from '../bytes.ts';
 import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from '../keys/compare.ts';
 import { LinkedSignal } from '../linked-signal.ts';
-import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
+import { QuorateError, withSubject, withUnknownOutcome } from '../quorate-error.ts';
 import { type LockOptions, own, type QueueClient } from './ownership.ts';
+import { named } from '../diagnostics/error-subjects.ts';
 import { asProgram } from '../diagnostics/call-context.ts';
 
 /** The options of `QuorateClient.lock`. */
@@ -33,7 +34,9 @@ export async function runLocked<Result>(
   work: LockedWork<Result>,
   options: HolderOptions,
 ): Promise<Result> {
-  const ownership = await own(client, caller, name, options.holder ?? '', options);
+  const ownership = await own(client, caller, name, options.holder ?? '', options).catch((error: unknown) => {
+    throw withSubject(error, { operation: 'lock', ...named('lock', name) });
+  });
   const { fencingToken, held, lease } = ownership;
   const ended = new LinkedSignal(lease.lost);
   const lost = ended.signal;

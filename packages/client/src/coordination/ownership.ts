@@ -56,7 +56,11 @@ const steps = {
   earlier: 'the owner or an earlier candidate to leave',
 } as const;
 
-type Wait = { step: (typeof steps)[keyof typeof steps] };
+type Wait = {
+  step: (typeof steps)[keyof typeof steps];
+  /** Whether the candidate has found another one before it, and the cluster has answered since. */
+  isTaken: boolean;
+};
 
 const defaultTtlSeconds = 10;
 /** How long a candidate that gave up waits for the deletion of its key. After that it goes on in the background. */
@@ -82,9 +86,10 @@ export async function own(
   const { signal } = limit;
   const ttlSeconds = options.ttlSeconds ?? defaultTtlSeconds;
   const call = isTrying && isGiven(options.waitMs) ? { signal, timeoutMs: options.waitMs } : { signal };
-  const wait: Wait = { step: steps.queue };
+  const wait: Wait = { step: steps.queue, isTaken: false };
   const grant = async (): Promise<Lease> => {
     wait.step = steps.lease;
+    wait.isTaken = false;
     return client.grantLease({ ttlSeconds, ...call });
   };
   const ownsLease = !isGiven(options.lease);
@@ -104,15 +109,17 @@ export async function own(
           lease = await caller.sender.pauses.throughOutages(grant, signal);
         } finally {
           // Even a lost lease may still exist in the cluster, with a place in the queue.
-          if (!(await ownership.withdraw())) mayRemain = true;
+          if (!(await ownership.withdraw())) {
+            mayRemain = true;
+            // A wait for a deletion does not notice an outage.
+            wait.isTaken = false;
+          }
         }
       }
     }
   } catch (error) {
     if (error instanceof NameTaken) throw error;
-    const failure = limit.isReached
-      ? new QuorateError('deadline-exceeded', notOwned(options, isTrying, wait))
-      : error;
+    const failure = limit.isReached ? notOwned(options, isTrying, wait) : error;
     throw mayRemain ? withUnknownOutcome(failure) : failure;
   }
 }
@@ -130,10 +137,15 @@ function mayPass(error: unknown): error is QuorateError {
   );
 }
 
-function notOwned({ waitMs }: WaitOptions, isTrying: boolean, { step }: Wait): string {
-  const waited = `the call waited for ${step}`;
-  if (isTrying) return `the cluster did not answer within ${waitMs} ms whether the lock is free; ${waited}`;
-  return `no ownership within ${waitMs} ms: the name has another owner, or the cluster could not be reached; ${waited}${waitMs === 0 ? '. To take a lock only if it is free, use tryLock' : ''}`;
+function notOwned({ waitMs }: WaitOptions, isTrying: boolean, { step, isTaken }: Wait): QuorateError {
+  const why = isTaken ? 'the name has another owner' : 'the cluster could not be reached in that time';
+  const problem = isTrying
+    ? `the cluster did not answer within ${waitMs} ms whether the lock is free`
+    : `no ownership within ${waitMs} ms: ${why}`;
+  const advice = waitMs === 0 ? '. To take a lock only if it is free, use tryLock' : '';
+  return new QuorateError('deadline-exceeded', `${problem}; the call waited for ${step}${advice}`, {
+    reason: isTaken ? 'taken' : 'unreachable',
+  });
 }
 
 /** Aborts `signal` after `waitMs`, or when the caller's signal is aborted. */
@@ -341,6 +353,7 @@ export class Ownership {
       if (taken === undefined) return;
       if (this.#isTrying) throw new NameTaken();
       wait.step = steps.sameLease;
+      wait.isTaken = true;
       await this.#deletionOf(taken, revision + 1, signal);
     }
   }
@@ -393,6 +406,7 @@ export class Ownership {
       if (before === undefined) return;
       if (this.#isTrying) throw new NameTaken();
       wait.step = steps.earlier;
+      wait.isTaken = true;
       await this.#deletionOf(before, revision + 1, signal);
     }
   }

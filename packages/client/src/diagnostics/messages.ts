@@ -46,8 +46,8 @@ export type BackgroundMessage = {
   run: () => unknown;
 };
 
-/** The messages of these errors may quote an argument or a stored value. */
-const quoting: ReadonlySet<QuorateErrorCode> = new Set(['invalid-argument', 'invalid-value']);
+/** The messages of these errors may quote an argument, a key or a stored value. */
+const quoting: ReadonlySet<QuorateErrorCode> = new Set(['invalid-argument', 'invalid-value', 'conflict']);
 
 export function toTracedError(error: unknown): TracedError {
   if (!(error instanceof QuorateError)) {

@@ -14,6 +14,7 @@ import {
   isTracing,
   start,
 } from './call-context.ts';
+import { namingErrors } from './error-subjects.ts';
 import { type TracedCall, toTracedError } from './messages.ts';
 
 type Steps = AsyncGenerator<unknown, unknown, unknown>;
@@ -27,7 +28,8 @@ type Method = (this: unknown, ...values: unknown[]) => Promise<unknown> | Steps;
 type Exception = 'no-call' | 'background';
 
 /**
- * Wraps the methods of a class, and those of its base class, which become its own. Each must return a promise or an async
+ * Wraps the methods of a class, and those of its base class, which become its own, so that they publish their calls and name them in
+ * their errors. Each must return a promise or an async
  * generator, unless it is among the exceptions.
  */
 export function traceMethods<Instance extends object>(
@@ -43,7 +45,7 @@ export function traceMethods<Instance extends object>(
   for (const [name, { value }] of Object.entries<PropertyDescriptor>(methods)) {
     const exception = exceptions[name as keyof Instance];
     if (typeof value !== 'function' || name === 'constructor' || exception === 'no-call') continue;
-    const plain = value as Method;
+    const plain = namingErrors(prefix + name, value as Method);
     const traced = exception === 'background' ? detached(name, plain) : published(prefix + name, plain);
     Object.defineProperty(prototype, name, {
       value: either(plain, traced),

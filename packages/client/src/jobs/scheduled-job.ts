@@ -14,7 +14,7 @@ import type { Lease } from '../keys/lease.ts';
 import { noOptions, OptionNames } from '../options/option-names.ts';
 import type { QueueClient } from '../coordination/ownership.ts';
 import { LinkedSignal } from '../linked-signal.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, withSubject } from '../quorate-error.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 import { asProgram, inBackground } from '../diagnostics/call-context.ts';
 
@@ -192,7 +192,8 @@ export class ScheduledJob implements AsyncDisposable {
       if (this.#isOver) return false;
       const problem = error instanceof QuorateError ? error.code : textOf(error);
       // It is no problem if the lease for a claim has ended during an outage.
-      if (problem !== this.#problem && problem !== 'lease-not-found') this.#report(error);
+      if (problem !== this.#problem && problem !== 'lease-not-found')
+        this.#report(withSubject(error, { operation: 'schedule', job: this.name }));
       this.#problem = problem;
       this.#failures += 1;
       await this.#caller.sender.pauses.before(this.#failures, this.#closing.signal);

@@ -6,7 +6,7 @@ import {
 import { type Bytes, toBytes } from '../bytes.ts';
 import { checkRange, type KeyRange, toKeyRange, toWireRange } from './key-range.ts';
 import { noOptions } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
 
 export type CompareOperator = '=' | '!=' | '<' | '>';
 
@@ -96,5 +96,8 @@ function toOperand(property: CompareProperty, operand: Bytes | number | bigint):
 
 function toInteger(operand: unknown): number {
   if (Number.isSafeInteger(operand)) return operand as number;
-  throw new QuorateError('invalid-argument', `expected an integer to compare with, got ${String(operand)}`);
+  throw new QuorateError(
+    'invalid-argument',
+    `expected an integer to compare with, got ${describeArgument(operand)}`,
+  );
 }

@@ -17,6 +17,10 @@ import {
 } from './operation.ts';
 import { type PageOptions, type RangePage, toRangePage, toRangeRequest } from './read-options.ts';
 import { Transaction, type TransactionResult } from './transaction.ts';
+import { keyOf } from '../diagnostics/error-subjects.ts';
+import { withSubject } from '../quorate-error.ts';
+import type { KeyValue } from './key-value.ts';
+import { type RangeOptions, type ReadPage, readPages } from './range-pages.ts';
 
 /** Reads a range with one request. */
 export function readPage(
@@ -28,6 +32,22 @@ export function readPage(
   const to = options.serializable === true ? 'any' : 'leader';
   const method = kvService.methods.range;
   return caller.callFor({ method, request, kind: 'read', to }, options, toRangePage);
+}
+
+/** Reads a range page by page. */
+export function readRange(
+  caller: Caller,
+  range: KeyRange,
+  options: RangeOptions,
+): AsyncIterableIterator<KeyValue> {
+  const read: ReadPage = async (part, page) => {
+    try {
+      return await readPage(caller, part, page);
+    } catch (error) {
+      throw withSubject(error, { operation: 'range', ...keyOf(range) });
+    }
+  };
+  return readPages(read, range, options);
 }
 
 /** Deletes a range with one request. */

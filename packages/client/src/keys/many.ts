@@ -126,6 +126,7 @@ function withCompleted(error: QuorateError, completed: number, total: number): Q
     outcome: 'unknown',
     ...(error.grpcCode === null ? {} : { grpcCode: error.grpcCode }),
     ...(error.endpoint === null ? {} : { endpoint: error.endpoint }),
+    ...(error.key === undefined ? {} : { key: error.key }),
     completed,
     cause: error,
   });

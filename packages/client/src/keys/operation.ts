@@ -25,7 +25,7 @@ import {
   toRangePage,
   toRangeRequest,
 } from './read-options.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
 import { withJson } from '../with-json.ts';
 
 /** The options of a put. */
@@ -259,8 +259,7 @@ export function toIncrementRequest(
 
 function checkWhole(name: string, value: unknown): void {
   if (Number.isSafeInteger(value)) return;
-  const given = typeof value === 'number' ? value : `a value of the type ${typeof value}`;
-  const message = `${name} must be a whole number within 2^53 - 1, not ${given}`;
+  const message = `${name} must be a whole number within 2^53 - 1, not ${describeArgument(value)}`;
   throw new QuorateError('invalid-argument', message, {
     hint: 'Write increment(key, by, { ttlSeconds, min, max }).',
   });

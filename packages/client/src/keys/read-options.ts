@@ -7,7 +7,7 @@ import {
 import { KeyValue } from './key-value.ts';
 import { type KeyRange, toWireRange } from './key-range.ts';
 import { type NameList, type OptionAdvice, OptionNames } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
 
 /** The options of a read. */
 export type ReadOptions = {
@@ -124,7 +124,10 @@ export function toRangePage(response: RangeResponse): RangePage {
 export function natural(name: string, value: number | undefined): number {
   if (value === undefined) return 0;
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new QuorateError('invalid-argument', `${name} must be an integer of at least 0, got ${value}`);
+  throw new QuorateError(
+    'invalid-argument',
+    `${name} must be an integer of at least 0, got ${describeArgument(value)}`,
+  );
 }
 
 function isNatural(sort: NonNullable<PageOptions['sort']>): boolean {

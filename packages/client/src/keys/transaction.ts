@@ -4,6 +4,7 @@ import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from './compare.ts';
 import { rejectAsUnsupported } from './increment.ts';
 import { type Operation, type OperationResult, toOperationResult, toTxnRequest } from './operation.ts';
+import { addRefusedKey } from './refused-operation.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { has, isOwn } from '../transport/own-operations.ts';
 
@@ -75,9 +76,11 @@ export class Transaction {
     const kind = isRead ? 'read' : 'session-write';
     const answered = this.#caller.call({ method: txn, request, kind, to: 'leader' }, options);
     // A put that keeps its lease is the only other reason for `key-not-found`.
-    const response = await (has(request, isOwn) && !has(request, keepsLease)
-      ? answered.catch(rejectAsUnsupported)
-      : answered);
+    const response = await answered.catch((error: unknown) => {
+      addRefusedKey(error, request);
+      if (has(request, isOwn) && !has(request, keepsLease)) rejectAsUnsupported(error);
+      throw error;
+    });
     return {
       succeeded: response.succeeded,
       revision: response.header?.revision ?? 0,

@@ -175,7 +175,8 @@ export function judgeFailure(
   const text = failure.details.replace(/^etcdserver: /, '');
   const code = codeOf(failure, text, responseMaxBytes);
   const outcome = kind === 'read' ? 'none' : outcomeOfWrite(failure, code);
-  const details = { outcome, grpcCode: failure.grpcCode, endpoint };
+  const { grpcCode, operationIndex } = failure;
+  const details = { outcome, grpcCode, endpoint, ...(operationIndex !== undefined && { operationIndex }) };
   const { member = endpoint, trouble = null } = failure.condition ?? {};
   if (outcome === 'unknown' && code !== 'answer-lost') {
     const reason = trouble === null ? text : `it ${trouble.cause}`;

@@ -15,6 +15,8 @@ export type TransportFailure = {
   readonly statedOutcome: Outcome | null;
   /** True if the server certainly did not process the request: it did not receive it, or says so. */
   readonly neverSent: boolean;
+  /** The operation of a transaction that the server has refused, if it says so. */
+  readonly operationIndex?: number;
   /** The code of the error, if there was no connection to send the request on. */
   readonly connectionCode?: QuorateErrorCode;
 };
@@ -22,12 +24,14 @@ export type TransportFailure = {
 /** Translates the status of a failed call. */
 export function toFailure({ code, message, trailers, isUnprocessed }: CallStatus): TransportFailure {
   const outcome = trailers?.get('quorate-outcome');
+  const operation = trailers?.get('quorate-operation') ?? '';
   return {
     grpcCode: code,
     details: message,
     isStated: trailers !== null,
     statedOutcome: outcome === 'none' || outcome === 'unknown' ? outcome : null,
     neverSent: isUnprocessed,
+    ...(/^\d+$/.test(operation) && { operationIndex: Number(operation) }),
   };
 }
 
@@ -42,9 +46,17 @@ export function refusalOf({
   code: grpcCode,
   message: details,
   mayHaveEffect,
+  operationIndex,
 }: OperationFailure): TransportFailure {
   const statedOutcome = mayHaveEffect ? 'unknown' : 'none';
-  return { grpcCode, details, isStated: true, statedOutcome, neverSent: false };
+  return {
+    grpcCode,
+    details,
+    isStated: true,
+    statedOutcome,
+    neverSent: false,
+    ...(operationIndex !== undefined && { operationIndex }),
+  };
 }
 
 /** How a member begins its refusal of a request for another cluster, or for another history of its cluster. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { RangeResponse, type ResponseOp, type TxnRequest, type TxnResponse } from '@quorate/protocol';
+import { operationsOf } from '@quorate/protocol/internal';
 import type { CommandAnswer } from './command-answer.ts';
 import { executeIncrement, type Sum, sumOf } from './increment.ts';
 import { holds } from '../reads/comparison.ts';
@@ -22,8 +23,16 @@ export function* executeTransaction(
   answer: CommandAnswer,
 ): SlicedRead<TxnResponse> {
   const plan = readAtOnce(decide(answer.reader, request));
-  const checked: Checked = { sums: [], newLeases: [] };
-  check(map, plan, checked);
+  const checked: Checked = { sums: [], newLeases: [], latest: null };
+  try {
+    check(map, plan, checked);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    throw new StoreError(
+      error.code,
+      operationsOf(request).findIndex((each) => each === checked.latest),
+    );
+  }
   const response = yield* execute(map, plan, checked.sums, answer);
   count(map, plan);
   return { ...response, header: responseHeader(map.revision) };
@@ -70,12 +79,13 @@ function* decide(reader: Reader, request: TxnRequest): SlicedRead<Plan> {
   return { succeeded, steps };
 }
 
-/** The sums of the increments, in their order, and the leases that will be granted. */
-type Checked = { readonly sums: Sum[]; readonly newLeases: bigint[] };
+/** The sums of the increments, in their order, the leases that will be granted, and the step that was checked last. */
+type Checked = { readonly sums: Sum[]; readonly newLeases: bigint[]; latest: Step | null };
 
 /** No operation changes the key of an increment before it, because a transaction changes a key only once. */
 function check(map: VersionedMap, plan: Plan, checked: Checked): void {
   for (const step of plan.steps) {
+    checked.latest = step;
     switch (step.$case) {
       case 'requestRange':
         map.resolveRevision(step.requestRange.revision);

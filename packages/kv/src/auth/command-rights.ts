@@ -7,6 +7,7 @@ import {
   type RequestOp,
   type TxnRequest,
 } from '@quorate/protocol';
+import { operationsOf } from '@quorate/protocol/internal';
 import type { CommandBody } from '../commands/command.ts';
 import { toKeyRange } from '../key-range.ts';
 import type { LeaseTable } from '../leases/lease-table.ts';
@@ -32,7 +33,12 @@ export function checkAuthor(
 ): void {
   // The writes of a batch have authors of their own.
   if (!table.isEnabled || body.$case === 'writeBatch') return;
-  if (!permitsCommand(table.rightsOf(author), leases, body)) throw new StoreError('permission-denied');
+  const rights = table.rightsOf(author);
+  if (permitsCommand(rights, leases, body)) return;
+  const index = (body.$case === 'txn' ? operationsOf(body.txn) : []).findIndex(
+    (request) => request?.$case !== 'requestTxn' && !permitsOperation(rights, leases, { request }),
+  );
+  throw new StoreError('permission-denied', index === -1 ? undefined : index);
 }
 
 /** Throws `permission-denied` or `auth-revision-old` if a user may not read a range. */

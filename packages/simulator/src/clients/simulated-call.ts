@@ -110,6 +110,7 @@ export class SimulatedCall implements MessageStream, SocketUser {
         ...localFailure(error.status, error.message),
         isStated: true,
         statedOutcome: error.outcome,
+        ...(error.operationIndex !== undefined && { operationIndex: error.operationIndex }),
       };
     }
     this.lostAtMember();

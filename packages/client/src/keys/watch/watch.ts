@@ -8,7 +8,8 @@ import type { Caller } from '../../calls/caller.ts';
 import { type KeyRange, toKeyRange, toWireRange } from '../key-range.ts';
 import { noOptions } from '../../options/option-names.ts';
 import { LinkedSignal } from '../../linked-signal.ts';
-import { QuorateError } from '../../quorate-error.ts';
+import { keyOf } from '../../diagnostics/error-subjects.ts';
+import { QuorateError, withSubject } from '../../quorate-error.ts';
 import { natural } from '../read-options.ts';
 import type { WatchBatch, WatchEvent } from './watch-event.ts';
 import type { WatchPool } from './watch-pool.ts';
@@ -56,6 +57,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   readonly #watcher: Watcher;
   readonly #signal: AbortSignal | undefined;
   readonly #batches: AsyncGenerator<WatchBatch, void, undefined>;
+  readonly #target: Bytes | KeyRange;
   readonly #pool: WatchPool;
   /** A signal of its own, because one signal with the listeners of many watches is slow, and warns of a leak. */
   #link: LinkedSignal | null = null;
@@ -89,6 +91,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
     };
     this.#watcher = new Watcher(pool, request, patienceMs, seen);
     this.#signal = options.signal;
+    this.#target = target;
     this.#pool = pool;
     this.#batches = this.#run();
     // A watch with a start revision misses nothing by waiting for its loop.
@@ -105,7 +108,7 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
   get ready(): Promise<void> {
     if (this.#ready === null) {
       this.#followSignal();
-      this.#ready = this.#watcher.ready();
+      this.#ready = this.#watcher.ready().catch((error: unknown) => this.#fail(error));
       // The iteration gets the same error, so a program need not await this.
       this.#ready.catch(() => undefined);
     }
@@ -173,10 +176,16 @@ export class Watch implements AsyncIterable<WatchEvent>, AsyncDisposable {
           yield batch;
         }
       }
+    } catch (error) {
+      this.#fail(error);
     } finally {
       this.#link?.[Symbol.dispose]();
       watcher.close();
     }
+  }
+
+  #fail(error: unknown): never {
+    throw withSubject(error, { operation: 'watch', ...keyOf(this.#target) });
   }
 
   /** False if the watch has ended without an error. Throws `cancelled` or `client-closed`. */

@@ -5,6 +5,7 @@ import type { ServerStatus } from '@quorate/grpc/server';
 export const outcomeKey = 'quorate-outcome';
 
 /** How a failure ends a call. */
-export function errorStatus({ status, message, outcome }: ApiError): ServerStatus {
-  return { code: statusNumbers[status], message, metadata: [outcomeKey, outcome] };
+export function errorStatus({ status, message, outcome, operationIndex }: ApiError): ServerStatus {
+  const operation = operationIndex === undefined ? [] : ['quorate-operation', String(operationIndex)];
+  return { code: statusNumbers[status], message, metadata: [outcomeKey, outcome, ...operation] };
 }

@@ -478,6 +478,8 @@ export type OperationFailure = {
   message: string;
   /** True if the operation may have taken effect, or may still do so. */
   mayHaveEffect: boolean;
+  /** Which operation of a transaction was refused, if the member knows: see the trailer quorate-operation. */
+  operationIndex?: number | undefined;
 };
 
 export const OperationFailure: MessageCodec<OperationFailure> = {
@@ -485,12 +487,13 @@ export const OperationFailure: MessageCodec<OperationFailure> = {
     if (message.code !== 0) writer.uint32(8).uint32(message.code);
     if (message.message !== '') writer.uint32(18).string(message.message);
     if (message.mayHaveEffect) writer.uint32(24).bool(message.mayHaveEffect);
+    if (message.operationIndex !== undefined) writer.uint32(32).uint32(message.operationIndex);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: OperationFailure = { code: 0, message: '', mayHaveEffect: false };
+    const message: OperationFailure = { code: 0, message: '', mayHaveEffect: false, operationIndex: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -502,6 +505,9 @@ export const OperationFailure: MessageCodec<OperationFailure> = {
           break;
         case 24:
           message.mayHaveEffect = reader.bool();
+          break;
+        case 32:
+          message.operationIndex = reader.uint32();
           break;
         default:
           reader.skip(tag);
@@ -515,6 +521,7 @@ export const OperationFailure: MessageCodec<OperationFailure> = {
       code: base.code ?? 0,
       message: base.message ?? '',
       mayHaveEffect: base.mayHaveEffect ?? false,
+      operationIndex: base.operationIndex ?? undefined,
     };
   },
   fromPartial: (base) => OperationFailure.create(base),
