@@ -115,6 +115,13 @@ test('typed values', async () => {
   assert.deepEqual(await firstRound(values.block('accounts.update('), { z }), ['7', 5]);
 });
 
+test('pagination', async () => {
+  await client.deleteRange({ prefix: 'users/' });
+  const pages: unknown[] = [];
+  await run(values.block('readPage('), { console: { log: (keys: unknown) => pages.push(keys) } });
+  assert.deepEqual(pages, [['ada', 'bob'], ['eve']]);
+});
+
 test('a live map', async () => {
   await client.put('flags/dark-mode', 'true');
   const seen = await firstRound(values.block('useDarkMode'), { z, useDarkMode: () => undefined });

@@ -8,6 +8,16 @@ export function checkText(what: string, text: string): string {
   throw new QuorateError('invalid-argument', `${what} must be a string, got ${typeof text}`);
 }
 
+/** The opposite of `nameAfter`. */
+export function keyAfter(prefix: string, name: string): Uint8Array {
+  // With the flag `u`, half of a pair of surrogates does not match.
+  const parts = name.split(/([\udc80-\udcff])/u);
+  const bytes = parts.map((part, index) =>
+    index % 2 === 0 ? Buffer.from(part) : Buffer.of(part.charCodeAt(0) - 0xdc00),
+  );
+  return Buffer.concat([Buffer.from(prefix), ...bytes]);
+}
+
 /** The rest of a key after a prefix. Bytes that are not UTF-8 become lone surrogates, so that no two keys share a name. */
 export function nameAfter(prefix: string, key: Uint8Array): string {
   const rest = key.subarray(Buffer.byteLength(prefix));

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { backoffDelayMs } from '../backoff.ts';
 import type { Bytes } from '../bytes.ts';
 import { type CallOptions, callNames, callOptions, toCallOptions } from '../calls/call-options.ts';
@@ -6,7 +7,7 @@ import { integer } from '../client-options.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { isLockAmongValues } from '../coordination/candidates.ts';
 import { compare, missing } from '../keys/compare.ts';
-import type { KeyRange } from '../keys/key-range.ts';
+import { fromWireRange, type KeyRange, nextKey, toWireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import {
   type DeleteResult,
@@ -23,7 +24,7 @@ import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
 import { isGiven, OptionNames } from '../options/option-names.ts';
 import { QuorateError } from '../quorate-error.ts';
 import type { FollowingClient, LiveOptions } from './follower.ts';
-import { checkText, nameAfter } from './key-names.ts';
+import { checkText, keyAfter, nameAfter } from './key-names.ts';
 import { insteadOfRange, type Live, LiveOpener } from './live.ts';
 import { JsonCodec, type StandardSchema, valueOf } from './schema.ts';
 import { UpdateQueues } from './update-queues.ts';
@@ -42,6 +43,8 @@ type ValuesClient = FollowingClient & {
 export type ValuePutOptions = Omit<PutOptions, 'previous'> & ExpiringPutOptions & CallOptions;
 
 export type ValueListOptions = Omit<RangeOptions, 'keysOnly'> & {
+  /** The cursor: the list continues behind this key, in its order. Give the `key` of the last entry, which need not exist any more. */
+  readonly after?: string | undefined;
   /** Gets the `invalid-value` of each entry that is not valid, and the list goes on without it. Default: the list fails. */
   readonly onInvalid?: (error: QuorateError) => void;
 };
@@ -88,10 +91,12 @@ const optionsOf = {
       limit: true,
       order: ['ascending', 'descending'],
       pageSize: true,
+      after: true,
       onInvalid: true,
     },
     {
       instead: { ...insteadOfRange, keysOnly: 'Use client.range, which has it.' },
+      notes: { cursor: 'To continue a list, give the key of its last entry as `after`.' },
       callback: 'Loop over it with `for await`.',
     },
   ),
@@ -223,11 +228,12 @@ export class Values<Input = unknown, Output = Input> {
   /** Reads all values in the order of their keys, page by page and at one revision, like `QuorateClient.range`. */
   list(options: ValueListOptions = {}): AsyncIterableIterator<ValueEntry<Output>> {
     optionsOf.list.check('values.list', options, arguments[1]);
-    const { onInvalid, limit, ...rest } = options;
+    const { onInvalid, limit, after, ...rest } = options;
     // The keys of locks do not count towards the limit, so it only bounds the pages.
     const pages = isGiven(limit) ? { pageSize: Math.min(limit, rest.pageSize ?? 500) } : {};
+    const range = isGiven(after) ? this.#rangeAfter(after, rest.order) : { prefix: this.prefix };
     return this.#entries(
-      this.#client.range({ prefix: this.prefix }, { ...rest, ...pages }),
+      range === null ? [] : this.#client.range(range, { ...rest, ...pages }),
       onInvalid,
       limit,
     );
@@ -260,12 +266,20 @@ export class Values<Input = unknown, Output = Input> {
     return this.prefix + checkText('the key of a typed value', key);
   }
 
+  /** The keys that follow a cursor. Null if there can be none. */
+  #rangeAfter(after: string, order: ValueListOptions['order']): KeyRange | null {
+    const key = keyAfter(this.prefix, checkText('the option after of values.list', after));
+    const all = toWireRange({ prefix: this.prefix });
+    if (order !== 'descending') return fromWireRange({ ...all, key: nextKey(key) });
+    return Buffer.compare(all.key, key) < 0 ? { from: all.key, to: key } : null;
+  }
+
   async #valueOf(entry: KeyValue | null): Promise<Output | undefined> {
     return entry === null ? undefined : valueOf(await this.#codec.decode(entry));
   }
 
   async *#entries(
-    entries: AsyncIterable<KeyValue>,
+    entries: AsyncIterable<KeyValue> | readonly KeyValue[],
     onInvalid: ValueListOptions['onInvalid'],
     limit: number | undefined,
   ): AsyncGenerator<ValueEntry<Output>, void, undefined> {

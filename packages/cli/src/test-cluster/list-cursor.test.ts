@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { withTestCluster } from './index.ts';
+
+for (const prefix of ['v/', '']) {
+  test(`a typed list below "${prefix}" continues after any of its keys, in both orders`, async () => {
+    await withTestCluster({ members: 1 }, async ({ client }) => {
+      const view = client.values(prefix);
+      for (const key of [prefix, `${prefix}a`, `${prefix}a\0`, `${prefix}💩`, 'u', 'w'])
+        if (key !== '') await client.put(key, '1');
+      await client.put(Buffer.concat([Buffer.from(prefix), Buffer.of(0xff)]), '1');
+      for (const order of ['ascending', 'descending'] as const) {
+        const keysAfter = async (after?: string): Promise<string[]> =>
+          Array.fromAsync(view.list({ order, after }), ({ key }) => key);
+        const all = await keysAfter();
+        assert.equal(all.length, prefix === '' ? 6 : 5);
+        for (const [index, key] of all.entries())
+          assert.deepEqual(await keysAfter(key), all.slice(index + 1));
+      }
+      const [first, ...rest] = await Array.fromAsync(view.list({ after: 'A', limit: 1 }));
+      assert.deepEqual([first?.key, rest], ['a', []]);
+    });
+  });
+}
