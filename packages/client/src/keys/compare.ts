@@ -12,6 +12,7 @@ export type CompareOperator = '=' | '!=' | '<' | '>';
 
 /** The properties that can be compared, with the types of their operands. */
 export type CompareOperands = {
+  /** Compared byte by byte, so `'9'` is greater than `'20'`. */
   readonly value: Bytes;
   readonly version: number;
   readonly createRevision: number;
@@ -26,6 +27,9 @@ export type Comparison = { readonly wire: WireCompare };
 
 /**
  * A condition on one key, or on every key of a range: `compare('a', 'modRevision', '=', 7)`.
+ *
+ * Values are compared as bytes, not as numbers, so `'9'` is greater than `'20'`. For a bound on a number, use `min` and `max` of
+ * `operation.increment`, or pad the numbers with zeros to one length.
  *
  * For a key that does not exist, every property is 0, except the value: a comparison with the value is false, even
  * `!=`. A condition on a range is true if it is true for every existing key, and so for an empty range.
@@ -82,6 +86,15 @@ const targets: Readonly<Record<CompareProperty, CompareTarget>> = {
 function toOperand(property: CompareProperty, operand: Bytes | number | bigint): WireCompare['targetUnion'] {
   switch (property) {
     case 'value':
+      if (typeof operand === 'number' || typeof operand === 'bigint') {
+        throw new QuorateError(
+          'invalid-argument',
+          `a value must be compared with a string or a Uint8Array, got ${typeof operand}`,
+          {
+            hint: 'Values are compared as bytes, so "9" is greater than "20". For a bound on a number, use min and max of increment.',
+          },
+        );
+      }
       return { $case: 'value', value: toBytes(operand as Bytes) };
     case 'lease':
       return { $case: 'lease', lease: operand as bigint };

@@ -33,6 +33,8 @@ command asks for it. Write one section, condition or operation per line:
   else
     del lock                  # takes the same arguments as get
 
+Values are compared as bytes, not as numbers, so 9 is greater than 20.
+
 Quote words with ' or ". Outside of single quotes, \\n, \\t and \\xNN stand for
 bytes. Input that starts with { is JSON, with { "base64": "..." } for bytes:
 
