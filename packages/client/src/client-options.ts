@@ -183,7 +183,8 @@ export type Settings = NetworkSettings & {
 };
 
 /** Checks the options and fills in the defaults. Throws `invalid-argument` with the name of a wrong option. */
-export function toSettings(options: QuorateClientOptions): Settings {
+export function toSettings(given: QuorateClientOptions | undefined): Settings {
+  const options: Partial<QuorateClientOptions> = given ?? {};
   const { retry = {}, keepalive = {}, clock = systemClock } = options;
   // `isSecure && { ca }` may be false.
   const tls = options.tls || undefined;

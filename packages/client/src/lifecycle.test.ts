@@ -16,6 +16,14 @@ test('the constructor does not connect', async () => {
   await client.close();
 });
 
+test('the constructor says how to give endpoints', () => {
+  for (const options of [undefined, null, {}, { endpoints: 2379 }, { endpoints: [undefined] }])
+    assert.throws(() => new QuorateClient(options as never), {
+      code: 'invalid-argument',
+      hint: /endpoints: /,
+    });
+});
+
 test('close ends queued calls and calls in flight, and resolves when they have settled', async () => {
   await using cluster = await FakeCluster.start(1);
   const client = new QuorateClient({ endpoints: cluster.endpoints, callsMax: 2 });

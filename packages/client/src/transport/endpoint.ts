@@ -49,8 +49,12 @@ export function parseEndpoint(text: string, isSecure = false): Endpoint {
  * `invalid-argument`.
  */
 export function parseEndpoints(endpoints: string | readonly string[], isSecure = false): readonly Endpoint[] {
+  const hint =
+    "Give the address of at least one member, as in new QuorateClient({ endpoints: '127.0.0.1:2379' }).";
   const texts = typeof endpoints === 'string' ? endpoints.split(',') : endpoints;
+  if (!Array.isArray(texts) || texts.some((text) => typeof text !== 'string'))
+    throw new QuorateError('invalid-argument', 'endpoints must be a string or a list of strings', { hint });
   const parsed = texts.filter((text) => text.trim() !== '').map((text) => parseEndpoint(text, isSecure));
-  if (parsed.length === 0) throw new QuorateError('invalid-argument', 'no endpoint given');
+  if (parsed.length === 0) throw new QuorateError('invalid-argument', 'no endpoint given', { hint });
   return [...new Map(parsed.map((endpoint) => [endpoint.address, endpoint])).values()];
 }
