@@ -410,8 +410,9 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
    * never overlap, unless a process was paused for longer than its lease lasts: see `JobRun.fencingToken`. If processes
    * give different expressions or rules, those that were given last hold for all.
    *
-   * Resolves when the cluster knows the job, or cannot be reached. The job waits for the end of outages. Rejects only with
-   * `invalid-argument` and `client-closed`. The clocks of the processes must agree: a due time comes when the first clock
+   * Resolves when the cluster knows the job, or cannot be reached. The job waits for the end of outages. Rejects with
+   * `invalid-argument` and `client-closed`. Without `onError` it also rejects if the cluster refuses the user, as with
+   * `permission-denied`; with it, the job reports that and waits for the permission. The clocks of the processes must agree: a due time comes when the first clock
    * says so.
    */
   async schedule(

@@ -133,6 +133,16 @@ export class JobRecords {
     return succeeded;
   }
 
+  /** Changes nothing. Rejects with `permission-denied` if the user may only read the job. */
+  async checkWriting(): Promise<void> {
+    const never = compare(this.#key('job'), 'version', '<', 0);
+    await this.#client
+      .transaction()
+      .if(never)
+      .then(operation.delete(this.#key('running')))
+      .commit();
+  }
+
   /** Asks the processes that have scheduled the job for a run. Resolves to false if there is no such job. */
   async request(): Promise<boolean> {
     const { succeeded } = await this.#client

@@ -43,7 +43,7 @@ export type JobOptions = JobRules & {
   readonly historyMax?: number;
   /**
    * Called with what a run has thrown, and once with each problem that keeps the job from being scheduled. The job goes
-   * on when the problem is solved. Default: `process.emitWarning`.
+   * on when the problem is solved. Default: `process.emitWarning`, but `schedule` rejects if the cluster refuses the user.
    */
   readonly onError?: (error: unknown) => void;
 };
@@ -93,6 +93,12 @@ export type JobFunction = (run: JobRun) => unknown;
  * may delete records, which are not watched.
  */
 const glanceMs = 60_000;
+
+const refusalsOfUser: ReadonlySet<string> = new Set([
+  'permission-denied',
+  'unauthenticated',
+  'wrong-password',
+]);
 
 /** The options that concern this process alone. */
 type LocalOptions = Required<Omit<JobOptions, keyof JobRules>>;
@@ -150,9 +156,16 @@ export class ScheduledJob implements AsyncDisposable {
     this.#options = parts.options;
   }
 
-  /** Resolves when the store has the rules of the job, or when the first attempt to write them has failed. */
-  async start(): Promise<void> {
-    await this.#attempt(async () => this.#register());
+  /**
+   * Resolves when the store has the rules of the job, or when the first attempt to write them has failed. With `mayReject` it
+   * rejects instead if the cluster refuses the user, and the job does not begin.
+   */
+  async start(mayReject: boolean): Promise<void> {
+    const registered = this.#register(mayReject && this.#caller.settings.login.hasUser);
+    await registered.catch((error: unknown) => {
+      if (mayReject && error instanceof QuorateError && refusalsOfUser.has(error.code)) throw error;
+    });
+    await this.#attempt(async () => registered);
     this.#ended = inBackground('job', () => this.#run());
   }
 
@@ -201,12 +214,15 @@ export class ScheduledJob implements AsyncDisposable {
     }
   }
 
-  /** Writes the rules of the job, unless the store has the same. */
-  async #register(): Promise<void> {
+  /** Writes the rules of the job, unless the store has the same. With `checksWriting` it then asks whether it could have. */
+  async #register(checksWriting = false): Promise<void> {
     for (;;) {
       const state = await this.#records.read({ signal: this.#closing.signal });
       const { definition } = state;
-      if (definition !== null && hasSameRules(definition, this.#definition)) break;
+      if (definition !== null && hasSameRules(definition, this.#definition)) {
+        if (checksWriting) await this.#records.checkWriting();
+        break;
+      }
       if (await this.#records.define(state, replaceDefinition(definition, this.#definition))) break;
     }
     this.#isRegistered = true;

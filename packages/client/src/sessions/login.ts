@@ -46,6 +46,10 @@ export class Login implements Credentials {
     return this.#token;
   }
 
+  get hasUser(): boolean {
+    return this.#user !== null;
+  }
+
   /** Whether calls can be made: there is a token, or none is needed as far as the client knows. */
   get isReady(): boolean {
     return this.#isReady;
