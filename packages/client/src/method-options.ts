@@ -29,7 +29,12 @@ const withoutTimeout = { timeoutMs: 'It has no time limit: end it by a signal.' 
 const onlyPut = 'Use put, which has it.';
 const onlyRangePage = 'Use rangePage, which has it.';
 
-const lockNames: NameList<LockOptions> = { waitMs: true, signal, ttlSeconds: true, lease: true };
+const lockNames: NameList<Omit<LockOptions, 'timeoutMs'>> = {
+  waitMs: true,
+  signal,
+  ttlSeconds: true,
+  lease: true,
+};
 const lockAdvice = {
   spellings: {
     waitMs: ['timeout', 'acquireTimeout', 'lockWaitTime', 'waitTimeout', 'waitTime', 'maxWait'],
@@ -37,7 +42,12 @@ const lockAdvice = {
     retryCount: ['retries', 'maxRetries', 'retryTimes', 'acquireAttemptsLimit'],
   },
   instead: { retryCount: 'It waits in a queue: limit that by waitMs.' },
-  notes: { timeoutMs: 'Limit the wait by waitMs.' },
+  partly: {
+    timeoutMs: {
+      when: 'once it has reached the cluster. Limit the wait for the owner by waitMs',
+      unless: 'waitMs',
+    },
+  },
 } satisfies OptionAdvice;
 
 /** The options of the methods of `QuorateClient` that take more than those of every call. */
@@ -146,7 +156,7 @@ export const optionsOf = {
     { keys: true, ...callNames },
     { spellings: { keys: ['attachedKeys'] } },
   ),
-  lock: new OptionNames<LockOptions & { holder?: unknown }>(
+  lock: new OptionNames<Omit<LockOptions, 'timeoutMs'> & { holder?: unknown }>(
     { ...lockNames, holder: true },
     { ...lockAdvice, callback: 'Give the function before the options: lock(name, work, options).' },
   ),
@@ -158,7 +168,7 @@ export const optionsOf = {
       callback: 'Write `await using lock = await client.tryLock(name)`, and do the work unless that is null.',
     },
   ),
-  campaign: new OptionNames<LockOptions>(lockNames, {
+  campaign: new OptionNames<Omit<LockOptions, 'timeoutMs'>>(lockNames, {
     ...lockAdvice,
     callback: 'Write `await using leadership = await client.campaign(name, value)`, and the work after it.',
   }),

@@ -64,7 +64,7 @@ import { withJson } from './with-json.ts';
  * A client of a Quorate cluster, or of another server with the etcd v3 API.
  *
  * Reads are linearizable unless `serializable` is set. When the promise of a write resolves, the write is on the disks
- * of a majority. Every call ends within its `timeoutMs`. Calls reject only with a QuorateError, even for wrong
+ * of a majority. Every call ends within its `timeoutMs`, but locks and campaigns wait for their turn up to `waitMs`. Calls reject only with a QuorateError, even for wrong
  * arguments. Keys and values are strings, which are encoded as UTF-8, or Uint8Arrays.
  *
  * The client connects at its first call. Close it with `close` or `await using`.
@@ -351,7 +351,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
    * Waits for a lock, and holds it until `release` or until its lease is lost.
    *
    * Rejects with `deadline-exceeded` after `waitMs`, and with `cancelled`. If the cluster cannot be reached at the
-   * beginning, it rejects like any call; later it waits for the end of outages. If `lease` was given, it rejects with
+   * beginning, it rejects after `timeoutMs`; later it waits for the end of outages. If `lease` was given, it rejects with
    * `lease-lost` when that is lost, and with `not-owner` when the place in the queue is.
    *
    * A lock alone cannot prevent that two processes act at the same time: see `fencingToken` and docs/guides/locks.md.

@@ -70,3 +70,16 @@ test('a lock that timed out says whether it was taken or unreachable', async () 
     await assert.rejects(client.lock('reports', options), unreachable);
   });
 });
+
+test('timeoutMs ends a lock that reaches no majority, and not one that waits for its owner', async () => {
+  await withTestCluster({ members: 3 }, async (cluster) => {
+    const [{ client }, ...others] = cluster.members;
+    await client.lock('reports', { ttlSeconds: 3_600 });
+    const options = { timeoutMs: 500, waitMs: 3_000 };
+    await assert.rejects(client.lock('reports', options), { reason: 'taken', message: /within 3000 ms/ });
+    for (const other of others) cluster.kill(other);
+    await assert.rejects(client.lock('reports', options), (error: QuorateError) => {
+      return error.isOutage && !error.message.startsWith('no ownership');
+    });
+  });
+});

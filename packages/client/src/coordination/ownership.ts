@@ -38,6 +38,11 @@ export type WaitOptions = {
 };
 
 export type LockOptions = WaitOptions & {
+  /**
+   * How long the call tries to reach the cluster for its lease, in milliseconds. Default: the client's `timeoutMs`. It does not
+   * limit the wait for another owner, which `waitMs` does. Has no effect with `lease`.
+   */
+  readonly timeoutMs?: number;
   /** How long the ownership lasts after its owner has died, in seconds. Default 10. Has no effect with `lease`. */
   readonly ttlSeconds?: number;
   /** The ownership ends with this lease. Default: a new lease, which is revoked when the ownership is given up. */
@@ -86,18 +91,19 @@ export async function own(
   const { signal } = limit;
   const ttlSeconds = options.ttlSeconds ?? defaultTtlSeconds;
   const call = isTrying && isGiven(options.waitMs) ? { signal, timeoutMs: options.waitMs } : { signal };
+  const firstCall = isTimeout(options.timeoutMs) ? { ...call, timeoutMs: options.timeoutMs } : call;
   const wait: Wait = { step: steps.queue, isTaken: false };
-  const grant = async (): Promise<Lease> => {
+  const grant = async (limits: CallOptions = call): Promise<Lease> => {
     wait.step = steps.lease;
     wait.isTaken = false;
-    return client.grantLease({ ttlSeconds, ...call });
+    return client.grantLease({ ttlSeconds, ...limits });
   };
   const ownsLease = !isGiven(options.lease);
   let mayRemain = false;
   try {
     // Most refusals then cost one read and no write.
     if (isTrying && (await ownerOf(client, name, call)).owner !== null) throw new NameTaken();
-    let lease = options.lease ?? (await grant());
+    let lease = options.lease ?? (await grant(firstCall));
     for (;;) {
       const ownership = new Ownership(client, caller, name, lease, ownsLease);
       try {
@@ -122,6 +128,11 @@ export async function own(
     const failure = limit.isReached ? notOwned(options, isTrying, wait) : error;
     throw mayRemain ? withUnknownOutcome(failure) : failure;
   }
+}
+
+/** Programs pass options that they made for other purposes, so a value that is no time limit is not refused. */
+function isTimeout(timeoutMs: number | undefined): timeoutMs is number {
+  return timeoutMs !== undefined && timeoutMs > 0 && timeoutMs === (timeoutMs | 0);
 }
 
 /** True if the lease or the place in the queue was lost. */

@@ -21,6 +21,8 @@ export type OptionAdvice = {
    * warning has the sentence.
    */
   readonly notes?: Readonly<Record<string, string>>;
+  /** Options that do less than their name suggests. Each gives a warning, which says `when` it is ignored, `unless` another is given. */
+  readonly partly?: Readonly<Record<string, { readonly when: string; readonly unless: string }>>;
   /** What to do instead of giving a function as an argument. Default: await the promise. */
   readonly callback?: string;
 };
@@ -102,7 +104,13 @@ export class OptionNames<Options extends object> {
     name: string,
     options: Readonly<Record<string, unknown>>,
   ): string | null {
-    const { instead = {}, notes = {} } = this.#advice;
+    const { instead = {}, notes = {}, partly = {} } = this.#advice;
+    const part = Object.hasOwn(partly, name) ? partly[name] : undefined;
+    if (part !== undefined) {
+      if (!isGiven(options[part.unless]))
+        this.#warn(name, () => `${where} ignores the option ${name} ${part.when}.`);
+      return null;
+    }
     const meant = this.#meantBy(name);
     if (meant !== null && !this.#rules.has(meant)) {
       // One object may serve to make a lease and to write with it.
