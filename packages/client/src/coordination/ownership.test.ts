@@ -106,7 +106,7 @@ test('a wait ends at its time limit during an outage', async () => {
   await assert.rejects(client.lock('job', { waitMs: 50 }), {
     code: 'deadline-exceeded',
     message:
-      /^no ownership within 50 ms: the name has another owner, or the cluster could not be reached; the call waited for the cluster to /,
+      /^no ownership within 50 ms: the cluster could not be reached in that time; the call waited for the cluster to /,
   });
   const controller = new AbortController();
   const waiting = client.campaign('job', 'value', { signal: controller.signal });

@@ -3,15 +3,20 @@ import test from 'node:test';
 import { systemClock } from '../clock.ts';
 import { operation } from '../keys/operation.ts';
 import { QuorateClient } from '../quorate-client.ts';
+import { SharedApi } from '../testing/shared-api.ts';
 import { startClient } from '../testing/start-client.ts';
 
 test('schedule rejects for a user who may not write the job, unless onError gets that', async (context) => {
   const root = { name: 'admin', password: 'secret' };
-  const { client: admin, cluster } = await startClient(context, {
-    user: root,
-    clock: systemClock,
-    timeoutMs: 300_000,
-  });
+  const { client: admin, cluster } = await startClient(
+    context,
+    {
+      user: root,
+      clock: systemClock,
+      timeoutMs: 300_000,
+    },
+    new SharedApi({ hasSessions: true }),
+  );
   await cluster.api.addUser(root.name, root.password);
   await admin.roles.add('app');
   await admin.users.add('app', { password: 'secret' });

@@ -51,10 +51,6 @@ const pauseMaxMs = 60 * 60 * 1000;
  * shows what is safe.
  */
 export class Lease implements AsyncDisposable {
-  static {
-    withJson(Lease.prototype);
-  }
-
   readonly id: bigint;
   readonly ttlSeconds: number;
   /**
@@ -86,6 +82,7 @@ export class Lease implements AsyncDisposable {
     this.id = granted.id;
     this.ttlSeconds = granted.ttlSeconds;
     this.lost = this.#ended.signal;
+    withJson(this);
     this.#onEnd = () => onEnd(this);
     this.#generation = caller.sender.cluster.generation;
     this.#safeUntilMs = granted.askedMs + this.#ttlMs;

@@ -262,11 +262,11 @@ export class FakeMember {
   /** etcd does not state the outcome. */
   #toFailure(error: unknown): ReturnType<typeof failure> {
     if (!(error instanceof ApiError)) throw error;
-    return failure(
-      statusNumbers[error.status],
-      error.message,
-      this.api.hasSessions ? error.outcome : undefined,
-    );
+    const { status, message, outcome, operationIndex } = error;
+    const ended = failure(statusNumbers[status], message, this.api.hasSessions ? outcome : undefined);
+    if (this.api.hasSessions && operationIndex !== undefined)
+      ended.metadata.set('quorate-operation', String(operationIndex));
+    return ended;
   }
 }
 
