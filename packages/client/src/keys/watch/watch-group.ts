@@ -193,8 +193,7 @@ export class WatchGroup implements WatcherGroup, WatchStreamOwner {
       if (watcher.isAttended) {
         if (unservedMs >= watcher.patienceMs) watcher.fail(error);
       } else if (unservedMs >= timeoutMs) {
-        this.remove(watcher);
-        this.#owner.setUnattended(watcher, true);
+        watcher.setAside();
       }
     }
   }

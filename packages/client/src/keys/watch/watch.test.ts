@@ -471,6 +471,17 @@ test('a watch starts without a loop, and is ready when a member has created it',
   assert.deepEqual((await watch.next()).value, { type: 'delete', key: '1', revision: 4 });
 });
 
+test('a watch that was refused before its loop is tried again by the loop', async (context) => {
+  const { client, cluster } = await startClient(context);
+  const watch = client.watch('a');
+  const first = await opened(cluster, 1);
+  first.respond(1, { created: true, canceled: true, cancelReason: 'etcdserver: permission denied' });
+  await until('the stream is gone', () => first.isGone);
+  const reader = new Reader(watch);
+  (await opened(cluster, 2)).tell('a@2');
+  await until('it is told', () => reader.told.length === 1);
+});
+
 test('ready rejects if the watch is refused, closed or cancelled first', async (context) => {
   const { client, cluster } = await startClient(context);
   const refused = client.watch('a');

@@ -208,9 +208,20 @@ export class Watcher {
     this.#count(-this.#queuedBytes);
   }
 
-  /** Ends the watcher. The consumer gets what is queued, and then the error. */
+  /** Leaves the stream until somebody waits for the watcher. */
+  setAside(): void {
+    this.group?.remove(this);
+    this.logins = 0;
+    this.#owner.setUnattended(this, true);
+  }
+
+  /**
+   * Ends the watcher. The consumer gets what is queued, and then the error. One that was never served, and that nobody waits for,
+   * is tried again when somebody does, because the program may first grant itself the permission.
+   */
   fail(error: QuorateError): void {
     if (this.#isEnded) return;
+    if (!this.wasServed && !this.isAttended) return this.setAside();
     this.#isEnded = true;
     this.#failure = error;
     this.group?.remove(this);
