@@ -19,6 +19,8 @@ import type { CallEnd } from '../waiting/backlog.ts';
 /** Writes that wait for the end of the turn, to travel together. */
 export type HeldWrites = { sendIndividually(): void };
 
+/** The most public methods that call each other, as `lock` calls `grantLease`, which calls `createLease`. */
+const nestedMethodsMax = 4;
 const revokePath = leaseService.methods.leaseRevoke.path;
 
 /** Takes a call from its beginning to its end: a slot, for a write an id in the client session, and the attempts. */
@@ -238,6 +240,8 @@ export class Caller implements MemberLister {
     endpoints.close();
     pauses.endAll();
     await Promise.all([...settled, leader.close()]);
+    // Each public method between the program and a call passes the error on one microtask later, to name itself in it.
+    for (let method = 0; method < nestedMethodsMax; method += 1) await Promise.resolve();
   }
 }
 

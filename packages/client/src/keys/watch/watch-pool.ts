@@ -1,4 +1,5 @@
 import type { Caller } from '../../calls/caller.ts';
+import { defer } from '../../clock.ts';
 import { WatchGroup } from './watch-group.ts';
 import type { Watcher, WatcherGroup, WatcherOwner } from './watcher.ts';
 
@@ -47,8 +48,8 @@ export class WatchPool implements WatcherOwner {
   /** Starts a new watcher that has no start revision. No later write of the client gets ahead of it. */
   start(watcher: Watcher): void {
     this.caller.watchStarts.add(watcher);
-    // A loop that follows at once starts the watcher itself.
-    void Promise.resolve().then(() => watcher.open());
+    // A loop that begins in this turn starts the watcher itself.
+    defer(this.caller.settings.clock, () => watcher.open());
   }
 
   started(watcher: Watcher): void {
