@@ -387,7 +387,7 @@ export function withSubject<Thrown>(error: Thrown, subject: ErrorSubject): Throw
   if (!(error instanceof QuorateError)) return error;
   if (error.operation === undefined)
     return Object.assign(error, subject, error.key === undefined ? {} : { key: error.key });
-  const { operation, key, lock: _lock, job: _job, operationIndex: _index, ...fields } = { ...error };
+  const { operation, key, lock: _lock, job: _job, operationIndex: _index, ...fields } = error;
   const copy = new QuorateError(error.code, error.message, { cause: error.cause });
   // Only an inner transaction knows which of several keys was refused.
   const refused = operation === 'transaction.commit' && key !== undefined ? { key } : {};

@@ -30,7 +30,9 @@ test('schedule rejects for a user who may not write the job, unless onError gets
 
   const errors: unknown[] = [];
   await (await client.schedule(...yearly, { onError: (error) => errors.push(error) })).close();
-  await assert.rejects(Promise.reject(errors[0]), refusal);
+  assert.throws(() => {
+    throw errors[0];
+  }, refusal);
 
   await (await admin.schedule(...yearly)).close();
   await admin.roles.grantPermission('app', 'read', { prefix: 'schedule/' });

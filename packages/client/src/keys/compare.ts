@@ -95,7 +95,7 @@ function toOperand(property: CompareProperty, operand: Bytes | number | bigint):
           },
         );
       }
-      return { $case: 'value', value: toBytes(operand as Bytes) };
+      return { $case: 'value', value: toBytes(operand) };
     case 'lease':
       return { $case: 'lease', lease: operand as bigint };
     case 'version':
