@@ -5,7 +5,7 @@ import { type Endpoint, parseEndpoints } from './transport/endpoint.ts';
 import { Login, type UserOptions } from './sessions/login.ts';
 import type { NetworkSettings } from './transport/network-settings.ts';
 import { OptionNames } from './options/option-names.ts';
-import { QuorateError } from './quorate-error.ts';
+import { describeArgument, QuorateError } from './quorate-error.ts';
 import { TlsConnector, type TlsOptions } from './transport/tls-connector.ts';
 
 /** The options of a client. Durations are in milliseconds. */
@@ -197,7 +197,8 @@ export type Settings = NetworkSettings & {
 };
 
 /** Checks the options and fills in the defaults. Throws `invalid-argument` with the name of a wrong option. */
-export function toSettings(options: QuorateClientOptions): Settings {
+export function toSettings(given: QuorateClientOptions | undefined): Settings {
+  const options: Partial<QuorateClientOptions> = given ?? {};
   const { retry = {}, keepalive = {}, clock = systemClock } = options;
   // `isSecure && { ca }` may be false.
   const tls = options.tls || undefined;
@@ -237,7 +238,7 @@ export function integer(name: string, value: number, min: number): number {
   if (!Number.isSafeInteger(value) || value < min || value > timerMaxMs) {
     throw new QuorateError(
       'invalid-argument',
-      `${name} must be an integer from ${min} to ${timerMaxMs}, got ${value}`,
+      `${name} must be an integer from ${min} to ${timerMaxMs}, got ${describeArgument(value)}`,
     );
   }
   return value;

@@ -10,7 +10,14 @@ import { ClientParts } from './client-parts.ts';
 import { reportCallers } from './administration/cluster-report.ts';
 import { putExpiring } from './keys/expiring-put.ts';
 import { increment } from './keys/increment.ts';
-import { committerOf, deleteKeys, putIfMissing, putManyInOrder, readPage } from './keys/key-calls.ts';
+import {
+  committerOf,
+  deleteKeys,
+  putIfMissing,
+  putManyInOrder,
+  readPage,
+  readRange,
+} from './keys/key-calls.ts';
 import { changeTtl, readTtl } from './keys/key-ttl.ts';
 import { checkRangeCall, type KeyRange, toKeyRange } from './keys/key-range.ts';
 import { Candidacy, type LeaderFunction, type LeadOptions } from './coordination/candidacy.ts';
@@ -38,7 +45,7 @@ import {
 import { isGiven, noOptions } from './options/option-names.ts';
 import { type LockOptions, own, ownerOf } from './coordination/ownership.ts';
 import { QuorateError, rejected } from './quorate-error.ts';
-import { type RangeOptions, readPages } from './keys/range-pages.ts';
+import type { RangeOptions } from './keys/range-pages.ts';
 import { natural, type PageOptions, type RangePage, type ReadOptions } from './keys/read-options.ts';
 import { Roles } from './administration/roles.ts';
 import { type JobFunction, type JobOptions, jobOptions, type ScheduledJob } from './jobs/scheduled-job.ts';
@@ -54,12 +61,13 @@ import { asProgram } from './diagnostics/call-context.ts';
 import { type TransactOptions, TransactionRun } from './transact/transaction-run.ts';
 import { Tx } from './transact/tx.ts';
 import { publishCalls } from './traced-classes.ts';
+import { withJson } from './with-json.ts';
 
 /**
  * A client of a Quorate cluster, or of another server with the etcd v3 API.
  *
  * Reads are linearizable unless `serializable` is set. When the promise of a write resolves, the write is on the disks
- * of a majority. Every call ends within its `timeoutMs`. Calls reject only with a QuorateError, even for wrong
+ * of a majority. Every call ends within its `timeoutMs`, but locks and campaigns wait for their turn up to `waitMs`. Calls reject only with a QuorateError, even for wrong
  * arguments. Keys and values are strings, which are encoded as UTF-8, or Uint8Arrays.
  *
  * The client connects at its first call. Close it with `close` or `await using`.
@@ -201,11 +209,13 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
    */
   range(range: KeyRange, options: RangeOptions = {}): AsyncIterableIterator<KeyValue> {
     checkRangeCall(optionsOf.range, 'range', range, options, arguments[2]);
-    return readPages(async (part, page) => readPage(this.#caller, part, page), range, options);
+    return readRange(this.#caller, range, options);
   }
 
   /**
    * Watches a key or a range of keys: `for await (const event of client.watch({ prefix: 'users/' }))`.
+   *
+   * The watch starts now. It misses no later write of this client, and after `await watch.ready` none of any other.
    *
    * Every event is delivered exactly once, even if connections, members or leaders fail: see `Watch`. Throws
    * `invalid-argument`. Other errors end the iteration.
@@ -364,7 +374,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
   async leases(options: CallOptions = {}): Promise<readonly bigint[]> {
     callOptions.check('leases', options, arguments[1]);
     const { leases } = await this.#caller.read(leaseService.methods.leaseLeases, {}, options);
-    return leases.map(({ ID }) => ID);
+    return withJson(leases.map(({ ID }) => ID));
   }
 
   /** Runs `work` with the lock, releases it, and resolves to the result. Rejects with `not-owner` if it was lost meanwhile. */
@@ -373,7 +383,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
    * Waits for a lock, and holds it until `release` or until its lease is lost.
    *
    * Rejects with `deadline-exceeded` after `waitMs`, and with `cancelled`. If the cluster cannot be reached at the
-   * beginning, it rejects like any call; later it waits for the end of outages. If `lease` was given, it rejects with
+   * beginning, it rejects after `timeoutMs`; later it waits for the end of outages. If `lease` was given, it rejects with
    * `lease-lost` when that is lost, and with `not-owner` when the place in the queue is.
    *
    * A lock alone cannot prevent that two processes act at the same time: see `fencingToken` and docs/guides/locks.md.
@@ -459,8 +469,9 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
    * never overlap, unless a process was paused for longer than its lease lasts: see `JobRun.fencingToken`. If processes
    * give different expressions or rules, those that were given last hold for all.
    *
-   * Resolves when the cluster knows the job, or cannot be reached. The job waits for the end of outages. Rejects only with
-   * `invalid-argument` and `client-closed`. The clocks of the processes must agree: a due time comes when the first clock
+   * Resolves when the cluster knows the job, or cannot be reached. The job waits for the end of outages. Rejects with
+   * `invalid-argument` and `client-closed`. Without `onError` it also rejects if the cluster refuses the user, as with
+   * `permission-denied`; with it, the job reports that and waits for the permission. The clocks of the processes must agree: a due time comes when the first clock
    * says so.
    */
   async schedule(

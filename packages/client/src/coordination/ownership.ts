@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import { type Bytes, toBytes } from '../bytes.ts';
 import { type CallOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
@@ -37,6 +38,11 @@ export type WaitOptions = {
 };
 
 export type LockOptions = WaitOptions & {
+  /**
+   * How long the call tries to reach the cluster for its lease, in milliseconds. Default: the client's `timeoutMs`. It does not
+   * limit the wait for another owner, which `waitMs` does. Has no effect with `lease`.
+   */
+  readonly timeoutMs?: number;
   /** How long the ownership lasts after its owner has died, in seconds. Default 10. Has no effect with `lease`. */
   readonly ttlSeconds?: number;
   /** The ownership ends with this lease. Default: a new lease, which is revoked when the ownership is given up. */
@@ -55,7 +61,11 @@ const steps = {
   earlier: 'the owner or an earlier candidate to leave',
 } as const;
 
-type Wait = { step: (typeof steps)[keyof typeof steps] };
+type Wait = {
+  step: (typeof steps)[keyof typeof steps];
+  /** Whether the candidate has found another one before it, and the cluster has answered since. */
+  isTaken: boolean;
+};
 
 const defaultTtlSeconds = 10;
 /** How long a candidate that gave up waits for the deletion of its key. After that it goes on in the background. */
@@ -81,17 +91,19 @@ export async function own(
   const { signal } = limit;
   const ttlSeconds = options.ttlSeconds ?? defaultTtlSeconds;
   const call = isTrying && isGiven(options.waitMs) ? { signal, timeoutMs: options.waitMs } : { signal };
-  const wait: Wait = { step: steps.queue };
-  const grant = async (): Promise<Lease> => {
+  const firstCall = isTimeout(options.timeoutMs) ? { ...call, timeoutMs: options.timeoutMs } : call;
+  const wait: Wait = { step: steps.queue, isTaken: false };
+  const grant = async (limits: CallOptions = call): Promise<Lease> => {
     wait.step = steps.lease;
-    return client.grantLease({ ttlSeconds, ...call });
+    wait.isTaken = false;
+    return client.grantLease({ ttlSeconds, ...limits });
   };
   const ownsLease = !isGiven(options.lease);
   let mayRemain = false;
   try {
     // Most refusals then cost one read and no write.
     if (isTrying && (await ownerOf(client, name, call)).owner !== null) throw new NameTaken();
-    let lease = options.lease ?? (await grant());
+    let lease = options.lease ?? (await grant(firstCall));
     for (;;) {
       const ownership = new Ownership(client, caller, name, lease, ownsLease);
       try {
@@ -103,17 +115,24 @@ export async function own(
           lease = await caller.sender.pauses.throughOutages(grant, signal);
         } finally {
           // Even a lost lease may still exist in the cluster, with a place in the queue.
-          if (!(await ownership.withdraw())) mayRemain = true;
+          if (!(await ownership.withdraw())) {
+            mayRemain = true;
+            // A wait for a deletion does not notice an outage.
+            wait.isTaken = false;
+          }
         }
       }
     }
   } catch (error) {
     if (error instanceof NameTaken) throw error;
-    const failure = limit.isReached
-      ? new QuorateError('deadline-exceeded', notOwned(options, isTrying, wait))
-      : error;
+    const failure = limit.isReached ? notOwned(options, isTrying, wait) : error;
     throw mayRemain ? withUnknownOutcome(failure) : failure;
   }
+}
+
+/** Programs pass options that they made for other purposes, so a value that is no time limit is not refused. */
+function isTimeout(timeoutMs: number | undefined): timeoutMs is number {
+  return timeoutMs !== undefined && timeoutMs > 0 && timeoutMs === (timeoutMs | 0);
 }
 
 /** True if the lease or the place in the queue was lost. */
@@ -129,10 +148,15 @@ function mayPass(error: unknown): error is QuorateError {
   );
 }
 
-function notOwned({ waitMs }: WaitOptions, isTrying: boolean, { step }: Wait): string {
-  const waited = `the call waited for ${step}`;
-  if (isTrying) return `the cluster did not answer within ${waitMs} ms whether the lock is free; ${waited}`;
-  return `no ownership within ${waitMs} ms: the name has another owner, or the cluster could not be reached; ${waited}${waitMs === 0 ? '. To take a lock only if it is free, use tryLock' : ''}`;
+function notOwned({ waitMs }: WaitOptions, isTrying: boolean, { step, isTaken }: Wait): QuorateError {
+  const why = isTaken ? 'the name has another owner' : 'the cluster could not be reached in that time';
+  const problem = isTrying
+    ? `the cluster did not answer within ${waitMs} ms whether the lock is free`
+    : `no ownership within ${waitMs} ms: ${why}`;
+  const advice = waitMs === 0 ? '. To take a lock only if it is free, use tryLock' : '';
+  return new QuorateError('deadline-exceeded', `${problem}; the call waited for ${step}${advice}`, {
+    reason: isTaken ? 'taken' : 'unreachable',
+  });
 }
 
 /** Aborts `signal` after `waitMs`, or when the caller's signal is aborted. */
@@ -344,6 +368,7 @@ export class Ownership {
       if (taken === undefined) return;
       if (this.#isTrying) throw new NameTaken();
       wait.step = steps.sameLease;
+      wait.isTaken = true;
       await this.#deletionOf(taken, revision + 1, signal);
     }
   }
@@ -396,6 +421,7 @@ export class Ownership {
       if (before === undefined) return;
       if (this.#isTrying) throw new NameTaken();
       wait.step = steps.earlier;
+      wait.isTaken = true;
       await this.#deletionOf(before, revision + 1, signal);
     }
   }
@@ -458,7 +484,7 @@ export function queuePrefix(name: Bytes): Uint8Array {
 }
 
 function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const joined = new Uint8Array(first.length + second.length);
+  const joined = Buffer.alloc(first.length + second.length);
   joined.set(first);
   joined.set(second, first.length);
   return joined;

@@ -6,12 +6,13 @@ import {
 import { type Bytes, toBytes } from '../bytes.ts';
 import { checkRange, type KeyRange, toKeyRange, toWireRange } from './key-range.ts';
 import { noOptions } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
 
 export type CompareOperator = '=' | '!=' | '<' | '>';
 
 /** The properties that can be compared, with the types of their operands. */
 export type CompareOperands = {
+  /** Compared byte by byte, so `'9'` is greater than `'20'`. */
   readonly value: Bytes;
   readonly version: number;
   readonly createRevision: number;
@@ -26,6 +27,9 @@ export type Comparison = { readonly wire: WireCompare };
 
 /**
  * A condition on one key, or on every key of a range: `compare('a', 'modRevision', '=', 7)`.
+ *
+ * Values are compared as bytes, not as numbers, so `'9'` is greater than `'20'`. For a bound on a number, use `min` and `max` of
+ * `operation.increment`, or pad the numbers with zeros to one length.
  *
  * For a key that does not exist, every property is 0, except the value: a comparison with the value is false, even
  * `!=`. A condition on a range is true if it is true for every existing key, and so for an empty range.
@@ -82,7 +86,16 @@ const targets: Readonly<Record<CompareProperty, CompareTarget>> = {
 function toOperand(property: CompareProperty, operand: Bytes | number | bigint): WireCompare['targetUnion'] {
   switch (property) {
     case 'value':
-      return { $case: 'value', value: toBytes(operand as Bytes) };
+      if (typeof operand === 'number' || typeof operand === 'bigint') {
+        throw new QuorateError(
+          'invalid-argument',
+          `a value must be compared with a string or a Uint8Array, got ${typeof operand}`,
+          {
+            hint: 'Values are compared as bytes, so "9" is greater than "20". For a bound on a number, use min and max of increment.',
+          },
+        );
+      }
+      return { $case: 'value', value: toBytes(operand) };
     case 'lease':
       return { $case: 'lease', lease: operand as bigint };
     case 'version':
@@ -96,5 +109,8 @@ function toOperand(property: CompareProperty, operand: Bytes | number | bigint):
 
 function toInteger(operand: unknown): number {
   if (Number.isSafeInteger(operand)) return operand as number;
-  throw new QuorateError('invalid-argument', `expected an integer to compare with, got ${String(operand)}`);
+  throw new QuorateError(
+    'invalid-argument',
+    `expected an integer to compare with, got ${describeArgument(operand)}`,
+  );
 }

@@ -5,6 +5,7 @@ import type { Clock } from '../clock.ts';
 import { integer } from '../client-options.ts';
 import { QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 import { asProgram, inBackground } from '../diagnostics/call-context.ts';
+import { withJson } from '../with-json.ts';
 
 export type LeaseOptions = {
   /** How long the lease lasts after its last renewal, in seconds. The cluster may raise it to its minimum. */
@@ -81,6 +82,7 @@ export class Lease implements AsyncDisposable {
     this.id = granted.id;
     this.ttlSeconds = granted.ttlSeconds;
     this.lost = this.#ended.signal;
+    withJson(this);
     this.#onEnd = () => onEnd(this);
     this.#generation = caller.sender.cluster.generation;
     this.#safeUntilMs = granted.askedMs + this.#ttlMs;

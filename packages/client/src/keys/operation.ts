@@ -25,7 +25,8 @@ import {
   toRangePage,
   toRangeRequest,
 } from './read-options.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
+import { withJson } from '../with-json.ts';
 
 /** The options of a put. */
 export type PutOptions = {
@@ -258,8 +259,7 @@ export function toIncrementRequest(
 
 function checkWhole(name: string, value: unknown): void {
   if (Number.isSafeInteger(value)) return;
-  const given = typeof value === 'number' ? value : `a value of the type ${typeof value}`;
-  const message = `${name} must be a whole number within 2^53 - 1, not ${given}`;
+  const message = `${name} must be a whole number within 2^53 - 1, not ${describeArgument(value)}`;
   throw new QuorateError('invalid-argument', message, {
     hint: 'Write increment(key, by, { ttlSeconds, min, max }).',
   });
@@ -267,7 +267,7 @@ function checkWhole(name: string, value: unknown): void {
 
 export function toPutResult({ header, prevKv }: PutResponse): PutResult {
   const previous = prevKv === undefined ? null : new KeyValue(prevKv);
-  return { revision: header?.revision ?? 0, previous, lease: 0n };
+  return withJson({ revision: header?.revision ?? 0, previous, lease: 0n });
 }
 
 export function toDeleteRequest(range: KeyRange, options: DeleteOptions): DeleteRangeRequest {
@@ -281,14 +281,16 @@ export function toDeleteResult({ header, deleted, prevKvs }: DeleteRangeResponse
 export function toOperationResult(wire: ResponseOp): OperationResult {
   const { response } = wire;
   switch (response?.$case) {
-    case 'responsePut':
-      return { kind: 'put', previous: toPutResult(response.responsePut).previous };
+    case 'responsePut': {
+      const { prevKv } = response.responsePut;
+      return { kind: 'put', previous: prevKv === undefined ? null : new KeyValue(prevKv) };
+    }
     case 'responseDeleteRange': {
       const { deleted, previous } = toDeleteResult(response.responseDeleteRange);
       return { kind: 'delete', deleted, previous };
     }
     case 'responseIncrement':
-      return { kind: 'increment', ...response.responseIncrement };
+      return withJson({ kind: 'increment', ...response.responseIncrement });
     case 'responseRange':
       return { kind: 'range', ...toRangePage(response.responseRange) };
     case 'responseTxn': {

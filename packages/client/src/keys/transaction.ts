@@ -5,6 +5,7 @@ import type { UnaryCall } from '../calls/prepared-call.ts';
 import type { Comparison } from './compare.ts';
 import { rejectAsUnsupported } from './increment.ts';
 import { type Operation, type OperationResult, toOperationResult, toTxnRequest } from './operation.ts';
+import { addRefusedKey } from './refused-operation.ts';
 import { QuorateError } from '../quorate-error.ts';
 import { has, isOwn } from '../transport/own-operations.ts';
 
@@ -76,16 +77,19 @@ export class Transaction {
   }
 }
 
-export async function sendTransaction(
+export function sendTransaction(
   caller: Caller,
   call: Pick<UnaryCall<TxnRequest, TxnResponse>, 'request' | 'kind' | 'readIn'>,
   options: CallOptions,
 ): Promise<TransactionResult> {
   const { request } = call;
   const answered = caller.call({ ...call, method: kvService.methods.txn, to: 'leader' }, options);
-  // A put that keeps its lease is the only other reason for `key-not-found`.
-  const isOwnOnly = has(request, isOwn) && !has(request, keepsLease);
-  return toTransactionResult(await (isOwnOnly ? answered.catch(rejectAsUnsupported) : answered));
+  return answered.then(toTransactionResult, (error: unknown) => {
+    addRefusedKey(error, request);
+    // A put that keeps its lease is the only other reason for `key-not-found`.
+    if (has(request, isOwn) && !has(request, keepsLease)) rejectAsUnsupported(error);
+    throw error;
+  });
 }
 
 export function toTransactionResult({ succeeded, header, responses }: TxnResponse): TransactionResult {

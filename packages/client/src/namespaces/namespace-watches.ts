@@ -31,6 +31,18 @@ export class NamespaceWatches implements WatchSource, WatcherOwner {
     this.caller.scope.add(watcher);
   }
 
+  start(watcher: Watcher): void {
+    this.#pool.start(watcher);
+  }
+
+  started(watcher: Watcher): void {
+    this.#pool.started(watcher);
+  }
+
+  setUnattended(watcher: Watcher, isUnattended: boolean): void {
+    this.#pool.setUnattended(watcher, isUnattended);
+  }
+
   queued(watcher: Watcher, bytes: number): void {
     this.#pool.queued(watcher, bytes);
   }
@@ -58,9 +70,15 @@ class NamespaceWatcher extends Watcher implements Ongoing {
     super.fail(innerError(this.#caller.prefix, error));
   }
 
-  override close(): void {
+  /** Closing rewinds too. A watcher outside of a stream enters the scope again when it is assigned. */
+  override rewind(): void {
     this.#caller.scope.delete(this);
-    super.close();
+    super.rewind();
+  }
+
+  override setAside(): void {
+    this.#caller.scope.delete(this);
+    super.setAside();
   }
 
   abandon(): void {

@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import type { WireRange } from '../keys/key-range.ts';
 import { KeyValue } from '../keys/key-value.ts';
 import type { Operation } from '../keys/operation.ts';
@@ -15,7 +16,14 @@ export type Write = {
 export function entryOf({ key, value, options }: Write, stored: KeyValue | null): KeyValue | null {
   if (value === null) return null;
   const lease = (options.keepLease === true ? stored?.lease : options.lease) ?? 0n;
-  return new KeyValue({ key, value, createRevision: 0, modRevision: 0, version: 0, lease });
+  return new KeyValue({
+    key: Buffer.from(key),
+    value: Buffer.from(value),
+    createRevision: 0,
+    modRevision: 0,
+    version: 0,
+    lease,
+  });
 }
 
 /** What the program has done with the result of a write, or with promises that it has made of it. */

@@ -12,7 +12,7 @@ export type ValueEntry<Value> = { readonly key: string; readonly value: Value; r
 
 /** Decodes the entries of a view's list, and leaves out the keys of locks. */
 export async function* decodeEntries<Input, Output>(
-  entries: AsyncIterable<KeyValue>,
+  entries: AsyncIterable<KeyValue> | readonly KeyValue[],
   prefix: string,
   codec: JsonCodec<Input, Output>,
   { onInvalid, limit }: { readonly onInvalid?: (error: QuorateError) => void; readonly limit?: number },

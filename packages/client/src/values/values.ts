@@ -1,9 +1,10 @@
+import { Buffer } from 'node:buffer';
 import { type Bytes, toBytes } from '../bytes.ts';
 import { type CallOptions, callNames, callOptions, toCallOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { Reservation } from '../calls/reservation.ts';
 import { isLockAmongValues } from '../coordination/candidates.ts';
-import type { KeyRange } from '../keys/key-range.ts';
+import { fromWireRange, type KeyRange, nextKey, toWireRange } from '../keys/key-range.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import {
   type DeleteResult,
@@ -21,13 +22,14 @@ import type { Attempt } from '../transact/attempt.ts';
 import { attemptsMaxOf, TransactionRun } from '../transact/transaction-run.ts';
 import { attemptOf, type Tx } from '../transact/tx.ts';
 import type { FollowingClient, LiveOptions } from './follower.ts';
-import { checkText, nameAfter } from './key-names.ts';
+import { checkText, keyAfter, nameAfter } from './key-names.ts';
 import { insteadOfRange, type Live, LiveOpener } from './live.ts';
 import { JsonCodec, type StandardSchema, valueOf } from './schema.ts';
 import { TxValues } from './tx-values.ts';
 import { decodeEntries, type ValueEntry } from './value-entries.ts';
 import { UpdateQueues } from './update-queues.ts';
 import { asProgram } from '../diagnostics/call-context.ts';
+import { withJson } from '../with-json.ts';
 
 /** The methods of the client that a view needs. */
 type ValuesClient = FollowingClient & {
@@ -40,6 +42,8 @@ type ValuesClient = FollowingClient & {
 export type ValuePutOptions = Omit<PutOptions, 'previous'> & ExpiringPutOptions & CallOptions;
 
 export type ValueListOptions = Omit<RangeOptions, 'keysOnly'> & {
+  /** The cursor: the list continues behind this key, in its order. Give the `key` of the last entry, which need not exist any more. */
+  readonly after?: string | undefined;
   /** Gets the `invalid-value` of each entry that is not valid, and the list goes on without it. Default: the list fails. */
   readonly onInvalid?: (error: QuorateError) => void;
 };
@@ -64,7 +68,11 @@ export type ValueEvent<Value> =
 
 /** The events of a view. It ends like a `Watch`: with its loop, with `close`, or with the client. */
 export type ValueWatch<Value> = AsyncIterableIterator<ValueEvent<Value>> &
-  AsyncDisposable & { close(): Promise<void> };
+  AsyncDisposable & {
+    /** See `Watch.ready`. */
+    readonly ready: Promise<void>;
+    close(): Promise<void>;
+  };
 
 const optionsOf = {
   get: new OptionNames<ReadOptions & CallOptions>({ ...readNames, ...callNames }),
@@ -79,10 +87,12 @@ const optionsOf = {
       limit: true,
       order: ['ascending', 'descending'],
       pageSize: true,
+      after: true,
       onInvalid: true,
     },
     {
       instead: { ...insteadOfRange, keysOnly: 'Use client.range, which has it.' },
+      notes: { cursor: 'To continue a list, give the key of its last entry as `after`.' },
       callback: 'Loop over it with `for await`.',
     },
   ),
@@ -147,7 +157,7 @@ export class Values<Input = unknown, Output = Input> {
     // The put has the position now. A wrapper that makes it again must not wait for the reservation.
     reservation[Symbol.dispose]();
     const { revision, lease } = await written;
-    return { revision, lease };
+    return withJson({ revision, lease });
   }
 
   /** Deletes a key, also one whose value is not valid. Resolves to false if it did not exist. */
@@ -205,10 +215,11 @@ export class Values<Input = unknown, Output = Input> {
   /** Reads all values in the order of their keys, page by page and at one revision, like `QuorateClient.range`. */
   list(options: ValueListOptions = {}): AsyncIterableIterator<ValueEntry<Output>> {
     optionsOf.list.check('values.list', options, arguments[1]);
-    const { onInvalid: _, limit, ...rest } = options;
+    const { onInvalid: _, limit, after, ...rest } = options;
     // The keys of locks do not count towards the limit, so it only bounds the pages.
     const pages = isGiven(limit) ? { pageSize: Math.min(limit, rest.pageSize ?? 500) } : {};
-    const entries = this.#client.range({ prefix: this.prefix }, { ...rest, ...pages });
+    const range = isGiven(after) ? this.#rangeAfter(after, rest.order) : { prefix: this.prefix };
+    const entries = range === null ? [] : this.#client.range(range, { ...rest, ...pages });
     return decodeEntries(entries, this.prefix, this.#codec, options);
   }
 
@@ -217,7 +228,9 @@ export class Values<Input = unknown, Output = Input> {
     optionsOf.watch.check('values.watch', options, arguments[1]);
     const watch = this.#client.watch({ prefix: this.prefix }, options);
     const close = async (): Promise<void> => watch.close();
-    return Object.assign(this.#events(watch, options.only !== 'puts'), {
+    const events = this.#events(watch, options.only !== 'puts');
+    Object.defineProperty(events, 'ready', { get: () => watch.ready });
+    return Object.assign(events as typeof events & Pick<Watch, 'ready'>, {
       close,
       [Symbol.asyncDispose]: close,
     });
@@ -235,6 +248,14 @@ export class Values<Input = unknown, Output = Input> {
 
   #whole(key: string): string {
     return this.prefix + checkText('the key of a typed value', key);
+  }
+
+  /** The keys that follow a cursor. Null if there can be none. */
+  #rangeAfter(after: string, order: ValueListOptions['order']): KeyRange | null {
+    const key = keyAfter(this.prefix, checkText('the option after of values.list', after));
+    const all = toWireRange({ prefix: this.prefix });
+    if (order !== 'descending') return fromWireRange({ ...all, key: nextKey(key) });
+    return Buffer.compare(all.key, key) < 0 ? { from: all.key, to: key } : null;
   }
 
   async #valueOf(entry: KeyValue | null): Promise<Output | undefined> {
