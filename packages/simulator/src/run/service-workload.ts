@@ -122,7 +122,8 @@ export class ServiceWorkload implements Workload {
       });
     }
     contenders.start('slow', options, async (program) => {
-      for (let wait = 0; wait < 100 && quickCommits < 2; wait += 1) await program.process.sleep(quickPauseMs);
+      const isContended = (): boolean => quickCommits >= 2;
+      for (let wait = 0; wait < 100 && !isContended(); wait += 1) await program.process.sleep(quickPauseMs);
       const error = await new Transactor(program, this.#calls).contend(slowMs);
       if (error !== null) {
         const explanation = `a slow transaction failed beside ${quickCommits} quick ones: ${error.message}`;
