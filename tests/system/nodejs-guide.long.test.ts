@@ -189,6 +189,29 @@ test('a job survives the death of its process', async (context) => {
   }
 });
 
+test('the service of the README counts on after the death of its leader', async (context) => {
+  const { guide } = await setUp(context, 'README.md');
+  await writeFile('service.mjs', guide.block('client.lead('));
+  const processes = names.map((name) => guide.start(`node --conditions=quorate-source service.mjs ${name}`));
+  const numbersOf = ({ output }): number[] =>
+    Array.from(output.matchAll(/counts (\d+)/g), ([, number]) => Number(number));
+  try {
+    const leader = await eventually(
+      'one counts',
+      () => processes.find((each) => numbersOf(each).length > 0) ?? assert.fail(),
+    );
+    await leader[Symbol.asyncDispose]();
+    const last = Math.max(...processes.flatMap(numbersOf));
+    await eventually('another one goes on', () =>
+      assert.ok(Math.max(...processes.flatMap(numbersOf)) > last),
+    );
+    const numbers = processes.flatMap(numbersOf);
+    assert.equal(new Set(numbers).size, numbers.length);
+  } finally {
+    await Promise.all(processes.map((each) => each[Symbol.asyncDispose]()));
+  }
+});
+
 test('the members of a StatefulSet talk by TLS', async (context) => {
   const { guide, run, members } = await setUp(context, 'docs/guides/embedded-deployment.md');
   const addresses = Object.values(members);

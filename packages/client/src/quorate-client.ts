@@ -20,8 +20,13 @@ import {
 } from './keys/key-calls.ts';
 import { changeTtl, readTtl } from './keys/key-ttl.ts';
 import { checkRangeCall, type KeyRange, toKeyRange } from './keys/key-range.ts';
-import { Candidacy, type LeaderFunction, type LeadOptions } from './coordination/candidacy.ts';
-import { type RegisterOptions, Registration } from './coordination/registration.ts';
+import {
+  type Candidacy,
+  KeptCandidacy,
+  type LeaderFunction,
+  type LeadOptions,
+} from './coordination/candidacy.ts';
+import { type RegisterOptions, KeptRegistration, type Registration } from './coordination/registration.ts';
 import { type Leader, Leadership, observeLeaders, toLeader } from './coordination/election.ts';
 import { Jobs } from './jobs/jobs.ts';
 import type { KeyValue } from './keys/key-value.ts';
@@ -426,7 +431,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
       throw new QuorateError('invalid-argument', 'lead takes a name, a function and options');
     }
     optionsOf.lead.check('lead', options, arguments[3]);
-    return Candidacy.open(this, this.#caller, name, work, options || {});
+    return KeptCandidacy.open(this, this.#caller, name, work, options || {});
   }
 
   /**
@@ -438,7 +443,7 @@ export class QuorateClient extends AdministrationCalls implements AsyncDisposabl
    */
   async register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<Registration> {
     optionsOf.register.check('register', options, arguments[3]);
-    return Registration.open(this, this.#caller, key, value, options || {});
+    return KeptRegistration.open(this, this.#caller, key, value, options || {});
   }
 
   /** The current leader of an election, or the holder of a lock. Null if there is none. */

@@ -39,7 +39,18 @@ const runs = new AsyncLocalStorage<Run>();
  * This process's part in an election. It campaigns, runs its function while it leads, and campaigns again, until it is closed.
  * The function never runs twice at once. See docs/guides/leader-election.md.
  */
-export class Candidacy implements AsyncDisposable {
+export type Candidacy = AsyncDisposable & {
+  /** True while the function runs and its signal is not aborted. Guard writes by `held`, because a paused process learns late. */
+  readonly isLeader: boolean;
+  /**
+   * Leaves the election. A leader aborts the signal of its function, waits up to `ttlSeconds` for its end, and resigns, so that
+   * the next candidate leads at once. Called from the function itself, it resigns without waiting. Close it before the client,
+   * or the successor waits for `ttlSeconds`. Idempotent, and never rejects: a failure to resign goes to `onError`.
+   */
+  close(): Promise<void>;
+};
+
+export class KeptCandidacy implements Candidacy {
   readonly #client: QueueClient;
   readonly #caller: Caller;
   readonly #name: Uint8Array;
@@ -71,7 +82,7 @@ export class Candidacy implements AsyncDisposable {
     work: LeaderFunction,
     options: LeadOptions,
   ): Promise<Candidacy> {
-    const candidacy = new Candidacy(client, caller, name, work, options);
+    const candidacy = new KeptCandidacy(client, caller, name, work, options);
     await candidacy.#supervisor.start('lead', {
       begin: async () => candidacy.#checkPermission(),
       takeTurn: async () => candidacy.#serveTerm(),
@@ -79,16 +90,10 @@ export class Candidacy implements AsyncDisposable {
     return candidacy;
   }
 
-  /** True while the function runs and its signal is not aborted. Guard writes by `held`, because a paused process learns late. */
   get isLeader(): boolean {
     return this.#run?.signal.aborted === false;
   }
 
-  /**
-   * Leaves the election. A leader aborts the signal of its function, waits up to `ttlSeconds` for its end, and resigns, so that
-   * the next candidate leads at once. Called from the function itself, it resigns without waiting. Close it before the client,
-   * or the successor waits for `ttlSeconds`. Idempotent, and never rejects: a failure to resign goes to `onError`.
-   */
   async close(): Promise<void> {
     noOptions.checkLeniently('candidacy.close', arguments[0]);
     const stopped = this.#supervisor.stop();

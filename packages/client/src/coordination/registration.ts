@@ -22,12 +22,24 @@ const attemptsMax = 3;
 
 /**
  * A key that exists while this process lives. See docs/guides/service-discovery.md.
- *
+ */
+export type Registration = AsyncDisposable & {
+  /** Resolves when the key is in place for the first time. Rejects with `cancelled` if the registration ends before. */
+  readonly ready: Promise<void>;
+  /** True while the key is this registration's, as far as this process knows. */
+  readonly isRegistered: boolean;
+  /**
+   * Deletes the key, unless another process has taken it. Close it before the client, or the key stays for `ttlSeconds`.
+   * Idempotent, and never rejects: in an outage the error goes to `onError`, and the key expires.
+   */
+  close(): Promise<void>;
+};
+
+/**
  * The key's lease says whose it is. A new registration takes the key from any other, once. The other one then waits until the
  * key is gone, so two never fight. Closing revokes only its own leases, so it cannot delete the key of a successor.
  */
-export class Registration implements AsyncDisposable {
-  /** Resolves when the key is in place for the first time. Rejects with `cancelled` if the registration ends before. */
+export class KeptRegistration implements Registration {
   readonly ready: Promise<void>;
   readonly #ready = Promise.withResolvers<void>();
   readonly #client: QueueClient;
@@ -67,7 +79,7 @@ export class Registration implements AsyncDisposable {
     value: Bytes,
     options: RegisterOptions,
   ): Promise<Registration> {
-    const registration = new Registration(client, caller, key, value, options);
+    const registration = new KeptRegistration(client, caller, key, value, options);
     await registration.#supervisor.start('registration', {
       begin: async () => void (await registration.#place()),
       takeTurn: async () => registration.#follow(await registration.#place()),
@@ -76,15 +88,10 @@ export class Registration implements AsyncDisposable {
     return registration;
   }
 
-  /** True while the key is this registration's, as far as this process knows. */
   get isRegistered(): boolean {
     return this.#isInPlace && !this.#supervisor.isOver && (this.#lease?.safeForMs ?? 0) > 0;
   }
 
-  /**
-   * Deletes the key, unless another process has taken it. Close it before the client, or the key stays for `ttlSeconds`.
-   * Idempotent, and never rejects: in an outage the error goes to `onError`, and the key expires.
-   */
   async close(): Promise<void> {
     noOptions.checkLeniently('registration.close', arguments[0]);
     await this.#supervisor.stop();

@@ -4,7 +4,7 @@ import { afterPrefix, nextKey } from '../keys/key-range.ts';
 import { integer } from '../client-options.ts';
 import { defineJob, type JobDefinition, nextDueMs } from './job-definition.ts';
 import { JobRecords, jobsPrefix, type RunRecord } from './job-records.ts';
-import { isGiven, noOptions, OptionNames } from '../options/option-names.ts';
+import { noOptions, OptionNames } from '../options/option-names.ts';
 import type { QueueClient } from '../coordination/ownership.ts';
 import { cancelled, QuorateError, withUnknownOutcome } from '../quorate-error.ts';
 import {
@@ -74,7 +74,7 @@ export class Jobs {
       work,
       options: toLocalOptions(name, options),
     });
-    await job.start(!isGiven(options.onError));
+    await job.start();
     return job;
   }
 

@@ -11,7 +11,7 @@ import {
 } from './job-definition.ts';
 import { type Claim, type JobRecords, type JobState, textOf } from './job-records.ts';
 import type { Lease } from '../keys/lease.ts';
-import { noOptions, OptionNames } from '../options/option-names.ts';
+import { isGiven, noOptions, OptionNames } from '../options/option-names.ts';
 import type { QueueClient } from '../coordination/ownership.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { QuorateError, withSubject } from '../quorate-error.ts';
@@ -101,7 +101,7 @@ const refusalsOfUser: ReadonlySet<string> = new Set([
 ]);
 
 /** The options that concern this process alone. */
-type LocalOptions = Required<Omit<JobOptions, keyof JobRules>>;
+type LocalOptions = Required<Omit<JobOptions, keyof JobRules>> & { readonly hasOnError: boolean };
 
 /** Fills in the defaults. Throws `invalid-argument`. */
 export function toLocalOptions(name: string, options: JobOptions): LocalOptions {
@@ -112,6 +112,7 @@ export function toLocalOptions(name: string, options: JobOptions): LocalOptions 
     // If the latest run is given back, the one before must still say which due times have had their turn.
     historyMax: integer('historyMax', historyMax, 2),
     onError: options.onError ?? ((error) => process.emitWarning(`the job ${name}: ${textOf(error)}`)),
+    hasOnError: isGiven(options.onError),
   };
 }
 
@@ -157,10 +158,11 @@ export class ScheduledJob implements AsyncDisposable {
   }
 
   /**
-   * Resolves when the store has the rules of the job, or when the first attempt to write them has failed. With `mayReject` it
+   * Resolves when the store has the rules of the job, or when the first attempt to write them has failed. Without `onError` it
    * rejects instead if the cluster refuses the user, and the job does not begin.
    */
-  async start(mayReject: boolean): Promise<void> {
+  async start(): Promise<void> {
+    const mayReject = !this.#options.hasOnError;
     const registered = this.#register(mayReject && this.#caller.settings.login.hasUser);
     await registered.catch((error: unknown) => {
       if (mayReject && error instanceof QuorateError && refusalsOfUser.has(error.code)) throw error;
