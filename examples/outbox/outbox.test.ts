@@ -33,7 +33,7 @@ test('an order that is placed twice is announced once, also if the receiver fail
     };
     await using _relay = await startRelay(client, send, { onError: (error) => errors.push(error) });
     const placed = await Promise.all([placeOrder(client, '1', 'tea'), placeOrder(client, '1', 'tea')]);
-    assert.deepEqual(placed.toSorted(), [false, true]);
+    assert.deepEqual(new Set(placed), new Set([false, true]));
     await cluster.until(async () => (await client.count({ prefix: 'outbox/' })) === 0);
     assert.deepEqual(sent, ['tea was ordered']);
   });

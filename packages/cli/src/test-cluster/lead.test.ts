@@ -132,7 +132,7 @@ test('an onError that throws or rejects stops nothing', async () => {
     withTestCluster(options, async (cluster) => {
       let calls = 0;
       const onError = (): unknown =>
-        ++calls === 1 ? assert.fail('first') : Promise.reject(Object.create(null));
+        ++calls === 1 ? assert.fail('first') : Promise.reject(new Error('later'));
       await using _ = await cluster.client.lead('e', () => assert.fail('work'), { onError });
       await cluster.until(() => calls >= 3);
     }),

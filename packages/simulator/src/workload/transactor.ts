@@ -53,14 +53,14 @@ export class Transactor {
         process.clock.setTimer(random.exponential(60), () => process.breakConnections());
       const kind = random.pick(['transfer', 'transfer', 'duty', 'duty', 'duty', 'claim', 'audit'] as const);
       const works = {
-        transfer: this.#transfer,
-        duty: this.#changeDuty,
-        claim: this.#claim,
-        audit: this.#audit,
+        transfer: this.#transfer.bind(this),
+        duty: this.#changeDuty.bind(this),
+        claim: this.#claim.bind(this),
+        audit: this.#audit.bind(this),
       };
       // Others commit while the function thinks.
       const thinkMs = random.pick([0, 30, 120]);
-      await this.#transact(kind, works[kind].bind(this), { thinkMs, isReadOnly: kind === 'audit' });
+      await this.#transact(kind, works[kind], { thinkMs, isReadOnly: kind === 'audit' });
     }
   }
 
