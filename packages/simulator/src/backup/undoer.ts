@@ -1,4 +1,5 @@
-import { BackupError, BucketError } from '@quorate/backup/internal';
+import { BackupError, BucketError, type Span } from '@quorate/backup/internal';
+import { BackupReader } from '@quorate/backup/internal/reader';
 import { compare, operation, QuorateError } from '@quorate/client';
 import { type Past, pastInHistory, pastInStore, Undo, UndoJournal } from '@quorate/client/internal/undo';
 import { thisMember } from '@quorate/kv';
@@ -174,7 +175,15 @@ export class Undoer {
     const reader = await openMemoryReader(this.#bucket.connect(operatorHost, process.life), {
       nowMs: this.#timeline.nowMs,
     });
-    const located = await reader.locate({ kind: 'revision', revision: mistake.good });
+    const target = { kind: 'revision', revision: mistake.good } as const;
+    const located = await reader.locate(target).catch((error: unknown) => {
+      if (!(error instanceof BackupError) || error.code !== 'ambiguous') throw error;
+      // The operator chooses a chain, as the refusal asks. The drills judge whether such refusals are justified.
+      const hasTarget = ({ start, end }: Span): boolean =>
+        start.revision <= mistake.good && mistake.good <= end.revision;
+      const chain = reader.chains().find(({ spans }) => spans.some(hasTarget))?.chain;
+      return new BackupReader(reader.source, reader.catalog, { chain }).locate(target);
+    });
     const { store } = await reader.openStore(located, strictObserver);
     return pastInStore(prefix, moment, async (request) => store.range(request, thisMember));
   }
