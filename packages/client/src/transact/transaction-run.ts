@@ -31,7 +31,7 @@ export type TransactOptions = CallOptions & {
 export type Update = {
   readonly key: string;
   readonly reservation: Reservation;
-  read(): Promise<KeyValue | null>;
+  readonly read: () => Promise<KeyValue | null>;
 };
 
 /** The pauses after a conflict. They are shorter than those after an outage, because the cluster is well. */
@@ -90,7 +90,7 @@ export class TransactionRun {
       if (made === null) continue;
       const { result, writes } = made;
       // A transaction that only reads takes place at its snapshot, so it cannot conflict.
-      if (writes.length === 0) return this.#checkGuards().then(() => result);
+      if (writes.length === 0) return await this.#checkGuards().then(() => result);
       const hasRead = attempt.snapshot.state !== null;
       if (hasRead && !isLast && (await this.#waitsForOwn(attempt, writes))) continue;
       const wantsTurn = hasRead && !isLast && (this.#entry?.behind ?? 0) === 0;

@@ -25,7 +25,7 @@ export const insteadInTx = {
 };
 
 export const txOptions = {
-  none: new OptionNames<Record<never, never>>(
+  none: new OptionNames<object>(
     {},
     {
       instead: { ...insteadInTx, prefix: 'Use tx.range({ prefix }).' },

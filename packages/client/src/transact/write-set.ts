@@ -62,7 +62,7 @@ export class WriteSet {
   /** The present writes to a range, in the order of their keys. */
   async in(range: WireRange): Promise<Write[]> {
     const keys = [...this.#writes.keys()].filter(isIn(range)).sort();
-    return (await Promise.all(keys.map((key) => this.#writes.get(key)))).filter(
+    return (await Promise.all(keys.flatMap((key) => this.#writes.get(key) ?? []))).filter(
       (write) => write !== undefined,
     );
   }
