@@ -18,7 +18,7 @@ const root = join(import.meta.dirname, '../..');
 const directory = await TemporaryDirectory.create();
 const at = (...path: string[]): string => join(directory.path, ...path);
 const readme = new Guide('README.md', directory.path);
-const example = readme.block('import { openMember }');
+const example = readme.block('member.client.put(');
 let file: string;
 let gitUrl: string;
 let packed: InstalledPackage;

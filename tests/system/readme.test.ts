@@ -27,7 +27,7 @@ async function run(example: string): Promise<string> {
 }
 
 test('the example in the README works', async () => {
-  const example = new Guide('README.md').block('import { openMember }');
+  const example = new Guide('README.md').block('member.client.put(');
   assert.equal(await run(example), 'hello\n');
 });
 

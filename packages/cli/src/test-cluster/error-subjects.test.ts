@@ -83,3 +83,40 @@ test('timeoutMs ends a lock that reaches no majority, and not one that waits for
     });
   });
 });
+
+test('refused calls name their own keys, and refused watches delay no write', async () => {
+  await withTestCluster({ members: 1, seed: 1 }, async (cluster) => {
+    const { users, roles, authentication } = cluster.client;
+    for (const name of ['root', 'app']) {
+      await Promise.all([users.add(name, { password: 'secret' }), roles.add(name)]);
+      await users.grantRole(name, name);
+    }
+    await roles.grantPermission('app', 'readwrite', { prefix: 'app/' });
+    await authentication.enable();
+    const clientWith = (password) =>
+      cluster.startProcess(password, { user: { name: 'app', password } }).client;
+    const subjectsOf = async (...calls): Promise<string[]> =>
+      (await Promise.allSettled(calls)).map(
+        ({ reason }) => `${reason.operation} ${reason.lock ?? reason.key}`,
+      );
+
+    const [wrong, client] = [clientWith('wrong'), clientWith('secret')];
+    const sharingALogin = await subjectsOf(
+      wrong.namespace('a/').get('own'),
+      wrong.transact((tx) => tx.get('x')),
+    );
+    assert.deepEqual(sharingALogin, ['get own', 'transact x']);
+    assert.deepEqual(
+      await subjectsOf(
+        client.lead('e', () => undefined),
+        client.register('r', ''),
+        client.values('v/').update('k', () => 1),
+      ),
+      ['lead e', 'register r', 'values.update v/k'],
+    );
+
+    for (let index = 0; index < 200; index += 1) client.watch(`other/${index}`);
+    await cluster.advance(3_000);
+    await client.put('app/k', '', { timeoutMs: 100 });
+  });
+});

@@ -86,16 +86,16 @@ test('a function that ignores the deletion of its key never runs twice, and does
     assert.equal(await leaderOf(cluster), undefined);
   }));
 
-test('the function can await close', () =>
+test('the function can await close, and leads until it ends', () =>
   withTestCluster(options, async (cluster) => {
-    let isClosed = false;
+    let leaderDuringCleanup: string | undefined;
     const candidacy: Candidacy = await cluster.client.lead('e', async () => {
       await cluster.client.put('k', 'v');
       await candidacy.close();
-      isClosed = true;
+      leaderDuringCleanup = await cluster.clock.sleep(500).then(() => leaderOf(cluster));
     });
     await cluster.advance(1_000);
-    assert.deepEqual([isClosed, await leaderOf(cluster)], [true, undefined]);
+    assert.deepEqual([leaderDuringCleanup, await leaderOf(cluster)], ['', undefined]);
   }));
 
 test('close ends in an outage, and after the client', () =>

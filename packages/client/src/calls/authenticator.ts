@@ -1,5 +1,5 @@
 import { authService } from '@quorate/protocol/internal';
-import { QuorateError, withWait } from '../quorate-error.ts';
+import { QuorateError, restate, withWait } from '../quorate-error.ts';
 import type { CallFailure } from '../transport/call-failure.ts';
 import { loginsMax } from '../sessions/login.ts';
 import { PreparedCall, timeLimitOf } from './prepared-call.ts';
@@ -24,7 +24,8 @@ export async function logIn(
     login.renew((name, password) => authenticate(sender, name, password)),
   );
   void renewed.then((result) => {
-    failure = result && withWait(result, 'the login');
+    // Each call gets an error of its own, because it puts its key into it.
+    failure = result && withWait(restate(result, result.message), 'the login');
     ended.abort();
   });
   await sender.pauses.wait(deadlineMs - clock.nowMs(), ended.signal, signal);

@@ -1,5 +1,5 @@
 import { sessionsService } from '@quorate/protocol/internal';
-import { QuorateError, withWait } from '../quorate-error.ts';
+import { QuorateError, restate, withWait } from '../quorate-error.ts';
 import { ClientSession, type WriteId } from '../sessions/client-session.ts';
 import { askOnce } from '../transport/ask-once.ts';
 import { PreparedCall } from './prepared-call.ts';
@@ -83,7 +83,7 @@ export class ClientSessions implements SessionRenewer {
     await pauses.wait(deadlineMs - settings.clock.nowMs(), opening, signal);
     const error = endpoints.waitedTooLong('no session could be opened in time');
     pauses.throwIfEnded(signal, error);
-    if (opening.reason instanceof QuorateError) throw opening.reason;
+    if (opening.reason instanceof QuorateError) throw restate(opening.reason, opening.reason.message);
     if (settings.clock.nowMs() >= deadlineMs) throw error;
   }
 

@@ -29,8 +29,8 @@ export type LeaderTerm = {
 /** May return a promise. The term ends when that settles. */
 export type LeaderFunction = (term: LeaderTerm) => unknown;
 
-/** One run of the function. `leave` ends the term without waiting for the function. */
-type Run = { readonly signal: AbortSignal; readonly leave: () => void };
+/** One run of the function. */
+type Run = { readonly signal: AbortSignal };
 
 /** The run to which the present code belongs, so that `close` does not wait for its own caller. */
 const runs = new AsyncLocalStorage<Run>();
@@ -44,7 +44,7 @@ export type Candidacy = AsyncDisposable & {
   readonly isLeader: boolean;
   /**
    * Leaves the election. A leader aborts the signal of its function, waits up to `ttlSeconds` for its end, and resigns, so that
-   * the next candidate leads at once. Called from the function itself, it resigns without waiting. Close it before the client,
+   * the next candidate leads at once. Called from the function itself, it does not wait. Close it before the client,
    * or the successor waits for `ttlSeconds`. Idempotent, and never rejects: a failure to resign goes to `onError`.
    */
   close(): Promise<void>;
@@ -71,7 +71,13 @@ export class KeptCandidacy implements Candidacy {
     this.#name = Uint8Array.from(toBytes(name));
     this.#value = Uint8Array.from(toBytes(options.value ?? ''));
     this.#work = work;
-    this.#supervisor = new Supervisor(caller, `the candidacy for ${decodeText(this.#name)}`, options);
+    const lock = decodeText(this.#name);
+    this.#supervisor = new Supervisor(
+      caller,
+      `the candidacy for ${lock}`,
+      { operation: 'lead', lock },
+      options,
+    );
   }
 
   /** `QuorateClient.lead` calls it. */
@@ -97,8 +103,7 @@ export class KeptCandidacy implements Candidacy {
   async close(): Promise<void> {
     noOptions.checkLeniently('candidacy.close', arguments[0]);
     const stopped = this.#supervisor.stop();
-    if (runs.getStore() === this.#run) this.#run?.leave();
-    await stopped;
+    if (runs.getStore() !== this.#run) await stopped;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -130,7 +135,7 @@ export class KeptCandidacy implements Candidacy {
     end(new QuorateError('not-owner', 'the leadership was given up, because its function has ended'));
     await guarding;
     await ownership.giveUp({}).catch((error: unknown) => {
-      if (!isLost && !this.#caller.isClosed) supervisor.report(error);
+      if (!isLost && !this.#caller.isClosed) supervisor.reportOwn(error);
     });
   }
 
@@ -138,11 +143,11 @@ export class KeptCandidacy implements Candidacy {
   async #perform({ fencingToken, held }: Ownership, signal: AbortSignal): Promise<void> {
     const supervisor = this.#supervisor;
     const { promise: left, resolve: leave } = Promise.withResolvers<void>();
-    const run = { signal, leave };
+    const run = { signal };
     let cancelTimer = (): void => undefined;
     const limitWait = (): void => {
       cancelTimer = this.#caller.settings.clock.setTimer(supervisor.ttlSeconds * 1000, () => {
-        supervisor.report(ignoredSignal(supervisor.ttlSeconds));
+        supervisor.reportOwn(ignoredSignal(supervisor.ttlSeconds));
         // Unless this was the last term, the next one must wait, or two runs would overlap.
         if (supervisor.isOver) leave();
         else supervisor.signal.addEventListener('abort', onStop);
@@ -153,7 +158,7 @@ export class KeptCandidacy implements Candidacy {
       limitWait();
       // The client abandons its leases before it counts as closed.
       const isClosing = signal.reason instanceof QuorateError && signal.reason.code === 'client-closed';
-      if (!supervisor.isOver && !isClosing) supervisor.report(signal.reason);
+      if (!supervisor.isOver && !isClosing) supervisor.reportOwn(signal.reason);
     };
     signal.addEventListener('abort', onAbort);
     this.#run = run;

@@ -65,7 +65,8 @@ export class KeptRegistration implements Registration {
     this.#caller = caller;
     this.#key = Uint8Array.from(toBytes(key));
     this.#value = Uint8Array.from(toBytes(value));
-    this.#supervisor = new Supervisor(caller, `the registration of ${decodeText(this.#key)}`, options);
+    const subject = { operation: 'register', key: decodeText(this.#key) };
+    this.#supervisor = new Supervisor(caller, `the registration of ${subject.key}`, subject, options);
     this.ready = this.#ready.promise;
     // A program need not look at `ready`.
     this.ready.catch(() => undefined);

@@ -5,7 +5,13 @@ import { integer } from '../client-options.ts';
 import { asProgram, inBackground } from '../diagnostics/call-context.ts';
 import { LinkedSignal } from '../linked-signal.ts';
 import { isGiven } from '../options/option-names.ts';
-import { cancelled, QuorateError, type QuorateErrorCode } from '../quorate-error.ts';
+import {
+  cancelled,
+  type ErrorSubject,
+  QuorateError,
+  type QuorateErrorCode,
+  withSubject,
+} from '../quorate-error.ts';
 
 /** The options that `QuorateClient.lead` and `QuorateClient.register` share. */
 export type SupervisionOptions = {
@@ -41,15 +47,21 @@ const refusals: ReadonlySet<QuorateErrorCode> = new Set([
 export class Supervisor {
   readonly ttlSeconds: number;
   readonly #caller: Caller;
-  readonly #subject: string;
+  readonly #title: string;
+  readonly #subject: ErrorSubject;
   readonly #onError: (error: unknown) => unknown;
   readonly #stopping: LinkedSignal;
   #ended: Promise<void> = Promise.resolve();
   /** The problem that was reported last, unless a turn has succeeded since. */
   #problem: string | null = null;
 
-  /** `subject` names the work in warnings. Throws `invalid-argument`. `start` must follow. */
-  constructor(caller: Caller, subject: string, { ttlSeconds, signal, onError }: SupervisionOptions) {
+  /** `title` names the work in warnings, and `subject` in errors. Throws `invalid-argument`. `start` must follow. */
+  constructor(
+    caller: Caller,
+    title: string,
+    subject: ErrorSubject,
+    { ttlSeconds, signal, onError }: SupervisionOptions,
+  ) {
     if (isGiven(onError) && typeof onError !== 'function') {
       throw new QuorateError('invalid-argument', 'onError must be a function');
     }
@@ -58,8 +70,9 @@ export class Supervisor {
     }
     this.ttlSeconds = integer('ttlSeconds', ttlSeconds ?? 10, 1);
     this.#caller = caller;
+    this.#title = title;
     this.#subject = subject;
-    this.#onError = onError ?? ((error) => process.emitWarning(`${subject}: ${textOf(error)}`));
+    this.#onError = onError ?? ((error) => process.emitWarning(`${title}: ${textOf(error)}`));
     this.#stopping = new LinkedSignal(signal);
   }
 
@@ -80,7 +93,7 @@ export class Supervisor {
     } catch (error) {
       if (this.isOver || !(error instanceof QuorateError) || refusals.has(error.code)) {
         await this.#end(work);
-        throw error;
+        throw withSubject(error, this.#subject);
       }
       this.reportProblem(error);
     }
@@ -97,14 +110,19 @@ export class Supervisor {
   report(error: unknown): void {
     const call = async (): Promise<unknown> => asProgram(this.#onError, error);
     call().catch((thrown: unknown) => {
-      process.emitWarning(`onError of ${this.#subject} has thrown: ${textOf(thrown)}`);
+      process.emitWarning(`onError of ${this.#title} has thrown: ${textOf(thrown)}`);
     });
+  }
+
+  /** Reports an error that is not the program's, with the name of the work. */
+  reportOwn(error: unknown): void {
+    this.report(withSubject(error, this.#subject));
   }
 
   /** Reports an error, unless the problem before it was of the same kind. */
   reportProblem(error: unknown): void {
     const problem = error instanceof QuorateError ? error.code : textOf(error);
-    if (problem !== this.#problem) this.report(error);
+    if (problem !== this.#problem) this.reportOwn(error);
     this.#problem = problem;
   }
 
@@ -131,12 +149,12 @@ export class Supervisor {
   async #end(work: Supervised): Promise<void> {
     this.#abort();
     await work.end?.().catch((error: unknown) => {
-      if (!this.#caller.isClosed) this.report(error);
+      if (!this.#caller.isClosed) this.reportOwn(error);
     });
   }
 
   #abort(): void {
-    asProgram(() => this.#stopping.abort(new QuorateError('cancelled', `${this.#subject} was closed`)));
+    asProgram(() => this.#stopping.abort(new QuorateError('cancelled', `${this.#title} was closed`)));
   }
 }
 

@@ -17,7 +17,7 @@ import type { RangeOptions } from '../keys/range-pages.ts';
 import { type ReadOptions, readNames } from '../keys/read-options.ts';
 import type { Watch, WatchOptions } from '../keys/watch/watch.ts';
 import { isGiven, noOptions, OptionNames } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { QuorateError, withSubject } from '../quorate-error.ts';
 import type { Attempt } from '../transact/attempt.ts';
 import { attemptsMaxOf, TransactionRun } from '../transact/transaction-run.ts';
 import { attemptOf, type Tx } from '../transact/tx.ts';
@@ -187,7 +187,10 @@ export class Values<Input = unknown, Output = Input> {
     const [whole, call] = [this.#whole(key), toCallOptions(options)];
     const attemptsMax = attemptsMaxOf(options);
     const bytes = toBytes(whole);
-    const read = (): Promise<KeyValue | null> => this.#client.get(whole, call);
+    const read = (): Promise<KeyValue | null> =>
+      this.#client.get(whole, call).catch((error: unknown) => {
+        throw withSubject(error, { operation: 'values.update', key: whole });
+      });
     const once = async (attempt: Attempt): Promise<Output> => {
       const entry = await attempt.get(bytes);
       const current = await this.#valueOf(entry);

@@ -221,7 +221,11 @@ export class Watcher {
    */
   fail(error: QuorateError): void {
     if (this.#isEnded) return;
-    if (!this.wasServed && !this.isAttended) return this.setAside();
+    if (!this.wasServed && !this.isAttended) {
+      // No write need wait for a watch that the cluster refuses.
+      if (!error.isOutage) this.#owner.started(this);
+      return this.setAside();
+    }
     this.#isEnded = true;
     this.#failure = error;
     this.group?.remove(this);
