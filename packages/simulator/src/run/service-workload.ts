@@ -79,6 +79,8 @@ export class ServiceWorkload implements Workload {
   /** The time counts from when the members serve and the processes are no longer paused. */
   #haveRecovered(servingMs: number): boolean | Violation {
     const instances = [...this.#instances.values()];
+    // A member can still be removed after the faults.
+    for (const instance of instances) instance.calm();
     const awakeUs = Math.max(...instances.map((instance) => instance.awakeUs));
     const waitedMs = Math.min(servingMs, (this.#parts.kernel.nowUs - awakeUs) / 1000);
     for (const instance of instances) if (this.#isInPlace(instance)) this.#registered.add(instance.key);

@@ -11,14 +11,14 @@ export class ServiceInstance {
   readonly key: string;
   /** Differs from that of each earlier process with the same key. */
   readonly value: string;
-  /** The true times at which its latest pause ends, and at which its latest successful write as the leader began. */
-  awakeUs = 0;
+  /** The true times at which it started or its latest pause ends, and at which its latest successful write as the leader began. */
+  awakeUs: number;
   ledUs = -1;
   readonly #program: Program;
   readonly #transactor: Transactor;
   /** The hosts of the members that its client knows. */
   readonly #hosts: readonly number[];
-  readonly #healed = Promise.withResolvers<void>();
+  readonly #stranded = Promise.withResolvers<void>();
   #registration: Registration | null = null;
   #candidacy: Candidacy | null = null;
   #isCalm = false;
@@ -27,6 +27,7 @@ export class ServiceInstance {
   constructor(program: Program, calls: TransactionCall[]) {
     this.key = `instances/${program.name}`;
     this.value = String(program.kernel.nowUs);
+    this.awakeUs = program.kernel.nowUs;
     this.#program = program;
     this.#transactor = new Transactor(program, calls);
     this.#hosts = program.cluster.members.map(({ identity }) => identity.host);
@@ -37,7 +38,11 @@ export class ServiceInstance {
   }
 
   /** Pauses for longer than its leases last, until `calm` is called. Returns to die, with or without closing. */
-  async run(areFaultsOver: boolean): Promise<void> {
+  run(areFaultsOver: boolean): Promise<void> {
+    return Promise.race([this.#serve(areFaultsOver), this.#stranded.promise]);
+  }
+
+  async #serve(areFaultsOver: boolean): Promise<void> {
     const { name, process, random, trace } = this.#program;
     const { client } = this.#transactor;
     this.#isCalm = areFaultsOver;
@@ -53,7 +58,7 @@ export class ServiceInstance {
     ]);
     for (;;) {
       await process.sleep(random.exponential(2000));
-      if (this.#isCalm) return this.#healed.promise;
+      if (this.#isCalm) return this.#stranded.promise;
       if (random.chance(0.25)) break;
       this.#pause();
     }
@@ -64,7 +69,7 @@ export class ServiceInstance {
   calm(): void {
     this.#isCalm = true;
     const { usable } = this.#program.cluster;
-    if (!usable.some(({ identity }) => this.#hosts.includes(identity.host))) this.#healed.resolve();
+    if (!usable.some(({ identity }) => this.#hosts.includes(identity.host))) this.#stranded.resolve();
   }
 
   /** Writes once more after the end of its term, as a function does that looks at its signal too late. */

@@ -23,6 +23,9 @@ const excused: ReadonlySet<string> = new Set([
   'conflict',
   'session-expired',
   'database-full',
+  'answer-lost',
+  'corrupt',
+  'learner',
 ]);
 
 /** Throws an error that no fault explains. */
