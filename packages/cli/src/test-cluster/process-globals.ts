@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
 import type { TimerOptions } from 'node:timers';
 import nodeTimers, * as importedTimers from 'node:timers';
-import timerPromises from 'node:timers/promises';
+import timerPromises, { setImmediate as importedImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type RandomStream, type Replacement, replaceProperties } from '@quorate/simulator/cluster';
 import type { ProcessClock } from './process-clock.ts';
@@ -37,11 +37,14 @@ export function runWithGlobals<Result>(globals: ProcessGlobals, code: () => Resu
 
 /**
  * Changes what `import { setTimeout } from 'node:timers/promises'` means, also in modules that are loaded. Imports of
- * `node:timers` stay as they are, or real clients would keep the fake timers of the present test for ever.
+ * `node:timers`, and the promise of `setImmediate`, stay as they are, or real clients would keep the fake timers of the present test for ever.
  */
 function updateImports(): void {
   const kept = Object.entries(importedTimers).filter(([, value]) => typeof value === 'function');
-  const restore = replaceProperties(kept.map(([name, value]) => ({ owner: nodeTimers, name, value })));
+  const restore = replaceProperties([
+    ...kept.map(([name, value]) => ({ owner: nodeTimers, name, value })),
+    { owner: timerPromises, name: 'setImmediate', value: importedImmediate },
+  ]);
   syncBuiltinESMExports();
   restore();
 }
