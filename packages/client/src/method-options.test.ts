@@ -48,7 +48,7 @@ const clientMethods: Methods = {
   clearAlarm: [{}], snapshot: [], grantLease: [], createLease: [], renewLease: [1n], revokeLease: [1n],
   leaseStatus: [1n], leases: [], lock: ['k', work], campaign: ['k', 'v'], leader: ['k'], observe: ['k'],
   namespace: ['a/'], values: ['a/', undefined], live: ['k'], liveMap: ['a/'],
-  lead: ['k', work], register: ['k', 'v'],
+  lead: ['k', work], register: ['k', 'v'], transact: [work],
   putIfMissing: ['k', 'v'], ttl: ['k'], expire: ['k', 1], tryLock: ['k'],
   schedule: ['job', '* * * * *', work], health: [endpoints], increment: ['k', 1], close: null,
 };

@@ -263,9 +263,13 @@ export class Caller implements MemberLister {
     endpoints.close();
     pauses.endAll();
     await Promise.all([...settled, leader.close()]);
-    // Each public method between the program and a call passes the error on one microtask later, to name itself in it.
-    for (let method = 0; method < nestedMethodsMax; method += 1) await Promise.resolve();
+    await passOnResults();
   }
+}
+
+/** Each public method between the program and a call passes its end on one microtask later, to name itself in an error. */
+export async function passOnResults(): Promise<void> {
+  for (let method = 0; method < nestedMethodsMax; method += 1) await Promise.resolve();
 }
 
 function endOf({ kind }: PreparedCall, error: unknown): CallEnd {

@@ -1,5 +1,5 @@
 import type { CallOptions } from '../calls/call-options.ts';
-import { Caller } from '../calls/caller.ts';
+import { Caller, passOnResults } from '../calls/caller.ts';
 import type { UnaryCall } from '../calls/prepared-call.ts';
 import type { Comparison } from '../keys/compare.ts';
 import type { WireRange } from '../keys/key-range.ts';
@@ -73,11 +73,9 @@ export class NamespaceCaller extends Caller {
   }
 
   /** Resolves when the calls in flight have ended. They may share a request with those of others, so they go on. */
-  override close(): Promise<void> {
-    return new Promise((resolve) => {
-      if (this.#calls === 0) resolve();
-      else this.#onSettled = resolve;
-    });
+  override async close(): Promise<void> {
+    if (this.#calls > 0) await new Promise<void>((resolve) => (this.#onSettled = resolve));
+    await passOnResults();
   }
 
   #count(change: number): void {

@@ -110,6 +110,7 @@ describe('operations', () => {
       code: 3,
       message: 'etcdserver: key is not provided',
       mayHaveEffect: false,
+      operationIndex: undefined,
     });
     assert.equal(results.size, 4);
     assert.equal(frontend.member.proposals.length, 1, 'one entry of the log');
