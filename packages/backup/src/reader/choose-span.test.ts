@@ -28,6 +28,33 @@ test('a segment of another chain with a later date is a gap only after the first
   await assert.rejects(newestBeside(8, 9), /goes on to revision 9 .* but has a gap/);
 });
 
+test('a chain without a snapshot is no gap if the backup has passed it, though its dates went back since', async () => {
+  const newest = async (index: number, wallMs: number, historyIds: readonly bigint[] = []) => {
+    const segment = { ...old, kind: 'segment', previousLink: 0 };
+    const abandoned = {
+      ...segment,
+      chain: newChainName(9500, 0),
+      firstIndex: index,
+      index,
+      revision: 6,
+      wallMs,
+    };
+    const ahead = { ...segment, firstIndex: 6, index: 10, revision: 8, wallMs: 12_000 };
+    const back = { ...segment, firstIndex: 11, index: 20, revision: 12, wallMs: 2000 };
+    const records = historyIds.map((historyId, at) =>
+      historyRecordName({ ...[old, abandoned][at], historyId }),
+    );
+    const names = [...[old, ahead, back, abandoned].map(objectName), ...records].toSorted();
+    const { chains } = await catalogOf(names.map((name) => ({ name, sizeBytes: 1 })));
+    return chooseSpan(chains, { kind: 'newest' }).span.end.revision;
+  };
+  assert.equal(await newest(7, 9600), 12);
+  assert.equal(await newest(7, 9600, [0xan, 0xan]), 12);
+  await assert.rejects(newest(7, 9600, [0xan, 0xbn]), /lacks a snapshot/);
+  await assert.rejects(newest(7, 13_000), /lacks a snapshot/);
+  await assert.rejects(newest(21, 9600), /lacks a snapshot/);
+});
+
 test('the state after a gap may be in the chain that was replaced', async () => {
   const replacing = { ...old, chain: newChainName(900, replacementCheck(old.chain, 900)), wallMs: 1000 };
   const names = [{ ...old, index: 20, revision: 12 }, replacing].map(objectName).toSorted();

@@ -249,14 +249,22 @@ function unrivalled(
   );
 }
 
-function expectNothingLater(chains: readonly Chain[], { chain, span: { end } }: ChainSpan): void {
+function expectNothingLater(chains: readonly Chain[], { chain, span }: ChainSpan): void {
+  const { end } = span;
+  // The dates of a span may go back, so its end need not have the latest. Another history does not show what has passed.
+  const isPassed = (other: Chain, segment: Mark): boolean =>
+    (haveOtherHistories(other, chain) ? [] : [...span.snapshots, ...span.segments]).some(
+      ({ index, revision, wallMs }) =>
+        index >= segment.index && revision >= segment.revision && wallMs >= segment.wallMs,
+    );
   for (const other of chains) {
     // Retention leaves segments before a snapshot, and they are no gap.
     const beyond = other.stranded.filter(({ index }) => index > (other.spans[0]?.start.index ?? 0));
     const later = beyond.filter((segment) =>
       other === chain
         ? segment.index > end.index
-        : segment.wallMs > end.wallMs || (other.chain > chain.chain && segment.index > end.index),
+        : (segment.wallMs > end.wallMs && !isPassed(other, segment)) ||
+          (other.chain > chain.chain && segment.index > end.index),
     );
     const [first, last] = [later[0], later.at(-1)];
     if (first === undefined || last === undefined) continue;
