@@ -32,6 +32,7 @@ type Birth = {
  * The true dates of the revisions, and how well their uploaders could know them. A process may believe any error that the
  * cluster's date had between its start and its first upload, and must doubt each later one. The older format has no room for
  * doubt. There it may believe all errors until the upload, and may date a write that it has not made as late as the upload.
+ * To a process, a leap of its monotonic clock is a step back of the date, of which that format has only the later side.
  */
 export class Timeline {
   readonly #areClocksRight: boolean;
@@ -40,6 +41,8 @@ export class Timeline {
   readonly #births: Birth[] = [0, 1].map(() => birthOf(-Infinity, null, 0));
   readonly #errors = new DateErrors();
   readonly #firstUploadsUs = new Map<Life, number>();
+  /** The sum of its host's leaps at the start of each process, and after each later leap. */
+  readonly #leaps = new Map<Life, { readonly atUs: number; readonly leapMs: number }[]>();
   /** The true dates between which a member may have stood still. */
   readonly #stalls: readonly (readonly [number, number])[];
   /** The revisions with which segments end, by their dates. */
@@ -68,7 +71,12 @@ export class Timeline {
     const { cluster, kernel } = this.#parts;
     if (cluster.members.some(({ skew }) => skew.wallOffsetMs !== 0))
       this.#errors.observe(cluster, kernel.nowUs);
-    for (const { life, store, replica } of cluster.members) {
+    for (const { life, store, replica, skew } of cluster.members) {
+      if (life !== null && this.#leaps.get(life)?.at(-1)?.leapMs !== skew.leapMs)
+        this.#leaps.set(life, [
+          ...(this.#leaps.get(life) ?? []),
+          { atUs: kernel.nowUs, leapMs: skew.leapMs },
+        ]);
       if (store === null || store.isInstalling) continue;
       while (this.revision < store.revision) {
         const status = replica?.status();
@@ -96,7 +104,7 @@ export class Timeline {
       if (mark !== undefined && (!hasTime || mark.earliestMs === 0))
         birth.foundMs = Math.max(birth.foundMs ?? 0, mark.wallMs);
       if (!isOlderFormat || !hasTime || life === birth.life) continue;
-      const highMs = wallOriginMs + atUs / 1000 - birth.dateMs + this.#errors.until(life, atUs).highMs;
+      const highMs = wallOriginMs + atUs / 1000 - birth.dateMs + this.#olderFormatError(life, atUs).highMs;
       birth.believed = widest(birth.believed, { lowMs: 0, highMs });
       birth.possible = widest(birth.possible, birth.believed);
     }
@@ -174,7 +182,7 @@ export class Timeline {
   #widen(first: number, last: number, { life, atUs }: BucketChange, isOlderFormat: boolean): void {
     const firstUs = this.#firstUploadsUs.get(life) ?? atUs;
     this.#firstUploadsUs.set(life, firstUs);
-    const possible = this.#errors.until(life, atUs);
+    const possible = isOlderFormat ? this.#olderFormatError(life, atUs) : this.#errors.until(life, atUs);
     const believed = isOlderFormat ? possible : this.#errors.until(life, firstUs);
     for (const [at, birth] of this.#births.slice(first, last + 2).entries()) {
       // Of the revision after its last, an object says only that it did not exist yet.
@@ -182,6 +190,12 @@ export class Timeline {
       birth.believed = widest(birth.believed, told(believed));
       birth.possible = widest(birth.possible, told(possible));
     }
+  }
+
+  #olderFormatError(life: Life, untilUs: number): DateError {
+    const { lowMs, highMs } = this.#errors.until(life, untilUs);
+    const leaps = this.#leaps.get(life)?.filter(({ atUs }) => atUs <= untilUs) ?? [];
+    return { lowMs, highMs: highMs + (leaps.at(-1)?.leapMs ?? 0) - (leaps[0]?.leapMs ?? 0) };
   }
 
   #revisionAt(dateMs: number): number {
