@@ -35,7 +35,7 @@ test('reads see the writes of the transaction, and it commits what a Map would h
   });
   const property = fc.asyncProperty(fc.uniqueArray(key), fc.array(step), async (stored, steps) => {
     const model = new Map(stored.map((each) => [each, 7]));
-    const listed = (has = (_: string) => true): string[] =>
+    const listed = (has: (key: string) => boolean = () => true): string[] =>
       [...model.keys()]
         .filter(has)
         .sort()
@@ -271,9 +271,11 @@ test('a slow transaction at a follower does not starve beside quick updates', as
   const leader = await cluster.until(() => cluster.leader);
   await cluster.client.raiseClusterVersion();
   const follower = cluster.members.find((member) => member !== leader);
-  let [isDone, updates] = [false, 0];
+  const done = new AbortController();
+  let updates = 0;
   const quick = [leader, cluster.startProcess('a'), cluster.startProcess('b')].map(async ({ client }) => {
-    for (; !isDone; updates += 1) await client.values('').update('n', (n = 0) => n + 1, { attemptsMax: 3 });
+    for (; !done.signal.aborted; updates += 1)
+      await client.values('').update('n', (n = 0) => n + 1, { attemptsMax: 3 });
   });
   await cluster.until(() => updates > 10);
   const slow = async (tx) => {
@@ -281,7 +283,7 @@ test('a slow transaction at a follower does not starve beside quick updates', as
     await follower.clock.sleep(200);
     tx.put('report', entries.join());
   };
-  await follower.client.transact(slow, { attemptsMax: 3 }).finally(() => (isDone = true));
+  await follower.client.transact(slow, { attemptsMax: 3 }).finally(() => done.abort());
   await Promise.all(quick);
   assert.equal((await cluster.client.get('n')).text(), String(updates));
 });
