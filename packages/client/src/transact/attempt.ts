@@ -72,12 +72,15 @@ export class Attempt {
     return this.#merge(whole, stored, this.#writes.in(whole), { order, keysOnly, limit });
   }
 
-  /** `value` may take a while, as for a schema. */
-  put(
-    key: Uint8Array,
-    value: () => Promise<Uint8Array> | Uint8Array,
-    options: Write['options'],
-  ): Promise<void> {
+  put(key: Uint8Array, value: Uint8Array, options: Write['options']): void {
+    this.#checkRunning();
+    const dependsOnEarlier = options.keepLease === true && this.#writes.get(key) !== undefined;
+    if (dependsOnEarlier) void this.putLater(key, async () => value, options);
+    else this.#writes.set(toPut(key, value, { ...options }, undefined));
+  }
+
+  /** Puts a value that takes a while, as for a schema. */
+  putLater(key: Uint8Array, value: () => Promise<Uint8Array>, options: Write['options']): Promise<void> {
     this.#checkRunning();
     // Check the options at once, and take the value before the program can change its object.
     operation.put(key, '', options);
@@ -91,8 +94,7 @@ export class Attempt {
 
   delete(key: Uint8Array): void {
     this.#checkRunning();
-    const write = { key, value: null, options: {}, operation: operation.delete(key) };
-    void this.#writes.change(key, async () => ({ write, result: undefined }));
+    this.#writes.set({ key, value: null, options: {}, operation: operation.delete(key) });
   }
 
   increment(key: Uint8Array, by: number, options: IncrementOptions): Promise<number> {

@@ -91,7 +91,7 @@ export class Tx {
   /** Sets the value of a key. */
   put(key: Bytes, value: Bytes, options: TxPutOptions = {}): void {
     txOptions.put.check('tx.put', options, arguments[3]);
-    void this.#attempt.put(copyOf(key), () => copyOf(value), options);
+    this.#attempt.put(copyOf(key), copyOf(value), options);
   }
 
   /** Deletes a key, if it exists. */

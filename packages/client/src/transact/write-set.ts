@@ -67,6 +67,12 @@ export class WriteSet {
     );
   }
 
+  /** Sets a write that does not depend on earlier ones. */
+  set(write: Write): void {
+    const key = toKeyText(write.key);
+    this.#writes.set(key, this.#writes.get(key)?.then(() => write) ?? Promise.resolve(write));
+  }
+
   /**
    * Replaces the write of a key by what `next` makes of it. If `next` fails, the key stays as it was. The program can handle
    * that by the result. If it does not await the result, the attempt fails.

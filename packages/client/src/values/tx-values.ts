@@ -43,7 +43,7 @@ export class TxValues<Input = unknown, Output = Input> {
     txOptions.put.check('values.put', options, arguments[3]);
     const whole = this.#whole(key);
     const encode = async (): Promise<Uint8Array> => toBytes((await this.#codec.encode(whole, value)).text);
-    return this.#attempt.put(toBytes(whole), encode, options);
+    return this.#attempt.putLater(toBytes(whole), encode, options);
   }
 
   /** Deletes a key, if it exists. */

@@ -201,7 +201,7 @@ export class Values<Input = unknown, Output = Input> {
         throw new QuorateError('invalid-value', message, { key: whole, hint });
       }
       const { text, value } = await this.#codec.encode(whole, input);
-      await attempt.put(bytes, () => toBytes(text), { keepLease: entry !== null });
+      attempt.put(bytes, toBytes(text), { keepLease: entry !== null });
       return value;
     };
     return this.#queues.run(whole, call, (reservation) =>
