@@ -58,7 +58,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       'The call fails as before. The number of its logins is no promise, and differs if a proxy may be in between.',
   },
   {
-    releases: ['0.2.0'],
+    releases: ['0.2.0', '0.3.0'],
     file: 'client/src/method-options.test.ts',
     tests: [
       'every method refuses a function or a number in place of its options, and a callback behind them',
