@@ -64,6 +64,7 @@ export interface Interceptor {
   unary?(attempt: UnaryAttempt): UnaryResult | null;
   /** Called with the answer to an attempt that has succeeded, and the true time at which that was sent. */
   answered?(attempt: UnaryAttempt, answer: Uint8Array, sentUs: number): void;
+  failed?(failure: Extract<UnaryResult, { ok: false }>['failure']): void;
   /** Called with each message of a stream that the client has opened. */
   streamed?(path: string, body: Uint8Array): void;
   /** Returns the stream that the client uses instead of the one that it has opened to a host. */
@@ -256,6 +257,7 @@ class BatchingConnection implements Connection, OperationConnection {
     const result =
       this.#interceptor?.unary?.(attempt) ?? (await this.#operations.ask(attempt, this.#credentials.token));
     if (result.ok) this.#interceptor?.answered?.(attempt, result.body, sentUs);
+    else this.#interceptor?.failed?.(result.failure);
     return result;
   }
 

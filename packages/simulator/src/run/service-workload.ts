@@ -1,5 +1,6 @@
 import { thisMember } from '@quorate/kv';
 import { checkTransactions, marksOf, statesOfNamespace } from '../checkers/serial-transactions.ts';
+import type { Interceptor } from '../clients/client-process.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import { Programs, type RunParts } from '../workload/programs.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
@@ -28,6 +29,8 @@ export class ServiceWorkload implements Workload {
   readonly #services: Programs;
   #phase: 'faults' | 'recovery' | 'contention' | 'done' = 'faults';
   #stoppedUs = 0;
+  /** When a member last refused a service for overload. A plan may give members room for only two writes. */
+  #overloadedUs = 0;
   /** The keys that have been in place since the members serve again. */
   readonly #registered = new Set<string>();
   #starvation: Violation | null = null;
@@ -47,8 +50,13 @@ export class ServiceWorkload implements Workload {
     for (const name of ['t0', 't1', 't2']) {
       this.#transactors.start(name, {}, async (program) => new Transactor(program, this.#calls).run());
     }
+    const intercept: Interceptor = {
+      failed: ({ details }) => {
+        if (details.endsWith('too many requests')) this.#overloadedUs = this.#parts.kernel.nowUs;
+      },
+    };
     for (const name of ['s0', 's1']) {
-      this.#services.start(name, { client }, async (program) => {
+      this.#services.start(name, { client, intercept }, async (program) => {
         const instance = new ServiceInstance(program, this.#calls);
         this.#instances.set(name, instance);
         await instance.run(this.#phase !== 'faults');
@@ -76,12 +84,12 @@ export class ServiceWorkload implements Workload {
     return checkTransactions(this.#calls, statesOfNamespace(truth), marksOf(truth));
   }
 
-  /** The time counts from when the members serve and the processes are no longer paused. */
+  /** The time counts from when the members serve without overload, and the processes are no longer paused. */
   #haveRecovered(servingMs: number): boolean | Violation {
     const instances = [...this.#instances.values()];
     // A member can still be removed after the faults.
     for (const instance of instances) instance.calm();
-    const awakeUs = Math.max(...instances.map((instance) => instance.awakeUs));
+    const awakeUs = Math.max(this.#overloadedUs, ...instances.map((instance) => instance.awakeUs));
     const waitedMs = Math.min(servingMs, (this.#parts.kernel.nowUs - awakeUs) / 1000);
     for (const instance of instances) if (this.#isInPlace(instance)) this.#registered.add(instance.key);
     const absent = instances.find(({ key }) => !this.#registered.has(key));
