@@ -174,7 +174,7 @@ describe('jobs, backups and users in the console', { skip: noBrowser }, () => {
 /** Opens an address, waits for a button, and lists the buttons and links there that need more than the right to read. */
 async function offered(page: Page, address: string, button: string): Promise<readonly string[]> {
   await page.goto(page.url().replace(/#.*/, `#/${address}`));
-  await page.getByRole('button', { name: button }).waitFor();
+  await page.getByRole('button', { name: button }).first().waitFor();
   const names = await page.locator('a, button').allTextContents();
   return names.filter((name) => /^(New key|Import|Copy to|Edit|Delete$|Run now|Users|Sessions)/.test(name));
 }
