@@ -11,7 +11,7 @@ const root = join(import.meta.dirname, '..');
 const usesTools = /\b(startClient|JobProcesses|startMember|inTestNamespace)\b/;
 
 /** They manage users, or compare the keys of a namespace with those outside. */
-const leftOut = ['sessions/login.test.ts', 'namespaces/namespace.test.ts'];
+const leftOut = ['sessions/login.test.ts', 'jobs/job-permissions.test.ts', 'namespaces/namespace.test.ts'];
 
 const testsLeftOut = [
   // They compact, which only `root` may.
