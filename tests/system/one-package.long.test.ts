@@ -248,7 +248,8 @@ const bundledProgram = `import { openMember } from 'quorate';
 async function main(engine) {
   let threads = 0;
   process.on('worker', (worker) => worker.once('message', () => (threads += 1)));
-  const warn = (...details) => console.log('logged', ...details);
+  // On a busy machine, any request can be slow.
+  const warn = (fields, message) => /^slow request/.test(message) || console.log('logged', fields, message);
   const quiet = () => undefined;
   const logger = { trace: quiet, debug: quiet, info: quiet, warn, error: warn, child: () => logger };
   const member = await openMember({ dataDir: engine, engine, logger, listenClientUrls: [process.argv[3]] });
