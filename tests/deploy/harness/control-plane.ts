@@ -80,7 +80,10 @@ export class ControlPlane implements AsyncDisposable {
     return runCommand(join(programs, 'kubectl'), [`--kubeconfig=${this.#file('config')}`, ...args]);
   }
 
-  /** Sends a request to the API. Resolves to the answer, or to null if the object does not exist. */
+  /**
+   * Sends a request to the API. Resolves to the answer, or to null if the object does not exist. A request
+   * about an object that has changed meanwhile also resolves to null, and the caller reads the object again.
+   */
   async request<Answer>(method: string, path: string, body?: object): Promise<Answer | null> {
     const type = method === 'PATCH' ? 'application/strategic-merge-patch+json' : 'application/json';
     const response = await fetch(`${this.url}${path}`, {
@@ -89,7 +92,7 @@ export class ControlPlane implements AsyncDisposable {
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
     const answer = await response.text();
-    if (response.status === 404) return null;
+    if (response.status === 404 || response.status === 409) return null;
     assert(response.ok, `${method} ${path}: ${response.status} ${answer}`);
     return JSON.parse(answer) as Answer;
   }
