@@ -72,6 +72,7 @@ const sections: readonly Section[] = [
       'docs/operating/practice.md',
       'docs/operating/undo.md',
       'docs/operating/upgrades.md',
+      'docs/operating/older-releases.md',
       'docs/operating/upgrade-notes.md',
       'docs/operating/kubernetes.md',
     ],

@@ -57,6 +57,7 @@ test('ten minutes with Quorate', async () => {
     'doctor',
     'curl',
   );
+  await guide.succeeds('quorate put greeting hello'); // The README leaves keys in the cluster.
   assert.match(await guide.succeeds(keys), /greenblue/);
   await using changes = guide.start(watch);
   await changes.prints(/blue[^]*green/);
