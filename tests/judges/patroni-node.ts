@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
-import { chown, mkdir, open, writeFile } from 'node:fs/promises';
+import { chown, mkdir, open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { endWithTests, runCommand } from '../system/harness/command.ts';
 
@@ -102,7 +102,10 @@ export class PatroniNode {
     const url = `postgresql://postgres:${password}@127.0.0.1:${postgresPort}/postgres?connect_timeout=5`;
     const args = ['--no-psqlrc', '--tuples-only', '--no-align', '--command', statement, url];
     const { code, stdout, stderr } = await runCommand(join(programs, 'psql'), args);
-    assert.equal(code, 0, stderr);
+    if (code !== 0) {
+      const log = (await readFile(this.#logFile, 'utf8')).slice(-6_000);
+      assert.fail(`${stderr}The log of Patroni ends with:\n${log}`);
+    }
     return stdout.trim();
   }
 
