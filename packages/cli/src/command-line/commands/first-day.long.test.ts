@@ -112,7 +112,7 @@ test('watch runs a command for each change, until it fails', async () => {
   assert.match((await quorate(`watch --rev ${revision} --count 1 -- -w`)).stdout, /-w\tdash/);
 });
 
-test('watch never runs what is valid as a key or as the end of a range', async () => {
+test('watch runs what is valid as the end of a range only if it is the path of a program', async () => {
   const { revision } = await client.putMany([
     ['/b', 'v'],
     ['f', 'v'],
@@ -123,12 +123,14 @@ test('watch never runs what is valid as a key or as the end of a range', async (
     '-- f',
     '-- ez false',
     'ez false --',
-    '/a -- /bin/false',
+    '/a -- /bin',
+    '/a -- /no/such/file',
     '--prefix -- f',
   ]) {
     const { code, stdout } = await quorate(`${watch} ${keys}`);
     assert.deepEqual([code, stdout.endsWith('\tv\n')], [0, true], keys);
   }
+  assert.equal((await quorate(`${watch} /b -- /bin/echo`)).stdout.endsWith('\tv\n\n'), true);
   assert.match((await quorate(`${watch} f -- false`)).stderr, /write: watch KEY -- env COMMAND/);
   for (const keys of ['f --prefix', 'f --from-key', '--all', 'f g'])
     assert.equal((await quorate(`${watch} ${keys} -- echo`)).stdout.endsWith('\tv\n\n'), true, keys);

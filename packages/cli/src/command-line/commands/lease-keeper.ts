@@ -1,18 +1,10 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type QuorateClient, QuorateError } from '@quorate/client';
 import { CliError } from '../cli-error.ts';
 import type { Context } from '../context.ts';
 import { exitCodeOf } from '../exit-code.ts';
 import { formatId } from '../format/units.ts';
 import { write } from '../output.ts';
-
-/** Time as a command sees it. Replaced in tests. */
-export type Timepiece = {
-  /** Milliseconds on a clock that never goes back. */
-  nowMs(): number;
-  /** Resolves after that time, or when the signal is aborted. */
-  pause(delayMs: number, signal: AbortSignal): Promise<void>;
-};
+import { systemTime, type Timepiece } from '../timepiece.ts';
 
 export type LeaseKeeperOptions = {
   readonly client: Pick<QuorateClient, 'renewLease'>;
@@ -94,8 +86,3 @@ export class LeaseKeeper {
     return this.#last === null ? 0 : this.#last.sentMs + this.#last.ttlSeconds * 1000;
   }
 }
-
-const systemTime: Timepiece = {
-  nowMs: () => performance.now(),
-  pause: (delayMs, signal) => sleep(delayMs, undefined, { signal }).catch(() => undefined),
-};

@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import { hostname } from 'node:os';
-import type { Bytes, Leadership, Lock, QuorateClient } from '@quorate/client';
+import type { Bytes, Leadership, Lock, QuorateClient, QuorateError } from '@quorate/client';
 import type { Command } from 'commander';
-import { runChild } from '../child-command.ts';
-import { usageError } from '../cli-error.ts';
+import { type GraceOption, graceMsOf, runChild, tellBesideChild, withGrace } from '../child-command.ts';
+import { CliError, messageOf, usageError } from '../cli-error.ts';
 import { type ConnectionOptions, withConnection } from '../connection/connection.ts';
 import type { Context } from '../context.ts';
+import { exitCodeOf } from '../exit-code.ts';
 import { printable } from '@quorate/protocol/printable';
 import { parseDuration, parseTtl } from '../format/units.ts';
 import { Interruption } from '../interruption.ts';
@@ -15,7 +16,8 @@ import { type EscapeOptions, toBytes, withEscapes } from './key-range.ts';
 import { waitForOwnership } from './ownership-wait.ts';
 
 type OwnershipOptions = ConnectionOptions &
-  EscapeOptions & {
+  EscapeOptions &
+  GraceOption & {
     readonly ttl?: string;
     readonly wait?: string;
     readonly listen?: boolean;
@@ -27,7 +29,9 @@ While it waits, it prints who holds the lock. If it is interrupted before it has
 
 Without COMMAND it prints the key of the lock, and holds the lock until it is interrupted. The key exists as long as the lock is held.
 
-COMMAND gets the key in QUORATE_LOCK_KEY and the fencing token in QUORATE_LOCK_REVISION (also in ETCD_LOCK_KEY and ETCD_LOCK_REV). Its exit code becomes the exit code of quorate. If the lock is lost or quorate is interrupted, COMMAND receives SIGTERM. Write -- before COMMAND if it has options.
+COMMAND gets the key in QUORATE_LOCK_KEY and the fencing token in QUORATE_LOCK_REVISION (also in ETCD_LOCK_KEY and ETCD_LOCK_REV). Its exit code becomes the exit code of quorate. Write -- before COMMAND if it has options.
+
+The lock is released when the process of COMMAND ends, and services that it has started keep running. If the lock is lost or quorate is interrupted, COMMAND and all that it has started receive SIGTERM, and SIGKILL after the time of --grace. On Windows only COMMAND itself is killed, at once.
 
 A lock alone cannot stop two processes from acting at the same time. The resource that COMMAND changes should check the fencing token: see docs/guides/locks.md.`;
 
@@ -46,22 +50,25 @@ export function addLock(program: Command, cli: Invocation): void {
     .description(lockDescription)
     .argument('<name>', 'the name of the lock')
     .argument('[command...]', 'the command to run while the lock is held');
-  withOwnership(command).action(async (nameText: string, words: string[], options: OwnershipOptions) => {
-    const name = toBytes(nameText, options);
-    const holder = `process ${process.pid} on ${hostname()}`;
-    await cli.request(options, async (client) => {
-      using interruption = new Interruption(context);
-      const { signal } = interruption;
-      await using lock = await waitForOwnership(
-        { client, name, value: holder, title: `the lock ${printable(Buffer.from(name))}` },
-        async () => client.lock(name, { ...toWaitOptions(options), holder, signal }),
-        interruption,
-        context,
-      );
-      if (words.length > 0) await runHolding(lock, words, interruption, context);
-      else await hold(lock, `${printable(lock.key)}\n`, interruption, context);
-    });
-  });
+  withOwnership(withGrace(command)).action(
+    async (nameText: string, words: string[], options: OwnershipOptions) => {
+      const name = toBytes(nameText, options);
+      const graceMs = graceMsOf(options);
+      const holder = `process ${process.pid} on ${hostname()}`;
+      await cli.request(options, async (client) => {
+        using interruption = new Interruption(context);
+        const { signal } = interruption;
+        await using lock = await waitForOwnership(
+          { client, name, value: holder, title: `the lock ${printable(Buffer.from(name))}` },
+          async () => client.lock(name, { ...toWaitOptions(options), holder, signal }),
+          interruption,
+          context,
+        );
+        if (words.length > 0) await runHolding(lock, words, graceMs, interruption, context);
+        else await hold(lock, `${printable(lock.key)}\n`, interruption, context);
+      });
+    },
+  );
 }
 
 /** `quorate elect` */
@@ -157,6 +164,7 @@ async function hold(
 async function runHolding(
   lock: Lock,
   words: readonly string[],
+  graceMs: number,
   { signal }: Interruption,
   context: Context,
 ): Promise<void> {
@@ -168,6 +176,15 @@ async function runHolding(
     ETCD_LOCK_KEY: key,
     ETCD_LOCK_REV: revision,
   };
-  const running = runChild(words, { variables, signal: AbortSignal.any([signal, lock.lost]) }, context);
-  await running.finally(() => lock.lost.throwIfAborted());
+  const { lost } = lock;
+  lost.throwIfAborted();
+  if (signal.aborted) throw new CliError('interrupted before the command was run');
+  const tellLoss = (): void =>
+    tellBesideChild(context, `the lock is lost, so the command is stopped: ${messageOf(lost.reason)}`);
+  lost.addEventListener('abort', tellLoss);
+  await runChild(words, { variables, signal, lost, graceMs }, context).finally(() => {
+    lost.removeEventListener('abort', tellLoss);
+    if (!lost.aborted) return;
+    throw new CliError('', { exitCode: exitCodeOf(lost.reason as QuorateError), isReported: true });
+  });
 }
