@@ -1,6 +1,6 @@
 import { parseDuration } from '@quorate/server/duration';
 import { type CliError, usageError } from '../cli-error.ts';
-import { months, type TimeFields, timeFields, weekdays } from './time-fields.ts';
+import { mayBePeriod, months, type TimeFields, timeFields, weekdays } from './time-fields.ts';
 import {
   dayMs,
   formatOffset,
@@ -74,8 +74,8 @@ function parseRelative(text: string, nowMs: number): number | null {
   const rest = length
     .replace(/^an? /, '1 ')
     .replaceAll(/(\d+(?:\.\d+)?) ?([a-z]+)(?:,? (?:and )?)?/g, (_, amount: string, unit: string) => {
-      const unitMs = units.find(([pattern]) => pattern.test(unit))?.[1] ?? parseDuration(`1${unit}`, 's');
-      agoMs += Number(amount) * unitMs;
+      const unitMs = units.find(([pattern]) => pattern.test(unit))?.[1];
+      agoMs += unitMs === undefined ? parseDuration(amount + unit, 's') : Number(amount) * unitMs;
       return '';
     });
   return rest === '' && !Number.isNaN(agoMs) ? nowMs - Math.round(agoMs) : null;
@@ -108,7 +108,15 @@ function parseAbsolute(text: string, present: Present, refuse: Refuse): number {
   const date = dateOf(fields, present.nowMs, refuse) ?? recentDate(fields, present.nowMs, zoneAt);
   const localMs = localTimeOf(date, fields, refuse);
   const zone = zoneAt(localMs);
-  if (typeof zone === 'number') return localMs - zone;
+  if (typeof zone === 'number') {
+    if (mayBePeriod(text) && !offsetsOf(localMs, present.zone).includes(zone)) {
+      throw refuse(
+        'could be a period, or have an offset',
+        'Give one time, or put a space before the offset.',
+      );
+    }
+    return localMs - zone;
+  }
   const [offsetMs, other] = offsetsOf(localMs, zone);
   const hint = `Give the offset that you mean: ${offsetsAround(localMs, zone).map(formatOffset).join(' or ')}.`;
   if (offsetMs === undefined) throw refuse('did not occur, because the clocks were put forward', hint);

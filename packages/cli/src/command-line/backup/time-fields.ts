@@ -39,8 +39,8 @@ const clock = String.raw`(?<hour>\d\d?):(?<minute>\d\d)(?::${seconds})?(?: ?(?<h
 const zone = '(?: ?(?<zone>[a-z+-].*))?';
 /** Where a number after a sign could be a time of day, only a zone that begins with a letter may follow. */
 const namedZone = '(?: ?(?<zone>[a-z].*))?';
-/** After a date alone, a hyphen begins an offset only if a space precedes it. */
-const zoneOfDate = '(?: ?(?<zone>(?:[a-z+]|(?<= )-).*))?';
+/** After a date alone, a hyphen begins an offset only if a space precedes it. One digit could be a number of days. */
+const zoneOfDate = String.raw`(?: ?(?![+-]\d$)(?<zone>(?:[a-z+]|(?<= )-).*))?`;
 
 const isoDate = String.raw`${year}[-/.](?<month>\d\d?)[-/.]${day}`;
 const compactDate = String.raw`${year}(?<month>\d\d)(?<day>\d\d)`;
@@ -57,7 +57,7 @@ const dates = [
 /** The first form that fits counts. */
 const forms: readonly RegExp[] = [
   // The names of snapshot files, of chains and of their objects.
-  String.raw`(?:.*[-/\\])?${compactDate}T${compactClock}(?<second>\d\d)(?<fraction>\d{3})?(?<zone>Z)(?:-[\da-f]+)*(?:\.snapshot|\.segment)?`,
+  String.raw`(?:.*[-/\\])?${compactDate}T${compactClock}(?<second>\d\d)(?<fraction>\d{3})?(?<zone>Z)(?:(?:-[\da-f]+)*\.(?:snapshot|segment)|-[\da-f]{8,}(?:(?:-[\da-f]+)*-[\da-f]{8,})?)?`,
   // git and `date` write the year after the time of day.
   ...namedDays.map((date) => `${weekday}${date} ${clock} ${year}${zone}`),
   ...namedDays.map((date) => String.raw`${weekday}${date} ${clock} (?<zone>\S+) ${year}`),
@@ -77,6 +77,12 @@ const forms: readonly RegExp[] = [
 export function timeFields(text: string): TimeFields | null {
   if (isPeriod(text)) return null;
   return forms.find((form) => form.test(text))?.exec(text)?.groups ?? null;
+}
+
+/** After a date, `09:00-10:00` is how programs write an offset, and also how people write a period of a few hours. */
+export function mayBePeriod(text: string): boolean {
+  const [, from, to] = / (\d\d?):\d\d-(\d\d?):\d\d$/.exec(text) ?? [];
+  return (Number(to) - Number(from) + 24) % 24 <= 4;
 }
 
 /** `09:00-10:00` and `23:00-01:00` are periods, while `14:05-05:00` has an offset. */

@@ -44,10 +44,14 @@ const abbreviationOfName: Readonly<Record<string, string>> = {
   'Philippine Standard Time': 'PST',
 };
 
-/**
- * Reads a zone as an offset or an IANA name. `localMs` is the time that it belongs to, taken as UTC. A name after an offset
- * is ignored, as Go and JavaScript print it.
- */
+/** The offsets in hours that zones have or had, other than whole ones. */
+const fractionalOffsets = [
+  -9.5, -4.5, -3.5, -2.5, 3.5, 4.5, 5.5, 5.75, 6.5, 8.5, 8.75, 9.5, 10.5, 11.5, 12.75, 13.75,
+];
+
+const notAZoneHint = 'Write the time that results, such as "14:00", or a time before now, such as "5m ago".';
+
+/** Reads a zone as an offset or an IANA name. `localMs` is the time that it belongs to, taken as UTC. */
 export function parseZone(
   text: string,
   localMs: number,
@@ -55,21 +59,56 @@ export function parseZone(
   refuse: Refuse,
 ): number | string {
   if (/^(?:z|utc|gmt)$/i.test(text)) return 0;
-  const offset =
-    /^(?:utc|gmt)? ?([+-])([01]?\d)(?::?([0-5]\d))?(?: [a-z]{3,5}| \1\2\3?| \(.+\)|\[.+\])?$/i.exec(text);
-  if (offset !== null) {
-    const [, sign, hours, minutes = '0'] = offset;
-    const total = Number(`${sign}1`) * (Number(hours) * 60 + Number(minutes));
-    if (total >= -12 * 60 && total <= 14 * 60 && total % 15 === 0) return total * minuteMs;
+  if (/^(?:utc|gmt)? ?[+-]/i.test(text)) return parseOffset(text, localMs, refuse);
+  return text.includes('/') ? knownZone(text, refuse) : parseAbbreviation(text, localMs, hostZone, refuse);
+}
+
+function knownZone(name: string, refuse: Refuse): string {
+  try {
+    offsetAt(0, name);
+    return name;
+  } catch (error) {
+    throw error instanceof RangeError ? refuse(`has the unknown zone "${name}"`, zoneHint) : error;
+  }
+}
+
+/** An offset may be followed by the name of its zone, as Go and JavaScript print it, but by no other word, such as a unit. */
+function parseOffset(text: string, localMs: number, refuse: Refuse): number {
+  const [, base, sign, hours = '', minutes, rest = ''] =
+    /^(utc|gmt)? ?([+-])([01]?\d)(?::?([0-5]\d))?( [a-z]{3,5}| \2\3\4?| \(.+\)|\[.+\])?$/i.exec(text) ?? [];
+  const notAZone = (): Error =>
+    refuse(`ends in "${text}", which as a zone is unknown or ambiguous`, notAZoneHint);
+  // `-300` could as well be seconds or minutes.
+  if (sign === undefined || /^[+-]\d00\b/.test(text)) throw notAZone();
+  const offsetHours = Number(`${sign}1`) * (Number(hours) + Number(minutes ?? 0) / 60);
+  const isWhole = Number.isInteger(offsetHours) && offsetHours >= -12 && offsetHours <= 14;
+  if (!isWhole && !fractionalOffsets.includes(offsetHours)) {
     throw refuse(`has the offset ${text}, which no zone has`, zoneHint);
   }
-  if (!text.includes('/')) return parseAbbreviation(text, localMs, hostZone, refuse);
-  try {
-    offsetAt(0, text);
-    return text;
-  } catch (error) {
-    throw error instanceof RangeError ? refuse(`has the unknown zone "${text}"`, zoneHint) : error;
+  const offsetMs = offsetHours * 60 * minuteMs;
+  const name = /^[ [(]+!?([^\])]*)/.exec(rest)?.[1];
+  if (name === undefined || /^(?:utc|gmt|[+-]\d\d(?::?\d\d)?)$/i.test(name)) return offsetMs;
+  const namedOffsets = rest.startsWith('[')
+    ? offsetsOf(localMs, knownZone(name, refuse))
+    : offsetsCalled(name.toUpperCase());
+  if (namedOffsets === undefined) {
+    // A program prints an offset in full. It may be followed by any abbreviation, or by a name in any language.
+    const isFull = base !== undefined || (hours.length === 2 && minutes !== undefined);
+    const isName = /^[a-z]{2}t$/i.test(name) || (isFull && /^ (?:[a-z]{3,4}t$|\()/i.test(rest));
+    if (!isName || /^(?:m|min|minute|h|hr|hour|s|sec|second|d|day)s?\b/i.test(name)) throw notAZone();
+  } else if (!namedOffsets.includes(offsetMs)) {
+    throw refuse(
+      `has the offset ${formatOffset(offsetMs)}, which does not fit ${name}`,
+      'Give only one of the two.',
+    );
   }
+  return offsetMs;
+}
+
+/** The offsets of the zone that has this abbreviation, in winter and in summer. */
+function offsetsCalled(name: string): readonly number[] | undefined {
+  const zone = Object.values(abbreviations).find((each) => name in each);
+  return zone && Object.values(zone).map((hours) => hours * 60 * minuteMs);
 }
 
 function parseAbbreviation(
