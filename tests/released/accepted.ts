@@ -157,4 +157,15 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       'The old result was wrong: an export had the keys of granted leases, and an import made such locks permanent. ' +
       'They now need `--include-leased`.',
   },
+  {
+    releases: ['0.3.0'],
+    file: 'commands/first-day.long.test.ts',
+    tests: [
+      'del of a range asks at a terminal, and not in a script',
+      'import restores an export byte for byte, and writes nothing of a wrong file',
+    ],
+    reason:
+      'The old result was wrong: the question stopped scripts that have a terminal, which for `del` had worked in 0.2.0. ' +
+      'The commands now print how to undo their change.',
+  },
 ];

@@ -1,4 +1,4 @@
-import { CliError, usageError } from './cli-error.ts';
+import { usageError } from './cli-error.ts';
 import type { Context } from './context.ts';
 import { LineReader } from './text/line-reader.ts';
 
@@ -19,17 +19,4 @@ export async function confirm({ stdin, stderr, ask }: Context): Promise<boolean>
   } finally {
     reader.close();
   }
-}
-
-/** Whether a person has typed the command, as far as its streams tell. */
-export function isInteractive({ stdin, stdout, stderr, ask, scriptLine }: Context): boolean {
-  return (
-    ask !== undefined || (scriptLine === undefined && [stdin, stdout, stderr].every(({ isTTY }) => isTTY))
-  );
-}
-
-/** Says what is about to happen, and rejects unless the user agrees. */
-export async function confirmOrFail(context: Context, consequence: string): Promise<void> {
-  context.stderr.write(`${consequence}\n`);
-  if (!(await confirm(context))) throw new CliError('nothing was changed');
 }

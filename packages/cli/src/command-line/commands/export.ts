@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import { readSource } from '../byte-source.ts';
 import { usageError } from '../cli-error.ts';
-import { confirmOrFail, isInteractive } from '../confirm.ts';
 import { ClusterClock } from '../connection/cluster-clock.ts';
 import { withConnection } from '../connection/connection.ts';
 import { KeyExport } from '../export/key-export.ts';
@@ -9,6 +8,7 @@ import { type ImportCounts, KeyImport } from '../export/key-import.ts';
 import { parseExportedLines } from '../format/exported-lines.ts';
 import { counted } from '../format/units.ts';
 import type { Invocation, RequestOptions } from '../invocation.ts';
+import { undoHint, wantsUndoHint } from '../undo/undo-hint.ts';
 import { type KeyRangeOptions, toKeyRange, withKeyRange } from './key-range.ts';
 
 const exportDescription = `Prints keys as they are at one revision, in the format of the console: one line like {"key":"color","value":"blue"} for each. KEY alone is a prefix, and without it all keys are printed.
@@ -19,7 +19,7 @@ Keys of granted leases, such as locks, elections and registrations, are left out
 
 History and users are left out. For a backup, use "snapshot save".`;
 
-const importDescription = `Writes the keys of a file from "export" or the console. It checks the format of the whole file first, skips keys that already have their value, and deletes nothing. At a terminal it asks before it overwrites keys.
+const importDescription = `Writes the keys of a file from "export" or the console. It checks the format of the whole file first, skips keys that already have their value, and deletes nothing. It never asks. If it has overwritten keys, it shows the undo command at a terminal.
 
 A key with a TTL gets the time that is left until its "expiresAt", by the cluster's date, and at most its "ttlSeconds". Keys that have expired are left out and counted. So are keys of granted leases, unless --include-leased gives them the rest of their lease as a TTL.
 
@@ -63,7 +63,7 @@ export function addImport(program: Command, cli: Invocation): void {
     .description(importDescription)
     .argument('[file]', 'the file; if it is - or missing, standard input is read')
     .option('--include-leased', 'also write the keys of granted leases, which then expire')
-    .option('--yes', 'do not ask for confirmation')
+    .option('--yes', 'do not show the undo command')
     .option('--json', 'print JSON');
   withConnection(command).action(
     async (file: string | undefined, options: RequestOptions & LeasedOption & { readonly yes?: boolean }) => {
@@ -73,13 +73,13 @@ export function addImport(program: Command, cli: Invocation): void {
         const keys = new KeyImport(client, call, new ClusterClock(client, call));
         await keys.plan(entries, options.includeLeased === true);
         const { counts } = keys;
-        if (counts.overwritten > 0 && options.yes !== true && file !== '-' && isInteractive(context))
-          await confirmOrFail(context, `This overwrites ${counted(counts.overwritten, 'key')}.`);
-        await keys.write();
+        const change = await keys.write();
         const { created, overwritten, unchanged, expired, leased } = counts;
         const text = `${counted(created, 'key')} created, ${overwritten} overwritten, ${unchanged} unchanged\n`;
         await cli.print(options, { created, overwritten, unchanged, expired, leased }, text);
         for (const note of importNotes(counts)) context.stderr.write(`${note}\n`);
+        if (overwritten > 0 && change !== null && wantsUndoHint(options, context))
+          context.stderr.write(undoHint(change, options, context));
       });
     },
   );

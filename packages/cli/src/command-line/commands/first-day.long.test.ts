@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,17 +28,41 @@ function quorate(line: string | string[], options: CommandOptions = {}): Promise
   return runCommand(['--timeout', '2m', ...words], { environment, directory, ...options });
 }
 
-test('del of a range asks at a terminal, and not in a script', async () => {
-  for (const key of ['d1', 'd2', 'd3', 'd4']) await client.put(key, '');
-  const refused = await quorate('del d1 d4', { isTerminal: true, stdin: 'no\n' });
-  assert.match(refused.stderr, /are a range.* This deletes 3 keys/);
-  assert.deepEqual([refused.code, await client.count({ prefix: 'd' })], [1, 4]);
-  const done = [
-    await quorate('del d1 d2', { isTerminal: true, stdin: 'yes\n' }),
-    await quorate('del d2 d3 --yes', { isTerminal: true }),
-    await quorate('del d3 d4'),
-  ];
-  for (const { stdout } of done) assert.equal(stdout, '1 key deleted\n');
+/** Runs the undo command that another command has printed, as a shell would split it. */
+async function runPrintedUndo(printed: string): Promise<void> {
+  const [, line = ''] = /^ {2}quorate (undo .*)$/m.exec(printed) ?? assert.fail(printed);
+  const words = execFileSync('sh', ['-c', `printf '%s\\n' ${line}`], { encoding: 'utf8' })
+    .trimEnd()
+    .split('\n');
+  const options = {
+    isTerminal: true,
+    stdin: 'yes\n',
+    environment: { ...environment, XDG_STATE_HOME: directory },
+  };
+  const { code, stderr } = await runCommand(words, options);
+  assert.equal(code, 0, stderr);
+}
+
+test('del of a range never asks, and at a terminal shows what it has deleted and how to undo that', async () => {
+  for (const prefix of ['d/', "d it's $HOME\\\n-", 'd\u00e4']) {
+    const keys = Array.from({ length: 12 }, (_, n) => `${prefix}${String.fromCharCode(97 + n)}`);
+    await client.putMany(keys.map((key) => [key, 'v']));
+    const { stdout, stderr } = await quorate('del d e', { isTerminal: true });
+    assert.equal(stdout, '12 keys deleted\n');
+    assert.match(
+      stderr,
+      /are a range.*\nDeleted:\n {2}d.*a\n(?:.*\n){8} {2}\.\.\. 2 more \.\.\.\n {2}d.*l\n/,
+    );
+    await client.put('d', 'later');
+    await runPrintedUndo(stderr);
+    assert.equal((await quorate('del d e')).stdout, '13 keys deleted\n');
+  }
+  await client.putMany(['d1', 'd2'].map((key) => [key, '']));
+  for (const { stdout, stderr } of [
+    await quorate('del d1 d2 --yes', { isTerminal: true }),
+    await quorate('del d2 d3'),
+  ])
+    assert.deepEqual([stdout, stderr], ['1 key deleted\n', '']);
 });
 
 test('commands take a lease id in both printed forms', async () => {
@@ -84,10 +109,7 @@ test('import restores an export byte for byte, and writes nothing of a wrong fil
     assert.match((await quorate('import', { stdin: exported + line })).stderr, /^quorate: line 204/);
   await client.put('e/2', 'newer');
   await writeFile(join(directory, 'e.jsonl'), exported);
-  assert.match(
-    (await quorate('import e.jsonl', { isTerminal: true, stdin: 'no\n' })).stderr,
-    /overwrites 1 key/,
-  );
+  await runPrintedUndo((await quorate('import e.jsonl', { isTerminal: true })).stderr);
   assert.equal((await quorate('import e.jsonl')).stdout, '202 keys created, 1 overwritten, 0 unchanged\n');
   assert.equal((await quorate('import e.jsonl')).stdout, '0 keys created, 0 overwritten, 203 unchanged\n');
   assert.equal((await quorate('export e/ --prefix')).stdout, exported);

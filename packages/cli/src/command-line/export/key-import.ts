@@ -1,6 +1,7 @@
 import { type CallOptions, operation, type QuorateClient, QuorateError } from '@quorate/client';
 import { secondsLeft } from '@quorate/protocol/internal/transfer';
 import type { ExportedEntry } from '../format/exported-lines.ts';
+import type { Change } from '../undo/undo-hint.ts';
 
 /** The default of `--max-txn-ops`, and well below that of `--max-request-bytes`. */
 const stepMaxKeys = 128;
@@ -57,8 +58,9 @@ export class KeyImport {
     }
   }
 
-  /** Writes what was planned, in several transactions. The time since the plan counts, such as that of a confirmation. */
-  async write(): Promise<void> {
+  /** Writes what was planned, in several transactions. The time since the plan counts. Resolves to null if it wrote nothing. */
+  async write(): Promise<Change | null> {
+    let change: Change | null = null;
     for (const step of stepsOf(this.#writes)) {
       const elapsedMs = this.#startMs === null ? 0 : (await this.#clock.dateMs()) - this.#startMs;
       const puts: Put[] = [];
@@ -69,8 +71,11 @@ export class KeyImport {
           this.counts.expired += 1;
         } else puts.push({ key: entry.key, value: entry.value, seconds });
       }
-      if (puts.length > 0) await this.#commit(puts);
+      if (puts.length === 0) continue;
+      const revision = (await this.#commit(puts)) - 1;
+      for (const { key } of puts) change = widened(change ?? { first: key, last: key, revision }, key);
     }
+    return change;
   }
 
   #secondsOf({ expiry }: ExportedEntry, elapsedMs: number): number | null {
@@ -78,27 +83,28 @@ export class KeyImport {
     return Math.min(secondsLeft(expiry, this.#startMs ?? 0, elapsedMs), ttlMaxSeconds);
   }
 
-  async #commit(puts: readonly Put[]): Promise<void> {
+  /** Resolves to the revision of the transaction. */
+  async #commit(puts: readonly Put[]): Promise<number> {
     if (this.#hasTtlPuts) {
       const operations = puts.map(({ key, value, seconds }) =>
         operation.put(key, value, seconds === null ? {} : { ttlSeconds: seconds }),
       );
       try {
-        await this.#client
+        const { revision } = await this.#client
           .transaction()
           .then(...operations)
           .commit(this.#call);
-        return;
+        return revision;
       } catch (error) {
         if (!lacksTtlPuts(error)) throw error;
         this.#hasTtlPuts = false;
       }
     }
-    await this.#commitWithLeases(puts);
+    return this.#commitWithLeases(puts);
   }
 
   /** Keys that end in the same second share a lease. If the transaction fails, the empty leases expire. */
-  async #commitWithLeases(puts: readonly Put[]): Promise<void> {
+  async #commitWithLeases(puts: readonly Put[]): Promise<number> {
     const ttls = [...new Set(puts.map(({ seconds }) => seconds))].filter((seconds) => seconds !== null);
     const granted = await Promise.all(
       ttls.map((ttlSeconds) => this.#client.createLease({ ...this.#call, ttlSeconds, forKeys: true })),
@@ -109,11 +115,17 @@ export class KeyImport {
     const operations = puts.map(({ key, value, seconds }) =>
       operation.put(key, value, { lease: leases.get(seconds) ?? 0n }),
     );
-    await this.#client
+    const { revision } = await this.#client
       .transaction()
       .then(...operations)
       .commit(this.#call);
+    return revision;
   }
+}
+
+function widened(change: Change, key: Uint8Array): Change {
+  if (Buffer.compare(key, change.first) < 0) return { ...change, first: key };
+  return Buffer.compare(key, change.last) > 0 ? { ...change, last: key } : change;
 }
 
 /** Whether etcd, or a cluster below version 3, has refused the puts with a TTL in a transaction. */
