@@ -2,14 +2,15 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate, setTimeout } from 'node:timers/promises';
-import { toStorageError } from '@quorate/storage';
+import { EngineError } from '@quorate/kv';
 import type { Scratch } from '../reader/store-aside.ts';
 
-/** An engine in the system's temporary directory. */
-export async function openDiskScratch(): Promise<Scratch> {
+/** An engine in a new folder in `parent`. Rejects with an EngineError. */
+export async function openDiskScratch(parent: string = tmpdir()): Promise<Scratch> {
   const { SqliteEngine } = await import('@quorate/kv/sqlite');
-  const directory = await mkdtemp(join(tmpdir(), 'quorate-backup-')).catch((error: unknown) => {
-    throw toStorageError(error, 'writing', tmpdir());
+  const directory = await mkdtemp(join(parent, 'quorate-backup-')).catch((cause: unknown) => {
+    const { code, message } = cause as NodeJS.ErrnoException;
+    throw new EngineError(code === 'ENOSPC' ? 'disk-full' : 'not-writable', message, { path: parent, cause });
   });
   const remove = (): Promise<void> => rm(directory, { recursive: true, force: true });
   try {

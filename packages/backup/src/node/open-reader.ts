@@ -11,6 +11,8 @@ export type BackupReaderOptions = ChainFilter & {
   readonly url: string;
   readonly keyFile?: string | undefined;
   readonly bucket?: BucketOptions | undefined;
+  /** Where states are built. It must exist by the time that one is read. Default: the system's temporary directory. */
+  readonly scratchDirectory?: string | undefined;
   /** Ends all work of the reader. */
   readonly signal?: AbortSignal | undefined;
 };
@@ -20,7 +22,7 @@ export async function openBackupReader(options: BackupReaderOptions): Promise<Ba
   const { url, keyFile, signal } = options;
   const sealer = createSealer(keyFile === undefined ? null : await readBackupKey(keyFile));
   const bucket = await openBucket(url, options.bucket);
-  const source = { bucket, sealer, signal, openScratch: openDiskScratch };
+  const source = { bucket, sealer, signal, openScratch: () => openDiskScratch(options.scratchDirectory) };
   const catalog = await readCatalog(bucket, '', signal);
   return new BackupReader({ ...source, nowMs: Date.now() }, catalog, options);
 }

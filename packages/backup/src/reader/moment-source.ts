@@ -44,6 +44,8 @@ export class MomentSource implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#aside?.close();
+    const aside = this.#aside;
+    this.#aside = null;
+    await aside?.close();
   }
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { QuorateClient } from '@quorate/client';
 import { Cluster } from '../cluster/cluster.ts';
+import { ClusterError } from '../cluster/cluster-error.ts';
 import { awaitLeader } from '../cluster/cluster-status.ts';
 import type { System } from '../cluster/system.ts';
 import { nowMs } from '../clock/now.ts';
@@ -86,7 +87,12 @@ class BenchRun {
 
   async measureLocal({ systems, members, roundTripsMs }: Site & { readonly kind: 'local' }): Promise<void> {
     const withNetwork = roundTripsMs.some((ms) => ms > 0) || this.#plan.faults.includes('partition');
-    const directory = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
+    const directory = await mkdtemp(join(tmpdir(), 'quorate-bench-')).catch((cause: unknown) => {
+      throw new ClusterError(
+        `cannot keep the members' data in ${tmpdir()}: ${(cause as Error).message}. Set TMPDIR to a writable directory`,
+        { cause },
+      );
+    });
     try {
       for (const [index, system] of systems.entries()) {
         for (const size of members) {

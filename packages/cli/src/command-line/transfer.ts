@@ -10,12 +10,15 @@ import { freePassedDataEarly } from './serve/heap-tuning.ts';
 /** After Ctrl-C, `signal` is aborted and `line.update` throws. */
 export type Transfer = { readonly line: ProgressLine; readonly signal: AbortSignal };
 
+/** The file or directory that is written. Unless `buildsStateThere`, the state of a backup is built in the temporary directory. */
+type Place = string | { readonly name: string; readonly buildsStateThere: boolean };
+
 /**
- * Runs work that streams much data into the file or directory `name`, and removes what it has written if it fails.
+ * Runs work that streams much data into a file or directory, and removes what it has written if it fails.
  * Ctrl-C makes it fail, because a process that just ends would leave that behind.
  */
 export async function transfer<Result>(
-  name: string,
+  place: Place,
   context: Context,
   work: (transfer: Transfer) => Promise<Result>,
 ): Promise<Result> {
@@ -28,16 +31,23 @@ export async function transfer<Result>(
   } catch (cause) {
     throw signal.aborted
       ? new CliError('interrupted; nothing was written', { cause })
-      : reworded(name, cause);
+      : reworded(place, cause);
   }
 }
 
 /** The errors of the disk advise a member. */
-function reworded(name: string, cause: unknown): unknown {
+function reworded(place: Place, cause: unknown): unknown {
+  const { name, buildsStateThere } =
+    typeof place === 'string' ? { name: place, buildsStateThere: false } : place;
   if (cause instanceof EngineError) {
     const problem = cause.code === 'disk-full' ? 'no space is left' : cause.message;
-    const hint = 'Set TMPDIR to a directory with room for the whole store.';
-    return new CliError(`cannot build the state in ${tmpdir()}: ${problem}`, { hint, cause });
+    const hint = buildsStateThere
+      ? 'Nothing was written. The data directory needs room for twice the store.'
+      : 'Set TMPDIR to a writable directory with room for the whole store.';
+    return new CliError(`cannot build the state in ${buildsStateThere ? name : tmpdir()}: ${problem}`, {
+      hint,
+      cause,
+    });
   }
   if (!(cause instanceof StorageError)) return cause;
   if (cause.code === 'disk-full') {

@@ -37,6 +37,7 @@ export async function restoreFromUrl(
       bucket: { ...bucket, environment: process.env },
       clusterId: cluster === undefined ? undefined : BigInt(`0x${cluster}`),
       chain,
+      scratchDirectory: configuration.dataDir,
       signal: options.signal,
     });
     await using source = await openSource({ reader, target }, observerFor(options));

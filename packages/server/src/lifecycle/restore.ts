@@ -79,6 +79,8 @@ export async function restore(
     const host = { fileSystem: new NodeFileSystem(), random: new SystemRandom() };
     return await createDirectory(source, founder, { ...options, ...host });
   } catch (error) {
+    // The state of a moment may have been built in the directory.
+    if (source.kind === 'moment') await source[Symbol.asyncDispose]();
     // A directory that is locked belongs to another process.
     const isLocked = error instanceof StorageError && error.code === 'locked';
     if (isNew && !isLocked && existsSync(dataDir)) await removeVacant(dataDir);

@@ -36,14 +36,18 @@ function configure(url: string, options: BackupOptions, context: Context): Serve
   }
 }
 
-/** Opens and lists a backup, with the key and the bucket options that a member would have. */
+/**
+ * Opens and lists a backup, with the key and the bucket options that a member would have. A restore gives the `member` that it
+ * creates: the state is then built in its data directory, so that it needs no other writable folder.
+ */
 export function openReader(
   url: string,
   options: BackupOptions,
   context: Context,
   signal?: AbortSignal,
-  { continuousBackup }: ServerConfiguration = configure(url, options, context),
+  member?: ServerConfiguration,
 ): Promise<BackupReader> {
+  const { continuousBackup } = member ?? configure(url, options, context);
   const { environment, directory } = context;
   const { keyFile, bucket } = continuousBackup ?? {};
   const file = (path: string | null = null): string | undefined =>
@@ -66,6 +70,7 @@ export function openReader(
     },
     clusterId: cluster === undefined ? undefined : BigInt(`0x${cluster}`),
     chain,
+    scratchDirectory: file(member?.dataDir),
     signal,
   });
 }

@@ -16,7 +16,7 @@ The command reads the configuration as "quorate serve" does: --config-file, vari
 
 Restore one member, with the --initial-cluster of the whole cluster. Start it with "quorate serve", and then the others, with empty data directories: they get the data from this one. The new cluster has a new id. "quorate snapshot restore --help" says when --bump-revision is needed, and how to restore every member instead. For that, this command prints the options that select exactly this point.
 
-The state is built in the temporary directory (TMPDIR), which needs room for it. If a needed object is missing or damaged, the command writes nothing, and says what can still be restored.`;
+The state is built in the data directory, which needs room for twice the store. No temporary directory is used. If a needed object is missing or damaged, the command writes nothing, and says what can still be restored.`;
 
 const verifyDescription = `Reads every object of a continuous backup, and restores each chain in the temporary directory (TMPDIR), from its oldest snapshot to its end.
 

@@ -22,6 +22,7 @@ type SourceRequest = {
   readonly options: SourceOptions;
   /** What the command writes, for errors. */
   readonly output: string;
+  /** The member that a restore creates. */
   readonly configuration?: ServerConfiguration;
 };
 
@@ -45,7 +46,8 @@ export function readSource<Result>(
   work: (reading: Reading) => Promise<Result>,
 ): Promise<Result> {
   const target = targetOf(options);
-  return transfer(output, context, async ({ line, signal }) => {
+  const place = { name: output, buildsStateThere: configuration !== undefined };
+  return transfer(place, context, async ({ line, signal }) => {
     const warnings: string[] = [];
     const warn = (message: string): void => {
       line.clear();

@@ -96,6 +96,6 @@ function leaseIn(store: Store, revision: number, id: bigint): PastLease {
 function reworded(cause: unknown): never {
   if (!(cause instanceof EngineError)) throw cause;
   const problem = cause.code === 'disk-full' ? 'no space is left' : cause.message;
-  const hint = 'Set TMPDIR to a directory with room for the whole store.';
+  const hint = 'Set TMPDIR to a writable directory with room for the whole store.';
   throw new CliError(`cannot restore the backup in ${tmpdir()}: ${problem}`, { hint, cause });
 }

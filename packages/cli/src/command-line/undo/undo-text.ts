@@ -150,7 +150,7 @@ export function toCliError({ problem, cause }: UndoError): CliError {
     case 'scratch':
       return error(
         `cannot use a temporary file in ${dirname(problem.path)}: ${messageOf(cause)}`,
-        'Set TMPDIR to a directory with room for the old values.',
+        'Set TMPDIR to a writable directory with room for the old values.',
       );
     case 'journal':
       return error(
