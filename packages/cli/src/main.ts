@@ -1,17 +1,12 @@
 import { join } from 'node:path';
 import type { Program } from './command-line/context.ts';
-import { exitCodes } from './command-line/exit-code.ts';
 import { exitIfHung } from './command-line/force-exit.ts';
+import { ignoreHangupWithoutTerminal } from './command-line/hangup.ts';
+import { handleLostOutput } from './command-line/lost-output.ts';
 import { runQuorate } from './command-line/run.ts';
 
-// The reader of the output, such as `head`, may close the pipe early. That is no error.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE') process.exit(exitCodes.ok.code);
-  process.stderr.write(`quorate: cannot write to standard output: ${error.message}\n`);
-  process.exit(exitCodes.error.code);
-});
-// Ignore errors of standard error: they cannot be reported, and a member must continue without its log.
-process.stderr.on('error', () => undefined);
+ignoreHangupWithoutTerminal();
+handleLostOutput();
 
 const { stdin, stdout, stderr, env } = process;
 // The executable is compiled from a CommonJS bundle, which cannot await here.
@@ -23,7 +18,8 @@ void runQuorate(process.argv.slice(2), {
   directory: process.cwd(),
   program: thisProgram(),
 }).then((code) => {
-  process.exitCode = code;
+  // The output may have failed, although the command has succeeded.
+  if (code !== 0) process.exitCode = code;
   exitIfHung(code);
 });
 

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { Context } from './context.ts';
+import { noteRunningCommand } from './lost-output.ts';
 
 /**
  * Makes a program throw instead of ending the process, and write to the streams of the context. Only subcommands that
@@ -9,6 +10,7 @@ export function prepare(program: Command, context: Context): Command {
   const { stdout, stderr } = context;
   return program
     .exitOverride()
+    .hook('preAction', (_program, command) => noteRunningCommand(command, context))
     .showSuggestionAfterError()
     .helpCommand('help [command]', 'explain a command')
     .configureHelp({ helpWidth: helpWidth(context) })

@@ -4,9 +4,12 @@ import type { Output } from './context.ts';
 
 type Style = Parameters<typeof styleText>[0];
 
-/** Writes a chunk, and waits while the stream's buffer is full, so that large output takes little memory. */
+/**
+ * Writes a chunk, and waits while the stream's buffer is full, so that large output takes little memory. An error of the stream
+ * only ends the wait: `handleLostOutput` reports it, and decides whether the command goes on.
+ */
 export async function write(output: Output, chunk: string | Uint8Array): Promise<void> {
-  if (!output.write(chunk)) await once(output, 'drain');
+  if (!output.write(chunk)) await once(output, 'drain').catch(() => undefined);
 }
 
 export async function writeJson(output: Output, value: unknown): Promise<void> {

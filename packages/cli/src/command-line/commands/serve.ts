@@ -44,7 +44,7 @@ type ServeOptions = Readonly<Record<string, string | boolean | undefined>>;
 /** A flag that is no option of the member. */
 const statefulSetFlag = '--stateful-set';
 
-const description = `Runs one member of a cluster until SIGINT (Ctrl-C) or SIGTERM stops it.
+const description = `Runs one member of a cluster until SIGINT (Ctrl-C) or SIGTERM stops it. It also stops when its terminal is closed, unless it was started with nohup.
 
 Each option can also be set by an environment variable or in the configuration file. A flag overrides the variable, and the variable overrides the file. Start all members of a new cluster with the same --initial-cluster.`;
 

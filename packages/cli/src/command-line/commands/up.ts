@@ -25,7 +25,7 @@ type UpOptions = {
   readonly backupKeyFile?: string;
 };
 
-const description = `Runs a cluster on this machine until Ctrl-C or SIGTERM, with one process for each member.
+const description = `Runs a cluster on this machine until Ctrl-C or SIGTERM, with one process for each member. It also stops when its terminal is closed, unless it was started with nohup.
 
 Members serve clients at 127.0.0.1, on the ports 2379, 22379, 32379, 42379 and 52379. Each member uses the next port for other members. When the cluster stops, its data is kept, and "quorate up" continues with it. If a member dies, the command reports that, and you can start the member again. Members also read environment variables such as QUORATE_LOG_LEVEL, QUORATE_ELECTION_TIMEOUT and QUORATE_BACKUP_S3_ENDPOINT.`;
 

@@ -1,8 +1,8 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../cli-error.ts';
 import type { Context } from '../context.ts';
+import { homeOf } from '../home.ts';
 
 const linesMax = 1_000;
 /** `user add NAME:PASSWORD` and `--user NAME:PASSWORD`. */
@@ -55,6 +55,6 @@ export class History {
 
 /** The path of the history: `$QUORATE_HISTORY`, or `quorate/history` in the user's state directory. */
 export function historyFile({ environment }: Context): string {
-  const state = environment['XDG_STATE_HOME'] || join(environment['HOME'] || homedir(), '.local', 'state');
+  const state = environment['XDG_STATE_HOME'] || join(homeOf(environment), '.local', 'state');
   return environment['QUORATE_HISTORY'] || join(state, 'quorate', 'history');
 }

@@ -1,7 +1,8 @@
 import { accessSync, constants, existsSync, lstatSync, mkdirSync, statSync } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { Context } from '../context.ts';
+import { homeOf } from '../home.ts';
 
 /**
  * Where the plans of undos are kept. The temporary directory, which a reboot may empty, is only for users who cannot write
@@ -10,9 +11,7 @@ import type { Context } from '../context.ts';
 export function defaultStateDirectory({ environment, directory, stderr }: Context): string {
   const variable = (name: string) => (environment[name] === '' ? undefined : environment[name]);
   const state =
-    variable('XDG_STATE_HOME') ??
-    variable('LOCALAPPDATA') ??
-    join(variable('HOME') ?? unlessRefused(homedir) ?? '/', '.local', 'state');
+    variable('XDG_STATE_HOME') ?? variable('LOCALAPPDATA') ?? join(homeOf(environment), '.local', 'state');
   const lasting = resolve(directory, state, 'quorate-undo');
   if (unlessRefused(() => canCreate(lasting)) === true) return lasting;
   const temporary = resolve(

@@ -1,3 +1,5 @@
+import { isHangupIgnored } from '../hangup.ts';
+
 /** What a terminal sends to all its processes: at Ctrl-C, at Ctrl-Break on Windows, and when it is closed. */
 const terminalSignals = ['SIGINT', 'SIGBREAK', 'SIGHUP'] as const;
 const signals = [...terminalSignals, 'SIGTERM'] as const;
@@ -17,7 +19,9 @@ export class StopSignals implements Disposable {
   #firstMs = Number.POSITIVE_INFINITY;
 
   constructor() {
-    for (const signal of signals) process.on(signal, this.#listener);
+    for (const signal of signals) {
+      if (signal !== 'SIGHUP' || !isHangupIgnored()) process.on(signal, this.#listener);
+    }
   }
 
   #stop(): void {
