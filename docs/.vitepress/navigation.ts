@@ -92,6 +92,7 @@ const sections: readonly Section[] = [
       'docs/reference/security.md',
       'docs/reference/backups.md',
       'docs/reference/times.md',
+      'docs/reference/scripts.md',
       'docs/reference/reliability.md',
       'docs/reference/benchmarks.md',
       'docs/reference/wire-api.md',
