@@ -11,6 +11,7 @@ import { type StopOptions, stopTree } from './child/stop-tree.ts';
 import { CliError, messageOf, usageError } from './cli-error.ts';
 import type { Context, Output } from './context.ts';
 import { parseDuration } from './format/units.ts';
+import { withOwnHangupRule } from './hangup.ts';
 import { systemTime } from './timepiece.ts';
 import { StopSignals } from './up/stop-signals.ts';
 
@@ -67,12 +68,9 @@ export async function runChild(
   }
 }
 
-async function run(
-  [command = '', ...args]: readonly string[],
-  options: ChildOptions,
-  context: Context,
-): Promise<void> {
-  if (command === '') throw usageError('the command to run is empty');
+async function run(words: readonly string[], options: ChildOptions, context: Context): Promise<void> {
+  const [command = '', ...args] = withOwnHangupRule(words);
+  if (!words[0]) throw usageError('the command to run is empty');
   const { variables, input } = options;
   const mark = randomUUID();
   const marks = `${context.environment[marksVariable] ?? ''} ${mark}`.trim();

@@ -1,4 +1,7 @@
+import { closeSync, existsSync, openSync } from 'node:fs';
 import { isatty } from 'node:tty';
+
+const nohup = '/usr/bin/nohup';
 
 let isIgnored = false;
 
@@ -18,4 +21,22 @@ export function ignoreHangupWithoutTerminal(): void {
 /** Whether SIGHUP must not stop this process. */
 export function isHangupIgnored(): boolean {
   return isIgnored;
+}
+
+/**
+ * The words that run a user's command so that it outlives the terminal if this process does. A shell sends SIGHUP to the whole job,
+ * and Node.js starts every child with the default action for it.
+ */
+export function withOwnHangupRule(words: readonly string[]): readonly string[] {
+  return isIgnored && hasControllingTerminal() && existsSync(nohup) ? [nohup, ...words] : words;
+}
+
+function hasControllingTerminal(): boolean {
+  try {
+    closeSync(openSync('/dev/tty', 'r'));
+    return true;
+  } catch {
+    // As under cron and systemd.
+    return false;
+  }
 }

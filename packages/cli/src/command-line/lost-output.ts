@@ -1,4 +1,3 @@
-import type { Readable } from 'node:stream';
 import type { Command } from 'commander';
 import type { Context, Output } from './context.ts';
 import { exitCodes } from './exit-code.ts';
@@ -30,15 +29,6 @@ export function handleLostOutput(): void {
   });
   // Ignore errors of standard error: they cannot be reported, and a member must continue without its log.
   stderr.on('error', () => undefined);
-  for (const output of [stdout, stderr])
-    output.on('pipe', (source: Readable) => closeAtError(source, output));
-}
-
-/** A child process whose output is passed on would otherwise wait for ever for somebody to read it. */
-function closeAtError(source: Readable, output: Output): void {
-  const close = (): void => void source.destroy();
-  output.once('error', close);
-  source.once('close', () => output.off('error', close));
 }
 
 /** Records for `handleLostOutput` which command runs. */

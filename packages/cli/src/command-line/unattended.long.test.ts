@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -101,4 +102,18 @@ test('a watch without a terminal outlives a hangup', { skip }, async () => {
   watch.signal('SIGHUP');
   await client.put('w', 'after');
   await watch.sees(/after/);
+});
+
+test('under nohup, the command of a lock outlives the hangup of its job', {
+  skip: skip || !existsSync('/usr/bin/script'),
+}, async () => {
+  const quorate = `"${process.execPath}" --conditions=quorate-source "${commandFile}" --timeout 2m -e ${endpoints}`;
+  // `script` gives the shell a terminal, and `set -m` gives the job its own process group.
+  const job = `set -m; nohup ${quorate} lock h -- sh -c 'kill -HUP 0; exit 7' >hangup.log 2>&1 & wait $!`;
+  const shell = spawn('script', ['--quiet', '--return', '--command', job, '/dev/null'], {
+    cwd: directory,
+    env: { PATH: process.env['PATH'], SHELL: '/bin/bash' },
+    stdio: ['pipe', 'ignore', 'inherit'],
+  });
+  assert.deepEqual(await once(shell, 'exit'), [7, null]);
 });
