@@ -95,6 +95,12 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       'The client also warns that it follows a restored cluster. Which warning of a process comes next is no promise.',
   },
   {
+    releases: ['0.2.0', '0.3.0'],
+    file: 'client/src/method-options.test.ts',
+    tests: ['a range is refused if a part of it would be lost'],
+    reason: wording,
+  },
+  {
     releases: ['0.2.0'],
     file: 'bench/bench-options.test.ts',
     tests: ['options that contradict each other'],

@@ -1,6 +1,6 @@
 import { Buffer } from 'node:buffer';
 import { isBytes } from '@quorate/protocol/internal/realms';
-import { QuorateError } from './quorate-error.ts';
+import { describeType, QuorateError } from './quorate-error.ts';
 
 /** A key or value as an argument. A string stands for its UTF-8 encoding. */
 export type Bytes = string | Uint8Array;
@@ -17,7 +17,7 @@ export function toBytes(value: Bytes): Uint8Array {
   if (isBytes(value)) return value;
   throw new QuorateError(
     'invalid-argument',
-    `a key or value must be a string or a Uint8Array, got ${typeof value}`,
+    `a key or value must be a string or a Uint8Array, got ${describeType(value)}`,
   );
 }
 

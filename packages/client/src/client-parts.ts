@@ -11,7 +11,7 @@ import { WatchPool, type WatchSource } from './keys/watch/watch-pool.ts';
 import { NamespaceCaller } from './namespaces/namespace-caller.ts';
 import { NamespaceWatches } from './namespaces/namespace-watches.ts';
 import { wholeFastWrite, wholePut } from './namespaces/rewriting.ts';
-import { QuorateError } from './quorate-error.ts';
+import { describeType, QuorateError } from './quorate-error.ts';
 
 /** What a client shares with all its namespaces. */
 type Shared = { readonly puts: PutBatcher; readonly fastWriter: FastWriter; readonly watches: WatchPool };
@@ -42,7 +42,7 @@ export class ClientParts {
   /** The parts of a namespace. Nothing here refers to them. */
   below(prefix: Bytes): ClientParts {
     if (typeof prefix !== 'string' && !isBytes(prefix)) {
-      const message = `the prefix of a namespace must be a string or a Uint8Array, got ${typeof prefix}`;
+      const message = `the prefix of a namespace must be a string or a Uint8Array, got ${describeType(prefix)}`;
       throw new QuorateError('invalid-argument', message, { hint: "Write client.namespace('shop/')." });
     }
     const caller = new NamespaceCaller(this.caller, toBytes(prefix));

@@ -181,12 +181,35 @@ test('the options of a client are checked, also those inside others', () => {
   }
 });
 
+test('a message names the call, what it takes, and the type of what it got', async () => {
+  const client = await closedClient();
+  const forms = '{ key }, { prefix }, { from } or { from, to }';
+  // biome-ignore format: a table
+  const cases = [
+    [client, 'range', ['users/'], `range() takes ${forms}, got a string`],
+    [client, 'count', [['a']], `count() takes ${forms}, got an Array`],
+    [client, 'range', [{}], `range() takes ${forms}, got an object with none of these forms`],
+    [client, 'range', [{ from: 'a', end: 'b' }], 'the key range given to range() has no option end: did you mean to? The range ends before it.'],
+    [client, 'put', ['k', 60], 'a key or value must be a string or a Uint8Array, got a number'],
+    [client, 'put', ['k', null], 'a key or value must be a string or a Uint8Array, got null'],
+    [client, 'put', ['k', 'v', { ttlSeconds: '60' }], 'ttlSeconds must be an integer from 1 to 2147483647, got the string "60"'],
+    [client, 'increment', ['k', '1'], 'by must be a whole number from -(2^53 - 1) to 2^53 - 1, got the string "1"'],
+    [client, 'usage', ['', { limit: '5' }], 'limit must be a whole number from 1 to 1000, got the string "5"'],
+    [client, 'values', [7], 'the prefix given to values() must be a string, got a number'],
+    [client.jobs, 'runs', [7n], 'the name of a job must be a string that is not empty and has no "/", got the bigint 7'],
+    [client.transaction(), 'if', [[exists('k')]], 'each argument of if() must be a condition from compare(), exists() or missing(), got an Array'],
+    [client.transaction(), 'else', [Promise.resolve()], 'each argument of else() must be an operation, such as operation.put(key, value), got a Promise'],
+  ] as const;
+  for (const [owner, name, values, message] of cases)
+    assert.equal(await refusalOf(owner, name, ...values), message);
+});
+
 test('a range is refused if a part of it would be lost', async () => {
   const client = await closedClient();
   for (const [wrong, message] of [
     [{ from: 'a', end: 'b' }, /mean to/],
-    [{ key: 'a', prefix: true }, /must be one of/],
-    [{ prefix: 'a', to: 'b' }, /must be one of/],
+    [{ key: 'a', prefix: true }, /got an object with more than one of these forms/],
+    [{ prefix: 'a', to: 'b' }, /got an object with more than one of these forms/],
     [{ prefix: 'a', limit: 1 }, /in the options/],
   ] as const) {
     for (const name of ['deleteRange', 'range', 'rangePage', 'count', 'watch']) {
@@ -195,7 +218,10 @@ test('a range is refused if a part of it would be lost', async () => {
     assert.match((await refusalOf(operation, 'deleteRange', wrong)) ?? '', message);
     assert.match((await refusalOf({ compare }, 'compare', wrong, 'version', '=', 1)) ?? '', message);
   }
-  assert.match((await refusalOf(client, 'deleteRange', 'a')) ?? '', /must be one of/);
+  assert.match(
+    (await refusalOf(client, 'deleteRange', 'a')) ?? '',
+    /^deleteRange\(\) takes .*, got a string/,
+  );
 });
 
 test('what correct programs pass is accepted in silence', async () => {

@@ -179,12 +179,13 @@ export const optionsOf = {
     {
       spellings: { holder: lockAdvice.spellings.holder },
       instead: { waitMs: 'Use lock, which waits.' },
-      callback: 'Write `await using lock = await client.tryLock(name)`, and do the work unless that is null.',
+      callback:
+        'Write `const lock = await client.tryLock(name)`. Unless that is null, do the work, and then call lock.release().',
     },
   ),
   campaign: new OptionNames<Omit<LockOptions, 'timeoutMs'>>(lockNames, {
     ...lockAdvice,
-    callback: 'Write `await using leadership = await client.campaign(name, value)`, and the work after it.',
+    callback: 'Use lead(name, work), which runs a function while this process leads.',
   }),
   lead: new OptionNames<LeadOptions>(
     { value: true, ttlSeconds: true, signal, onError: true },

@@ -401,3 +401,10 @@ export function describeArgument(value: unknown): string {
   if (typeof value === 'number' || value === undefined || value === null) return String(value);
   return `a value of the type ${tagOf(value)}`;
 }
+
+/** Says what type a wrong argument has, as in "a number". It leaves out the content, which may be a secret. */
+export function describeType(value: unknown): string {
+  if (value === undefined || value === null) return String(value);
+  const type = typeof value === 'object' && tagOf(value) !== 'Object' ? tagOf(value) : typeof value;
+  return `${/^[aeio]/i.test(type) ? 'an' : 'a'} ${type}`;
+}

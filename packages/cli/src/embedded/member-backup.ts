@@ -5,7 +5,7 @@ import { fileWarnings, limitWarnings } from '@quorate/backup/internal/files';
 import type { ReplayObserver } from '@quorate/backup/internal/reader';
 import { openSource } from '@quorate/backup/internal/source';
 import type { QuorateClient } from '@quorate/client';
-import { OptionNames } from '@quorate/client/internal';
+import { describeArgument, OptionNames } from '@quorate/client/internal';
 import { EngineError, SnapshotError } from '@quorate/kv';
 import { advice, type Wording } from '@quorate/protocol/internal';
 import { saveBackup, ServerError } from '@quorate/server';
@@ -26,7 +26,8 @@ const names = new OptionNames<RestoreOptions>(
 /** Does the work of `EmbeddedMember.saveBackup`. */
 export async function saveMemberBackup(client: QuorateClient, file: string): Promise<void> {
   if (typeof file !== 'string' || !existsSync(dirname(file))) {
-    const message = `saveBackup needs the path of a file in a directory that exists, got ${file}`;
+    const got = typeof file === 'string' ? file : describeArgument(file);
+    const message = `saveBackup needs the path of a file in a directory that exists, got ${got}`;
     throw new ConfigurationError([{ source: null, message }]);
   }
   try {
@@ -78,7 +79,7 @@ function valueProblem(backup: Partial<RestoreOptions> | undefined): string | nul
   if (!existsSync(backup.file)) return `there is no backup ${backup.file}`;
   const { bumpRevision = 0 } = backup;
   if (Number.isSafeInteger(bumpRevision) && bumpRevision >= 0) return null;
-  return `bumpRevision must be a non-negative integer, got ${bumpRevision}`;
+  return `bumpRevision must be a non-negative integer, got ${describeArgument(bumpRevision)}`;
 }
 
 export function toServerError(error: unknown): unknown {

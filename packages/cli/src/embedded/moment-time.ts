@@ -1,4 +1,5 @@
 import { isDate } from 'node:util/types';
+import { describeArgument } from '@quorate/client/internal';
 import { ConfigurationError } from '@quorate/server/configuration';
 import { parseTime } from '../command-line/backup/parse-time.ts';
 import { CliError } from '../command-line/cli-error.ts';
@@ -7,7 +8,8 @@ import { CliError } from '../command-line/cli-error.ts';
 export function timeOf(at: unknown): number {
   const text = isDate(at) ? at.toJSON() : at;
   if (typeof text !== 'string') {
-    const message = `at must be a Date in the past, or text such as '10m ago', got ${String(at)}`;
+    const got = isDate(at) ? String(at) : describeArgument(at);
+    const message = `at must be a Date in the past, or text such as '10m ago', got ${got}`;
     throw new ConfigurationError([{ source: null, message }]);
   }
   try {

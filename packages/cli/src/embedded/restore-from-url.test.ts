@@ -23,6 +23,8 @@ test('a wrong moment is refused in the words of the library', async () => {
     [{ url, at: new Date('2999-01-01') }, /^at .* is in the future/],
     [{ url, at: new Date(Number.NaN) }, /got Invalid Date/],
     [{ url, at: 7 }, /^at must be a Date/],
+    [{ url, revision: '60' }, /^revision must be a non-negative integer, got the string "60"$/],
+    [{ url, cluster: 12 }, /^cluster must be a string with an id in hexadecimal, got 12$/],
   ] as const) {
     await assert.rejects(restoreMemberAt({ dataDir: 'd' }, moment as never), {
       name: 'ConfigurationError',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { openBackupReader } from '@quorate/backup/internal/node';
 import type { Target } from '@quorate/backup/internal/reader';
 import { openSource } from '@quorate/backup/internal/source';
-import { OptionNames } from '@quorate/client/internal';
+import { describeArgument, OptionNames } from '@quorate/client/internal';
 import { ConfigurationError, type ServerConfiguration } from '@quorate/server/configuration';
 import { restore } from '@quorate/server/internal/restore';
 import { checkOptions } from './check-options.ts';
@@ -85,11 +85,11 @@ function valueProblem(backup: Partial<WantedMoment> | undefined): string | null 
     return 'give only one of at, revision and index';
   }
   if (cluster !== undefined && !(typeof cluster === 'string' && /^[0-9a-f]{1,16}$/i.test(cluster))) {
-    return `cluster must be an id in hexadecimal, got ${cluster}`;
+    return `cluster must be a string with an id in hexadecimal, got ${describeArgument(cluster)}`;
   }
   for (const [name, value = 0] of Object.entries({ revision, index, bumpRevision })) {
     if (!Number.isSafeInteger(value) || value < 0)
-      return `${name} must be a non-negative integer, got ${value}`;
+      return `${name} must be a non-negative integer, got ${describeArgument(value)}`;
   }
   return null;
 }

@@ -2,7 +2,7 @@ import { auth, authService } from '@quorate/protocol/internal';
 import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { checkRangeCall, fromWireRange, type KeyRange, toWireRange } from '../keys/key-range.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
 import { named } from './users.ts';
 
 const { methods } = authService;
@@ -47,7 +47,7 @@ export class Roles {
   ): Promise<void> {
     checkRangeCall(callOptions, 'roles.grantPermission', range, options, arguments[4]);
     if (!Object.hasOwn(accessTypes, access)) {
-      const message = `the access must be read, write or readwrite, got ${JSON.stringify(access)}`;
+      const message = `the access must be read, write or readwrite, got ${describeArgument(access)}`;
       throw new QuorateError('invalid-argument', message);
     }
     const perm = { permType: accessTypes[access], ...toWireRange(range) };

@@ -3,7 +3,7 @@ import { type Bytes, decodeText, toBytes } from '../bytes.ts';
 import { type CallOptions, callNames } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { OptionNames } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
 
 /** The member reads every version, which takes seconds for each million. So `timeoutMs` is five minutes by default. */
 export type UsageOptions = CallOptions & {
@@ -81,7 +81,8 @@ export async function readUsage(
 
 function inRange(name: string, value: number): number {
   if (Number.isInteger(value) && value >= 1 && value <= 1_000) return value;
-  throw new QuorateError('invalid-argument', `${name} must be a whole number from 1 to 1000, got ${value}`);
+  const message = `${name} must be a whole number from 1 to 1000, got ${describeArgument(value)}`;
+  throw new QuorateError('invalid-argument', message);
 }
 
 function toUsage({ header, rows, rest, restRows, total, store, windowMs, isPartial }: UsageResponse): Usage {

@@ -1,6 +1,6 @@
 import { integer } from '../client-options.ts';
 import { DueTimes } from './due-times.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
 
 /** What decides when a job is due. The processes share it, and the one that scheduled the job last has the say. */
 export type JobRules = {
@@ -37,7 +37,8 @@ export async function defineJob(expression: string, rules: JobRules, dateMs: num
   const { timeZone = 'UTC', missed = 'latest', lateMaxMs, attemptsMax = 1 } = rules;
   await DueTimes.of(expression, timeZone);
   if (missed !== 'latest' && missed !== 'all') {
-    throw new QuorateError('invalid-argument', `missed must be latest or all, got ${String(missed)}`);
+    const message = `missed must be "latest" or "all", got ${describeArgument(missed)}`;
+    throw new QuorateError('invalid-argument', message);
   }
   return {
     expression,

@@ -8,7 +8,7 @@ import type { KeyValue } from '../keys/key-value.ts';
 import type { Lease } from '../keys/lease.ts';
 import { operation, type OperationResult } from '../keys/operation.ts';
 import type { QueueClient } from '../coordination/ownership.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeArgument, QuorateError } from '../quorate-error.ts';
 import type { WatchEvent } from '../keys/watch/watch-event.ts';
 
 /**
@@ -76,7 +76,7 @@ export class JobRecords {
   /** Throws `invalid-argument` if the name is not valid. */
   constructor(client: QueueClient, name: string) {
     if (typeof name !== 'string' || name === '' || name.includes('/')) {
-      const message = `the name of a job must be a text without "/", got ${JSON.stringify(name)}`;
+      const message = `the name of a job must be a string that is not empty and has no "/", got ${describeArgument(name)}`;
       throw new QuorateError('invalid-argument', message);
     }
     this.#client = client;

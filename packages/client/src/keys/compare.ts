@@ -6,7 +6,7 @@ import {
 import { type Bytes, toBytes } from '../bytes.ts';
 import { checkRange, type KeyRange, toKeyRange, toWireRange } from './key-range.ts';
 import { noOptions } from '../options/option-names.ts';
-import { describeArgument, QuorateError } from '../quorate-error.ts';
+import { describeArgument, describeType, QuorateError } from '../quorate-error.ts';
 
 export type CompareOperator = '=' | '!=' | '<' | '>';
 
@@ -89,7 +89,7 @@ function toOperand(property: CompareProperty, operand: Bytes | number | bigint):
       if (typeof operand === 'number' || typeof operand === 'bigint') {
         throw new QuorateError(
           'invalid-argument',
-          `a value must be compared with a string or a Uint8Array, got ${typeof operand}`,
+          `a value must be compared with a string or a Uint8Array, got ${describeType(operand)}`,
           {
             hint: 'Values are compared as bytes, so "9" is greater than "20". For a bound on a number, use min and max of increment.',
           },

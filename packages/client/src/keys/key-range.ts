@@ -1,7 +1,7 @@
 import { isBytes } from '@quorate/protocol/internal/realms';
 import { type Bytes, toBytes } from '../bytes.ts';
-import { type OptionAdvice, OptionNames } from '../options/option-names.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { isOptions, type OptionAdvice, OptionNames } from '../options/option-names.ts';
+import { describeType, QuorateError } from '../quorate-error.ts';
 
 /**
  * A set of keys, in byte order.
@@ -58,13 +58,15 @@ export function toKeyRange(target: Bytes | KeyRange): KeyRange {
 
 /** Checks a range that a program gave to the function `where`. Throws `invalid-argument`. */
 export function checkRange(where: string, range: KeyRange): void {
-  if (typeof range === 'object' && range !== null && !ArrayBuffer.isView(range)) {
-    rangeNames.check(`the range of ${where}`, range);
+  let got: string | undefined;
+  if (isOptions(range)) {
+    rangeNames.check(`the key range given to ${where}()`, range);
     const { key, prefix, from, to } = range as Readonly<Record<string, unknown>>;
     const forms = [key, prefix, from ?? to].filter((part) => part !== undefined && part !== null);
     if (forms.length === 1) return;
+    got = `an object with ${forms.length === 0 ? 'none' : 'more than one'} of these forms`;
   }
-  const message = `the range of ${where} must be one of { key }, { prefix }, { from } and { from, to }`;
+  const message = `${where}() takes { key }, { prefix }, { from } or { from, to }, got ${got ?? describeType(range)}`;
   throw new QuorateError('invalid-argument', message);
 }
 

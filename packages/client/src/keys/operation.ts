@@ -259,7 +259,7 @@ export function toIncrementRequest(
 
 function checkWhole(name: string, value: unknown): void {
   if (Number.isSafeInteger(value)) return;
-  const message = `${name} must be a whole number within 2^53 - 1, not ${describeArgument(value)}`;
+  const message = `${name} must be a whole number from -(2^53 - 1) to 2^53 - 1, got ${describeArgument(value)}`;
   throw new QuorateError('invalid-argument', message, {
     hint: 'Write increment(key, by, { ttlSeconds, min, max }).',
   });

@@ -6,7 +6,7 @@ import type { Comparison } from './compare.ts';
 import { rejectAsUnsupported } from './increment.ts';
 import { type Operation, type OperationResult, toOperationResult, toTxnRequest } from './operation.ts';
 import { addRefusedKey } from './refused-operation.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeType, QuorateError } from '../quorate-error.ts';
 import { has, isOwn } from '../transport/own-operations.ts';
 
 export type TransactionResult = {
@@ -106,6 +106,11 @@ function checked<Part extends Comparison | Operation>(
   parts: readonly Part[],
 ): readonly Part[] {
   if (parts.every((part) => part?.wire !== undefined)) return parts;
-  const makers = where === 'if' ? 'compare, exists and missing' : 'the functions of `operation`';
-  throw new QuorateError('invalid-argument', `each argument of ${where} must be a result of ${makers}`);
+  const wanted =
+    where === 'if'
+      ? 'a condition from compare(), exists() or missing()'
+      : 'an operation, such as operation.put(key, value)';
+  const wrong = parts.find((part) => part?.wire === undefined);
+  const message = `each argument of ${where}() must be ${wanted}, got ${describeType(wrong)}`;
+  throw new QuorateError('invalid-argument', message);
 }

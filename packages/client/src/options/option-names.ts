@@ -2,7 +2,9 @@
 import { tagOf } from '@quorate/protocol/internal/realms';
 import { foreignSpellings } from './foreign-spellings.ts';
 import { meantName, type Spellings } from './meant-name.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeType, QuorateError } from '../quorate-error.ts';
+
+export { describeArgument } from '../quorate-error.ts';
 
 /** What is checked of an option's value: nothing (`true`), that it is one of some words, or the options inside it. */
 type ValueRule = true | readonly string[] | Pick<OptionNames<object>, 'findNestedProblem'>;
@@ -187,14 +189,12 @@ function valueProblem(
 }
 
 /** Objects of other realms and of a program's own classes can be options. Arrays, signals, maps and promises cannot. */
-function isOptions(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isOptions(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null) return false;
   return value.constructor === Object || tagOf(value) === 'Object' || tagOf(value) === 'Module';
 }
 
 /** Says what a value is without its content, which may be a password. */
 function kindOf(value: unknown): string {
-  if (typeof value === 'boolean') return String(value);
-  const kind = typeof value === 'object' && !isOptions(value) ? tagOf(value) : typeof value;
-  return `${/^[aeio]/i.test(kind) ? 'an' : 'a'} ${kind}`;
+  return typeof value === 'boolean' ? String(value) : describeType(value);
 }

@@ -15,11 +15,11 @@ export function sumOf(entry: KeyValue | null, { key: bytes, by, min, max }: Incr
     throw new QuorateError('not-a-number', `the value of ${name} is not a whole number`, { key });
   const sum = Number(text) + 0 + by;
   if (!Number.isSafeInteger(Number(text)) || !Number.isSafeInteger(sum))
-    throw new QuorateError('overflow', `the number of ${name} would not be within 2^53 - 1`, { key });
+    throw new QuorateError('overflow', `the counter ${name} would pass ±(2^53 - 1)`, { key });
   if (sum < (min ?? sum) || sum > (max ?? sum))
     throw new QuorateError(
       'out-of-bounds',
-      `the number of ${name} would be ${sum < (min ?? sum) ? `below ${min}` : `above ${max}`}`,
+      `the counter ${name} would be ${sum < (min ?? sum) ? `below ${min}` : `above ${max}`}`,
       { key },
     );
   return sum;

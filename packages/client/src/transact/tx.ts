@@ -53,9 +53,9 @@ export function attemptOf(tx: Tx, caller: Caller): Attempt {
   if (found?.caller.root === caller.root && prefixOf(found.caller) === prefixOf(caller)) return found.attempt;
   const problem =
     found === undefined
-      ? 'is not the argument of the function of transact'
-      : 'is a transaction of another client or namespace';
-  throw new QuorateError('invalid-argument', `the argument of values.in ${problem}`);
+      ? 'takes the tx that transact() passes to your function'
+      : 'got a transaction of another client or namespace';
+  throw new QuorateError('invalid-argument', `values.in() ${problem}`);
 }
 
 /**

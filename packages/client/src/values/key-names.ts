@@ -1,11 +1,11 @@
 import { Buffer, isUtf8 } from 'node:buffer';
 import { decodeText } from '../bytes.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeType, QuorateError } from '../quorate-error.ts';
 
-/** Throws `invalid-argument` unless `text` is a string. `what` names it, as in "the key of get". */
+/** Throws `invalid-argument` unless `text` is a string. `what` names it, as in "the key of a typed value". */
 export function checkText(what: string, text: string): string {
   if (typeof text === 'string') return text;
-  throw new QuorateError('invalid-argument', `${what} must be a string, got ${typeof text}`);
+  throw new QuorateError('invalid-argument', `${what} must be a string, got ${describeType(text)}`);
 }
 
 /** The opposite of `nameAfter`. */

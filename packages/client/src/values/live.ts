@@ -101,7 +101,7 @@ export class LiveOpener<Value> {
     surplus: unknown,
   ): Promise<Live<ReadonlyMap<string, Value>>> {
     liveOptions.check('liveMap', options, surplus);
-    const range = { prefix: checkText('the prefix of liveMap', prefix) };
+    const range = { prefix: checkText('the prefix given to liveMap()', prefix) };
     const follower = await this.#follow({ range, nameOf: (key) => nameAfter(prefix, key) }, options);
     return toLive(follower, (values) => values);
   }

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { tagOf } from '@quorate/protocol/internal/realms';
 import type { KeyValue } from '../keys/key-value.ts';
-import { QuorateError } from '../quorate-error.ts';
+import { describeType, QuorateError } from '../quorate-error.ts';
 import { asProgram } from '../diagnostics/call-context.ts';
 
 type Issue = {
@@ -30,7 +30,7 @@ export class JsonCodec<Input, Output> {
 
   constructor(schema: StandardSchema<Input, Output> | undefined) {
     if (schema !== undefined && typeof schema?.['~standard']?.validate !== 'function') {
-      const message = 'the schema of values must be a Standard Schema, such as z.object({ ... }) of zod';
+      const message = `values() takes a Standard Schema, such as zod's z.object({ ... }), got ${describeType(schema)}`;
       throw new QuorateError('invalid-argument', message);
     }
     this.#schema = schema;

@@ -133,7 +133,7 @@ export class Values<Input = unknown, Output = Input> {
     prefix: string,
     schema: StandardSchema<Input, Output> | undefined,
   ) {
-    this.prefix = checkText('the prefix of values', prefix);
+    this.prefix = checkText('the prefix given to values()', prefix);
     this.#client = client;
     this.#caller = caller;
     this.#codec = new JsonCodec(schema);
@@ -255,7 +255,7 @@ export class Values<Input = unknown, Output = Input> {
 
   /** The keys that follow a cursor. Null if there can be none. */
   #rangeAfter(after: string, order: ValueListOptions['order']): KeyRange | null {
-    const key = keyAfter(this.prefix, checkText('the option after of values.list', after));
+    const key = keyAfter(this.prefix, checkText('values.list: the option `after`', after));
     const all = toWireRange({ prefix: this.prefix });
     if (order !== 'descending') return fromWireRange({ ...all, key: nextKey(key) });
     return Buffer.compare(all.key, key) < 0 ? { from: all.key, to: key } : null;
