@@ -31,6 +31,7 @@ const sections: readonly Section[] = [
       'docs/guides/transactions.md',
       'docs/guides/feature-flags.md',
       'docs/guides/values.md',
+      'docs/guides/pagination.md',
       'docs/guides/locks.md',
       'docs/guides/leader-election.md',
       'docs/guides/service-discovery.md',

@@ -5,7 +5,6 @@ import { after, test } from 'node:test';
 import { CertificateDirectory } from '@quorate/certificates';
 import * as quorate from 'quorate';
 import { withTestCluster } from 'quorate/testing';
-import { z } from 'zod';
 import { freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
 import { runSnippet } from './harness/snippet.ts';
@@ -69,9 +68,12 @@ test('a lock with its fencing token', async () => {
 });
 
 test('a job', async () => {
-  const code = new Guide('docs/guides/jobs.md').block('client.schedule(');
+  const code = new Guide('docs/guides/jobs.md').block('attemptsMax: 3');
   const { promise: made, resolve: makeReport } = Promise.withResolvers<Date>();
-  await run(`${code}await client.jobs.runNow('nightly'); await made;`, { makeReport, made });
+  await run(`${code}await client.jobs.runNow('nightly'); await made; await job.close();`, {
+    makeReport,
+    made,
+  });
   assert.ok((await made) instanceof Date);
 });
 
@@ -109,60 +111,10 @@ test('a watch from an earlier revision', async () => {
   assert.equal((await firstRound(watches.block('batches()')))[0], revision);
 });
 
-const values = new Guide('docs/guides/values.md');
-
-test('typed values', async () => {
-  assert.deepEqual(await firstRound(values.block('accounts.update('), { z }), ['7', 5]);
-});
-
-test('pagination', async () => {
-  await client.deleteRange({ prefix: 'users/' });
-  const pages: unknown[] = [];
-  await run(values.block('readPage('), { console: { log: (keys: unknown) => pages.push(keys) } });
-  assert.deepEqual(pages, [['ada', 'bob'], ['eve']]);
-});
-
-test('a live map', async () => {
-  await client.put('flags/dark-mode', 'true');
-  const seen = await firstRound(values.block('useDarkMode'), { z, useDarkMode: () => undefined });
-  assert.deepEqual(seen, [['dark-mode'], new Map([['dark-mode', true]]), true]);
-});
-
 const readme = new Guide('packages/client/README.md', directory.path, { 2379: tlsPort });
-
-test('keys and a transaction', async () => {
-  await run(readme.block('putMany').replace(/endpoints: \[.*\]/, `endpoints: '${endpoints}'`));
-  assert.equal((await client.get('lock'))?.text(), 'mine');
-});
-
-test('a lease, a lock and an election', async () => {
-  const given = { storage: { write: () => undefined }, report: '', stopWorking: () => undefined };
-  assert.equal((await firstRound(readme.block('grantLease'), given))[0], 'host-1');
-  assert.equal(await client.get('workers/7'), null);
-});
-
-test('a job that is run at once', async () => {
-  const { promise: written, resolve: write } = Promise.withResolvers<string>();
-  const given = { storage: { write }, makeReport: () => 'report', written };
-  assert.equal(await run(`${readme.block('runNow')}return await written;`, given), 'report');
-});
 
 test('TLS', async () => {
   const code = readme.block('tls:').replace('10.0.0.1', '127.0.0.1').replaceAll('certs/', inCerts('/'));
   await using secure = (await run(`${code}return client;`)) as quorate.QuorateClient;
   await secure.put('secret', 'safe');
-});
-
-// This comes last, because it switches authentication on.
-test('users', async () => {
-  for (const name of ['root', 'ada']) {
-    await client.users.add(name, { password: 'secret' });
-    await client.users.grantRole(name, 'root');
-  }
-  const given = { endpoints, password: 'other', readPassword: () => 'secret' };
-  await using ada = (await run(`${readme.block('grantRole')}return client;`, given)) as quorate.QuorateClient;
-  await using bob = new quorate.QuorateClient({ endpoints, user: { name: 'bob', password: 'other' } });
-  await bob.put('app/color', 'blue');
-  assert.equal((await ada.get('app/color'))?.text(), 'blue');
-  await assert.rejects(bob.put('color', 'blue'), { code: 'permission-denied' });
 });

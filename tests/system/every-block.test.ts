@@ -36,6 +36,21 @@ function takenByTests(): string[] {
   return taken;
 }
 
+const userPages = guides.filter((page) => !/^(docs\/internals|packages\/(?!client|adapters))/.test(page));
+
+test('the programs for users need only the package quorate, and no syntax that Node.js 22 lacks', () => {
+  const rules = [
+    [/(^|[;({])\s*(await\s+)?using\s+[\w$]+\s*(=|of\b)/m, 'Node.js 22 has no `using`: call close()'],
+    [/['"]@quorate\//, 'users install only `quorate`: import from that'],
+  ] as const;
+  const faults = userPages.flatMap((page) =>
+    codeBlocksOf(page).flatMap(({ code, line }) =>
+      rules.filter(([pattern]) => pattern.test(code)).map(([, remedy]) => `${page}:${line}: ${remedy}`),
+    ),
+  );
+  assert.deepEqual(faults, []);
+});
+
 test('every block of the guides is run by a test, or named with a reason', () => {
   const named = blocksNotRun.map(([page, text]) => `${page}:${codeBlockWith(page, text).line}`);
   const known = new Set([...takenByTests(), ...named]);

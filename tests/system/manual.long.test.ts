@@ -109,12 +109,9 @@ test('a cache for the clients of memcached', async (context) => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(3);
   const guide = new Guide('docs/guides/memcached.md', directory.path, { 11211: base + 2 });
-  const [up, get, watch, permit] = guide.blocks(
-    'quorate up',
-    'quorate get',
-    'quorate watch',
-    'grant-permission',
-  );
+  const [up = '', get = '', watch = '', permit = ''] = guide
+    .blocks('quorate up', 'quorate get', 'quorate watch', 'grant-permission')
+    .map((command) => command.replace('npx ', ''));
   await using cluster = guide.start(`${up.trim()} --members 1 --base-port ${base}`);
   await cluster.prints(/Ready: /);
   guide.useEndpoint(`127.0.0.1:${base}`);

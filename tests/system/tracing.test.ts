@@ -33,7 +33,9 @@ context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
 trace.setGlobalTracerProvider(
   new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] }),
 );
-await runSnippet(new Guide('docs/guides/tracing.md').block('tracingChannel('));
+// The guide tells those who have set up OpenTelemetry to take only part 2 of its program.
+const program = new Guide('docs/guides/tracing.md').block('tracer.startSpan(');
+await runSnippet(program.replace(/\/\/ Part 1[^]*(\/\/ Part 2[^]*)\/\/ Part 3[^]*/, '$1'));
 
 const tracer = trace.getTracer('test');
 const parents = new Map<string | undefined, string>([[undefined, 'none']]);

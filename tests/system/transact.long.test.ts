@@ -56,6 +56,11 @@ test('the programs of the guide run', async (context) => {
   };
   assert.equal(await run(guide.block('Ada has too little')), 'Ada has 95 left\n');
   assert.equal(await run(guide.block('reporter')), 'the total is 200\n');
+  const signUp = guide.block('signed up');
+  assert.deepEqual(
+    [await run(signUp), await run(signUp)],
+    ['signed up\n', 'the login or the address is taken\n'],
+  );
 });
 
 for (const hasMoved of [false, true]) {

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { checkOptions } from './check-options.ts';
+import { checkOptions, optionKeys } from './check-options.ts';
 import { configure } from './member-configuration.ts';
 import type { OpenMemberOptions } from './member-options.ts';
 
@@ -137,4 +139,11 @@ test('an embedded member waits the full election timeout, unless it opts in', ()
   assertRefused([
     [{ dataDir, electionTimeoutMinMs: 2_000 }, /^electionTimeoutMinMs .* at most electionTimeoutMs/],
   ]);
+});
+
+test('the reference has a row for each option, and for no other', () => {
+  const page = readFileSync(join(import.meta.dirname, '../../../../docs/reference/open-member.md'), 'utf8');
+  const table = /^## Options$([^]*?)^## /m.exec(page)?.[1] ?? '';
+  const documented = Array.from(table.matchAll(/^\| `(\w+)` \|/gm), ([, name]) => name);
+  assert.deepEqual(documented.sort(), optionKeys.toSorted());
 });

@@ -45,7 +45,7 @@ const checks: Readonly<Record<keyof OpenMemberOptions, Check>> = {
   signal: must('an AbortSignal', (value) => typeof value === 'object' && 'aborted' in Object(value)),
 };
 
-const optionKeys = Object.keys(checks) as (keyof OpenMemberOptions)[];
+export const optionKeys = Object.keys(checks) as (keyof OpenMemberOptions)[];
 
 /** Flags that cannot be in `settings`, because `openMember` must know their values. */
 const reservedFlags = [
