@@ -31,14 +31,14 @@ async function outputOf(guide: Guide, code: string, variables = ''): Promise<str
 
 test('pagination', async () => {
   const guide = new Guide('docs/guides/pagination.md', directory.path, ports);
-  const [users, names, files, fileNames] = guide.blocks(
+  const [people, names, files, fileNames] = guide.blocks(
     'readPage(',
     'ada, bob',
     'rangePage(',
     'a.txt, b.txt',
   );
-  assert.equal(await outputOf(guide, users), names);
-  // The keys of the users follow those of the files, and must not appear.
+  assert.equal(await outputOf(guide, people), names);
+  // The keys of the people follow those of the files, and must not appear.
   assert.equal(await outputOf(guide, files), fileNames);
 });
 

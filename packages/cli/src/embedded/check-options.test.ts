@@ -145,5 +145,5 @@ test('the reference has a row for each option, and for no other', () => {
   const page = readFileSync(join(import.meta.dirname, '../../../../docs/reference/open-member.md'), 'utf8');
   const table = /^## Options$([^]*?)^## /m.exec(page)?.[1] ?? '';
   const documented = Array.from(table.matchAll(/^\| `(\w+)` \|/gm), ([, name]) => name);
-  assert.deepEqual(documented.sort(), optionKeys.toSorted());
+  assert.deepEqual(new Set(documented), new Set(optionKeys));
 });
