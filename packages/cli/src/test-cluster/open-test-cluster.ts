@@ -1,3 +1,4 @@
+import { describeArgument } from '@quorate/client/internal';
 import { SimulatedCluster } from './simulated-cluster.ts';
 import type { TestCluster, TestClusterOptions } from './test-cluster.ts';
 import { optionsOf } from './test-options.ts';
@@ -32,6 +33,6 @@ export async function openCheckedCluster(options: TestClusterOptions): Promise<T
 
 function check(option: string, value: number, min: number, max: number): void {
   if (!Number.isSafeInteger(value) || value < min || value > max) {
-    throw new RangeError(`${option} must be a whole number from ${min} to ${max}, got ${value}`);
+    throw new RangeError(`${option} must be a whole number from ${min} to ${max}, got ${describeArgument(value)}`);
   }
 }
