@@ -174,4 +174,12 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
       'The old result was wrong: the question stopped scripts that have a terminal, which for `del` had worked in 0.2.0. ' +
       'The commands now print how to undo their change.',
   },
+  {
+    releases: ['0.3.0'],
+    file: 'commands/first-day.long.test.ts',
+    tests: ['watch never runs what is valid as a key or as the end of a range'],
+    reason:
+      'The old result was wrong: `watch /key -- /path/to/script` watched a range that ends at the script, and never ran it. ' +
+      'A word that is no executable file still ends a range.',
+  },
 ];

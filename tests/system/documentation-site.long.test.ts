@@ -55,6 +55,13 @@ test('the documentation is a site whose links lead somewhere, and which needs no
       'disaster recovery': '/below/operating/restore.html#restore-and-disaster-recovery',
       'load balancer': '/below/operating/load-balancer.html#behind-a-load-balancer',
       metrics: '/below/reference/metrics.html#metrics',
+      pagination: '/below/guides/pagination.html#pagination',
+      tenant: '/below/guides/namespaces.html#several-services-or-tenants-in-one-cluster',
+      opentelemetry: '/below/guides/tracing.html#opentelemetry',
+      'feature flag': '/below/guides/feature-flags.html#feature-flags-and-configuration',
+      'service discovery': '/below/guides/service-discovery.html#service-discovery',
+      transaction: '/below/guides/transactions.html#transactions',
+      'leader election': '/below/guides/leader-election.html#leader-election',
     };
     assert.deepEqual(await firstResults(directory.path, Object.keys(expected)), expected);
   });
