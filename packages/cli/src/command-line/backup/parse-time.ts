@@ -103,6 +103,17 @@ function parseAbsolute(text: string, present: Present, refuse: Refuse): number {
   if (/^\d\d:\d\d:\d\d\.\d{3}$/.test(text) && offsetAt(present.nowMs, present.zone) !== 0) {
     throw refuse("could be local time, or UTC as in a member's log", 'Add UTC, or the offset.');
   }
+  // People type a time without a date, and may then mean "14:05 -5" as five minutes earlier.
+  if (
+    fields.month === undefined &&
+    fields.left === undefined &&
+    /^[+-](?:[1-9]\d?|\d:\d\d)$/.test(fields.zone ?? '')
+  ) {
+    throw refuse(
+      `ends in "${fields.zone}", which could be a zone or a time to count from there`,
+      `Write UTC${fields.zone} for the zone, or write the time that results.`,
+    );
+  }
   const zoneAt = (localMs: number): number | string | undefined =>
     fields.zone === undefined ? present.zone : parseZone(fields.zone, localMs, present.zone, refuse);
   const date = dateOf(fields, present.nowMs, refuse) ?? recentDate(fields, present.nowMs, zoneAt);

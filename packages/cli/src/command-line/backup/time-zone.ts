@@ -87,14 +87,14 @@ function parseOffset(text: string, localMs: number, refuse: Refuse): number {
   }
   const offsetMs = offsetHours * 60 * minuteMs;
   const name = /^[ [(]+!?([^\])]*)/.exec(rest)?.[1];
-  if (name === undefined || /^(?:utc|gmt|[+-]\d\d(?::?\d\d)?)$/i.test(name)) return offsetMs;
+  if (name === undefined || /^(?:utc|gmt|(?:utc|gmt)?[+-]\d\d(?::?\d\d)?)$/i.test(name)) return offsetMs;
   const namedOffsets = rest.startsWith('[')
     ? offsetsOf(localMs, knownZone(name, refuse))
     : offsetsCalled(name.toUpperCase());
   if (namedOffsets === undefined) {
     // A program prints an offset in full. It may be followed by any abbreviation, or by a name in any language.
     const isFull = base !== undefined || (hours.length === 2 && minutes !== undefined);
-    const isName = /^[a-z]{2}t$/i.test(name) || (isFull && /^ (?:[a-z]{3,4}t$|\()/i.test(rest));
+    const isName = /^[A-Z]{2}T$/.test(name) || (isFull && /^ (?:[A-Z]{3,5}$|\w{2,4}[tT]$|\()/.test(rest));
     if (!isName || /^(?:m|min|minute|h|hr|hour|s|sec|second|d|day)s?\b/i.test(name)) throw notAZone();
   } else if (!namedOffsets.includes(offsetMs)) {
     throw refuse(
