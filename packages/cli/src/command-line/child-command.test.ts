@@ -84,3 +84,22 @@ test('ps lists this process with its parent and its start', { skip: !existsSync(
   assert.equal(self?.parentId, process.ppid);
   assert.ok(Number.isSafeInteger(self.startMs));
 });
+
+test('a lock whose key is deleted stops its command', { skip }, async () => {
+  await using cluster = await FakeCluster.start(1);
+  await using client = new QuorateClient({ endpoints: cluster.endpoints });
+  const flags = ['--endpoints', cluster.endpoints.join(), '--ttl', '1h'];
+  cluster.member(0).tellsWatches = true;
+  const started = Promise.withResolvers<void>();
+  const script = `sh -c 'echo id $$ >&2; exec sleep 600'; echo went on`;
+  const result = runCommand(['lock', 'job', ...flags, '--', 'sh', '-c', script], {
+    environment,
+    onErrorOutput: () => started.resolve(),
+  });
+  await started.promise;
+  await client.deleteRange({ prefix: 'job/' });
+  const { code, stdout, stderr } = await result;
+  assert.deepEqual([code, stdout], [1, '']);
+  assert.match(stderr, /the lock is lost, so the command is stopped: .*the key was deleted/);
+  assert.deepEqual(await running(idsIn(stderr)), []);
+});

@@ -132,13 +132,17 @@ async function supervise(
   const wake = (): void => waiting.abort();
   child.once('exit', wake);
   for (const stop of stops) stop.addEventListener('abort', wake);
+  let interruptedRoot: number | undefined;
+  const noteInterrupt = (): void => void (interruptedRoot = child.pid);
+  process.on('SIGINT', noteInterrupt);
   if (!isStopped()) await followDescendants(tree, waiting.signal);
   for (const stop of stops) stop.removeEventListener('abort', wake);
   // Ctrl-C reaches both processes, and the end of the child may be noticed first.
   if (!isStopped()) await nextTurn();
+  process.off('SIGINT', noteInterrupt);
   if (!isStopped()) return;
   const tell = (message: string): void => tellBesideChild(context, message);
-  const stopping = { graceMs, mayBeCleaningUp: signal.aborted, time: systemTime, tell };
+  const stopping = { graceMs, mayBeCleaningUp: signal.aborted, interruptedRoot, time: systemTime, tell };
   await stopChild(child, table && tree && { ...stopping, tree, table }, graceMs, exited);
 }
 

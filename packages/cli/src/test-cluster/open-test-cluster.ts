@@ -33,6 +33,8 @@ export async function openCheckedCluster(options: TestClusterOptions): Promise<T
 
 function check(option: string, value: number, min: number, max: number): void {
   if (!Number.isSafeInteger(value) || value < min || value > max) {
-    throw new RangeError(`${option} must be a whole number from ${min} to ${max}, got ${describeArgument(value)}`);
+    throw new RangeError(
+      `${option} must be a whole number from ${min} to ${max}, got ${describeArgument(value)}`,
+    );
   }
 }

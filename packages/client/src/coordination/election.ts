@@ -5,6 +5,7 @@ import type { Caller } from '../calls/caller.ts';
 import type { Comparison } from '../keys/compare.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { isCandidate } from './candidates.ts';
+import { noteOwnership } from './key-guard.ts';
 import { type Ownership, ownerOf, type QueueClient, queuePrefix } from './ownership.ts';
 import { hasMissedChanges } from '../keys/watch/restore-check.ts';
 
@@ -27,6 +28,7 @@ export class Leadership implements AsyncDisposable {
   /** Made by `QuorateClient.campaign`. */
   constructor(ownership: Ownership) {
     this.#ownership = ownership;
+    noteOwnership(this, ownership);
   }
 
   get key(): Uint8Array {

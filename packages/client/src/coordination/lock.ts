@@ -3,6 +3,7 @@ import { type CallOptions, callOptions } from '../calls/call-options.ts';
 import type { Caller } from '../calls/caller.ts';
 import { timeLimitOf } from '../calls/prepared-call.ts';
 import type { Comparison } from '../keys/compare.ts';
+import { noteOwnership } from './key-guard.ts';
 import type { HolderOptions } from './locked-work.ts';
 import { NameTaken, own, type Ownership, type QueueClient } from './ownership.ts';
 
@@ -35,6 +36,7 @@ export class Lock implements AsyncDisposable {
   /** Made by `QuorateClient.lock`. */
   constructor(ownership: Ownership) {
     this.#ownership = ownership;
+    noteOwnership(this, ownership);
   }
 
   /** The key that exists while the lock is held. */

@@ -9,6 +9,8 @@ export type ProcessRow = {
   readonly parentId: number;
   /** When it started, on the clock of `ProcessTable.nowMs`. */
   readonly startMs: number;
+  /** Whether it has a handler for SIGINT. Undefined if the system does not tell. */
+  readonly handlesInterrupt?: boolean;
 };
 
 /** The processes of this machine or container. */
@@ -88,7 +90,9 @@ function readStat(name: string): ProcessRow | [] {
   const [state, parentId, threads, start] = [fields[0], fields[1], fields[17], fields[19]];
   // A process whose first thread has ended looks like a zombie while its other threads run.
   if ((state === 'Z' || state === 'X') && Number(threads) <= 1) return [];
-  return { id: Number(name), parentId: Number(parentId), startMs: Number(start) * tickMs };
+  // This field has a bit for each signal with a handler, and the second is for SIGINT.
+  const handlesInterrupt = (Number(fields[31]) & 2) !== 0;
+  return { id: Number(name), parentId: Number(parentId), startMs: Number(start) * tickMs, handlesInterrupt };
 }
 
 async function ps(...args: string[]): Promise<string> {

@@ -4,7 +4,11 @@ import type { ProcessRow, ProcessTable } from './process-table.ts';
 import { ProcessTree } from './process-tree.ts';
 import { stopTree } from './stop-tree.ts';
 
-type Traits = { readonly isMarked?: boolean; readonly survives?: readonly NodeJS.Signals[] };
+type Traits = {
+  readonly isMarked?: boolean;
+  readonly handlesInterrupt?: boolean;
+  readonly survives?: readonly NodeJS.Signals[];
+};
 
 /** Process 10 is a shell, 20 is `quorate`, and 30 is its command. */
 class SimulatedSystem implements ProcessTable {
@@ -64,7 +68,7 @@ class SimulatedSystem implements ProcessTable {
     return (await this.tree.list()).map(({ id }) => id);
   }
 
-  stop(mayBeCleaningUp = false): Promise<void> {
+  stop(mayBeCleaningUp = false, interruptedRoot?: number): Promise<void> {
     this.#nowMs = 0;
     const pause = async (delayMs: number): Promise<void> => {
       this.#nowMs += delayMs;
@@ -72,7 +76,15 @@ class SimulatedSystem implements ProcessTable {
     };
     const time = { nowMs: () => this.#nowMs, pause };
     const tell = (message: string): void => void this.told.push(message);
-    return stopTree({ tree: this.tree, table: this, graceMs: 1_000, mayBeCleaningUp, time, tell });
+    return stopTree({
+      tree: this.tree,
+      table: this,
+      graceMs: 1_000,
+      mayBeCleaningUp,
+      interruptedRoot,
+      time,
+      tell,
+    });
   }
 }
 
@@ -117,6 +129,15 @@ test('a process that a trap for the same signal may have started gets half of th
   const system = new SimulatedSystem(stubborn).start(31, 30).start(32, 30, {}, -10);
   await system.stop(true);
   assert.deepEqual(system.sent, ['0 SIGTERM 30', '0 SIGTERM 31', '500 SIGTERM 32', '1000 SIGKILL 30']);
+});
+
+test('after Ctrl-C, a descendant that handles it gets half of the grace period', async () => {
+  const handles = { handlesInterrupt: true };
+  const system = new SimulatedSystem(handles)
+    .start(31, 30, handles)
+    .start(32, 30, { handlesInterrupt: false });
+  await system.stop(true, 30);
+  assert.deepEqual(system.sent, ['0 SIGTERM 30', '0 SIGTERM 32', '500 SIGTERM 31']);
 });
 
 test('a stop waits for a process that cannot be killed, and says so once', async () => {

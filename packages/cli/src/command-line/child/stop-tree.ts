@@ -9,6 +9,8 @@ export type StopOptions = {
   readonly graceMs: number;
   /** The command may have got a signal together with this process, as at Ctrl-C, and may be cleaning up already. */
   readonly mayBeCleaningUp: boolean;
+  /** The id of the command's own process if this process got SIGINT, which Ctrl-C also sends to all of the tree. */
+  readonly interruptedRoot?: number | undefined;
   readonly time: Timepiece;
   readonly tell: (message: string) => void;
 };
@@ -24,9 +26,10 @@ const idsShownMax = 10;
  * Sends SIGTERM to the processes of a tree, and SIGKILL after the grace period. Resolves only when all have ended.
  *
  * What a process starts after its SIGTERM is taken for its cleanup, and is left alone during the grace period while that parent runs.
+ * After Ctrl-C, a descendant that handles SIGINT has half of the grace period for that, because SIGTERM would abort its handler.
  */
 export async function stopTree(options: StopOptions): Promise<void> {
-  const { tree, table, graceMs, time, tell } = options;
+  const { tree, table, graceMs, interruptedRoot, time, tell } = options;
   const startMs = time.nowMs();
   const oldUntilMs = options.mayBeCleaningUp ? table.nowMs() - trapMs : Number.POSITIVE_INFINITY;
   const never = new AbortController().signal;
@@ -57,6 +60,8 @@ export async function stopTree(options: StopOptions): Promise<void> {
         // A young process may also be ordinary work, so its benefit of the doubt ends halfway.
         const isWork = first.has(nameOf(row)) && (row.startMs < oldUntilMs || waitedMs >= graceMs / 2);
         if (terminated.has(nameOf(row)) || (!isWork && ids.has(row.parentId))) continue;
+        const isInterrupted = interruptedRoot !== undefined && row.id !== interruptedRoot;
+        if (isInterrupted && row.handlesInterrupt !== false && waitedMs < graceMs / 2) continue;
         terminated.add(nameOf(row));
         table.signal(row.id, 'SIGTERM');
         // A stopped process handles no signal until it continues.

@@ -13,6 +13,7 @@ import { Interruption } from '../interruption.ts';
 import type { Invocation } from '../invocation.ts';
 import { write } from '../output.ts';
 import { type EscapeOptions, toBytes, withEscapes } from './key-range.ts';
+import { OwnershipLoss } from './ownership-loss.ts';
 import { waitForOwnership } from './ownership-wait.ts';
 
 type OwnershipOptions = ConnectionOptions &
@@ -149,12 +150,14 @@ async function listen(
 
 /** Prints the announcement, and waits until an interrupt or until the ownership is lost. */
 async function hold(
-  { lost }: Lock | Leadership,
+  owner: Lock | Leadership,
   announcement: string,
   { signal }: Interruption,
-  { stdout }: Context,
+  context: Context,
 ): Promise<void> {
-  await write(stdout, announcement);
+  await using loss = new OwnershipLoss(owner, context);
+  const lost = loss.signal;
+  await write(context.stdout, announcement);
   const end = AbortSignal.any([signal, lost]);
   if (!end.aborted) await once(end, 'abort');
   if (lost.aborted) throw lost.reason;
@@ -176,7 +179,8 @@ async function runHolding(
     ETCD_LOCK_KEY: key,
     ETCD_LOCK_REV: revision,
   };
-  const { lost } = lock;
+  await using loss = new OwnershipLoss(lock, context);
+  const lost = loss.signal;
   lost.throwIfAborted();
   if (signal.aborted) throw new CliError('interrupted before the command was run');
   const tellLoss = (): void =>

@@ -1,0 +1,3 @@
+/** What the other packages of Quorate need from the client. It can change in any release. */
+export { guardKey } from './coordination/key-guard.ts';
+export * from './options/option-names.ts';
