@@ -22,7 +22,7 @@ test("etcdctl waits for a starting member, and Quorate's client is told at once"
   await eventually('both have reached the member', async () => {
     const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
     for (const method of ['Watch', 'Put']) {
-      assert.match(metrics, new RegExp(`^grpc_server_started_total.*grpc_method="${method}"`, 'm'));
+      assert.match(metrics, new RegExp(`^grpc_server_started_total.*grpc_method="${method}".* [1-9]`, 'm'));
     }
   });
   await using status = etcdctl('endpoint', 'status');

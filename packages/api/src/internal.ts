@@ -46,9 +46,11 @@ export {
   CallStatistics,
   handlingBuckets,
   type MethodCount,
+  methodKind,
   methodLabels,
   requestBuckets,
   runningOf,
+  writingTypes,
 } from './metrics/call-statistics.ts';
 export { HealthCounts } from './metrics/health-counts.ts';
 export { doublings, fineDurationBounds, Histogram } from './metrics/histogram.ts';

@@ -31,7 +31,8 @@ const durationBounds = [...new Set([...handlingBuckets, ...requestBuckets])].sor
   (one, other) => one - other,
 );
 
-const writingTypes: ReadonlySet<string | null> = new Set(['Put', 'DeleteRange', 'Txn']);
+/** The values of `Rules.metric` for requests that write keys. */
+export const writingTypes: ReadonlySet<string | null> = new Set(['Put', 'DeleteRange', 'Txn']);
 
 /**
  * Counts calls and streams by method, for all transports. Uses plain numbers because it is called for every message.
@@ -49,12 +50,10 @@ export class CallStatistics {
   of(method: Method<never>): MethodCount {
     const known = this.#counts.get(method);
     if (known !== undefined) return known;
-    const { path, requestStream, responseStream } = method.rpc;
-    const { metric } = method;
-    const kind = requestStream ? 'bidi_stream' : responseStream ? 'server_stream' : 'unary';
+    const { rpc, metric } = method;
     const count: MethodCount = {
-      path,
-      kind,
+      path: rpc.path,
+      kind: methodKind(rpc),
       metric,
       started: 0,
       handled: new Map(),
@@ -86,8 +85,15 @@ export function countEnd(
   if (status === 'ok') count.total?.observe(durationMs / 1000, calls);
 }
 
+export function methodKind(rpc: Pick<Method<never>['rpc'], 'requestStream' | 'responseStream'>): MethodKind {
+  return rpc.requestStream ? 'bidi_stream' : rpc.responseStream ? 'server_stream' : 'unary';
+}
+
 /** The labels of a method, as in the metrics of gRPC libraries. */
-export function methodLabels({ path, kind }: MethodCount): Readonly<Record<string, string>> {
+export function methodLabels({
+  path,
+  kind,
+}: Pick<MethodCount, 'path' | 'kind'>): Readonly<Record<string, string>> {
   const [, service = '', method = ''] = path.split('/');
   return { grpc_service: service, grpc_method: method, grpc_type: kind };
 }

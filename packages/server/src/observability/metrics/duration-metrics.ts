@@ -1,4 +1,10 @@
-import { doublings, handlingBuckets, methodLabels, requestBuckets } from '@quorate/api/internal';
+import {
+  doublings,
+  handlingBuckets,
+  methodLabels,
+  requestBuckets,
+  writingTypes,
+} from '@quorate/api/internal';
 import { formatMemberId } from '@quorate/raft';
 import type { MetricSources } from './member-metrics.ts';
 import type { HistogramMetric, HistogramSample } from './metric.ts';
@@ -36,22 +42,18 @@ export const durationMetrics: readonly HistogramMetric<MetricSources>[] = [
     labels: ['type', 'success'],
     help: 'How long requests took, by type, in seconds.',
     buckets: requestBuckets,
-    read: ({ calls }) =>
-      [...Map.groupBy(calls.all(), ({ metric }) => metric)].flatMap(
-        ([type, counts]): readonly HistogramSample[] => {
-          if (type === null) return [];
-          return [
-            {
-              labels: { type, success: 'true' },
-              histograms: counts.map(({ durations }) => durations.succeeded),
-            },
-            {
-              labels: { type, success: 'false' },
-              histograms: counts.map(({ durations }) => durations.failed),
-            },
-          ];
-        },
-      ),
+    read: ({ calls }) => {
+      const byType = Map.groupBy(calls.all(), ({ metric }) => metric);
+      // The series of writes begin at 0, or the alert for slow writes would miss the first ones.
+      return [...new Set([...writingTypes, ...byType.keys()])].flatMap((type): readonly HistogramSample[] => {
+        if (type === null) return [];
+        const durations = (byType.get(type) ?? []).map((count) => count.durations);
+        return [
+          { labels: { type, success: 'true' }, histograms: durations.map(({ succeeded }) => succeeded) },
+          { labels: { type, success: 'false' }, histograms: durations.map(({ failed }) => failed) },
+        ];
+      });
+    },
   },
   {
     name: 'grpc_server_handling_seconds',

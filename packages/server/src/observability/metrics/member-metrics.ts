@@ -4,9 +4,7 @@ import {
   etcdVersion,
   type Histogram,
   type MethodCount,
-  methodLabels,
   runningOf,
-  type StatusName,
 } from '@quorate/api/internal';
 import type { Store } from '@quorate/kv';
 import { formatMemberId, isVoter } from '@quorate/raft';
@@ -15,6 +13,7 @@ import type { PeerConnection } from '../../network/peer/tcp-peer-transport.ts';
 import type { Expiry } from '../../network/tls/credentials.ts';
 import type { Space } from '../../platform/disk-space.ts';
 import { backupMetrics } from './backup-metrics.ts';
+import { callMetrics } from './call-metrics.ts';
 import type { Sample, SampledMetric } from './metric.ts';
 
 /** The sources of the values. Only counters exist for metrics alone. */
@@ -269,19 +268,7 @@ export const memberMetrics: readonly Metric[] = [
   gauge('etcd_debugging_mvcc_watch_stream_total', 'Streams of watches at this member.', ({ calls }) =>
     sum(calls, (count) => (count.path === '/etcdserverpb.Watch/Watch' ? runningOf(count) : 0)),
   ),
-  methods(
-    'grpc_server_started_total',
-    [],
-    'Calls and streams that have begun. Each request in a batch counts as a call of the service KV.',
-    (count) => [{ value: count.started }],
-  ),
-  methods(
-    'grpc_server_handled_total',
-    ['grpc_code'],
-    'Calls and streams that have ended, with their status.',
-    (count) =>
-      [...count.handled].map(([status, value]) => ({ labels: { grpc_code: codeNames[status] }, value })),
-  ),
+  ...callMetrics,
   gauge('quorate_raft_term', 'The term of the member.', ({ replica }) => replica.status().term),
   gauge(
     'quorate_raft_last_index',
@@ -383,25 +370,6 @@ export const memberMetrics: readonly Metric[] = [
   ),
 ];
 
-/** The statuses in the spelling of gRPC's metrics. */
-const codeNames: Readonly<Record<StatusName | 'ok', string>> = {
-  ok: 'OK',
-  cancelled: 'Canceled',
-  unknown: 'Unknown',
-  'invalid-argument': 'InvalidArgument',
-  'deadline-exceeded': 'DeadlineExceeded',
-  'not-found': 'NotFound',
-  'permission-denied': 'PermissionDenied',
-  'resource-exhausted': 'ResourceExhausted',
-  'failed-precondition': 'FailedPrecondition',
-  'out-of-range': 'OutOfRange',
-  unimplemented: 'Unimplemented',
-  internal: 'Internal',
-  unavailable: 'Unavailable',
-  'data-loss': 'DataLoss',
-  unauthenticated: 'Unauthenticated',
-};
-
 type Read = (sources: MetricSources) => number;
 
 function gauge(name: string, help: string, read: Read): Metric {
@@ -438,26 +406,6 @@ function peers(
       const own = formatMemberId(sources.replica.status().memberId);
       return sources.peers().map((peer) => sample(own, peer));
     },
-  };
-}
-
-/** A metric with values for each method that was called. */
-function methods(
-  name: string,
-  labels: readonly string[],
-  help: string,
-  read: (count: MethodCount) => readonly Sample[],
-): Metric {
-  return {
-    name,
-    kind: 'counter',
-    labels: ['grpc_service', 'grpc_method', 'grpc_type', ...labels],
-    help,
-    read: ({ calls }) =>
-      [...calls.all()].flatMap((count) => {
-        const own = methodLabels(count);
-        return read(count).map((sample) => ({ ...sample, labels: { ...own, ...sample.labels } }));
-      }),
   };
 }
 

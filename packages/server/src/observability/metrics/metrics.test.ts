@@ -111,6 +111,36 @@ test('a member serves its metrics', async () => {
   }
 });
 
+test('the series whose rates alerts compute exist before the first call', async () => {
+  const directory = await mkdtemp(path.join(tmpdir(), 'quorate-metrics-'));
+  const server = await start(directory);
+  try {
+    const metrics = await scrape(server.clientUrls[0] ?? '');
+    // These are the codes of the alert etcdHighNumberOfFailedGRPCRequests, which include those of QuorateCallsFail.
+    const failures =
+      'Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded';
+    for (const method of [
+      'grpc_service="etcdserverpb.KV",grpc_method="Put",grpc_type="unary"',
+      'grpc_service="etcdserverpb.Watch",grpc_method="Watch",grpc_type="bidi_stream"',
+      'grpc_service="etcdserverpb.Maintenance",grpc_method="Snapshot",grpc_type="server_stream"',
+    ]) {
+      assert.equal(metrics.get(`grpc_server_started_total{${method}}`), 0);
+      for (const code of ['OK', ...failures.split('|')]) {
+        assert.equal(metrics.get(`grpc_server_handled_total{${method},grpc_code="${code}"}`), 0, code);
+      }
+    }
+    for (const type of ['Put', 'DeleteRange', 'Txn']) {
+      const labels = `type="${type}",success="false",le="+Inf"`;
+      assert.equal(metrics.get(`etcd_server_request_duration_seconds_bucket{${labels}}`), 0, type);
+    }
+    assert.equal(metrics.get('quorate_leader_handovers_total{reason="hung-disk"}'), 0);
+    assert.ok(metrics.size < 1_200, `an idle member has ${metrics.size} series`);
+  } finally {
+    await server.close();
+    await rm(directory, { recursive: true });
+  }
+});
+
 /** Continues with the keys `a` and `b`. */
 async function changesAreCounted(server: RunningServer, client: TestClient): Promise<void> {
   const [url = ''] = server.clientUrls;
