@@ -3,6 +3,7 @@ import { OptionNames } from '@quorate/client/internal';
 import type { ClientRateLimitInfo, Store } from 'express-rate-limit';
 import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
 import { positiveNumber } from './numeric-option.ts';
+import { checkPeerVersion } from './peer-version.ts';
 
 /** A counter outlives its window by so much, for the servers whose clocks are late. */
 const reserveSeconds = 5;
@@ -24,6 +25,7 @@ export class QuorateRateLimitStore implements Store {
 
   constructor(options: AdapterOptions) {
     storeOptions.check('QuorateRateLimitStore', options, arguments[1]);
+    checkPeerVersion('QuorateRateLimitStore', 'express-rate-limit', '6.0.0');
     this.prefix = options.prefix ?? 'rate-limits/';
     this.#client = options.client;
     this.#space = new KeySpace(options.client, this.prefix);

@@ -4,6 +4,7 @@ import { QuorateError } from '@quorate/client';
 import { OptionNames } from '@quorate/client/internal';
 import type { RunCoordinator } from 'node-cron';
 import { adapterNames, type AdapterOptions, adapterSpellings, KeySpace } from './key-space.ts';
+import { checkPeerVersion } from './peer-version.ts';
 
 /**
  * How long a claim remains at least. Processes whose clocks are late, or that wait for a random delay, must still find
@@ -25,6 +26,8 @@ export class QuorateRunCoordinator implements RunCoordinator {
 
   constructor(options: AdapterOptions) {
     coordinatorOptions.check('QuorateRunCoordinator', options, arguments[1]);
+    // Older releases ignore `distributed`, so every process would run every job.
+    checkPeerVersion('QuorateRunCoordinator', 'node-cron', '4.4.1');
     const { client, prefix = 'node-cron/' } = options;
     this.#space = new KeySpace(client, prefix);
   }

@@ -1,16 +1,22 @@
 import { OptionNames } from '@quorate/client/internal';
-import {
+import * as peer from 'socket.io-adapter';
+import type {
   Adapter,
-  type BroadcastOptions,
-  type ClusterAdapterOptions,
-  ClusterAdapterWithHeartbeat,
-  type ClusterMessage,
-  type ClusterResponse,
-  MessageType,
+  BroadcastOptions,
+  ClusterAdapterOptions,
+  ClusterMessage,
+  ClusterResponse,
 } from 'socket.io-adapter';
 import { adapterNames, type AdapterOptions, adapterSpellings } from './key-space.ts';
 import { positiveNumber } from './numeric-option.ts';
 import { MessageChannel } from './message-channel.ts';
+
+// With named imports, an older release would fail with a syntax error that does not say what to do.
+if (!('MessageType' in peer)) {
+  throw new Error(
+    "Quorate's adapter for socket.io needs socket.io-adapter 2.5.4 or newer: upgrade socket.io and socket.io-adapter",
+  );
+}
 
 export type QuorateSocketAdapterOptions = AdapterOptions & {
   /** A server that has sent nothing for so many milliseconds says that it lives. Default 5,000. */
@@ -58,7 +64,7 @@ export function createAdapter(options: QuorateSocketAdapterOptions): (namespace:
 }
 
 /** The adapter of one namespace. Its base class has the protocol between the servers. */
-class ChannelAdapter extends ClusterAdapterWithHeartbeat {
+class ChannelAdapter extends peer.ClusterAdapterWithHeartbeat {
   readonly #channel: MessageChannel;
   #isStarted = false;
 
@@ -83,30 +89,34 @@ class ChannelAdapter extends ClusterAdapterWithHeartbeat {
   // The base class serves local sockets after the write, when rooms and emitted objects may have changed. These four
   // do it at once. They are not async, so that the caller gets their errors, as without an adapter.
   override broadcast(packet: unknown, to: BroadcastOptions): Promise<void> {
-    this.#tellOthers(MessageType.BROADCAST, to, { packet });
-    Adapter.prototype.broadcast.call(this, packet, to);
+    this.#tellOthers(peer.MessageType.BROADCAST, to, { packet });
+    peer.Adapter.prototype.broadcast.call(this, packet, to);
     return Promise.resolve();
   }
 
   override addSockets(to: BroadcastOptions, rooms: string[]): Promise<void> {
-    this.#tellOthers(MessageType.SOCKETS_JOIN, to, { rooms });
-    Adapter.prototype.addSockets.call(this, to, rooms);
+    this.#tellOthers(peer.MessageType.SOCKETS_JOIN, to, { rooms });
+    peer.Adapter.prototype.addSockets.call(this, to, rooms);
     return Promise.resolve();
   }
 
   override delSockets(to: BroadcastOptions, rooms: string[]): Promise<void> {
-    this.#tellOthers(MessageType.SOCKETS_LEAVE, to, { rooms });
-    Adapter.prototype.delSockets.call(this, to, rooms);
+    this.#tellOthers(peer.MessageType.SOCKETS_LEAVE, to, { rooms });
+    peer.Adapter.prototype.delSockets.call(this, to, rooms);
     return Promise.resolve();
   }
 
   override disconnectSockets(to: BroadcastOptions, close: boolean): Promise<void> {
-    this.#tellOthers(MessageType.DISCONNECT_SOCKETS, to, { close });
-    Adapter.prototype.disconnectSockets.call(this, to, close);
+    this.#tellOthers(peer.MessageType.DISCONNECT_SOCKETS, to, { close });
+    peer.Adapter.prototype.disconnectSockets.call(this, to, close);
     return Promise.resolve();
   }
 
-  #tellOthers(type: MessageType, { rooms, except = new Set(), flags }: BroadcastOptions, data: object): void {
+  #tellOthers(
+    type: peer.MessageType,
+    { rooms, except = new Set(), flags }: BroadcastOptions,
+    data: object,
+  ): void {
     if (flags?.local === true) return;
     const opts = { rooms: [...rooms], except: [...except], flags };
     this.publish({ type, data: { ...data, opts } } as ClusterMessage);
