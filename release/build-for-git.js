@@ -11,7 +11,11 @@ const {
 } = process.env;
 
 if (isForGit && (global === 'true' || location === 'global')) prepareForGlobalInstall();
-else if (isForGit) await import('./build.ts');
+else if (isForGit) {
+  await import('./build.ts');
+  const { packedFiles, removeDeadLinks } = await import('./manual.ts');
+  removeDeadLinks('.', packedFiles('.'));
+}
 
 /**
  * With `--global`, npm passes that flag on. So it has installed nothing in the clone, and has replaced the directory for the

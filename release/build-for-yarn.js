@@ -12,5 +12,8 @@ if (agent.startsWith('yarn/1.') && /\.[0-9a-f]{40}\.prepare$/.test(process.cwd()
   run('npm ci --prefer-offline --include=dev --include=optional');
   run('npm run build');
   run(`npm exec -- node --eval "require('./release/stage.ts').stripManifest('.')"`);
+  run(
+    `npm exec -- node --eval "m = require('./release/manual.ts'); m.removeDeadLinks('.', m.packedFiles('.'))"`,
+  );
   rmSync('node_modules', { recursive: true });
 }

@@ -1,10 +1,13 @@
 // Builds dist/: the package `quorate`, from which the image, the executable and the Debian package are made.
 import { globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import manifest from '../package.json' with { type: 'json' };
+import { billName, billOfMaterials, npmComponent } from './bill-of-materials.ts';
 import { bundlePackage } from './bundle.ts';
+import { librariesOf } from './contained-libraries.ts';
 import { writeDeclarations } from './declarations.ts';
-import { dist, entries, root } from './root-package.ts';
-import { licensesOf } from './licenses.ts';
+import { dist, entries } from './root-package.ts';
+import { licenseOf } from './licenses.ts';
 
 mkdirSync(dist, { recursive: true });
 for (const built of globSync(['*.js', '*.cjs', '*.js.map', 'types'], { cwd: dist }))
@@ -14,9 +17,7 @@ const [modules] = await Promise.all([bundlePackage(), writeDeclarations()]);
 for (const name of entries.map((entry) => basename(entry.default, '.js'))) {
   writeFileSync(join(dist, `${name}.cjs`), `module.exports = require('./${name}.js');\n`);
 }
-// The reports of `quorate bench` contain uPlot, and the script of a thread contains bcrypt.js.
-// The console names what it contains in a file of its own.
-writeFileSync(
-  join(dist, 'contained-licenses.txt'),
-  licensesOf([...modules, join(root, 'node_modules/uplot'), join(root, 'node_modules/bcryptjs')]),
-);
+const libraries = librariesOf(modules);
+const licenses = libraries.map(({ name, version, directory }) => licenseOf(`${name} ${version}`, directory));
+writeFileSync(join(dist, 'contained-licenses.txt'), licenses.join(''));
+writeFileSync(join(dist, billName), billOfMaterials(manifest, libraries.map(npmComponent)));

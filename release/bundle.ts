@@ -19,16 +19,17 @@ const hiddenLmdb: Plugin = {
 
 /**
  * Writes the command and the library to a directory, with all packages that they need. They share their chunks, and each loads
- * only what it uses. Returns the files that are contained.
+ * only what it uses. Returns the files that are contained, also those in the scripts of threads and pages.
  */
 export async function bundlePackage(directory = dist): Promise<readonly string[]> {
   const library = entries.map((entry) => [basename(entry.default, '.js'), entry['quorate-source']]);
+  const inlined = new Set<string>();
   const { output } = await build({
     ...sourceOptions,
     input: { main: 'packages/cli/src/main.ts', ...Object.fromEntries(library) },
     external: [...frameworks],
     plugins: [
-      inlinedFiles(),
+      inlinedFiles(inlined),
       hiddenLmdb,
       firstUse,
       builtinsFromProcess('require-call'),
@@ -46,7 +47,7 @@ export async function bundlePackage(directory = dist): Promise<readonly string[]
       banner: ({ isEntry, name }) => (isEntry && name !== 'main' ? "import '../bin/check-node.js';" : ''),
     },
   });
-  return output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
+  return [...output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : [])), ...inlined];
 }
 
 /** rolldown would call the chunk of every package `src`. */

@@ -3,19 +3,7 @@ import { join } from 'node:path';
 
 const rule = `\n${'-'.repeat(80)}\n\n`;
 
-/** The licenses of the packages to which these files belong. They must go wherever the code goes. */
-export function licensesOf(files: readonly string[]): string {
-  const directories = new Map<string, string>();
-  for (const file of files) {
-    const [directory, name] =
-      /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file.replaceAll('\\', '/')) ?? [];
-    if (directory !== undefined && name !== undefined) directories.set(name, directory);
-  }
-  return Array.from(directories, ([name, directory]) => licenseOf(name, directory))
-    .sort()
-    .join('');
-}
-
+/** The license in `directory`, under a heading. It must go wherever the code goes. */
 export function licenseOf(name: string, directory: string): string {
   // The npm package of Node.js has the license in a package for each platform.
   const [license] = globSync(['LICEN[CS]E*', 'node_modules/node-*/LICENSE'], { cwd: directory });

@@ -1,19 +1,19 @@
 import { execSync } from 'node:child_process';
-import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { packedFiles, removeDeadLinks } from './manual.ts';
 
 /**
  * Packs the built package in `source` into the folder `destination`, and returns the path of the file. It works on a
  * copy, so the checkout stays as it is whatever fails.
  */
 export function packStaged(source: string, destination: string): string {
-  const { files } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'));
+  const files = packedFiles(source);
   const staging = mkdtempSync(join(tmpdir(), 'quorate-pack-'));
   try {
-    for (const name of globSync([...files, 'package.json', 'README.md', 'LICENSE'], { cwd: source })) {
-      cpSync(join(source, name), join(staging, name), { recursive: true });
-    }
+    for (const name of files) cpSync(join(source, name), join(staging, name));
+    removeDeadLinks(staging, files);
     stripManifest(staging);
     mkdirSync(destination, { recursive: true });
     // An npm that runs this script passes its own flags on, such as --workspaces and --json.

@@ -4,8 +4,10 @@ import { createHash } from 'node:crypto';
 import { globSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { billName } from '../../release/bill-of-materials.ts';
+import { copyManual } from '../../release/manual.ts';
+import { dist, root } from '../../release/root-package.ts';
 
-const dist = join(import.meta.dirname, '../../dist');
 const content = join(dist, 'debian');
 const executable = join(dist, 'quorate');
 const architectures: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
@@ -53,6 +55,9 @@ configures the member that quorate.service runs
 .TP
 /var/lib/quorate
 has its data
+.TP
+/usr/share/doc/quorate/README.md
+is the first page of the manual
 `;
 }
 
@@ -93,6 +98,9 @@ put('usr/share/fish/vendor_completions.d/quorate.fish', quorate('completion', 'f
 for (const name of ['dashboard.json', 'prometheus.yaml', 'rules.yaml']) {
   put(`usr/share/quorate/monitoring/${name}`, source(`../monitoring/${name}`));
 }
+// Small images leave out /usr/share/doc, and their scanners need this file.
+put(`usr/share/quorate/${billName}`, readFileSync(join(dist, 'executable.cdx.json')));
+copyManual(root, join(content, 'usr/share/doc/quorate'));
 put('usr/share/man/man1/quorate.1.gz', gzipSync(manualPage(), { level: 9 }));
 put('usr/share/doc/quorate/copyright', source('copyright'));
 put('usr/share/doc/quorate/licenses.gz', gzipSync(readFileSync(join(dist, 'licenses.txt')), { level: 9 }));

@@ -4,6 +4,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build, type Plugin } from 'rolldown';
+import manifest from '../../package.json' with { type: 'json' };
+import { billName, billOfMaterials, nodeComponent } from '../../release/bill-of-materials.ts';
 import { builtinsFromProcess, oneByteText } from '../../release/bundle-options.ts';
 import { licenseOf } from '../../release/licenses.ts';
 import { dist, root } from '../../release/root-package.ts';
@@ -71,3 +73,8 @@ const licenses = [
   readFileSync(join(dist, 'contained-licenses.txt'), 'utf8'),
 ];
 writeFileSync(join(dist, 'licenses.txt'), licenses.join(''));
+const { components } = JSON.parse(readFileSync(join(dist, billName), 'utf8'));
+writeFileSync(
+  join(dist, 'executable.cdx.json'),
+  billOfMaterials(manifest, [...components, nodeComponent(process.versions.node)]),
+);

@@ -11,8 +11,13 @@ const contained = ['preact', '@preact/signals', '@preact/signals-core', 'croner'
 
 type Bundle = ReadonlyMap<string, Uint8Array>;
 
-/** `sourceMap`: for the tools of developers, the script's map comes as a file of its own. */
-async function bundle(options: { readonly sourceMap: boolean }): Promise<Bundle> {
+/**
+ * `sourceMap`: for the tools of developers, the script's map comes as a file of its own. `inputs` are the paths of the
+ * modules and style sheets that the files contain.
+ */
+async function bundle(options: {
+  readonly sourceMap: boolean;
+}): Promise<{ files: Bundle; inputs: readonly string[] }> {
   const build = await rolldown({
     cwd: directory,
     input: { console: fileURLToPath(new URL('./src/main.tsx', import.meta.url)) },
@@ -28,13 +33,21 @@ async function bundle(options: { readonly sourceMap: boolean }): Promise<Bundle>
   await build.close();
   const files = new Map<string, Uint8Array>([
     ['index.html', withLogo(readFileSync(join(directory, 'src/index.html'), 'utf8'))],
-    ['console.css', withLogo(styles())],
+    [
+      'console.css',
+      withLogo(
+        styleSheets()
+          .map((path) => readFileSync(path, 'utf8'))
+          .join('\n'),
+      ),
+    ],
     ['licenses.txt', Buffer.from(licenses())],
   ]);
   for (const file of output) {
     files.set(file.fileName, Buffer.from(file.type === 'chunk' ? file.code : file.source));
   }
-  return files;
+  const modules = output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []));
+  return { files, inputs: [...modules, ...styleSheets()] };
 }
 
 /** Puts the logo, which the playground and the site have too, where a text refers to it. */
@@ -46,16 +59,15 @@ function withLogo(text: string): Uint8Array {
 /** The folders with style sheets. Those of a later one can change what an earlier one says. */
 const styledFolders = ['shell', 'components', 'pages'];
 
-function styles(): string {
+function styleSheets(): readonly string[] {
   const own = sources().filter((file) => file.endsWith('.css'));
   const ordered = styledFolders.flatMap((folder) =>
     own.filter((file) => file.startsWith(`${folder}/`)).sort(),
   );
-  const paths = [
-    new URL(import.meta.resolve('uplot/dist/uPlot.min.css')),
+  return [
+    fileURLToPath(import.meta.resolve('uplot/dist/uPlot.min.css')),
     ...ordered.map((file) => join(directory, 'src', file)),
   ];
-  return paths.map((path) => readFileSync(path, 'utf8')).join('\n');
 }
 
 function licenses(): string {
@@ -75,7 +87,7 @@ export async function currentBundle(): Promise<Bundle> {
   // A removed file changes its folder.
   const changedMs = Math.max(...sources().map((file) => statSync(join(directory, 'src', file)).mtimeMs));
   if (current?.changedMs !== changedMs) {
-    current = { changedMs, bundle: bundle({ sourceMap: true }).catch(faultPage) };
+    current = { changedMs, bundle: bundle({ sourceMap: true }).then(({ files }) => files, faultPage) };
   }
   return current.bundle;
 }
@@ -87,6 +99,9 @@ function faultPage(error: unknown): Bundle {
 
 if (import.meta.main) {
   const target = join(directory, 'dist/files');
+  const { files, inputs } = await bundle({ sourceMap: false });
   mkdirSync(target, { recursive: true });
-  for (const [name, bytes] of await bundle({ sourceMap: false })) writeFileSync(join(target, name), bytes);
+  for (const [name, bytes] of files) writeFileSync(join(target, name), bytes);
+  // release/build-console.ts lists the libraries among them.
+  process.stdout.write(JSON.stringify(inputs));
 }

@@ -3,7 +3,9 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { before, describe, test } from 'node:test';
-import { type CommandResult, missingCommand, runCommand } from '../system/harness/command.ts';
+import { listedLibraries } from '../system/harness/bundled-libraries.ts';
+import { type CommandResult, missingCommand, runCommand, succeed } from '../system/harness/command.ts';
+import { deadLinks } from '../system/harness/dead-links.ts';
 import { eventually } from '../system/harness/eventually.ts';
 import { freePortRange, freePorts } from '../system/harness/free-ports.ts';
 import { Guide } from '../system/harness/guide.ts';
@@ -97,10 +99,38 @@ async function restoreByTheGuide(host: PrivateHost): Promise<void> {
   await host.succeed('systemctl', 'start', 'quorate');
 }
 
-const skip = missingCommand('dpkg-deb', 'dpkg') || (await missingPrivateHost());
+let debianPackage: Promise<string> | undefined;
+
+/** Builds the package once, and resolves to its path. */
+function buildDebianPackage(): Promise<string> {
+  debianPackage ??= build('deploy/debian/build.ts').then(
+    (output) => /in '(.*\.deb)'/.exec(output)?.[1] ?? '',
+  );
+  return debianPackage;
+}
+
+const missingDpkg = missingCommand('dpkg-deb', 'dpkg');
+
+test('the Debian package has the manual, and lists its libraries and Node.js', {
+  skip: missingDpkg,
+}, async () => {
+  await using directory = await TemporaryDirectory.create();
+  await succeed('dpkg-deb', ['--extract', await buildDebianPackage(), directory.path]);
+  const manual = join(directory.path, 'usr/share/doc/quorate');
+  assert.match(readFileSync(join(manual, 'README.md'), 'utf8'), /\]\(docs\/getting-started\/install\.md\)/);
+  assert.deepEqual(deadLinks(manual), []);
+  const listed = listedLibraries(
+    readFileSync(join(directory.path, 'usr/share/quorate/quorate.cdx.json'), 'utf8'),
+  );
+  const node = `node ${process.versions.node} pkg:generic/node@${process.versions.node} MIT`;
+  const bundled = listedLibraries(readFileSync(join(root, 'dist/quorate.cdx.json'), 'utf8'));
+  assert.deepEqual(listed, [...bundled, node].sort());
+});
+
+const skip = missingDpkg || (await missingPrivateHost());
 
 test('the Debian package is installed, upgraded, removed and purged', { skip }, async () => {
-  const [, file = ''] = /in '(.*\.deb)'/.exec(await build('deploy/debian/build.ts')) ?? [];
+  const file = await buildDebianPackage();
   await using host = await PrivateHost.boot();
   const property = async (name: string): Promise<string> =>
     (await host.succeed('systemctl', 'show', '--value', `--property=${name}`, 'quorate')).trim();

@@ -6,6 +6,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { runCommand, succeed } from './harness/command.ts';
+import { deadLinks } from './harness/dead-links.ts';
 import { eventually } from './harness/eventually.ts';
 import { freePortRange, freePorts } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
@@ -79,6 +80,18 @@ async function runExample({ project }: InstalledPackage, name: Runtime): Promise
   return (await succeed(await runtime(name), ['example.mjs'], { directory: here })).stdout;
 }
 
+/** Every way to install gives the same list of libraries, and a manual whose links work. */
+async function checkDocuments(project: string): Promise<void> {
+  const read = (owner: string, path: string): Promise<string> =>
+    readFile(join(owner, 'node_modules/quorate', path), 'utf8');
+  assert.equal(
+    await read(project, 'dist/quorate.cdx.json'),
+    await read(packed.project, 'dist/quorate.cdx.json'),
+  );
+  assert.match(await read(project, 'README.md'), /\]\(docs\/getting-started\/install\.md\)/);
+  assert.deepEqual(deadLinks(join(project, 'node_modules/quorate')), []);
+}
+
 for (const source of ['the packed file', 'a git URL']) {
   describe(`installed from ${source}`, () => {
     let installed: InstalledPackage;
@@ -103,6 +116,8 @@ for (const source of ['the packed file', 'a git URL']) {
       );
       assert.equal(notices?.length ?? 0, isFirst ? 1 : 0);
     });
+
+    test('it has the manual and the CycloneDX file', () => checkDocuments(installed.project));
 
     test('the member has a console', async () => {
       const port = await freePortRange(2);
@@ -183,6 +198,7 @@ test('Yarn 1 installs a git URL', async () => {
   const command = join(project, 'node_modules/.bin/quorate');
   assert.match((await succeed(command, ['--version'], options)).stdout, /^\d+\.\d+\.\d+\n$/);
   assert.equal(await runExample({ project, command }, 'node26'), 'hello\n');
+  await checkDocuments(project);
 });
 
 test('a member whose package is removed still has its metrics, and says why it has no console', async () => {

@@ -1,8 +1,15 @@
 import assert from 'node:assert/strict';
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
+import {
+  commentedFolders,
+  consoleFolders,
+  listedLibraries,
+  lockedLibraries,
+} from './harness/bundled-libraries.ts';
 import { type CommandResult, succeed } from './harness/command.ts';
+import { deadLinks } from './harness/dead-links.ts';
 import { freePortRange } from './harness/free-ports.ts';
 import { type InstalledPackage, installInto, withDist } from './harness/installed-package.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
@@ -194,5 +201,67 @@ test('every published package has files and types where its manifest says', asyn
     const internal = Object.keys(manifest.exports).filter((name) => !visible.includes(name));
     if (internal.length > 0) options.push('--exclude-entrypoints', ...internal);
     await run(root, join(root, 'node_modules/.bin/attw'), [file, ...options]);
+  }
+});
+
+/** Resolves to a folder with the files of the package that was packed from `path`. */
+async function unpack(path: string): Promise<string> {
+  const folder = join(directory.path, 'unpacked', basename(packed.get(path) ?? ''));
+  await mkdir(folder, { recursive: true });
+  await run(folder, 'tar', ['-xf', packed.get(path) ?? '', '--strip-components=1']);
+  return folder;
+}
+
+test('no published page has a dead link', async () => {
+  for (const path of packages.keys()) assert.deepEqual(deadLinks(await unpack(path)), [], path);
+});
+
+test('the CycloneDX files name the libraries that the bundles contain', async () => {
+  const [whole, pages] = [await unpack('.'), await unpack('packages/console')];
+  const listed = async (folder: string): Promise<readonly string[]> =>
+    listedLibraries(await readFile(join(folder, 'dist/quorate.cdx.json'), 'utf8'));
+  const ofConsole = consoleFolders(await readFile(join(pages, 'dist/files/licenses.txt'), 'utf8'));
+  assert.deepEqual(await listed(pages), lockedLibraries(ofConsole));
+  const ofWhole = [...commentedFolders(join(whole, 'dist')), ...ofConsole];
+  assert.deepEqual(await listed(whole), lockedLibraries(ofWhole));
+  for (const name of ['jose', 'yaml', 'asn1js', 'bcryptjs', 'preact', 'uplot']) {
+    assert.ok(ofWhole.includes(`node_modules/${name}`), name);
+  }
+});
+
+test('npm installs beside any version of a peer, and an adapter refuses one that is too old', async () => {
+  const old = { 'express-rate-limit': '5.5.1', 'node-cron': '4.0.0-beta.1', 'socket.io-adapter': '2.5.2' };
+  const peers = new Set([...packages.values()].flatMap((each) => Object.keys(each.peerDependencies ?? {})));
+  const versions = { ...Object.fromEntries([...peers].map((name) => [name, '0.0.1-alpha.0'])), ...old };
+  const standIns: string[] = [];
+  for (const [name, version] of Object.entries(versions)) {
+    const folder = join(directory.path, 'stand-ins', name);
+    await mkdir(folder, { recursive: true });
+    await writeFile(join(folder, 'package.json'), JSON.stringify({ name, version }));
+    await writeFile(join(folder, 'index.js'), '');
+    standIns.push(folder);
+  }
+  const ours = ['.', ...['adapters', 'client', 'grpc', 'protocol'].map((name) => `packages/${name}`)];
+  const { project } = await installInto(join(directory.path, 'old-peers'), [
+    '--strict-peer-deps',
+    '--install-links',
+    '--omit=optional',
+    ...standIns,
+    ...ours.map((path) => packed.get(path) ?? ''),
+  ]);
+  const uses = `import { QuorateClient } from 'quorate';
+    const client = new QuorateClient({ endpoints: '127.0.0.1:1' });
+    for (const name of ['express-rate-limit', 'node-cron', 'socket.io']) {
+      await import(process.argv[2] + '/' + name)
+        .then((entry) => new (Object.values(entry)[0])({ client }))
+        .catch(({ message }) => console.log(message));
+    }
+    await client.close();`;
+  await writeFile(join(project, 'uses.mjs'), uses);
+  for (const name of ['quorate', '@quorate/adapters']) {
+    const { stdout } = await run(project, process.execPath, ['uses.mjs', name]);
+    assert.match(stdout, /needs express-rate-limit 6\.0\.0 or newer, but 5\.5\.1 is installed/);
+    assert.match(stdout, /needs node-cron 4\.4\.1 or newer, but 4\.0\.0-beta\.1 is installed/);
+    assert.match(stdout, /needs socket\.io-adapter 2\.5\.4 or newer/);
   }
 });
