@@ -181,12 +181,12 @@ export const etcdFlags: readonly EtcdFlag[] = [
   idle(
     'experimental-enable-lease-checkpoint',
     'false',
-    'a new leader always knows how long a lease still lasts',
+    'the remaining time of leases is always logged for the next leader',
   ),
   idle(
     'experimental-enable-lease-checkpoint-persist',
     'false',
-    'a new leader always knows how long a lease still lasts',
+    'the remaining time of leases is always logged for the next leader',
   ),
   idle('compaction-batch-limit', '1000', 'compaction always yields to other work'),
   idle('compaction-sleep-interval', '10ms', 'compaction always yields to other work'),
