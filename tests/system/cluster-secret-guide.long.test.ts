@@ -11,19 +11,22 @@ test('the guide to the cluster secret, with logins', {
 }, async () => {
   await using directory = await TemporaryDirectory.create();
   const base = await freePortRange(2);
-  const guide = new Guide('docs/operating/cluster-secret.md', directory.path, { 2379: base, 2380: base + 1 });
-  const [create, serve, status, issue, rotate] = guide.blocks(
+  const ports = { 2379: base, 2380: base + 1 };
+  const [create, serve] = new Guide('docs/operating/running.md', directory.path, ports).blocks(
     'secret create',
     'quorate serve',
-    'quorate status',
-    'etcdctl',
-    'rotate add',
   );
-  const alone = (text: string): string => text.replace(/,n2=.*/, '').replaceAll('a.example', '127.0.0.1');
+  const guide = new Guide('docs/operating/cluster-secret.md', directory.path, ports);
+  const [status, issue, rotate] = guide.blocks('quorate status', 'etcdctl', 'rotate add');
+  const alone = (text: string): string =>
+    text
+      .replace(/,n2=\S*/, '')
+      .replaceAll('a.example', '127.0.0.1')
+      .replace('/mnt/backups', directory.path);
   guide.useEndpoint(`127.0.0.1:${base}`);
   const asRoot = async (command: string): Promise<string> =>
     guide.succeeds(`export QUORATE_CLUSTER_SECRET_FILE=cluster.secret\n${command}`);
-  await guide.succeeds(create);
+  await guide.succeeds(`scp() { :; }\n${create}`);
   await asRoot('quorate certs revoke');
   await using member = guide.start(`${alone(serve).trim()} --client-crl-file certs/revoked.crl 2>&1`);
   await member.prints(/ready to serve/);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
 import { QuorateClient } from '@quorate/client';
 import type { RunningCommand } from '../compatibility/harness/running-command.ts';
 import { BackgroundWriter } from './harness/background-writer.ts';
@@ -9,6 +10,7 @@ import { missingCommand } from './harness/command.ts';
 import { eventually } from './harness/eventually.ts';
 import { freePortRange } from './harness/free-ports.ts';
 import { Guide } from './harness/guide.ts';
+import { backedUp } from './harness/small-backup.ts';
 import { TemporaryDirectory } from './harness/temporary-directory.ts';
 import { requestTimeoutMs } from './harness/test-cluster.ts';
 
@@ -145,6 +147,22 @@ describe('the cluster of the guide', { skip: process.platform !== 'linux' }, () 
   test('has lost no write', async () => {
     await writer.stop();
     writer.assertContained(await content(''));
+  });
+
+  test('is restored on one host after it has lost all disks', async () => {
+    const { revision } = await client.put('last', 'write');
+    await backedUp(pathToFileURL(join(path, 'backups')).href, revision);
+    for (const [number, member] of running) {
+      await member[Symbol.asyncDispose]();
+      await rm(dataOf(number), { recursive: true });
+    }
+    running.clear();
+    const restore = new Guide('docs/operating/restore.md', path, { 2380: port + 1 }).block('a.example');
+    await guide.succeeds(`cd ${hostOf(1)}\n${localized(restore)} --data-dir data`);
+    for (const number of founders) serve(number);
+    for (const member of running.values()) await member.prints(/ready to serve/);
+    writer.assertContained(await content(''));
+    assert.ok((await connect('certs').put('first', 'write')).revision > revision + 1_000_000);
   });
 
   test('starts after two years', { skip: missingCommand('faketime', 'faketime') }, async () => {
