@@ -1,9 +1,10 @@
+import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { chown, mkdir, rm, writeFile } from 'node:fs/promises';
 import { createServer, connect, type Server } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { HopelessError } from '../../system/harness/eventually.ts';
+import { eventually, HopelessError } from '../../system/harness/eventually.ts';
 import { closeServer, portOf } from '../../system/harness/free-ports.ts';
 import type { ControlPlane } from './control-plane.ts';
 import type { PodNetwork } from './pod-network.ts';
@@ -12,6 +13,7 @@ import { type Mount, Pod } from './pod.ts';
 
 const pods = '/api/v1/namespaces/default/pods';
 const pauseMs = 200;
+const namesBytes = 1_024;
 
 /**
  * Does what kubelet, kube-proxy and the name server of Kubernetes do for the pods of one StatefulSet: runs their
@@ -24,6 +26,8 @@ export class NodeAgent implements AsyncDisposable {
   readonly #stopping = new Map<string, Promise<void>>();
   /** The names of the pods that serve clients. */
   readonly #ready = new Set<string>();
+  /** The names of the pods whose containers may not run. */
+  readonly #keptDown = new Set<string>();
   readonly #service: Server;
   readonly #work: Promise<void>;
   #failure: unknown = null;
@@ -48,9 +52,8 @@ export class NodeAgent implements AsyncDisposable {
         one.on('error', () => other.destroy());
       }
     });
-    this.#work = this.#run().catch((error: unknown) => {
-      this.#failure = error;
-    });
+    writeFileSync(this.#names, '');
+    this.#work = this.#watch(this.#run());
   }
 
   static async start(plane: ControlPlane, network: PodNetwork): Promise<NodeAgent> {
@@ -83,6 +86,20 @@ export class NodeAgent implements AsyncDisposable {
     await rm(this.#volume(`data-${pod}`), { recursive: true, force: true });
   }
 
+  /** Stops the container of a pod, and starts none in pods of that name, until the result is disposed of. */
+  async keepDown(name: string): Promise<Disposable> {
+    this.#keptDown.add(name);
+    this.#ready.delete(name);
+    await this.pod(name).stop();
+    return {
+      [Symbol.dispose]: () => {
+        this.#keptDown.delete(name);
+        for (const [uid, pod] of this.#running)
+          if (pod.name === name && !this.#stopping.has(uid)) pod.start();
+      },
+    };
+  }
+
   logFile(pod: string): string {
     return join(this.#plane.directory, `${pod}.log`);
   }
@@ -95,10 +112,27 @@ export class NodeAgent implements AsyncDisposable {
     await closeServer(this.#service);
   }
 
+  /** Keeps the failure of work in the background for the test. */
+  async #watch(work: Promise<void>): Promise<void> {
+    await work.catch((error: unknown) => {
+      this.#failure ??= error;
+    });
+  }
+
+  /** Like a kubelet, it tries again if the API server is overloaded, or closes a connection. */
+  async #request<Answer>(method: string, path: string, body?: object): Promise<Answer | null> {
+    return eventually(`${method} ${path}`, async () => this.#plane.request<Answer>(method, path, body));
+  }
+
   async #run(): Promise<void> {
     while (!this.#isClosed) {
-      const found = await this.#plane.request<{ readonly items: readonly PodResource[] }>('GET', pods);
-      for (const resource of found?.items ?? []) await this.#tend(resource);
+      const found = await this.#request<{ readonly items: readonly PodResource[] }>('GET', pods);
+      assert(found !== null);
+      // A pod that is deleted without a grace period is gone before the agent sees it terminate.
+      for (const [uid, { options }] of this.#running) {
+        if (!found.items.some(({ metadata }) => metadata.uid === uid)) this.#beginStop(options.resource);
+      }
+      for (const resource of found.items) await this.#tend(resource);
       await sleep(pauseMs);
     }
   }
@@ -109,23 +143,23 @@ export class NodeAgent implements AsyncDisposable {
     const pod = this.#running.get(uid);
     if (resource.spec.nodeName === undefined) {
       const target = { apiVersion: 'v1', kind: 'Node', name: 'this-machine' };
-      await this.#plane.request('POST', `${pods}/${name}/binding`, { metadata: { name }, target });
+      await this.#request('POST', `${pods}/${name}/binding`, { metadata: { name }, target });
     } else if (deletionTimestamp !== undefined) {
-      if (!this.#stopping.has(uid)) this.#stopping.set(uid, this.#stop(resource, pod));
-    } else if (pod === undefined) {
-      await this.#start(resource);
-    } else {
+      this.#beginStop(resource);
+    } else if (pod !== undefined) {
       await this.#report(resource, pod);
+    } else if (![...this.#running.values()].some((earlier) => earlier.name === name)) {
+      await this.#start(resource);
     }
   }
 
   async #start(resource: PodResource): Promise<void> {
     const { name, uid } = resource.metadata;
-    const { namespace, address } = this.#network.join();
+    const mounts = await this.#mounts(resource);
+    if (mounts === null) return;
     const pod = new Pod({
-      ...{ resource, namespace, address },
+      ...{ resource, mounts, ...this.#network.join() },
       logFile: this.logFile(name),
-      mounts: await this.#mounts(resource),
       environment: {
         KUBERNETES_SERVICE_HOST: this.#network.host,
         KUBERNETES_SERVICE_PORT: String(this.#plane.port),
@@ -133,17 +167,23 @@ export class NodeAgent implements AsyncDisposable {
     });
     this.#running.set(uid, pod);
     this.#writeNames();
-    pod.start();
+    if (!this.#keptDown.has(name)) pod.start();
   }
 
-  async #stop({ metadata: { name, uid } }: PodResource, pod: Pod | undefined): Promise<void> {
+  #beginStop(resource: PodResource): void {
+    const { uid } = resource.metadata;
+    if (!this.#stopping.has(uid)) this.#stopping.set(uid, this.#watch(this.#stop(resource)));
+  }
+
+  async #stop({ metadata: { name, uid } }: PodResource): Promise<void> {
+    const pod = this.#running.get(uid);
     this.#ready.delete(name);
     await pod?.stop();
     this.#running.delete(uid);
     if (pod !== undefined) this.#network.leave(pod.options.namespace);
     this.#writeNames();
     const options = { gracePeriodSeconds: 0, preconditions: { uid } };
-    await this.#plane.request('DELETE', `${pods}/${name}`, options);
+    await this.#request('DELETE', `${pods}/${name}`, options);
   }
 
   /** Tells Kubernetes whether the pod is ready. */
@@ -157,16 +197,21 @@ export class NodeAgent implements AsyncDisposable {
       ...{ type, status: isReady ? 'True' : 'False', lastTransitionTime: new Date().toISOString() },
     }));
     const podIP = pod.options.address;
-    await this.#plane.request('PATCH', `${pods}/${name}/status`, {
+    await this.#request('PATCH', `${pods}/${name}/status`, {
       status: { phase: 'Running', podIP, podIPs: [{ ip: podIP }], conditions },
     });
   }
 
-  async #mounts({ metadata: { name }, spec }: PodResource): Promise<readonly Mount[]> {
+  /** Null if the account of the pod is gone, as when the manifests have just been deleted. */
+  async #mounts({ metadata: { name, uid }, spec }: PodResource): Promise<readonly Mount[] | null> {
     const account = join(this.#plane.directory, `account-${name}`);
     await mkdir(account, { recursive: true });
-    const token = await this.#plane.kubectl('create', 'token', spec.serviceAccountName);
-    const files = { token, 'ca.crt': this.#plane.authority, namespace: 'default' };
+    const path = `/api/v1/namespaces/default/serviceaccounts/${spec.serviceAccountName}/token`;
+    const granted = await this.#request<{ readonly status: { readonly token: string } }>('POST', path, {
+      spec: {},
+    });
+    if (granted === null) return null;
+    const files = { token: granted.status.token, 'ca.crt': this.#plane.authority, namespace: 'default' };
     for (const [file, content] of Object.entries(files)) await writeFile(join(account, file), content);
     const mounts = [{ from: this.#names, to: '/etc/hosts' }];
     for (const mount of spec.containers.flatMap(({ volumeMounts = [] }) => volumeMounts)) {
@@ -177,7 +222,7 @@ export class NodeAgent implements AsyncDisposable {
         continue;
       }
       const claim = volume?.persistentVolumeClaim?.claimName;
-      const from = this.#volume(claim ?? `secret-${name}`);
+      const from = this.#volume(claim ?? `${mount.name}-${uid}`);
       await mkdir(from, { recursive: true });
       if (volume?.secret !== undefined) await this.#writeSecret(volume.secret.secretName, from);
       await chown(from, spec.securityContext.runAsUser, spec.securityContext.runAsGroup);
@@ -188,10 +233,7 @@ export class NodeAgent implements AsyncDisposable {
 
   async #writeSecret(name: string, directory: string): Promise<void> {
     const path = `/api/v1/namespaces/default/secrets/${name}`;
-    const secret = await this.#plane.request<{ readonly data: Readonly<Record<string, string>> }>(
-      'GET',
-      path,
-    );
+    const secret = await this.#request<{ readonly data: Readonly<Record<string, string>> }>('GET', path);
     for (const [file, content] of Object.entries(secret?.data ?? {})) {
       await writeFile(join(directory, file), Buffer.from(content, 'base64'));
     }
@@ -210,6 +252,9 @@ export class NodeAgent implements AsyncDisposable {
     const lines = [...this.#running.values()].map(
       ({ name, options }) => `${options.address} ${name}.quorate\n`,
     );
-    writeFileSync(this.#names, `127.0.0.1 localhost\n${lines.join('')}`);
+    // The file is overwritten and never truncated, because a lookup at that moment would find no name.
+    writeFileSync(this.#names, `127.0.0.1 localhost\n${lines.join('')}`.padEnd(namesBytes, '\n'), {
+      flag: 'r+',
+    });
   }
 }

@@ -18,6 +18,7 @@ export type PodResource = {
 
 export type ContainerResource = {
   readonly name: string;
+  readonly image: string;
   readonly command?: readonly string[];
   readonly args?: readonly string[];
   readonly env?: readonly {

@@ -69,7 +69,10 @@ export class Pod {
     return this.options.resource.metadata.name;
   }
 
+  /** The node has only the image `quorate`. A container with another one never starts. */
   start(): void {
+    if (this.container.image !== 'quorate') return;
+    this.#isStopping = false;
     this.#ended = this.#run();
   }
 
@@ -152,6 +155,8 @@ export class Pod {
     );
     closeSync(output);
     endWithTests(child);
+    // A container that is stopped at once does not read its mounts. Its exit tells that.
+    child.stdin?.on('error', () => child.kill('SIGKILL'));
     const all = [{ from: repository, to: '/quorate' }, ...mounts];
     child.stdin?.end(all.map(({ from, to }) => `${from} ${to}\n`).join(''));
     return child;
