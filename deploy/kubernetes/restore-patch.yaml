@@ -9,10 +9,10 @@ spec:
           args: [infinity]
           startupProbe: null
           livenessProbe: null
-          # A restore builds the state here.
+          # A restore builds the state here. The StatefulSet of release 0.3.0 and earlier lacks this volume.
           volumeMounts:
-            - name: restore
+            - name: temporary
               mountPath: /tmp
       volumes:
-        - name: restore
+        - name: temporary
           emptyDir: {}

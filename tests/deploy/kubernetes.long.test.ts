@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
-import { mkdir, rename, symlink, writeFile } from 'node:fs/promises';
+import { X509Certificate } from 'node:crypto';
+import { mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { CertificateDirectory } from '@quorate/certificates';
 import { QuorateClient } from '@quorate/client';
 import { BackgroundWriter } from '../system/harness/background-writer.ts';
-import { eventually } from '../system/harness/eventually.ts';
+import { eventually, HopelessError } from '../system/harness/eventually.ts';
 import { Guide } from '../system/harness/guide.ts';
+import { missingRelease } from '../system/harness/releases.ts';
 import { writeSmallBackup } from '../system/harness/small-backup.ts';
 import { requestTimeoutMs, TestCluster } from '../system/harness/test-cluster.ts';
 import { ControlPlane, missingKubernetes, programs } from './harness/control-plane.ts';
@@ -15,6 +17,12 @@ import { missingNetworks, PodNetwork } from './harness/pod-network.ts';
 
 const manifests = join(import.meta.dirname, '../../deploy/kubernetes');
 
+/** The names by which pods find the Service for clients. */
+function serviceNames(namespace: string): readonly string[] {
+  const domains = ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`];
+  return domains.map((domain) => `quorate-client${domain}`);
+}
+
 /** Each test continues with the cluster of the test before it, while clients write through the service. */
 describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, () => {
   const parts = new AsyncDisposableStack();
@@ -22,6 +30,8 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
   let node: NodeAgent;
   let client: QuorateClient;
   let writer: BackgroundWriter;
+  /** Begins a script that calls `kubectl`. */
+  let setUp: string;
 
   before(async () => {
     const network = parts.use(PodNetwork.open());
@@ -30,6 +40,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     plane = parts.use(
       await ControlPlane.start({ host: network.host, storeUrls, directory: store.directory }),
     );
+    setUp = `export PATH=${programs}:$PATH KUBECONFIG=${join(plane.directory, 'config')}\n`;
     node = parts.use(await NodeAgent.start(plane, network));
     client = parts.use(new QuorateClient({ endpoints: node.endpoint, timeoutMs: requestTimeoutMs }));
   });
@@ -57,6 +68,35 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await writer.progress(20);
   }
 
+  /** Runs `kubectl` to change the pods. Resolves when `down` was replaced, and the update waits for it. */
+  async function updateUntilStuckAt(down: string, ...change: readonly string[]): Promise<void> {
+    const outdated = node.pods;
+    const others = outdated.filter(({ name }) => name !== down);
+    assert.equal(others.length, 2);
+    const logs = async (): Promise<readonly string[]> =>
+      Promise.all(others.map(async ({ name }) => readFile(node.logFile(name), 'utf8')));
+    const earlier = await logs();
+    await plane.kubectl(...change);
+    await eventually(`the update waits for ${down}`, async () => {
+      const now = await logs();
+      const stopped = others.find((pod) => !node.pods.includes(pod));
+      if (stopped !== undefined) throw new HopelessError(`${stopped.name} was stopped while ${down} is down`);
+      assert(!outdated.includes(node.pod(down)));
+      assert(now.some((log, index) => log.includes(`waits for ${down} to be ready`, earlier[index]?.length)));
+    });
+    await writer.progress(20);
+    const fields = '-o=jsonpath={range .items[*]}{.metadata.uid}{.metadata.deletionTimestamp},{end}';
+    assert.equal(
+      await plane.kubectl('get', 'pods', ...others.map(({ name }) => name), fields),
+      others.map(({ options }) => `${options.resource.metadata.uid},`).join(''),
+    );
+  }
+
+  async function awaitUpdate(): Promise<void> {
+    const readme = new Guide('deploy/kubernetes/README.md');
+    await readme.succeeds(setUp + readme.block('kubectl wait').replaceAll('shop', 'default'));
+  }
+
   test('every overlay is valid', async () => {
     for (const overlay of ['base', 'development', 'secret', 'tls']) {
       const options = ['--dry-run=server', '--validate=strict', '--server-side'];
@@ -69,7 +109,6 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     const shop = join(plane.directory, 'shop');
     await mkdir(join(shop, 'somewhere/safe'), { recursive: true });
     await symlink(join(manifests, '../..'), join(plane.directory, 'quorate'));
-    const setUp = `export PATH=${programs}:$PATH KUBECONFIG=${join(plane.directory, 'config')}\n`;
 
     const readme = new Guide('deploy/kubernetes/README.md', shop);
     await writeFile(join(shop, 'kustomization.yaml'), readme.block('kind: Kustomization'));
@@ -85,6 +124,8 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
       await plane.kubectl('get', '--namespace=shop', 'statefulset/quorate', image),
       '5 registry.example.com/quorate:1.0',
     );
+    const certificate = new X509Certificate(await readFile(join(shop, 'certificates/quorate-4.crt')));
+    for (const name of serviceNames('shop')) assert.equal(certificate.checkHost(name), name);
 
     const nodejs = new Guide('docs/guides/embedded-deployment.md', shop);
     await writeFile(join(shop, 'web.yaml'), nodejs.block('kind: StatefulSet'));
@@ -93,6 +134,17 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     );
     const secret = await plane.kubectl('get', 'secret/web-certs', '-o=jsonpath={.data}');
     assert.match(Object.keys(JSON.parse(secret)).join(), /^ca\.crt,(web-\d\.crt,web-\d\.key,?){3}$/);
+
+    const inShop = `${setUp}kubectl() { command kubectl --namespace=shop "$@"; }\n`;
+    await nodejs.succeeds(`${inShop}kubectl apply --validate=strict -f web.yaml`);
+    const webPods = async (): Promise<readonly string[]> => {
+      const uids = '-o=jsonpath={.items[*].metadata.uid}';
+      return (await plane.kubectl('get', 'pods', '--namespace=shop', '--selector=app=web', uids)).split(' ');
+    };
+    await eventually('the pods exist', async () => assert.equal((await webPods()).length, 3));
+    const outdated = await webPods();
+    await nodejs.succeeds(inShop + nodejs.block('Eviction'));
+    for (const uid of await webPods()) assert(!outdated.includes(uid));
 
     const store = new Guide('docs/operating/kubernetes.md', shop);
     await writeFile(join(shop, 'kubeadm.yaml'), store.block('kind: ClusterConfiguration'));
@@ -103,6 +155,30 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await store.succeeds(
       `${setUp}kube-apiserver ${store.block('--etcd-servers').replaceAll('\n', ' ')} --version`,
     );
+  });
+
+  test('is applied over an installation of release 0.3.0', { skip: missingRelease('b32d652b') }, async () => {
+    const readme = new Guide('deploy/kubernetes/README.md', plane.directory);
+    await readme.succeeds(`git -C ${manifests}/../.. archive b32d652b deploy/kubernetes | tar x`);
+    for (const [namespace, overlay, side, strategy] of [
+      ['client-side', 'secret', '--server-side=false', 'OnDelete'],
+      ['server-side', 'tls', '--server-side', 'OnDelete'],
+      ['single', 'development', '--server-side', 'RollingUpdate'],
+    ] as const) {
+      const apply = async (folder: string): Promise<string> =>
+        plane.kubectl('apply', `--namespace=${namespace}`, side, '-k', join(folder, overlay));
+      await plane.kubectl('create', 'namespace', namespace);
+      await apply(join(plane.directory, 'deploy/kubernetes'));
+      if (namespace === 'server-side') {
+        await readme.succeeds(setUp + readme.block('kubectl patch').replace('shop', namespace));
+      }
+      await apply(manifests);
+      const type = '-o=jsonpath={.spec.updateStrategy.type}';
+      assert.equal(
+        await plane.kubectl('get', `--namespace=${namespace}`, 'statefulset/quorate', type),
+        strategy,
+      );
+    }
   });
 
   test('founds a cluster of three members', async () => {
@@ -121,13 +197,32 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     assert.deepEqual(writer.failures, []);
   });
 
-  test('keeps its members in a rolling restart and when it is scaled to 0', async () => {
+  test('keeps its majority in an update while one pod is not ready, and finishes it afterwards', async () => {
     const before = await members(3);
-    await plane.kubectl('rollout', 'restart', 'statefulset/quorate');
-    await plane.kubectl('rollout', 'status', 'statefulset/quorate', '--timeout=10m');
+    const outdated = node.pods;
+    {
+      using _down = await node.keepDown('quorate-0');
+      await plane.kubectl('wait', 'pod/quorate-0', '--for=condition=Ready=false', '--timeout=10m');
+      await updateUntilStuckAt('quorate-0', 'rollout', 'restart', 'statefulset/quorate');
+    }
+    await awaitUpdate();
     assert.deepEqual(await members(3), before);
+    assert(node.pods.every((pod) => !outdated.includes(pod)));
     await writer.progress(20);
     assert.deepEqual(writer.failures, []);
+  });
+
+  test('loses only one pod to a bad image, and gets it back by an undo', async () => {
+    const before = await members(3);
+    await updateUntilStuckAt('quorate-2', 'set', 'image', 'statefulset/quorate', 'quorate=missing');
+    await plane.kubectl('rollout', 'undo', 'statefulset/quorate');
+    await awaitUpdate();
+    assert.deepEqual(await members(3), before);
+    assert.deepEqual(writer.failures, []);
+  });
+
+  test('keeps its members when it is scaled to 0', async () => {
+    const before = await members(3);
     await plane.kubectl('scale', 'statefulset/quorate', '--replicas=0');
     await eventually('no pod runs', () => assert.equal(node.pods.length, 0));
     await scale(3);
@@ -159,7 +254,6 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     const bucket = await writeSmallBackup(plane.directory);
     const guide = new Guide('docs/operating/restore.md');
     const [idle, restore, start] = guide.blocks('kubectl patch', 'kubectl exec', 'rollout undo');
-    const setUp = `export PATH=${programs}:$PATH KUBECONFIG=${join(plane.directory, 'config')}\n`;
     await guide.succeeds(setUp + idle);
     await eventually('the pods are idle', () =>
       assert.equal(node.pods.filter(({ container }) => container.command !== undefined).length, 3),
@@ -178,6 +272,10 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     await guide.succeeds(setUp + start);
     await members(3);
     assert.equal((await client.get('color'))?.text(), 'blue');
+    const member = node.pod('quorate-1');
+    const { from } = member.options.mounts.find(({ to }) => to === '/tmp') ?? assert.fail();
+    await guide.succeeds(`cp -r --no-preserve=mode ${bucket} ${from}`);
+    await member.exec('quorate backup verify file:///tmp/bucket');
   });
 
   test('grows with TLS and with users who must log in', async () => {
@@ -243,6 +341,13 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
     for (const count of [3, 4, 3]) {
       await plane.kubectl('scale', 'statefulset/quorate', `--replicas=${count}`);
       await members(count);
+    }
+    for (const serverName of serviceNames('default')) {
+      await using named = new QuorateClient({
+        ...{ endpoints: node.endpoint, timeoutMs: requestTimeoutMs },
+        tls: { ...tls, serverName },
+      });
+      assert.equal((await named.members()).length, 3, serverName);
     }
   });
 });

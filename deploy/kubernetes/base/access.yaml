@@ -1,4 +1,5 @@
 # A stopping member asks Kubernetes whether its pod comes back, and leaves the cluster if it does not.
+# Members also evict outdated pods. They have no rights to other pods of the namespace.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -13,6 +14,15 @@ rules:
     resources: [statefulsets]
     resourceNames: [quorate]
     verbs: [get]
+  - apiGroups: [""]
+    resources: [pods]
+    resourceNames: &pods
+      [quorate-0, quorate-1, quorate-2, quorate-3, quorate-4, quorate-5, quorate-6, quorate-7, quorate-8]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    resourceNames: *pods
+    verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -1,4 +1,4 @@
-# A drained node waits until the member of the node before it is back.
+# A drain or an update waits until the member that it has stopped before is back.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

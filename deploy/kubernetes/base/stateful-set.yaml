@@ -2,11 +2,19 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: quorate
+  annotations:
+    # The members replace outdated pods, each only while all others are ready.
+    quorate-updates-pods: "true"
 spec:
   serviceName: quorate
   replicas: 3
   # The first member is ready only when a second one runs.
   podManagementPolicy: Parallel
+  # With Parallel, a RollingUpdate deletes a pod although another one is down, and ignores the disruption budget.
+  updateStrategy:
+    type: OnDelete
+    # Removes what Kubernetes has filled in if the StatefulSet was created without a strategy.
+    rollingUpdate: null
   selector:
     matchLabels:
       app.kubernetes.io/name: quorate
@@ -122,6 +130,13 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /data
+            - name: temporary
+              mountPath: /tmp
+      volumes:
+        # Commands such as "backup verify" build a copy of the data here, so it is as large as the volume of the data.
+        - name: temporary
+          emptyDir:
+            sizeLimit: 10Gi
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -4,6 +4,8 @@ metadata:
   name: quorate
 spec:
   replicas: 1
+  # One member has no majority to keep, so Kubernetes replaces its pod.
+  updateStrategy: null
   template:
     spec:
       terminationGracePeriodSeconds: 30

@@ -4,6 +4,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import { CertificateAuthority } from '@quorate/certificates';
 import { StatefulSet } from './stateful-set.ts';
@@ -14,11 +15,17 @@ describe('the StatefulSet of a pod', () => {
   let answer: { readonly status: number; readonly body: unknown } = { status: 200, body: {} };
   const authority = CertificateAuthority.create();
   const { certificate, key } = authority.issueMember({ name: 'api', peerUrl: 'https://127.0.0.1:443' });
+  /** The pods by their paths. */
+  const pods = new Map<string, object>();
+  const evictions: Promise<unknown>[] = [];
   const server = createServer({ cert: certificate, key }, (request, response) => {
-    const isAllowed =
-      request.headers.authorization === 'Bearer secret' &&
-      request.url === '/apis/apps/v1/namespaces/shop/statefulsets/quorate';
-    response.writeHead(isAllowed ? answer.status : 401).end(JSON.stringify(answer.body));
+    const { method, url = '', headers } = request;
+    const isEviction = method === 'POST' && url === '/api/v1/namespaces/shop/pods/quorate-1/eviction';
+    if (isEviction) evictions.push(json(request));
+    if (headers.authorization !== 'Bearer secret') response.writeHead(401).end();
+    else if (isEviction || url === '/apis/apps/v1/namespaces/shop/statefulsets/quorate') {
+      response.writeHead(answer.status).end(JSON.stringify(answer.body));
+    } else response.writeHead(pods.has(url) ? 200 : 404).end(JSON.stringify(pods.get(url)));
   });
 
   before(async () => {
@@ -63,6 +70,65 @@ describe('the StatefulSet of a pod', () => {
     await assert.rejects(quorate().isScaledDownPast(3), /the API of Kubernetes answered 403/);
     const nowhere = new StatefulSet('quorate', { environment: {} });
     await assert.rejects(nowhere.isScaledDownPast(3), /not running in a pod/);
+  });
+
+  function setPod(name: string, revision: string, ready: string, metadata: object = {}): void {
+    pods.set(`/api/v1/namespaces/shop/pods/${name}`, {
+      metadata: { uid: `uid of ${name}`, labels: { 'controller-revision-hash': revision }, ...metadata },
+      status: { conditions: [{ type: 'Ready', status: ready }] },
+    });
+  }
+
+  const updating = {
+    metadata: { generation: 2, annotations: { 'quorate-updates-pods': 'true' } },
+    spec: { replicas: 4, ordinals: { start: 1 }, updateStrategy: { type: 'OnDelete' } },
+    status: { observedGeneration: 2, updateRevision: 'new', replicas: 4, availableReplicas: 2 },
+  };
+
+  test('says which pods are outdated and which are ready', async () => {
+    answer = { status: 200, body: updating };
+    setPod('quorate-1', 'old', 'True');
+    setPod('quorate-2', 'new', 'False');
+    setPod('quorate-3', 'old', 'True', { deletionTimestamp: '2026-01-01T00:00:00Z' });
+    assert.deepEqual(await quorate().pendingUpdate(), {
+      available: 2,
+      pods: [
+        { name: 'quorate-1', uid: 'uid of quorate-1', isReady: true, isOutdated: true },
+        { name: 'quorate-2', uid: 'uid of quorate-2', isReady: false, isOutdated: false },
+        { name: 'quorate-3', uid: '', isReady: false, isOutdated: false },
+        { name: 'quorate-4', uid: '', isReady: false, isOutdated: false },
+      ],
+    });
+  });
+
+  test('has no update for the members unless it asks for it, and Kubernetes has caught up', async () => {
+    setPod('quorate-1', 'old', 'True');
+    for (const [part, change] of [
+      ['metadata', { annotations: {} }],
+      ['metadata', { annotations: { 'quorate-updates-pods': 'false' } }],
+      ['metadata', { deletionTimestamp: '2026-01-01T00:00:00Z' }],
+      ['metadata', { generation: 3 }],
+      ['spec', { updateStrategy: { type: 'RollingUpdate' } }],
+      ['status', { replicas: 5 }],
+      ['status', { updatedReplicas: 4 }],
+    ] as const) {
+      answer = { status: 200, body: { ...updating, [part]: { ...updating[part], ...change } } };
+      assert.equal(await quorate().pendingUpdate(), null, JSON.stringify(change));
+    }
+  });
+
+  test('evicts only the pod that it has seen, and tells a refusal from a failure', async () => {
+    const pod = { name: 'quorate-1', uid: 'seen', isReady: true, isOutdated: true };
+    for (const status of [201, 404, 409, 429]) {
+      answer = { status, body: {} };
+      assert.equal(await quorate().evict(pod), status === 201);
+    }
+    assert.deepEqual(await evictions[0], {
+      ...{ apiVersion: 'policy/v1', kind: 'Eviction' },
+      ...{ metadata: { name: 'quorate-1' }, deleteOptions: { preconditions: { uid: 'seen' } } },
+    });
+    answer = { status: 403, body: {} };
+    await assert.rejects(quorate().evict(pod), /answered 403 to .*quorate-1\/eviction/);
   });
 
   test('knows its pods by their names', () => {

@@ -26,6 +26,7 @@ import type { Invocation } from '../invocation.ts';
 import { letHeapGrow, optimizeEarly, tuneHeapForRequests } from '../serve/heap-tuning.ts';
 import { LoggedWarnings } from '../serve/logged-warnings.ts';
 import { readConfiguration } from '../serve/read-configuration.ts';
+import { PodUpdater } from '../../self-admission/pod-updater.ts';
 import { SelfAdmission, type SelfAdmissionOptions } from '../../self-admission/self-admission.ts';
 import { StatefulSet } from '../../self-admission/stateful-set.ts';
 import { reportToServiceManager } from '../serve/service-manager.ts';
@@ -61,7 +62,7 @@ export function addServe(program: Command, cli: Invocation): void {
     .option('--version', 'print the versions in the format of etcd, and exit')
     .option(
       `${statefulSetFlag} <name>`,
-      'on Kubernetes: leave the cluster when this StatefulSet is scaled down past this pod',
+      'on Kubernetes: leave the cluster when this StatefulSet is scaled down past this pod, and update its pods if it asks for that',
     )
     .addOption(new Option('--supervised', 'exit when the parent process exits').hideHelp())
     .addHelpText('after', () => `\nMember options:\n${configurationHelp(helpWidth(cli.context))}`)
@@ -115,6 +116,8 @@ async function serve(flags: readonly string[], given: ServeOptions, cli: Invocat
       until,
       isSupervised ? reportToSupervisor : null,
     );
+  await using updater = statefulSet === null ? null : new PodUpdater({ statefulSet, logger });
+  updater?.start();
   try {
     const isAuto = configuration.initialClusterState === 'auto';
     if (isAuto && configuration.forceNewCluster) {
