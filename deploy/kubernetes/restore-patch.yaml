@@ -9,7 +9,7 @@ spec:
           args: [infinity]
           startupProbe: null
           livenessProbe: null
-          # A restore builds the state here. The StatefulSet of release 0.3.0 and earlier lacks this volume.
+          # "backup verify" builds the state here. The StatefulSet of release 0.3.0 and earlier lacks this volume.
           volumeMounts:
             - name: temporary
               mountPath: /tmp

@@ -158,8 +158,8 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
   });
 
   test('is applied over an installation of release 0.3.0', { skip: missingRelease('b32d652b') }, async () => {
-    const readme = new Guide('deploy/kubernetes/README.md', plane.directory);
-    await readme.succeeds(`git -C ${manifests}/../.. archive b32d652b deploy/kubernetes | tar x`);
+    const guide = new Guide('docs/operating/upgrades.md', plane.directory);
+    await guide.succeeds(`git -C ${manifests}/../.. archive b32d652b deploy/kubernetes | tar x`);
     for (const [namespace, overlay, side, strategy] of [
       ['client-side', 'secret', '--server-side=false', 'OnDelete'],
       ['server-side', 'tls', '--server-side', 'OnDelete'],
@@ -170,7 +170,7 @@ describe('deploy/kubernetes', { skip: missingKubernetes || missingNetworks() }, 
       await plane.kubectl('create', 'namespace', namespace);
       await apply(join(plane.directory, 'deploy/kubernetes'));
       if (namespace === 'server-side') {
-        await readme.succeeds(setUp + readme.block('kubectl patch').replace('shop', namespace));
+        await guide.succeeds(setUp + guide.block('kubectl patch').replace('shop', namespace));
       }
       await apply(manifests);
       const type = '-o=jsonpath={.spec.updateStrategy.type}';

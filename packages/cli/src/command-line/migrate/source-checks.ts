@@ -3,7 +3,7 @@ import { Check, type Finding } from '../doctor/examination.ts';
 import { counted, formatBytes, formatId } from '../format/units.ts';
 import { metricOf, type SourceFacts } from './source-facts.ts';
 
-/** From docs/operating/sizing.md. */
+/** What a member needs under load, and for each key. */
 const memory = { busyBytes: 235 * 1024 * 1024, bytesPerKey: 70 };
 /** A member compacts its history from 80 % of its quota on, and may need more space than etcd for the same data. */
 const safePortion = 0.5;
