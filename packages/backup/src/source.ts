@@ -9,6 +9,8 @@ import { openBackupFile } from './snapshot-file/backup-file.ts';
 import { afterOpening, findEtcdFile, openEtcdFile } from './snapshot-file/etcd-backup.ts';
 import { chooseSnapshot } from './snapshot-file/snapshot-folder.ts';
 
+export { scratchPrefix } from './reader/store-aside.ts';
+
 export type SourceLocation =
   /** A snapshot, a folder of snapshots, or a snapshot, database or data directory of etcd. */
   | { readonly fileSystem: FileSystem; readonly path: string }

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { EngineError } from '@quorate/kv';
-import type { Scratch } from '../reader/store-aside.ts';
+import { type Scratch, scratchPrefix } from '../reader/store-aside.ts';
 
 /** An engine in a new folder in `parent`. Rejects with an EngineError. */
 export async function openDiskScratch(parent: string = tmpdir()): Promise<Scratch> {
   const { SqliteEngine } = await import('@quorate/kv/sqlite');
-  const directory = await mkdtemp(join(parent, 'quorate-backup-')).catch((cause: unknown) => {
+  const directory = await mkdtemp(join(parent, scratchPrefix)).catch((cause: unknown) => {
     const { code, message } = cause as NodeJS.ErrnoException;
     throw new EngineError(code === 'ENOSPC' ? 'disk-full' : 'not-writable', message, { path: parent, cause });
   });

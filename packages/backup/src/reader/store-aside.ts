@@ -123,3 +123,6 @@ function singleWrites({ body, author }: DecodedCommand): readonly CommandBody[] 
       : { writes: batchedWritesOf(body.putMany, author ?? undefined), isAcknowledged: false };
   return writes.map((write) => ({ $case: 'writeBatch', writeBatch: { writes: [write], isAcknowledged } }));
 }
+
+/** The name of a folder in which a state is built begins with this, and ends with six random characters. */
+export const scratchPrefix = 'quorate-scratch-';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdtempDisposable, readFile } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { openSource } from '@quorate/backup/internal/source';
 import { diskWith, realSnapshot } from '@quorate/backup/testing';
@@ -39,4 +39,38 @@ test('a restore finds the founders in DNS, as a start does', async () => {
     await readFile(join(directory.path, 'identity.json'), 'utf8'),
     new RegExp(memberId.toString(16)),
   );
+});
+
+test('a restore removes what a killed one has left, and nothing else', async () => {
+  await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-'));
+  const flags = [`--data-dir=${directory.path}`];
+  const { configuration } = parseConfiguration({ flags, environment: {}, readFile: () => assert.fail() });
+  const { fileSystem } = await diskWith({ '/db': realSnapshot('3.7') });
+  const observer = { progress: () => undefined, warn: () => undefined };
+  const restoreAfter = async (...files: string[]) => {
+    for (const file of files) {
+      await mkdir(dirname(join(directory.path, file)), { recursive: true });
+      await writeFile(join(directory.path, file), '');
+    }
+    await using source = await openSource({ fileSystem, path: '/db' }, observer);
+    await restore(source, configuration, { ...observer, bumpRevision: 0 });
+  };
+  const leftovers = ['snapshot/0000000000000001-0000000000000001.tmp', 'quorate-scratch-aQWzKg/state.sqlite'];
+
+  await assert.rejects(
+    restoreAfter(...leftovers, 'quorate-scratch-notes/mine'),
+    /there is quorate-scratch-notes/,
+  );
+  await rm(join(directory.path, 'quorate-scratch-notes'), { recursive: true });
+  await restoreAfter(...leftovers);
+  assert.deepEqual((await readdir(directory.path)).sort(), [
+    'identity.json',
+    'lock',
+    'log',
+    'snapshot',
+    'state',
+  ]);
+
+  await assert.rejects(restoreAfter(...leftovers), { code: 'not-empty' });
+  assert.ok((await readdir(directory.path)).includes('quorate-scratch-aQWzKg'));
 });

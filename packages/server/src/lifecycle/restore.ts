@@ -22,6 +22,7 @@ import { SystemClock } from '../platform/system-clock.ts';
 import { SystemRandom } from '../platform/system-random.ts';
 import { discoverMembers } from './discovery/discover-members.ts';
 import { type Dns, SystemDns } from './discovery/dns.ts';
+import { clearKilledRestore } from './killed-restore.ts';
 import { originOf, planCluster } from './plan-cluster.ts';
 
 export type RestoredBackup = SnapshotSummary & {
@@ -77,6 +78,7 @@ export async function restore(
   const isNew = !existsSync(dataDir);
   try {
     const host = { fileSystem: new NodeFileSystem(), random: new SystemRandom() };
+    await clearKilledRestore(host.fileSystem, dataDir);
     return await createDirectory(source, founder, { ...options, ...host });
   } catch (error) {
     // The state of a moment may have been built in the directory.
