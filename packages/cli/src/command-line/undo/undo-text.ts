@@ -36,7 +36,7 @@ export function previewText({ prefix, origin }: UndoRequest, undo: Undo): string
   }
   const head = `${keys}: from revision ${presentRevision} back to revision ${past.revision}${when}, read from ${source}\n`;
   const gapMs = past.askedMs === null || past.atMs === null ? 0 : past.askedMs - past.atMs;
-  const gap = `That is ${Math.round(gapMs / 1_000)} s before the time asked for. Writes in between, if any, are undone too.\n`;
+  const gap = `That is ${Math.round(gapMs / 1_000)} s before the time asked for. If keys were written in those seconds, these writes are undone too.\n`;
   const parts = 'Not atomic: this takes several transactions, and readers see the states between them.\n';
   const body = changes.count + difference.counts.skip === 0 ? '' : differenceText(difference);
   const { left } = difference.jobs;

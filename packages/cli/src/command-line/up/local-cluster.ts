@@ -187,7 +187,7 @@ export class LocalCluster {
       const files = `--cacert=${ca} --cert=${cert} --key=${key}`;
       this.#line(`  etcdctl --endpoints=${endpoints} ${files} get greeting\n`);
     }
-    this.#line(`Ctrl-C stops the cluster. "quorate up" starts it again with the data in ${data}.\n`);
+    this.#line(`Ctrl-C stops the cluster. The same command starts it again with the data in ${data}.\n`);
   }
 
   async #stop(): Promise<void> {
