@@ -194,9 +194,7 @@ test('the guide works, with "quorate up" for its member', async () => {
   const [begin = '', check = '', goBack = ''] = [
     guide.block('openssl rand'),
     ...new Guide('docs/operating/restore.md').blocks('backup verify', '10m ago'),
-  ].map((block) =>
-    block.replaceAll('file:///mnt', pathToFileURL(directory.path).href).replace('/var/lib/quorate/', ''),
-  );
+  ].map((block) => block.replaceAll('file:///mnt', pathToFileURL(directory.path).href));
   const [makeKey = '', serve = ''] = begin.split('\n');
   await guide.succeeds(makeKey);
   await using cluster = guide.start(serve.replace('serve', `up --members 1 --base-port ${base}`));
