@@ -41,11 +41,15 @@ export default defineConfig({
     outline: [2, 3],
     search: {
       provider: 'local',
-      // Pages for users come before those for developers.
+      // Pages for users come before those for developers, and the beginning of a guide before a method of the same name.
       options: {
         miniSearch: {
           searchOptions: {
-            boostDocument: (id: string) => (/\/(DESIGN|FORMAT|internals|decisions)\b/.test(id) ? 0.5 : 1),
+            boostDocument: (id: string, _term: string, section?: Record<string, unknown>) => {
+              if (/\/(DESIGN|FORMAT|internals|decisions)\b/.test(id)) return 0.5;
+              const headingsAbove = section?.['titles'] as readonly string[] | undefined;
+              return id.includes('/guides/') && headingsAbove?.length === 0 ? 3 : 1;
+            },
           },
         },
       },

@@ -55,7 +55,7 @@ test('the documentation is a site whose links lead somewhere, and which needs no
       'disaster recovery': '/below/operating/restore.html#restore-and-disaster-recovery',
       'load balancer': '/below/operating/load-balancer.html#behind-a-load-balancer',
       metrics: '/below/reference/metrics.html#metrics',
-      pagination: '/below/guides/pagination.html#pagination',
+      pagination: '/below/guides/pagination.html#pagination-page-through-a-list',
       tenant: '/below/guides/namespaces.html#several-services-or-tenants-in-one-cluster',
       opentelemetry: '/below/guides/tracing.html#opentelemetry',
       'feature flag': '/below/guides/feature-flags.html#feature-flags-and-configuration',
