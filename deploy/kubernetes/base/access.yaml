@@ -17,7 +17,15 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     resourceNames: &pods
-      [quorate-0, quorate-1, quorate-2, quorate-3, quorate-4, quorate-5, quorate-6, quorate-7, quorate-8]
+      - quorate-0
+      - quorate-1
+      - quorate-2
+      - quorate-3
+      - quorate-4
+      - quorate-5
+      - quorate-6
+      - quorate-7
+      - quorate-8
     verbs: [get]
   - apiGroups: [""]
     resources: [pods/eviction]
