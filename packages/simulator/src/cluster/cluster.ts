@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import {
   type Configuration,
+  isVoter,
   type LoggedConfiguration,
   type MemberId,
   membersOf,
@@ -101,6 +102,17 @@ export class Cluster {
     return this.members.filter(
       (member) => !this.#lost.has(member) && ids?.includes(member.identity.id) !== false,
     );
+  }
+
+  /**
+   * The usable members that serve clients, or will when they have caught up. Any other learner refuses them until an operator
+   * acts. A removal that is interrupted leaves such a learner.
+   */
+  get servingClients(): readonly SimulatedMember[] {
+    const current = this.#current;
+    if (current === null) return this.usable;
+    const joining = current.addresses.filter(({ becomesVoter }) => becomesVoter === true).map(({ id }) => id);
+    return this.usable.filter(({ identity: { id } }) => isVoter(current, id) || joining.includes(id));
   }
 
   /** The clock rates of all current and former members, because any of them may have led. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Candidacy, LeaderTerm, Registration } from '@quorate/client';
+import type { SimulatedMember } from '../cluster/simulated-member.ts';
 import type { Program } from './programs.ts';
 import { electionName, type TransactionCall } from './transaction-record.ts';
 import { checkExplained, Transactor } from './transactor.ts';
@@ -65,11 +66,16 @@ export class ServiceInstance {
     if (random.chance(0.5)) await Promise.all([this.#registration.close(), this.#candidacy.close()]);
   }
 
-  /** Makes no more faults of its own. If all members that it knows are gone, it ends, as an operator would restart it. */
+  /** Makes no more faults of its own. If no member that it knows will ever serve it, it ends, as an operator would restart it. */
   calm(): void {
     this.#isCalm = true;
-    const { usable } = this.#program.cluster;
-    if (!usable.some(({ identity }) => this.#hosts.includes(identity.host))) this.#stranded.resolve();
+    const { name, cluster, trace } = this.#program;
+    const isKnown = ({ identity }: SimulatedMember): boolean => this.#hosts.includes(identity.host);
+    // A balancer finds the new members by itself.
+    if (cluster.balancer !== undefined || cluster.servingClients.some(isKnown)) return;
+    const known = cluster.usable.some(isKnown) ? 'learners' : 'former members';
+    trace.story(name, `is restarted: it knows only ${known}`);
+    this.#stranded.resolve();
   }
 
   /** Writes once more after the end of its term, as a function does that looks at its signal too late. */
