@@ -125,7 +125,9 @@ export class Undoer {
     const isNext = compare(stepKey, 'version', '=', this.#steps++);
     for (;;) {
       // All members that this process knows may have been replaced.
-      const isStale = cluster.usable.every(({ identity }) => identity.host >= client.endpoints.length);
+      const isStale = cluster.servingClients.every(
+        ({ identity }) => identity.host >= client.endpoints.length,
+      );
       const fresh = isStale
         ? new ClientProcess(program, { hasOwnHost: true, client: { timeoutMs: 1500 } })
         : null;
