@@ -5,6 +5,7 @@ import { type BackupObject, clockToleranceMs, type Mark, type SegmentObject } fr
 import type { SegmentMark } from '../format/segment.ts';
 import { type BackupSource, fetchSegment, type ReadSegment, segmentsBetween } from './chain-reader.ts';
 import { type ChainSpan, spansAfter, spansAround, stateAfterGap, unknownMoment } from './choose-span.ts';
+import { firstMarkWithEarliest } from './first-earliest.ts';
 import { LoggedTimes, precisionMs } from './logged-times.ts';
 
 /** The state had `revision` at `wallMs`. `index` is null if no mark has that revision. */
@@ -79,7 +80,8 @@ class TimeSearch {
     const isDoubted =
       start.wallMs > (this.#source.nowMs ?? Infinity) + futureToleranceMs ||
       segments.some(({ wallMs }) => wallMs + clockToleranceMs < start.wallMs) ||
-      (segments[0] !== undefined && (await this.#mayBeginBefore(segments[0])));
+      (segments[0] !== undefined && (await this.#mayBeginBefore(segments[0]))) ||
+      (await this.#earlyMarkAfter(start)) !== null;
     if (isDoubted) throw await this.#clocksDisagree(before, end);
   }
 
@@ -92,6 +94,15 @@ class TimeSearch {
       if (error instanceof BackupError && error.code === 'key') return false;
       throw error;
     }
+  }
+
+  /** The first mark after `from` that has an earliest date, also in a later span, if it may be before the time. Otherwise null. */
+  async #earlyMarkAfter(from: Mark): Promise<Required<SegmentMark> | null> {
+    const later = this.#searches()
+      .flatMap((search) => search.#segments)
+      .filter(({ firstIndex }) => firstIndex > from.index);
+    const mark = await firstMarkWithEarliest(this.#source, later);
+    return mark !== null && mark.earliestMs <= this.#wallMs - precisionMs ? mark : null;
   }
 
   /** A span that ends with entries that were applied late may have ended before the time, whatever its name says. */
@@ -258,8 +269,12 @@ class TimeSearch {
   async *#stepsAfter(from: Mark): AsyncGenerator<Step, void> {
     let { index } = from;
     let foundMs: number | null = null;
+    let early: Required<SegmentMark> | null | undefined;
     for (const object of this.#segments.filter((segment) => segment.index > from.index)) {
       const segment = await this.#fetch(object);
+      // The older format has only the higher of two doubted dates. But no entry took effect after one that follows it.
+      if (early && early.index <= object.index) early = undefined;
+      if (early === undefined && lacksEarliest(segment)) early = await this.#earlyMarkAfter(object);
       for (const mark of segment.marks) {
         if (mark.index <= index) continue;
         const entries = segment.entries.slice(
@@ -270,7 +285,8 @@ class TimeSearch {
         if (entries[0]?.term !== segment.entries.at(-1)?.term) foundMs = mark.wallMs;
         // What it has found at once has one date, also where it fills several segments.
         const isFound = mark.wallMs === foundMs;
-        yield { earliestMs: isFound ? 0 : mark.wallMs, ...mark, entries, segment };
+        const earliestMs = isFound ? 0 : Math.min(mark.wallMs, early?.earliestMs ?? Infinity);
+        yield { earliestMs, ...mark, entries, segment };
         index = mark.index;
       }
     }
