@@ -151,3 +151,26 @@ test('a time is refused if the dates go back later, and the writes around that m
   await assert.rejects(corrected(3500, 5000), /sides are revision 5, .* and revision 9, /);
   await assert.rejects(corrected(9000, 4200), /sides are revision 5, .* and revision 9, /);
 });
+
+test('a time is refused within one revision if a change of users may be on either side of it', async () => {
+  const userChange = encodeCommand({
+    requestId: undefined,
+    body: { $case: 'authChange', authChange: { change: { $case: 'enable', enable: {} } } },
+  });
+  const between = (data: Uint8Array | null, earliestMs: number, wallMs: number) => {
+    const first = segmentOf(chain, 0, 6, [6, 2000, 2000]);
+    const middle = encodeSegment(chain, first.object.link, {
+      entries: [{ index: 7, term: 2, data }],
+      marks: [{ index: 7, revision: 6, earliestMs, wallMs }],
+    });
+    return revisionIn([first, middle, segmentOf(chain, middle.object.link, 8, [7, 6000, 6000])], []);
+  };
+  // A follower uploads these same bytes whether the leader made the change at 2.5 s or at 4.5 s.
+  await assert.rejects(
+    between(userChange, 0, 5000),
+    /revision 6, .* --index 6, and revision 6, .* --index 7/,
+  );
+  assert.equal(await between(userChange, 5000, 5000), 6);
+  assert.equal(await between(userChange, 0, 3000), 6);
+  assert.equal(await between(null, 0, 5000), 6);
+});

@@ -1,4 +1,5 @@
 import type { Segment } from '@quorate/backup/internal';
+import { isAuthChange } from '@quorate/kv';
 import type { Life } from '../host/life.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
 import type { RunPlan } from '../plan/plan.ts';
@@ -15,10 +16,10 @@ export const slowingFaults: ReadonlySet<string> = new Set([
   'pause',
 ]);
 
-/** When a revision first showed on any member, by the true date, and in which process if that led the entry's term. */
-type Birth = {
-  readonly dateMs: number;
-  readonly life: Life | null;
+/** When an entry or a revision first showed on any member, by the true date, and in which process if that led the entry's term. */
+type Origin = { readonly dateMs: number; readonly life: Life | null };
+
+type Birth = Origin & {
   readonly term: number;
   /** Null for an upload whose times a reader cannot use (FORMAT.md of the backup, "Limits"). */
   readonly uploaders: Set<Life | null>;
@@ -26,6 +27,14 @@ type Birth = {
   believed: DateError;
   possible: DateError;
   foundMs?: number;
+};
+
+/** A change of users makes no revision, but a restore must put it on the right side of a time too. */
+type UserChange = Origin & {
+  /** The latest date by which an uploader says that it existed. */
+  readonly markedMs: number;
+  /** Whether each upload was by the process that made it, and has a time that a reader can use. */
+  readonly isOwnUpload: boolean;
 };
 
 /**
@@ -39,6 +48,10 @@ export class Timeline {
   readonly #parts: RunParts;
   /** By revision. */
   readonly #births: Birth[] = [0, 1].map(() => birthOf(-Infinity, null, 0));
+  /** By index. */
+  readonly #origins: Origin[] = [{ dateMs: -Infinity, life: null }];
+  /** Those that were uploaded, by index. */
+  readonly #userChanges = new Map<number, UserChange>();
   readonly #errors = new DateErrors();
   readonly #firstUploadsUs = new Map<Life, number>();
   /** The sum of its host's leaps at the start of each process, and after each later leap. */
@@ -78,11 +91,13 @@ export class Timeline {
           { atUs: kernel.nowUs, leapMs: skew.leapMs },
         ]);
       if (store === null || store.isInstalling) continue;
-      while (this.revision < store.revision) {
-        const status = replica?.status();
-        const isProposer = status?.role === 'leader' && status.term === store.appliedTerm;
-        this.#births.push(birthOf(this.nowMs, isProposer ? life : null, store.appliedTerm));
-      }
+      if (this.#origins.length > store.appliedIndex && this.revision >= store.revision) continue;
+      const status = replica?.status();
+      const proposer = status?.role === 'leader' && status.term === store.appliedTerm ? life : null;
+      while (this.#origins.length <= store.appliedIndex)
+        this.#origins.push({ dateMs: this.nowMs, life: proposer });
+      while (this.revision < store.revision)
+        this.#births.push(birthOf(this.nowMs, proposer, store.appliedTerm));
     }
   }
 
@@ -116,6 +131,7 @@ export class Timeline {
         birth?.uploaders.add(null);
     }
     this.#segmentEnds.set(wallMs, revision);
+    this.#noteUserChanges(life, { entries, marks });
   }
 
   /** The dates of the revisions from `first` through `last`. */
@@ -151,7 +167,7 @@ export class Timeline {
     return `revision ${revision}, the latest from ${bornMs(revision)} to ${bornMs(revision + 1)} ms`;
   }
 
-  /** Whether one leader with a right clock made and uploaded the revisions on both sides of a date. */
+  /** Whether one leader with a right clock made and uploaded the revisions on both sides of a date, and no change of users leaves it open. */
   isWitnessed(dateMs: number): boolean {
     const births = this.#births.slice(
       this.#revisionAt(dateMs - precisionMs),
@@ -160,9 +176,8 @@ export class Timeline {
     const [first] = births;
     return (
       this.#areClocksRight &&
-      !this.#stalls.some(([fromMs, toMs]) =>
-        births.some((birth) => fromMs <= birth.dateMs && birth.dateMs <= toMs + precisionMs),
-      ) &&
+      !births.some((birth) => this.#isInStall(birth)) &&
+      !this.#hasOpenUserChange(dateMs) &&
       births.every(
         ({ life, term, uploaders }) =>
           life === first?.life &&
@@ -177,6 +192,37 @@ export class Timeline {
   /** Dates are rounded to milliseconds. */
   get #toleranceMs(): number {
     return this.#areClocksRight ? 2 : unnoticedSkewMs;
+  }
+
+  #isInStall({ dateMs }: Origin): boolean {
+    return this.#stalls.some(([fromMs, toMs]) => fromMs <= dateMs && dateMs <= toMs + precisionMs);
+  }
+
+  /** Whether a change of users lacks a witness, and neither its mark nor another change shows on which side of a date it is. */
+  #hasOpenUserChange(dateMs: number): boolean {
+    const changes = [...this.#userChanges.values()];
+    const previousMs = this.#births[this.#revisionAt(dateMs - precisionMs)]?.dateMs ?? -Infinity;
+    const nextMs = [...changes, ...this.#births]
+      .filter((change) => change.dateMs > dateMs + this.#toleranceMs)
+      .reduce((firstMs, change) => Math.min(firstMs, change.dateMs), Infinity);
+    return changes
+      .filter((change) => previousMs <= change.dateMs && change.dateMs <= nextMs && change.markedMs > dateMs)
+      .some((change) => !change.isOwnUpload || this.#isInStall(change));
+  }
+
+  #noteUserChanges(uploader: Life, { entries, marks }: Segment): void {
+    for (const { index, term, data } of entries) {
+      if (data === null || !isAuthChange(data)) continue;
+      const [origin, mark] = [this.#origins[index], marks.find((one) => one.index >= index)];
+      if (origin === undefined || mark === undefined) continue;
+      const hasTime = mark.earliestMs !== undefined || term === entries.at(-1)?.term;
+      const { markedMs = 0, isOwnUpload = true } = this.#userChanges.get(index) ?? {};
+      this.#userChanges.set(index, {
+        ...origin,
+        markedMs: Math.max(markedMs, mark.wallMs),
+        isOwnUpload: isOwnUpload && hasTime && uploader === origin.life,
+      });
+    }
   }
 
   #widen(first: number, last: number, { life, atUs }: BucketChange, isOlderFormat: boolean): void {
