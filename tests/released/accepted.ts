@@ -177,7 +177,7 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
     releases: ['0.3.0'],
     file: 'commands/first-day.long.test.ts',
-    tests: ['watch never runs what is valid as a key or as the end of a range'],
+    hanging: ['watch never runs what is valid as a key or as the end of a range'],
     reason:
       'The old result was wrong: `watch /key -- /path/to/script` watched a range that ends at the script, and never ran it. ' +
       'A word that is no executable file still ends a range.',
