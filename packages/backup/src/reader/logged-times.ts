@@ -8,7 +8,10 @@ export const precisionMs = 200;
 
 /** What the `markTimes` commands after a mark say about one time. Each says that a revision was the latest at a date. */
 export class LoggedTimes {
-  /** False if the dates go back, or are later than the entries that hold them. */
+  /**
+   * False if the dates go back, or are later than the entries that hold them. A small contradiction counts too: downtime may hide
+   * most of a clock's error, and a logged date does not show whether its leader doubted it.
+   */
   isInOrder = true;
   readonly #from: Mark;
   readonly #wallMs: number;
@@ -57,8 +60,10 @@ export class LoggedTimes {
   #add(mark: TimeMark, appliedMs: number): void {
     const isNews = mark.revision > this.#from.revision || mark.dateMs > this.#from.wallMs;
     if (!isNews || mark.revision < this.#last.revision) return;
+    // The date at which the search begins is an uploader's, which may have applied that revision late.
+    const toleranceMs = this.#isBeforeLogged || this.#after !== null ? precisionMs : clockToleranceMs;
     this.isInOrder &&=
-      mark.dateMs + clockToleranceMs >= this.#last.dateMs && mark.dateMs <= appliedMs + clockToleranceMs;
+      mark.dateMs + toleranceMs >= this.#last.dateMs && mark.dateMs <= appliedMs + precisionMs;
     this.#last = mark;
     if (this.#after === null && mark.dateMs <= this.#wallMs) this.#before = mark;
     else this.#after ??= mark;

@@ -59,6 +59,19 @@ test('a late upload has the state of a time if no write is missing, or a later t
   assert.equal(await locate(7, [logged, { revision: 7, dateMs: 4500 }], next), 7);
 });
 
+test('logged times are doubted even if downtime hides most of the error of their clock', async () => {
+  const at = (revision: number, dateMs: number): TimeMark => ({ revision, dateMs });
+  const refusal = /clocks .* disagree.* sides are revision 5, .* and revision 9, /;
+  // A clock that was ahead has logged a date after the upload, or after the date of a later revision.
+  await assert.rejects(locate(9, [logged, at(8, 6250)]), refusal);
+  await assert.rejects(locate(9, [logged, at(7, 6250)]), refusal);
+  await assert.rejects(locate(9, [logged, at(7, 4900), at(9, 4100)]), refusal);
+  // A clock that was behind has logged a date before that of an earlier revision.
+  await assert.rejects(locate(9, [logged, at(9, 1500)]), refusal);
+  assert.equal(await locate(9, [logged, at(7, 5200), at(9, 5000)]), 7);
+  assert.equal(await locate(9, [at(7, 500), at(7, 4500)]), 7);
+});
+
 test('a chain lasts until the next one begins, unless that date is in doubt', async () => {
   const continued = (startMs: number, earliestMs: number, wallMs: number) => {
     const segment = encodeSegment(next, 0, {
