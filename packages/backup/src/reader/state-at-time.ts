@@ -6,6 +6,7 @@ import type { SegmentMark } from '../format/segment.ts';
 import { type BackupSource, fetchSegment, type ReadSegment, segmentsBetween } from './chain-reader.ts';
 import { type ChainSpan, spansAfter, spansAround, stateAfterGap, unknownMoment } from './choose-span.ts';
 import { firstMarkWithEarliest } from './first-earliest.ts';
+import { hiddenStepsBack } from './hidden-steps.ts';
 import { LoggedTimes, precisionMs } from './logged-times.ts';
 
 /** The state had `revision` at `wallMs`. `index` is null if no mark has that revision. */
@@ -51,12 +52,15 @@ class TimeSearch {
   }
 
   async run(): Promise<TimedState> {
-    const before = await this.#lastMarkBefore();
+    const named = this.#objects.findLast(({ wallMs }) => wallMs <= this.#wallMs) ?? this.#place.span.start;
+    const later = this.#segments.filter(({ index }) => index > named.index);
+    const hidden = await hiddenStepsBack(later, this.#wallMs - named.wallMs, (object) => this.#fetch(object));
+    const before = await this.#lastMarkBefore(named, later, hidden);
     if (await this.#seemsTooEarly(before))
       throw await this.#clocksDisagree(await this.#firstCandidate(), before);
     for await (const step of this.#stepsAfter(before)) {
       if (step.earliestMs > this.#wallMs - precisionMs) {
-        const doubted = this.#lastDoubtedFrom(step) ?? (await this.#stepBackOver(step));
+        const doubted = this.#lastDoubtedFrom(step) ?? (await this.#stepBackOver(step, hidden));
         if (doubted !== undefined) throw await this.#clocksDisagree(before, doubted);
         return before;
       }
@@ -110,13 +114,17 @@ class TimeSearch {
     return stateAfterGap(this.#chains, this.#place);
   }
 
-  async #lastMarkBefore(): Promise<Mark> {
+  /** `named` is the last object whose name is not after the time, and `later` are the segments after it. */
+  async #lastMarkBefore(
+    named: Mark,
+    later: readonly SegmentObject[],
+    hidden: ReadonlySet<SegmentObject>,
+  ): Promise<Mark> {
     const isBefore = (mark: Mark): boolean => mark.wallMs <= this.#wallMs;
-    const named = this.#objects.findLast(isBefore) ?? this.#place.span.start;
     // A segment that ends too late may begin in time if it is the next one, or if the date has gone back before it.
-    const candidates = this.#segments
-      .filter(({ index }) => index > named.index)
-      .filter(({ wallMs }, at, all) => wallMs < (all[at - 1]?.wallMs ?? Infinity));
+    const candidates = later.filter(
+      (object, at) => hidden.has(object) || object.wallMs < (later[at - 1]?.wallMs ?? Infinity),
+    );
     for (const object of candidates.toReversed()) {
       const mark = (await this.#fetch(object)).marks.findLast(isBefore);
       if (mark !== undefined && mark.index > named.index) return mark;
@@ -221,13 +229,13 @@ class TimeSearch {
    * The first segment with which the dates go back, if entries on either side of that may precede `step`. Their dates count
    * without a tolerance, because one of two clocks is known to be wrong.
    */
-  async #stepBackOver(step: Step): Promise<Mark | undefined> {
+  async #stepBackOver(step: Step, hidden: ReadonlySet<SegmentObject>): Promise<Mark | undefined> {
     const isEarly = ({ earliestMs = 0 }: Partial<SegmentMark> = {}): boolean =>
       earliestMs > 0 && earliestMs <= this.#wallMs - precisionMs;
     for (const [at, object] of this.#segments.entries()) {
       const previous = this.#segments[at - 1];
       if (previous === undefined || previous.index < step.index) continue;
-      if (object.wallMs + clockToleranceMs >= previous.wallMs) continue;
+      if (object.wallMs + clockToleranceMs >= previous.wallMs && !hidden.has(object)) continue;
       if (isEarly((await this.#fetch(previous)).marks.at(-1))) return object;
       const first = (await this.#fetch(object)).marks.find(({ index }) => index > previous.index);
       if (isEarly(first) || (first ?? object).wallMs < step.earliestMs) return object;
