@@ -9,6 +9,8 @@ const recurs = 'log';
 const down = 'reachable';
 /** It is over when it is logged. */
 const event = null;
+/** It is about Kubernetes, where the StatefulSet's status shows it, and the member itself is well. */
+const outside = null;
 
 /**
  * For each warning or error in a file, in order, the check of doctor that reports it. A lasting condition that is logged
@@ -25,6 +27,7 @@ const checks: Readonly<Record<string, readonly (string | null)[]>> = {
   'cli/src/command-line/commands/serve.ts': ['log', down],
   'cli/src/command-line/serve/logged-warnings.ts': [event],
   'cli/src/command-line/serve/service-manager.ts': [event],
+  'cli/src/self-admission/pod-updater.ts': [outside],
   'cli/src/self-admission/self-admission.ts': [down, down],
   'replica/src/auto-compaction.ts': [recurs],
   'replica/src/driver/driver.ts': [down],
