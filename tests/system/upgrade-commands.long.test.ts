@@ -13,6 +13,7 @@ const commandOfVersion = {
   2: sessionCommand,
   3: sessionCommand,
   4: sessionCommand,
+  5: sessionCommand,
 };
 
 for (const { commit, version } of earlierReleases) {

@@ -16,6 +16,7 @@ export const earlierReleases = [
   { commit: '00a41cdf', version: 2 },
   { commit: '79b69e67', version: 3 },
   { commit: 'b32d652b', version: 4 },
+  { commit: 'a1962ada', version: 5 },
 ] as const;
 
 /** A value for `skip` of a test that needs a release: false if git has its commit, else a reason. */
