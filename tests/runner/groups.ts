@@ -1,3 +1,5 @@
+import { slowFiles } from './slow-files.ts';
+
 /**
  * How many test files share a process, by the first path that matches. Loading the modules takes most of the time of a
  * usual file. The slow folders come first, so that no core is idle at the end.
@@ -21,16 +23,22 @@ const groupSizes: readonly (readonly [path: string, files: number])[] = [
   ['', 20],
 ];
 
-/** Divides test files, named by their paths from the root, into groups that share a process, in the order of their start. */
+/**
+ * Divides test files, named by their paths from the root, into groups that share a process, in the order of their start. A slow
+ * file or a long one has a process of its own.
+ */
 export function groupsOf(files: readonly string[]): string[][] {
-  const sorted = files.map((file) => file.replaceAll('\\', '/')).sort();
+  const slow = slowFiles.filter((file) => files.includes(file));
+  const others = files.filter((file) => !slow.includes(file));
+  const long = others.filter((file) => file.endsWith('.long.test.ts'));
   const rowOf = (file: string) => groupSizes.find(([path]) => file.startsWith(path));
-  return groupSizes.flatMap((row) => [
+  const shared = groupSizes.flatMap((row) => [
     ...chunks(
-      sorted.filter((file) => rowOf(file) === row),
+      others.filter((file) => !long.includes(file) && rowOf(file) === row),
       row[1],
     ),
   ]);
+  return [...chunks([...slow, ...long], 1), ...shared];
 }
 
 function* chunks(files: readonly string[], size: number): Generator<string[]> {

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { TemporaryDirectory } from '../system/harness/temporary-directory.ts';
+import { slowestFiles } from './file-times.ts';
 import { writeGroups } from './shared-process.ts';
 
 test('a group fails if one of its files exits early, also with 0', async () => {
@@ -19,4 +20,31 @@ test('a group fails if one of its files exits early, also with 0', async () => {
     groups.map((group) => spawnSync(process.execPath, [group]).status),
     [0, 1, 1],
   );
+});
+
+test("a failed test reports the logs of its members, and not an earlier test's", async () => {
+  await using directory = await TemporaryDirectory.create();
+  const file = join(directory.path, 'members.mjs');
+  writeFileSync(
+    file,
+    `import { rmSync, writeFileSync } from 'node:fs';
+    import { test } from 'node:test';
+    import { followLog } from ${JSON.stringify(import.meta.resolve('../system/harness/member-logs.ts'))};
+    for (const end of ['passes', 'fails']) {
+      test(end, () => {
+        const log = import.meta.dirname + '/' + end + '.log';
+        writeFileSync(log, 'the member of a test that ' + end);
+        followLog(log)();
+        rmSync(log);
+        if (end === 'fails') throw new Error('wrong');
+      });
+    }`,
+  );
+  const groups = join(directory.path, 'groups');
+  const [group = ''] = writeGroups([[file]], groups);
+  const env = { ...process.env, NODE_TEST_CONTEXT: '' };
+  const { stdout } = spawnSync(process.execPath, [group], { env, encoding: 'utf8' });
+  assert.match(stdout, /the member of a test that fails/);
+  assert.doesNotMatch(stdout, /the member of a test that passes/);
+  assert.match(slowestFiles(groups, 5).join('\n'), /^ +[\d.]+ s {2}.*members\.mjs$/);
 });

@@ -4,6 +4,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import { once } from 'node:events';
 import type { ClusterSecurity } from './cluster-security.ts';
 import { endWithTests, quorateArguments } from './command.ts';
+import { followLog } from './member-logs.ts';
 
 /** The parameters of a member, for each start. */
 export type MemberPlan = {
@@ -81,6 +82,7 @@ export class MemberProcess {
       closeSync(output);
     }
     endWithTests(this.#child);
+    this.#child.once('exit', followLog(this.plan.logFile));
   }
 
   /** Kills the process. Resolves when it has ended. */
