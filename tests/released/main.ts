@@ -1,26 +1,26 @@
-// Runs the tests of earlier releases against today's sources, one file at a time. See "Release" in CONTRIBUTING.md.
+// Runs the tests of earlier releases against today's sources. See "The tests of earlier releases" in CONTRIBUTING.md.
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { run, type RunOptions } from 'node:test';
 import { inspect, parseArgs } from 'node:util';
 import { buildCommand } from '../runner/built-command.ts';
 import { missingRelease } from '../system/harness/releases.ts';
 import { acceptedDifferences } from './accepted.ts';
-import { publicNames, relocate, usesPublicEntrance } from './released-file.ts';
+import { isUnchanged, publicNames, relocate, testPaths, usesPublicEntrance } from './released-file.ts';
 import { type FileResult, judge, type TestResult } from './verdict.ts';
 
-const usage = `Usage: npm run test:released -- [--unchanged] [--skip PATTERN] [--list] [TEXT...]
+const usage = `Usage: npm run test:released -- [--latest] [--unchanged] [--skip PATTERN] [--list] [TEXT...]
 
   TEXT            runs only the files whose release and path, as in "0.2.0 packages/cli/src/...", contain a TEXT
+  --latest        runs only the files of the latest release
   --unchanged     also runs the files that are still the same today
   --skip PATTERN  skips the tests whose names match the regular expression
   --list          names the files that would run and those that are left out`;
 
 const root = join(import.meta.dirname, '../..');
-/** The tests of the client, the adapters, the embedded member and the command. */
-const testPaths =
-  /^(packages\/(client|adapters|cli)\/src\/.*|tests\/system\/(command-line|(backup|lease)-commands|embedded-member)(\.long)?)\.test\.ts$/;
+/** The files wait for most of their time. */
+const concurrentFiles = 3;
 /** A test that differs may wait for ever, and the run waits this long for it. */
 const testTimeoutMs = 60_000;
 const longTestTimeoutMs = 600_000;
@@ -33,6 +33,8 @@ const omissions = {
   unchanged: 'are still the same today, so .ci/run runs them',
 } as const;
 
+type Release = { readonly release: string; readonly commit: string };
+
 type ReleasedFile = {
   readonly release: string;
   readonly path: string;
@@ -44,6 +46,7 @@ type ReleasedFile = {
 const { values: flags, positionals: filters } = parseArgs({
   allowPositionals: true,
   options: {
+    latest: { type: 'boolean' },
     unchanged: { type: 'boolean' },
     skip: { type: 'string' },
     list: { type: 'boolean' },
@@ -54,7 +57,8 @@ if (flags.help) console.log(usage);
 else await main();
 
 async function main(): Promise<void> {
-  const files = releasedFiles();
+  const releases = selectedReleases();
+  const files = releases.flatMap(filesOf);
   if (files.length === 0) {
     console.error(`No file matches ${filters.join(' or ')}.\n\n${usage}`);
     process.exitCode = 2;
@@ -67,7 +71,8 @@ async function main(): Promise<void> {
   }
   const results = await runAll(files.filter(({ omission }) => omission === null));
   const isComplete = filters.length === 0 && flags.skip === undefined;
-  const { accepted, problems } = judge(results, acceptedDifferences, isComplete);
+  const completeReleases = isComplete ? releases.map(({ release }) => release) : [];
+  const { passed, accepted, problems } = judge(results, acceptedDifferences, completeReleases);
   for (const problem of problems) console.log(`\n${problem}`);
   const { length } = results.flatMap(({ tests }) => tests);
   console.log(`\nRan ${length} tests in ${results.length} files. ${accepted} differ for an accepted reason.`);
@@ -75,36 +80,40 @@ async function main(): Promise<void> {
     const count = files.filter(({ omission }) => omission === kind).length;
     if (count > 0) console.log(`Left out ${count} files that ${reason}.`);
   }
-  if (problems.length === 0) return;
-  console.log(`Problems: ${problems.length}. Fix each, or correct tests/released/accepted.ts.`);
-  process.exitCode = 1;
+  if (problems.length > 0) {
+    console.log('Fix each problem, or correct tests/released/accepted.ts.');
+    process.exitCode = 1;
+  }
+  console.log(`${passed} passed, ${problems.length} failed`);
 }
 
-function releasedFiles(): ReleasedFile[] {
+function selectedReleases(): Release[] {
   const lines = readFileSync(join(root, 'release/released.txt'), 'utf8').trim().split('\n');
-  return lines.flatMap((line) => {
+  return (flags.latest ? lines.slice(-1) : lines).flatMap((line) => {
     const [release = '', commit = ''] = line.trim().split(' ');
     // The promise that programs keep working begins with 0.2.0.
-    if (release.startsWith('0.1.')) return [];
-    const missing = missingRelease(commit);
-    if (missing !== false) throw new Error(missing);
-    const read = (path: string): string => git('show', `${commit}:${path}`);
-    const moves = { names: publicNames(read), files: renamedSince(commit) };
-    return git('ls-tree', '-r', '--name-only', commit)
-      .split('\n')
-      .filter((path) => testPaths.test(path))
-      .filter((path) => filters.length === 0 || filters.some((text) => `${release} ${path}`.includes(text)))
-      .map((path) => {
-        const text = read(path);
-        return { release, path, code: relocate(text, path, root, moves), omission: omissionOf(path, text) };
-      });
+    return release.startsWith('0.1.') ? [] : [{ release, commit }];
   });
+}
+
+function filesOf({ release, commit }: Release): ReleasedFile[] {
+  const missing = missingRelease(commit);
+  if (missing !== false) throw new Error(missing);
+  const read = (path: string): string => git('show', `${commit}:${path}`);
+  const moves = { names: publicNames(read), files: renamedSince(commit) };
+  return git('ls-tree', '-r', '--name-only', commit)
+    .split('\n')
+    .filter((path) => testPaths.test(path))
+    .filter((path) => filters.length === 0 || filters.some((text) => `${release} ${path}`.includes(text)))
+    .map((path) => {
+      const text = read(path);
+      return { release, path, code: relocate(text, path, root, moves), omission: omissionOf(path, text) };
+    });
 }
 
 function omissionOf(path: string, text: string): ReleasedFile['omission'] {
   if (!usesPublicEntrance(text)) return 'internal';
-  const today = join(root, path);
-  return !flags.unchanged && existsSync(today) && readFileSync(today, 'utf8') === text ? 'unchanged' : null;
+  return !flags.unchanged && isUnchanged(text, path, root) ? 'unchanged' : null;
 }
 
 function renamedSince(commit: string): Map<string, string> {
@@ -114,8 +123,9 @@ function renamedSince(commit: string): Map<string, string> {
 }
 
 async function runAll(files: readonly ReleasedFile[]): Promise<FileResult[]> {
+  if (files.length === 0) return [];
   // Node.js runs no TypeScript below `node_modules`, and the tests must find today's dependencies.
-  mkdirSync(join(root, 'dist'), { recursive: true });
+  for (const parent of ['dist', 'node_modules/.cache']) mkdirSync(join(root, parent), { recursive: true });
   const directory = mkdtempSync(join(root, 'dist/released-'));
   const commandDirectory = mkdtempSync(join(root, 'node_modules/.cache/released-'));
   process.on('exit', () => {
@@ -126,18 +136,24 @@ async function runAll(files: readonly ReleasedFile[]): Promise<FileResult[]> {
   process.env['NODE_COMPILE_CACHE'] = join(root, 'node_modules/.cache/quorate');
   const results: FileResult[] = [];
   /** A file that is the same in several releases runs once. */
-  const resultsByCode = new Map<string, readonly TestResult[]>();
-  for (const { release, path, code } of files) {
-    const file = join(directory, release, path);
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, code);
-    const tests = resultsByCode.get(code) ?? (await runFile(file, hangingTestsOf(release, path)));
-    resultsByCode.set(code, tests);
-    results.push({ release, path, tests });
-    const failed = tests.filter(({ failure }) => failure !== null);
-    console.log(`${release} ${path}: ${tests.length - failed.length} of ${tests.length} pass`);
-    for (const { name, failure } of failed) console.log(`  ${name}: ${failure?.split('\n', 1)[0]}`);
-  }
+  const runsByCode = new Map<string, Promise<readonly TestResult[]>>();
+  // The workers share one iterator, so each file goes to one of them.
+  const queue = files.values();
+  const work = async (): Promise<void> => {
+    for (const { release, path, code } of queue) {
+      const file = join(directory, release, path);
+      mkdirSync(dirname(file), { recursive: true });
+      writeFileSync(file, code);
+      const running = runsByCode.get(code) ?? runFile(file, hangingTestsOf(release, path));
+      runsByCode.set(code, running);
+      const tests = await running;
+      results.push({ release, path, tests });
+      const failed = tests.filter(({ failure }) => failure !== null);
+      console.log(`${release} ${path}: ${tests.length - failed.length} of ${tests.length} pass`);
+      for (const { name, failure } of failed) console.log(`  ${name}: ${failure?.split('\n', 1)[0]}`);
+    }
+  };
+  await Promise.all(Array.from({ length: concurrentFiles }, work));
   return results;
 }
 

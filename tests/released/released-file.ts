@@ -1,6 +1,13 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { pathToFileURL } from 'node:url';
+
+/** The tests of the client, the adapters, the embedded member and the command. */
+export const testPaths =
+  /^(packages\/(client|adapters|cli)\/src\/.*|tests\/system\/(command-line|(backup|lease)-commands|embedded-member)(\.long|\.process)?)\.test\.ts$/;
+
+/** The ending of a test file's name selects the stage of CI that runs it. */
+const testEndings: readonly string[] = ['.test.ts', '.long.test.ts', '.process.test.ts'];
 
 /** The entry points whose exports a test may import from the file that defines them. That file may have moved since. */
 const entryPoints: readonly string[] = [
@@ -48,6 +55,14 @@ export function usesPublicEntrance(text: string): boolean {
   const imported = [...text.matchAll(namedImports)].flatMap(([, , list = '']) => bindingsOf(list));
   if (imported.some(({ name }) => entrances.has(name)) || /from 'quorate['/]/.test(text)) return true;
   return text.includes("'node:child_process'") && !/'\.\.?\/[^']*\.ts'/.test(text);
+}
+
+/** True if the test file at `path` of a release has the same text below `root` today, in whichever stage of CI. */
+export function isUnchanged(text: string, path: string, root: string): boolean {
+  const stem = join(root, path.replace(/(\.long|\.process)?\.test\.ts$/, ''));
+  return testEndings.some(
+    (ending) => existsSync(stem + ending) && readFileSync(stem + ending, 'utf8') === text,
+  );
 }
 
 /**

@@ -3,7 +3,7 @@ import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { publicNames, relocate, usesPublicEntrance } from './released-file.ts';
+import { isUnchanged, publicNames, relocate, testPaths, usesPublicEntrance } from './released-file.ts';
 import { judge } from './verdict.ts';
 
 const list = [{ releases: ['0.2.0'], file: 'a.test.ts', tests: ['one'], reason: 'The result was wrong.' }];
@@ -12,9 +12,10 @@ function problemsOf(
   release: string,
   name: string,
   failure: string | null,
-  isComplete = false,
+  completeReleases: readonly string[] = [],
 ): readonly string[] {
-  return judge([{ release, path: 'src/a.test.ts', tests: [{ name, failure }] }], list, isComplete).problems;
+  return judge([{ release, path: 'src/a.test.ts', tests: [{ name, failure }] }], list, completeReleases)
+    .problems;
 }
 
 test('a failure is accepted only for the listed release and test', () => {
@@ -25,8 +26,36 @@ test('a failure is accepted only for the listed release and test', () => {
 
 test('an entry is a problem if its test passes, or if a complete run lacks it', () => {
   assert.match(problemsOf('0.2.0', 'one', null).join(), /^Passes, but is listed/);
-  assert.match(problemsOf('0.2.0', 'two', null, true).join(), /^Did not run, but is listed/);
+  assert.match(problemsOf('0.2.0', 'two', null, ['0.2.0']).join(), /^Did not run, but is listed/);
   assert.deepEqual(problemsOf('0.2.0', 'two', null), []);
+});
+
+test('a run that is complete for one release does not miss the tests of another', () => {
+  assert.deepEqual(problemsOf('0.3.0', 'two', null, ['0.3.0']), []);
+});
+
+test('an accepted difference counts as passed, and a test with a problem does not', () => {
+  const totalsOf = (...failures: (string | null)[]): number[] => {
+    const tests = ['one', 'two'].map((name, index) => ({ name, failure: failures[index] ?? null }));
+    const { passed, problems } = judge([{ release: '0.2.0', path: 'src/a.test.ts', tests }], list, []);
+    return [passed, problems.length];
+  };
+  assert.deepEqual(totalsOf('why', null), [2, 0]);
+  assert.deepEqual(totalsOf('why', 'why'), [1, 1]);
+  assert.deepEqual(totalsOf(null, null), [1, 1]);
+});
+
+test('a file that has only moved to another stage of CI is unchanged, and still belongs to a release', async () => {
+  await using root = await mkdtempDisposable(join(tmpdir(), 'quorate-released-'));
+  await writeFile(join(root.path, 'a.process.test.ts'), 'quick');
+  await writeFile(join(root.path, 'a.long.test.ts'), 'slow');
+  for (const ending of ['.test.ts', '.long.test.ts', '.process.test.ts']) {
+    for (const text of ['quick', 'slow']) assert.equal(isUnchanged(text, `a${ending}`, root.path), true);
+    assert.equal(isUnchanged('older', `a${ending}`, root.path), false);
+    assert.equal(isUnchanged('quick', `b${ending}`, root.path), false);
+    assert.match(`tests/system/lease-commands${ending}`, testPaths);
+    assert.match(`packages/cli/src/a${ending}`, testPaths);
+  }
 });
 
 test('a test of internals alone is left out', () => {

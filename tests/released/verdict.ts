@@ -25,18 +25,21 @@ export type FileResult = {
 };
 
 export type Verdict = {
+  /** The number of tests that passed or differ for an accepted reason, and that are in no problem. */
+  readonly passed: number;
   readonly accepted: number;
   /** One text for each failure that is not accepted, and for each accepted one that did not occur. */
   readonly problems: readonly string[];
 };
 
-/** Compares results with the list. After a run of only some tests, entries for the others are not judged. */
+/** Compares results with the list. An entry whose test did not run is a problem only in `completeReleases`. */
 export function judge(
   results: readonly FileResult[],
   list: readonly AcceptedDifference[],
-  isComplete: boolean,
+  completeReleases: readonly string[],
 ): Verdict {
   const problems: string[] = [];
+  let passed = 0;
   const entries = list.flatMap(({ releases, file, tests = [], hanging = [] }) =>
     releases.flatMap((release) =>
       [...tests, ...hanging].map((name) => ({ release, file, name, ran: false, failed: false })),
@@ -52,14 +55,17 @@ export function judge(
         entry.failed ||= failure !== null;
       } else if (failure !== null) {
         problems.push(`Differs: ${release} ${path}: ${name}\n${failure}`);
+      } else {
+        passed += 1;
       }
     }
   }
   for (const { release, file, name, ran, failed } of entries) {
-    if (failed || !(ran || isComplete)) continue;
+    if (failed || !(ran || completeReleases.includes(release))) continue;
     problems.push(
       `${ran ? 'Passes' : 'Did not run'}, but is listed as a difference: ${release} ${file}: ${name}`,
     );
   }
-  return { accepted: entries.filter(({ failed }) => failed).length, problems };
+  const accepted = entries.filter(({ failed }) => failed).length;
+  return { passed: passed + accepted, accepted, problems };
 }
