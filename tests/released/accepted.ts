@@ -1,185 +1,374 @@
-import type { AcceptedDifference } from './verdict.ts';
+import { clusterVersionMax } from '@quorate/kv/internal';
+import type { AcceptedDifference, Amendment } from './difference.ts';
 
 const dataBelowLock =
-  'The old result was wrong: any key below the name counted as a candidate, so data there blocked a lock for ever. ' +
+  'Any key below the name counted as a candidate, so data there blocked a lock for ever. ' +
   'The test makes its rival with a plain put, while every client names a candidate after its lease.';
-const unrequestedProgress =
-  'The fake member reports progress that the watch did not ask for, and the test expects a batch for it. ' +
-  'Such batches are promised only with the option `progress` or after `requestProgress`.';
-const wording =
-  'The wording of a message is no promise. The code of the error and the exit code are the same.';
+const wording = 'The wording of a message has changed. The code of the error and the exit code are the same.';
 
-/** A difference belongs here only if the old result was wrong, or if the test depends on something that is no promise. */
+/** Makes the key that a test puts with `replace` a true candidate, which is named after its lease. */
+function candidate(replace: string, name: string, lease: number, value: string): Amendment {
+  const granted = `(await client.grantLease({ id: ${lease}n, ttlSeconds: 3_600 })).id`;
+  return { replace, with: `client.put('${name}/${lease}', '${value}', { lease: ${granted} })` };
+}
+
+const rival = candidate("client.put('job/0', 'other')", 'job', 9, 'other');
+const withProgress: Amendment = {
+  replace: "client.watch('a')",
+  with: "client.watch('a', { progress: true })",
+};
+
+function highestClusterVersion(release: string, version: number, ...others: Amendment[]): AcceptedDifference {
+  const texts = [
+    ' # +yes',
+    '; # is held',
+    'from 1 to #',
+    'version: #, previous: #',
+    'ersion, #)',
+    'version #,',
+  ];
+  const amendments = texts.map((text) => ({
+    replace: text.replaceAll('#', String(version)),
+    with: text.replaceAll('#', String(clusterVersionMax)),
+  }));
+  return {
+    releases: [release],
+    file: 'commands/cluster-version.test.ts',
+    kind: 'no-promise',
+    reason:
+      'The test expects the highest cluster version of its own release, and the wording of its messages.',
+    tests: { 'a held cluster version is shown, and raised by the command': [...amendments, ...others] },
+  };
+}
+
+function outageMessage(release: string, owner: string): AcceptedDifference {
+  return {
+    releases: [release],
+    file: 'client/src/coordination/ownership.test.ts',
+    kind: 'no-promise',
+    reason: wording,
+    tests: {
+      'a wait ends at its time limit during an outage': [
+        {
+          replace: `'no ownership within 50 ms: ${owner}, or the cluster could not be reached'`,
+          with: '/^no ownership within 50 ms: the cluster could not be reached/',
+        },
+      ],
+    },
+  };
+}
+
+/** The changes of behaviour come first, then the wrong results, and then the details that are no promise. */
 export const acceptedDifferences: readonly AcceptedDifference[] = [
   {
-    releases: ['0.2.0'],
-    file: 'client/src/coordination/ownership.test.ts',
-    tests: ['a wait ends at its time limit if no member answers'],
-    hanging: [
-      'observe continues after an outage',
-      'if the place in the queue is lost, the client takes a new one, unless the lease was given',
-      'a wait reads the queue again after a restore',
-    ],
-    reason: dataBelowLock,
-  },
-  {
-    releases: ['0.2.0'],
-    file: 'client/src/keys/watch/watch.test.ts',
-    hanging: ['an observer reads the leader again after a restore'],
-    reason: dataBelowLock,
-  },
-  {
-    releases: ['0.2.0'],
-    file: 'client/src/keys/watch/watch.test.ts',
-    tests: ['events that a progress report has overtaken are delivered, as etcd 3.4 needs'],
-    hanging: [
-      'a batch has all events of a revision, even if the server sends them in fragments',
-      'after a failure, the watch continues at another endpoint after the last event',
-    ],
-    reason: unrequestedProgress,
-  },
-  {
-    releases: ['0.2.0', '0.3.0'],
-    file: 'client/src/batching/put-batcher.test.ts',
-    tests: ['the plain puts of a turn travel as one operation, also beside reads'],
-    reason: 'It compares a whole decoded request, which has gained the optional field `predecessors`.',
-  },
-  {
-    releases: ['0.2.0'],
-    file: 'client/src/batching/record-batch.test.ts',
-    tests: ['at a change of path, a write follows the one on its key that is under way'],
-    reason: 'The order of the two writes is promised, and kept. Which path the second one takes is not.',
-  },
-  {
-    releases: ['0.2.0'],
-    file: 'client/src/calls/login.test.ts',
-    tests: ['a call gives up if members refuse each new token'],
+    releases: ['0.3.0'],
+    file: 'commands/first-day.long.test.ts',
+    kind: 'changed-behaviour',
     reason:
-      'The call fails as before. The number of its logins is no promise, and differs if a proxy may be in between.',
-  },
-  {
-    releases: ['0.2.0', '0.3.0'],
-    file: 'client/src/method-options.test.ts',
-    tests: [
-      'every method refuses a function or a number in place of its options, and a callback behind them',
-    ],
-    reason: 'It fails for each method that the client has gained.',
+      '`export` leaves out the keys of granted leases unless it gets `--include-leased`. ' +
+      'A script that copies or saves such keys gets fewer keys, with a note and the exit code 0. ' +
+      'The change was made because an import made locks permanent, and nobody renews an imported lease.',
+    tests: {
+      'commands take a lease id in both printed forms': [
+        { replace: '/1 key with a lease will not expire/', with: '/Left out: 1 key of granted leases/' },
+      ],
+    },
   },
   {
     releases: ['0.3.0'],
-    file: 'client/src/calls/cluster-guard.test.ts',
-    tests: [
-      'a client follows only the successor of its cluster, and warns of that',
-      'of the first requests to one address, only those that one cluster answers count',
-    ],
-    reason: 'They construct the internal class `ClusterGuard`.',
+    file: 'commands/first-day.long.test.ts',
+    kind: 'changed-behaviour',
+    reason:
+      '`del FROM TO` no longer asks at a terminal: it deletes, and prints how to undo that. ' +
+      'A person or a program that would have answered no loses the keys. ' +
+      'The change was made because the question stopped scripts that have a terminal, which had worked in 0.2.0.',
+    tests: {
+      'del of a range asks at a terminal, and not in a script': [
+        { replace: '/are a range.* This deletes 3 keys/', with: '/are a range.*quorate undo /s' },
+        {
+          replace: '[1, 4]);',
+          with: "[0, 1]); for (const key of ['d1', 'd2', 'd3']) await client.put(key, '');",
+        },
+      ],
+    },
   },
   {
-    releases: ['0.2.0', '0.3.0'],
+    releases: ['0.3.0'],
+    file: 'commands/first-day.long.test.ts',
+    kind: 'changed-behaviour',
+    reason:
+      '`import` no longer asks at a terminal before it overwrites keys: it writes, and prints how to undo that. ' +
+      'A person or a program that would have answered no loses the newer values. ' +
+      'The change was made because the question stopped scripts that have a terminal.',
+    tests: {
+      'import restores an export byte for byte, and writes nothing of a wrong file': [
+        { replace: '/overwrites 1 key/', with: '/quorate undo /' },
+        {
+          replace: "assert.equal((await quorate('import e.jsonl')).stdout, '202 keys",
+          with:
+            "await client.deleteRange({ prefix: 'e/' }); await client.put('e/2', 'newer'); " +
+            "assert.equal((await quorate('import e.jsonl')).stdout, '202 keys",
+        },
+      ],
+    },
+  },
+  {
+    releases: ['0.3.0'],
+    file: 'commands/first-day.long.test.ts',
+    kind: 'changed-behaviour',
+    reason:
+      '`watch KEY -- PATH` runs PATH if that is an executable file, where it used to watch the range from KEY to PATH. ' +
+      'A script whose range ends at such a path now watches one key and runs that file. ' +
+      'The change was made because `watch /key -- /path/to/script` silently watched a range, and never ran the script.',
+    tests: {
+      'watch never runs what is valid as a key or as the end of a range': [
+        { replace: "'/a -- /bin/false'", with: "'/a -- /bin/no-such-file'" },
+      ],
+    },
+  },
+  {
+    releases: ['0.3.0'],
+    file: 'commands/undo.long.test.ts',
+    kind: 'changed-behaviour',
+    reason:
+      '`undo` brings a key whose TTL has not run out back with its original expiry, even if it gets `--ttl`. ' +
+      'A script that gave such keys a new TTL with that option no longer does. ' +
+      'The change was made because `undo` without the option left these keys out and exited with 0, unlike in 0.2.0.',
+    tests: {
+      'a deleted or overwritten key with a TTL comes back with a new one': [
+        {
+          replace: '/nothing was brought back: add --ttl/',
+          with: '/Restored with their original expiry: 1 key/',
+        },
+        {
+          replace: '/Restored with a new TTL.*2 keys/',
+          with: '/Restored with their original expiry: 1 key/',
+        },
+      ],
+    },
+  },
+  {
+    releases: ['0.2.0'],
     file: 'client/src/coordination/ownership.test.ts',
-    tests: ['a wait ends at its time limit during an outage'],
-    reason: wording,
+    kind: 'wrong-result',
+    reason: dataBelowLock,
+    tests: {
+      'a wait ends at its time limit if no member answers': [rival],
+      'observe continues after an outage': [
+        candidate("client.put('job/1', 'first')", 'job', 1, 'first'),
+        candidate("client.put('job/2', 'second')", 'job', 2, 'second'),
+      ],
+      'if the place in the queue is lost, the client takes a new one, unless the lease was given': [
+        {
+          replace: "'job/0', 'other');\n  const open",
+          with: "'job/9', 'other', { lease: 9n });\n  const open",
+        },
+        rival,
+        // The rival's lease is one more.
+        { replace: 'cluster.api.leases, 3', with: 'cluster.api.leases, 4' },
+      ],
+      'a wait reads the queue again after a restore': [rival, { replace: "'job/0'", with: "'job/9'" }],
+    },
+  },
+  {
+    releases: ['0.2.0'],
+    file: 'client/src/keys/watch/watch.test.ts',
+    kind: 'wrong-result',
+    reason: dataBelowLock,
+    tests: {
+      'an observer reads the leader again after a restore': [
+        candidate("client.put('boss/1', 'Ada')", 'boss', 1, 'Ada'),
+        { replace: "'boss/1', 'Bob'", with: "'boss/1', 'Bob', { lease: 1n }" },
+      ],
+    },
   },
   {
     releases: ['0.2.0'],
     file: 'adapters/src/express-rate-limit.test.ts',
-    tests: ['a counter belongs to its window, expires, and never falls below zero'],
+    kind: 'wrong-result',
     reason:
       'A store with `windowMs: 0` never counted: each request failed. Now `init` reports that mistake as well.',
-  },
-  {
-    releases: ['0.2.0'],
-    file: 'adapters/src/unstorage.test.ts',
-    tests: ['goes on watching after a gap, and tells when it cannot'],
-    reason:
-      'The client also warns that it follows a restored cluster. Which warning of a process comes next is no promise.',
-  },
-  {
-    releases: ['0.2.0', '0.3.0'],
-    file: 'client/src/method-options.test.ts',
-    tests: ['a range is refused if a part of it would be lost'],
-    reason: wording,
-  },
-  {
-    releases: ['0.2.0'],
-    file: 'bench/bench-options.test.ts',
-    tests: ['options that contradict each other'],
-    reason: wording,
-  },
-  {
-    releases: ['0.2.0'],
-    file: 'commands/certs.test.ts',
-    tests: ['mistakes in "certs create" are reported in one line'],
-    reason: wording,
-  },
-  {
-    releases: ['0.2.0'],
-    file: 'commands/undo.long.test.ts',
-    tests: [
-      'changes nothing without consent, or with a mistake in the command',
-      'a key comes back with a live lease, and after its lease only on request',
-    ],
-    reason: wording,
-  },
-  {
-    releases: ['0.2.0'],
-    file: 'embedded/open-member.test.ts',
-    hanging: ['says that it is not where the others call it'],
-    reason: wording,
+    tests: {
+      'a counter belongs to its window, expires, and never falls below zero': [
+        {
+          replace: 'store.init({ windowMs: 0 })',
+          with: 'assert.throws(() => store.init({ windowMs: 0 }), /windowMs must be a positive number/)',
+        },
+      ],
+    },
   },
   {
     releases: ['0.2.0'],
     file: 'commands/client-commands.test.ts',
-    tests: ['each kind of failure has its exit code and prints one line'],
+    kind: 'wrong-result',
     reason:
-      'The old result was wrong: the command refused a value of 3 MB that the cluster accepts. The limit is now that of the cluster.',
-  },
-  {
-    releases: ['0.2.0', '0.3.0'],
-    file: 'commands/cluster-version.test.ts',
-    tests: ['a held cluster version is shown, and raised by the command'],
-    reason: 'It expects the highest cluster version of its own release.',
-  },
-  {
-    releases: ['0.3.0'],
-    file: 'commands/undo.long.test.ts',
-    tests: ['a deleted or overwritten key with a TTL comes back with a new one'],
-    reason:
-      'The old result was wrong: undo left such a key out and exited with 0. It now returns with its expiry, as in 0.2.0.',
+      'The command refused a value of 3 MB that the cluster accepts. The limit is now that of the cluster.',
+    tests: {
+      'each kind of failure has its exit code and prints one line': [
+        {
+          replace: "assert.match((await failing('put', 'a', 'x'.repeat",
+          with:
+            "member.always = { kind: 'status', code: 3, details: 'etcdserver: request is too large', outcome: 'none' }; " +
+            "assert.match((await failing('put', 'a', 'x'.repeat",
+        },
+      ],
+    },
   },
   {
     releases: ['0.3.0'],
     file: 'migrate/later-writes.test.ts',
-    tests: ['the deletion of a key with a TTL does not pass as an expiry'],
+    kind: 'wrong-result',
     reason:
-      'The old result was wrong: such a deletion is a write that the migration would lose, but it could only be warned of. ' +
+      'The deletion of a key with a TTL is a write that the migration would lose, but it could only be warned of. ' +
       'It is now a failure, as in 0.2.0.',
+    tests: {
+      'the deletion of a key with a TTL does not pass as an expiry': [
+        { replace: "'warning'", with: "'failure'" },
+      ],
+    },
+  },
+  {
+    releases: ['0.2.0'],
+    file: 'client/src/keys/watch/watch.test.ts',
+    kind: 'no-promise',
+    reason:
+      'The fake member reports progress that the watch did not ask for, and the test expects a batch for it. ' +
+      'Such batches are promised only with the option `progress` or after `requestProgress`.',
+    tests: {
+      'events that a progress report has overtaken are delivered, as etcd 3.4 needs': [
+        { replace: '{ startRevision: 2 }', with: '{ startRevision: 2, progress: true }' },
+      ],
+      'a batch has all events of a revision, even if the server sends them in fragments': [withProgress],
+      'after a failure, the watch continues at another endpoint after the last event': [withProgress],
+    },
+  },
+  {
+    releases: ['0.2.0', '0.3.0'],
+    file: 'client/src/batching/put-batcher.test.ts',
+    kind: 'no-promise',
+    reason: 'The test compares a whole decoded request, which has gained the optional field `predecessors`.',
+    tests: {
+      'the plain puts of a turn travel as one operation, also beside reads': [
+        { replace: 'nonces }', with: 'nonces, predecessors: undefined }' },
+      ],
+    },
+  },
+  {
+    releases: ['0.2.0'],
+    file: 'client/src/batching/record-batch.test.ts',
+    kind: 'no-promise',
+    reason: 'The order of the two writes is promised, and kept. Which path the second one takes is not.',
+    tests: { 'at a change of path, a write follows the one on its key that is under way': [] },
+  },
+  {
+    releases: ['0.2.0'],
+    file: 'client/src/calls/login.test.ts',
+    kind: 'no-promise',
+    reason: 'The call fails as before. The number of its logins differs if a proxy may be in between.',
+    tests: { 'a call gives up if members refuse each new token': [] },
+  },
+  {
+    releases: ['0.2.0', '0.3.0'],
+    file: 'client/src/method-options.test.ts',
+    kind: 'no-promise',
+    reason: 'The test expects that the client has gained no method.',
+    tests: {
+      'every method refuses a function or a number in place of its options, and a callback behind them': [
+        { replace: 'methodsOf(owner)', with: 'methodsOf(owner).filter((name) => name in methods)' },
+      ],
+    },
   },
   {
     releases: ['0.3.0'],
-    file: 'commands/first-day.long.test.ts',
-    tests: ['commands take a lease id in both printed forms'],
-    reason:
-      'The old result was wrong: an export had the keys of granted leases, and an import made such locks permanent. ' +
-      'They now need `--include-leased`.',
+    file: 'client/src/calls/cluster-guard.test.ts',
+    kind: 'no-promise',
+    reason: 'The tests construct the internal class `ClusterGuard`.',
+    tests: {
+      'a client follows only the successor of its cluster, and warns of that': [],
+      'of the first requests to one address, only those that one cluster answers count': [],
+    },
   },
   {
-    releases: ['0.3.0'],
-    file: 'commands/first-day.long.test.ts',
-    tests: [
-      'del of a range asks at a terminal, and not in a script',
-      'import restores an export byte for byte, and writes nothing of a wrong file',
-    ],
+    releases: ['0.2.0'],
+    file: 'adapters/src/unstorage.test.ts',
+    kind: 'no-promise',
     reason:
-      'The old result was wrong: the question stopped scripts that have a terminal, which for `del` had worked in 0.2.0. ' +
-      'The commands now print how to undo their change.',
+      'The client also warns that it follows a restored cluster, and the test takes that for the next warning.',
+    tests: {
+      'goes on watching after a gap, and tells when it cannot': [
+        {
+          replace: "fourth.tell('b@6');",
+          with: "const followed = nextWarning(); fourth.tell('b@6'); assert.match(await followed, /now uses cluster c2/);",
+        },
+      ],
+    },
+  },
+  highestClusterVersion('0.2.0', 3, {
+    replace: 'The way back is closed',
+    with: 'You can no longer roll back',
+  }),
+  highestClusterVersion('0.3.0', 4),
+  outageMessage('0.2.0', 'another client is the owner'),
+  outageMessage('0.3.0', 'the name has another owner'),
+  {
+    releases: ['0.2.0', '0.3.0'],
+    file: 'client/src/method-options.test.ts',
+    kind: 'no-promise',
+    reason: wording,
+    tests: {
+      'a range is refused if a part of it would be lost': [
+        { replace: '/must be one of/]', with: '/more than one of these forms/]' },
+        { replace: '/must be one of/)', with: '/takes .*, got a string/)' },
+      ],
+    },
   },
   {
-    releases: ['0.3.0'],
-    file: 'commands/first-day.long.test.ts',
-    hanging: ['watch never runs what is valid as a key or as the end of a range'],
-    reason:
-      'The old result was wrong: `watch /key -- /path/to/script` watched a range that ends at the script, and never ran it. ' +
-      'A word that is no executable file still ends a range.',
+    releases: ['0.2.0'],
+    file: 'bench/bench-options.test.ts',
+    kind: 'no-promise',
+    reason: wording,
+    tests: {
+      'options that contradict each other': [{ replace: 'exclude each other', with: 'cannot be combined' }],
+    },
+  },
+  {
+    releases: ['0.2.0'],
+    file: 'commands/certs.test.ts',
+    kind: 'no-promise',
+    reason: wording,
+    tests: {
+      'mistakes in "certs create" are reported in one line': [
+        { replace: 'no certificate is asked for', with: 'no member or client given' },
+      ],
+    },
+  },
+  {
+    releases: ['0.2.0'],
+    file: 'commands/undo.long.test.ts',
+    kind: 'no-promise',
+    reason: wording,
+    tests: {
+      'changes nothing without consent, or with a mistake in the command': [
+        { replace: 'no terminal', with: 'not a terminal' },
+        { replace: 'Digits alone are a revision', with: 'A bare number is a revision' },
+      ],
+      'a key comes back with a live lease, and after its lease only on request': [
+        { replace: 'Not brought back', with: 'Not restored' },
+      ],
+    },
+  },
+  {
+    releases: ['0.2.0'],
+    file: 'embedded/open-member.test.ts',
+    kind: 'no-promise',
+    reason: wording,
+    tests: {
+      'says that it is not where the others call it': [
+        {
+          replace: 'a change of members alone moves nobody',
+          with: 'changing members does not update a stored address',
+        },
+      ],
+    },
   },
 ];

@@ -2,11 +2,12 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { run, type RunOptions } from 'node:test';
+import { run } from 'node:test';
 import { inspect, parseArgs } from 'node:util';
 import { buildCommand } from '../runner/built-command.ts';
 import { missingRelease } from '../system/harness/releases.ts';
 import { acceptedDifferences } from './accepted.ts';
+import { amend } from './difference.ts';
 import { isUnchanged, publicNames, relocate, testPaths, usesPublicEntrance } from './released-file.ts';
 import { type FileResult, judge, type TestResult } from './verdict.ts';
 
@@ -24,8 +25,6 @@ const concurrentFiles = 3;
 /** A test that differs may wait for ever, and the run waits this long for it. */
 const testTimeoutMs = 60_000;
 const longTestTimeoutMs = 600_000;
-/** For tests that are listed as hanging. On a slow machine it can only hide that an entry is out of date. */
-const hangingTestTimeoutMs = 3_000;
 
 /** Why a file is left out. */
 const omissions = {
@@ -72,13 +71,17 @@ async function main(): Promise<void> {
   const results = await runAll(files.filter(({ omission }) => omission === null));
   const isComplete = filters.length === 0 && flags.skip === undefined;
   const completeReleases = isComplete ? releases.map(({ release }) => release) : [];
-  const { passed, accepted, problems } = judge(results, acceptedDifferences, completeReleases);
+  const { passed, accepted, changes, problems } = judge(results, acceptedDifferences, completeReleases);
   for (const problem of problems) console.log(`\n${problem}`);
   const { length } = results.flatMap(({ tests }) => tests);
   console.log(`\nRan ${length} tests in ${results.length} files. ${accepted} differ for an accepted reason.`);
   for (const [kind, reason] of Object.entries(omissions)) {
     const count = files.filter(({ omission }) => omission === kind).length;
     if (count > 0) console.log(`Left out ${count} files that ${reason}.`);
+  }
+  if (changes.length > 0) {
+    console.log('These changes of behaviour stand against the promise that programs keep working:');
+    for (const change of changes) console.log(`- ${change}`);
   }
   if (problems.length > 0) {
     console.log('Fix each problem, or correct tests/released/accepted.ts.');
@@ -107,7 +110,8 @@ function filesOf({ release, commit }: Release): ReleasedFile[] {
     .filter((path) => filters.length === 0 || filters.some((text) => `${release} ${path}`.includes(text)))
     .map((path) => {
       const text = read(path);
-      return { release, path, code: relocate(text, path, root, moves), omission: omissionOf(path, text) };
+      const code = relocate(amend(text, release, path, acceptedDifferences), path, root, moves);
+      return { release, path, code, omission: omissionOf(path, text) };
     });
 }
 
@@ -144,7 +148,7 @@ async function runAll(files: readonly ReleasedFile[]): Promise<FileResult[]> {
       const file = join(directory, release, path);
       mkdirSync(dirname(file), { recursive: true });
       writeFileSync(file, code);
-      const running = runsByCode.get(code) ?? runFile(file, hangingTestsOf(release, path));
+      const running = runsByCode.get(code) ?? runFile(file);
       runsByCode.set(code, running);
       const tests = await running;
       results.push({ release, path, tests });
@@ -157,23 +161,8 @@ async function runAll(files: readonly ReleasedFile[]): Promise<FileResult[]> {
   return results;
 }
 
-/** Patterns for the names of the tests of a file that are listed as hanging. */
-function hangingTestsOf(release: string, path: string): RegExp[] {
-  return acceptedDifferences
-    .filter(({ releases, file }) => releases.includes(release) && path.endsWith(`/${file}`))
-    .flatMap(({ hanging = [] }) => hanging.map((name) => new RegExp(`^${RegExp.escape(name)}$`)));
-}
-
-async function runFile(file: string, hanging: RegExp[]): Promise<TestResult[]> {
-  const skipped = flags.skip === undefined ? [] : [new RegExp(flags.skip)];
+async function runFile(file: string): Promise<TestResult[]> {
   const timeoutMs = file.endsWith('.long.test.ts') ? longTestTimeoutMs : testTimeoutMs;
-  const tests = await runTests(file, timeoutMs, { testSkipPatterns: [...skipped, ...hanging] });
-  if (hanging.length === 0) return tests;
-  const patterns = { testNamePatterns: hanging, testSkipPatterns: skipped };
-  return [...tests, ...(await runTests(file, hangingTestTimeoutMs, patterns))];
-}
-
-async function runTests(file: string, timeoutMs: number, patterns: RunOptions): Promise<TestResult[]> {
   const tests: TestResult[] = [];
   let stderr = '';
   const events = run({
@@ -182,7 +171,7 @@ async function runTests(file: string, timeoutMs: number, patterns: RunOptions): 
     execArgv: ['--conditions=quorate-source', '--min-semi-space-size=32', `--test-timeout=${timeoutMs}`],
     // A test that fails halfway may leave a member running.
     forceExit: true,
-    ...patterns,
+    testSkipPatterns: flags.skip === undefined ? [] : [new RegExp(flags.skip)],
   });
   for await (const { type, data } of events) {
     if (type === 'test:stderr') stderr = (stderr + data.message).slice(-4000);

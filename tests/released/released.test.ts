@@ -3,10 +3,30 @@ import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { type AcceptedDifference, type Amendment, amend } from './difference.ts';
 import { isUnchanged, publicNames, relocate, testPaths, usesPublicEntrance } from './released-file.ts';
-import { judge } from './verdict.ts';
+import { judge, type Verdict } from './verdict.ts';
 
-const list = [{ releases: ['0.2.0'], file: 'a.test.ts', tests: ['one'], reason: 'The result was wrong.' }];
+const difference: AcceptedDifference = {
+  releases: ['0.2.0'],
+  file: 'a.test.ts',
+  kind: 'wrong-result',
+  reason: 'Why it differs.',
+  tests: { one: [] },
+};
+const list = [difference];
+
+function amending(name: string, amendment: Amendment): AcceptedDifference[] {
+  return [{ ...difference, tests: { [name]: [amendment] } }];
+}
+
+function verdictOf(differences: readonly AcceptedDifference[], failure: string | null): Verdict {
+  return judge(
+    [{ release: '0.2.0', path: 'src/a.test.ts', tests: [{ name: 'one', failure }] }],
+    differences,
+    [],
+  );
+}
 
 function problemsOf(
   release: string,
@@ -43,6 +63,36 @@ test('an accepted difference counts as passed, and a test with a problem does no
   assert.deepEqual(totalsOf('why', null), [2, 0]);
   assert.deepEqual(totalsOf('why', 'why'), [1, 1]);
   assert.deepEqual(totalsOf(null, null), [1, 1]);
+});
+
+test('an amended test must pass', () => {
+  const amended = amending('one', { replace: 'old', with: 'new' });
+  assert.deepEqual(verdictOf(amended, null), { passed: 1, accepted: 1, changes: [], problems: [] });
+  assert.deepEqual(verdictOf(amended, 'why').problems, [
+    'Differs, although it is amended: 0.2.0 src/a.test.ts: one\nwhy',
+  ]);
+});
+
+test('a change of behaviour is named while it lasts', () => {
+  const changed = [{ ...difference, kind: 'changed-behaviour' } as const];
+  assert.deepEqual(verdictOf(changed, 'why').changes, ['Programs of 0.2.0: Why it differs.']);
+  assert.deepEqual(verdictOf(changed, null).changes, []);
+  assert.deepEqual(verdictOf(list, 'why').changes, []);
+});
+
+test('an amendment changes only its test in its release, and must match there', () => {
+  const textWith = (word: string): string =>
+    [
+      "test('one more', () => {\n  old();\n});",
+      `describe('suite', () => {\n  test('one', () => {\n    ${word}(() => {\n    });\n    ${word}();\n  });`,
+      "  test('two', () => {\n    old(other);\n  });\n});",
+    ].join('\n');
+  const amended = (release: string, name: string, replace: string): string =>
+    amend(textWith('old'), release, 'src/a.test.ts', amending(name, { replace, with: '$&' }));
+  assert.equal(amended('0.2.0', 'one', 'old'), textWith('$&'));
+  assert.equal(amended('0.3.0', 'one', 'old'), textWith('old'));
+  assert.throws(() => amended('0.2.0', 'one', 'other'), /has no test "one" that contains: other$/);
+  assert.throws(() => amended('0.2.0', 'three', 'old'), /has no test "three"/);
 });
 
 test('a file that has only moved to another stage of CI is unchanged, and still belongs to a release', async () => {

@@ -1,15 +1,4 @@
-/** A test of some releases that may fail today. */
-export type AcceptedDifference = {
-  readonly releases: readonly string[];
-  /** The end of the file's path in those releases. */
-  readonly file: string;
-  /** The names of the tests. Each is the name of the test itself, without those of its suites. */
-  readonly tests?: readonly string[];
-  /** Tests that now wait for ever. They run apart, with a short time limit. */
-  readonly hanging?: readonly string[];
-  /** Why the old result was wrong, or which detail the tests depend on that is no promise. */
-  readonly reason: string;
-};
+import { type AcceptedDifference, concerns } from './difference.ts';
 
 export type TestResult = {
   readonly name: string;
@@ -25,9 +14,11 @@ export type FileResult = {
 };
 
 export type Verdict = {
-  /** The number of tests that passed or differ for an accepted reason, and that are in no problem. */
+  /** The number of tests without a problem, which includes the accepted differences. */
   readonly passed: number;
   readonly accepted: number;
+  /** One text for each change of behaviour among the accepted differences that occurred. */
+  readonly changes: readonly string[];
   /** One text for each failure that is not accepted, and for each accepted one that did not occur. */
   readonly problems: readonly string[];
 };
@@ -39,33 +30,47 @@ export function judge(
   completeReleases: readonly string[],
 ): Verdict {
   const problems: string[] = [];
-  let passed = 0;
-  const entries = list.flatMap(({ releases, file, tests = [], hanging = [] }) =>
-    releases.flatMap((release) =>
-      [...tests, ...hanging].map((name) => ({ release, file, name, ran: false, failed: false })),
+  const changes = new Set<string>();
+  const entries = list.flatMap((difference) =>
+    difference.releases.flatMap((release) =>
+      Object.entries(difference.tests).map(([name, { length }]) => ({
+        difference,
+        release,
+        name,
+        isAmended: length > 0,
+      })),
     ),
   );
+  const notRun = new Set(entries);
+  let passed = 0;
+  let accepted = 0;
   for (const { release, path, tests } of results) {
     for (const { name, failure } of tests) {
+      const test = `${release} ${path}: ${name}`;
       const entry = entries.find(
-        (each) => each.release === release && path.endsWith(`/${each.file}`) && each.name === name,
+        (each) => each.release === release && each.name === name && concerns(each.difference, release, path),
       );
-      if (entry !== undefined) {
-        entry.ran = true;
-        entry.failed ||= failure !== null;
-      } else if (failure !== null) {
-        problems.push(`Differs: ${release} ${path}: ${name}\n${failure}`);
-      } else {
-        passed += 1;
+      if (entry === undefined) {
+        if (failure === null) passed += 1;
+        else problems.push(`Differs: ${test}\n${failure}`);
+        continue;
+      }
+      notRun.delete(entry);
+      const { difference, isAmended } = entry;
+      if (isAmended && failure !== null)
+        problems.push(`Differs, although it is amended: ${test}\n${failure}`);
+      else if (!isAmended && failure === null)
+        problems.push(`Passes, but is listed as a difference: ${test}`);
+      else {
+        accepted += 1;
+        if (difference.kind === 'changed-behaviour')
+          changes.add(`Programs of ${release}: ${difference.reason}`);
       }
     }
   }
-  for (const { release, file, name, ran, failed } of entries) {
-    if (failed || !(ran || completeReleases.includes(release))) continue;
-    problems.push(
-      `${ran ? 'Passes' : 'Did not run'}, but is listed as a difference: ${release} ${file}: ${name}`,
-    );
+  for (const { difference, release, name } of notRun) {
+    if (completeReleases.includes(release))
+      problems.push(`Did not run, but is listed as a difference: ${release} ${difference.file}: ${name}`);
   }
-  const accepted = entries.filter(({ failed }) => failed).length;
-  return { passed: passed + accepted, accepted, problems };
+  return { passed: passed + accepted, accepted, changes: [...changes], problems };
 }

@@ -1,0 +1,51 @@
+/** Each occurrence of `replace` in the text of one test becomes `with`. */
+export type Amendment = { readonly replace: string; readonly with: string };
+
+/** Tests of some releases that fail today as they were written. */
+export type AcceptedDifference = {
+  readonly releases: readonly string[];
+  /** The end of the file's path in those releases. */
+  readonly file: string;
+  /**
+   * - `no-promise`: the tests depend on a detail that is no promise, such as an internal class or the wording of a message.
+   * - `wrong-result`: the old result was a fault.
+   * - `changed-behaviour`: a program that worked can notice the change. This breaks the promise that programs keep working.
+   */
+  readonly kind: 'no-promise' | 'wrong-result' | 'changed-behaviour';
+  /** Which detail it is, or why the result was wrong. For a change: what changed, which programs notice, and why. */
+  readonly reason: string;
+  /**
+   * The amendments of each test, by its own name without those of its suites. They change only what the reason names, and
+   * the test must then pass. A test without amendments must fail, so nothing after its failing assertion is checked.
+   */
+  readonly tests: Readonly<Record<string, readonly Amendment[]>>;
+};
+
+/** True if the difference is about the file at `path` of a release. */
+export function concerns({ releases, file }: AcceptedDifference, release: string, path: string): boolean {
+  return releases.includes(release) && path.endsWith(`/${file}`);
+}
+
+/** Applies the amendments for one file of a release, in their order. Throws if one does not match. */
+export function amend(
+  text: string,
+  release: string,
+  path: string,
+  list: readonly AcceptedDifference[],
+): string {
+  const tests = list
+    .filter((each) => concerns(each, release, path))
+    .flatMap((each) => Object.entries(each.tests));
+  let amended = text;
+  for (const [name, amendments] of tests) {
+    // A test ends at the first line that closes a call at the indentation of its start.
+    const pattern = new RegExp(String.raw`^( *)test\('${RegExp.escape(name)}',.*?^\1\}\);$`, 'ms');
+    for (const amendment of amendments) {
+      const [test = ''] = pattern.exec(amended) ?? [];
+      if (!test.includes(amendment.replace))
+        throw new Error(`${release} ${path} has no test "${name}" that contains: ${amendment.replace}`);
+      amended = amended.replace(pattern, () => test.replaceAll(amendment.replace, () => amendment.with));
+    }
+  }
+  return amended;
+}
