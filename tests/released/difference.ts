@@ -38,14 +38,21 @@ export function amend(
     .flatMap((each) => Object.entries(each.tests));
   let amended = text;
   for (const [name, amendments] of tests) {
-    // A test ends at the first line that closes a call at the indentation of its start.
-    const pattern = new RegExp(String.raw`^( *)test\('${RegExp.escape(name)}',.*?^\1\}\);$`, 'ms');
     for (const amendment of amendments) {
-      const [test = ''] = pattern.exec(amended) ?? [];
+      const test = textOfTest(amended, name);
       if (!test.includes(amendment.replace))
         throw new Error(`${release} ${path} has no test "${name}" that contains: ${amendment.replace}`);
-      amended = amended.replace(pattern, () => test.replaceAll(amendment.replace, () => amendment.with));
+      amended = amended.replace(test, () => test.replaceAll(amendment.replace, () => amendment.with));
     }
   }
   return amended;
+}
+
+/** Empty if there is no such test. A test ends at the first line that closes a call at the indentation of its start. */
+function textOfTest(text: string, name: string): string {
+  const start = text.indexOf(`test('${name}',`);
+  if (start === -1) return '';
+  const indentation = text.slice(text.lastIndexOf('\n', start) + 1, start);
+  const end = text.indexOf(`\n${indentation}});`, start);
+  return end === -1 ? '' : text.slice(start, end);
 }
