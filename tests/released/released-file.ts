@@ -4,10 +4,10 @@ import { pathToFileURL } from 'node:url';
 
 /** The tests of the client, the adapters, the embedded member and the command. */
 export const testPaths =
-  /^(packages\/(client|adapters|cli)\/src\/.*|tests\/system\/(command-line|(backup|lease)-commands|embedded-member)(\.long|\.process)?)\.test\.ts$/;
+  /^(packages\/(client|adapters|cli)\/src\/.*|tests\/system\/(command-line|(backup|lease)-commands|embedded-member)(\.long)?)\.test\.ts$/;
 
 /** The ending of a test file's name selects the stage of CI that runs it. */
-const testEndings: readonly string[] = ['.test.ts', '.long.test.ts', '.process.test.ts'];
+const testEndings: readonly string[] = ['.test.ts', '.long.test.ts'];
 
 /** The entry points whose exports a test may import from the file that defines them. That file may have moved since. */
 const entryPoints: readonly string[] = [
@@ -59,7 +59,7 @@ export function usesPublicEntrance(text: string): boolean {
 
 /** True if the test file at `path` of a release has the same text below `root` today, in whichever stage of CI. */
 export function isUnchanged(text: string, path: string, root: string): boolean {
-  const stem = join(root, path.replace(/(\.long|\.process)?\.test\.ts$/, ''));
+  const stem = join(root, path.replace(/(\.long)?\.test\.ts$/, ''));
   return testEndings.some(
     (ending) => existsSync(stem + ending) && readFileSync(stem + ending, 'utf8') === text,
   );

@@ -97,9 +97,9 @@ test('an amendment changes only its test in its release, and must match there', 
 
 test('a file that has only moved to another stage of CI is unchanged, and still belongs to a release', async () => {
   await using root = await mkdtempDisposable(join(tmpdir(), 'quorate-released-'));
-  await writeFile(join(root.path, 'a.process.test.ts'), 'quick');
+  await writeFile(join(root.path, 'a.test.ts'), 'quick');
   await writeFile(join(root.path, 'a.long.test.ts'), 'slow');
-  for (const ending of ['.test.ts', '.long.test.ts', '.process.test.ts']) {
+  for (const ending of ['.test.ts', '.long.test.ts']) {
     for (const text of ['quick', 'slow']) assert.equal(isUnchanged(text, `a${ending}`, root.path), true);
     assert.equal(isUnchanged('older', `a${ending}`, root.path), false);
     assert.equal(isUnchanged('quick', `b${ending}`, root.path), false);

@@ -4,4 +4,5 @@
  */
 export const slowFiles: readonly string[] = [
   'tests/system/upgrade.test.ts',
+  'packages/simulator/src/run/run-plan.test.ts',
 ];

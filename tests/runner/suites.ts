@@ -22,13 +22,17 @@ const secureFiles = [
   'tests/system/{lease-commands,leases.long,membership,membership.long,self-repair,snapshots,watch}.test.ts',
 ];
 
-/** They start many processes or run whole simulations. The test of the README's path stays in `npm test`. */
+/** They start processes, need other programs or run whole simulations. The test of the README's path stays in `npm test`. */
 const systemFiles = [
   'tests/system/!(readme|every-block).test.ts',
   'tests/compatibility/*.test.ts',
   'tests/{chaos/chaos,mutations/mutations,soak/soak}.test.ts',
-  'packages/simulator/src/{run,scenarios,slips,downtime,shrink,command}/*.test.ts',
-  'packages/simulator/src/{model-checker/explore,write-order/search}.test.ts',
+  'packages/simulator/src/{run,scenarios,slips,downtime,faults,cluster,model-checker,write-order}/*.test.ts',
+  'packages/cli/src/command-line/{bin,program,child-command,up/up}.test.ts',
+  'packages/client/src/lifecycle.test.ts',
+  'packages/kv/src/snapshot/snapshot-stream.test.ts',
+  'packages/server/src/fronts/memcached/memcached-twin.test.ts',
+  'packages/storage/src/{data-directory,node-file-system,process-death}.test.ts',
 ];
 
 /** Every test file belongs to one suite. Only the properties run twice, the second time with more cases. */

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { existsSync, globSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { groupsOf } from './groups.ts';
+import { slowFiles } from './slow-files.ts';
+import { filesOf, suites } from './suites.ts';
+
+const root = join(import.meta.dirname, '../..');
+const filesBySuite = ['quick', 'system', 'secure', 'long'].map((name) => filesOf(suites[name], root));
+
+test('the suites of CI run every test file once, and the properties twice', () => {
+  const all = globSync('{packages,tests,benchmarks,release,deploy}/**/*.test.ts', {
+    cwd: root,
+    exclude: ['**/node_modules', '**/dist'],
+  }).map((file) => file.replaceAll('\\', '/'));
+  const expected = [...all, ...all.filter((file) => file.endsWith('.property.test.ts'))];
+  assert.deepEqual(filesBySuite.flatMap((files) => groupsOf(files).flat()).sort(), expected.sort());
+});
+
+test('the slow files exist, and start first', () => {
+  for (const file of slowFiles) assert(existsSync(join(root, file)), `${file} is gone`);
+  const [first, second] = slowFiles;
+  assert.deepEqual(groupsOf(['a.long.test.ts', 'b.test.ts', 'c.test.ts', second, first]), [
+    [first],
+    [second],
+    ['a.long.test.ts'],
+    ['b.test.ts', 'c.test.ts'],
+  ]);
+});
