@@ -1,4 +1,4 @@
-// For `node --import`: during `npm test`, a program then imports the build, which loads much faster than the sources.
+// For `node --import`: in a suite, a program then imports the build, which loads much faster than the sources.
 import { registerHooks } from 'node:module';
 import { pathToFileURL } from 'node:url';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
 const repository = join(import.meta.dirname, '../../..');
-/** `npm test` builds the command, which then starts faster. A single test file runs the sources. */
+/** A suite builds the command, which then starts faster. A single test file runs the sources. */
 const commandLine = process.env['QUORATE_TEST_COMMAND'] ?? join(repository, 'bin/quorate.js');
 
 /** The time limit of a command. Its test then fails. */
@@ -30,7 +30,7 @@ export function quorate(args: readonly string[], options: CommandOptions = {}): 
   return runCommand(process.execPath, [...quorateArguments, ...args], options);
 }
 
-/** The arguments of `node` before those of `quorate`. In `npm test`, a larger young generation saves a tenth of each start. */
+/** The arguments of `node` before those of `quorate`. In a suite, a larger young generation saves a tenth of each start. */
 export const quorateArguments: readonly string[] = [
   process.env['QUORATE_TEST_COMMAND'] === undefined
     ? '--conditions=quorate-source'

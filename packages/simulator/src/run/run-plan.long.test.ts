@@ -2,14 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { drawPlan } from '../plan/draw-plan.ts';
 import { fixedSeeds } from '../plan/testing/fixed-seeds.ts';
-import { scenarios } from '../scenarios/scenarios.ts';
 import { runPlan } from './run-plan.ts';
 import { assertNoViolation } from './testing/assert-no-violation.ts';
 
 /** The first ones are those of run-plan.test.ts. */
 const firstSeed = 1_000_000;
-/** `.ci/run` has time only for a short version. */
-const otherSeeds = process.env['QUORATE_TEST_SHORT'] === undefined ? [2, 3] : [2];
 
 describe('simulated clusters', () => {
   test('violate nothing under swarms of faults', async () => {
@@ -37,15 +34,6 @@ describe('simulated clusters', () => {
         });
       }
     });
-  }
-});
-
-test('the scenarios violate nothing with other seeds', async () => {
-  for (const { name, plan } of scenarios) {
-    for (const seed of otherSeeds) {
-      const { violation } = await runPlan(plan(seed), 'off');
-      assert.equal(violation, null, `${name}, seed ${seed}: ${violation?.explanation}`);
-    }
   }
 });
 

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { runPlan } from '../run/run-plan.ts';
 import { scenarios } from './scenarios.ts';
 
-/** The second one only where the first does not show everything; run-plan.long.test.ts runs more. */
+/** The second one only where the first does not show everything. */
 const seeds = [1, 2];
 
 describe('the scenarios violate nothing', () => {
