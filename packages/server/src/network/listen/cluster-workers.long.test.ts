@@ -19,6 +19,7 @@ async function listenInWorker(url: string): Promise<unknown> {
 }
 
 if (cluster.isPrimary) {
+  cluster.setupPrimary({ exec: import.meta.filename });
   test('two workers of node:cluster do not share a port', async (context) => {
     context.after(() => {
       for (const worker of Object.values(cluster.workers ?? {})) worker?.process.kill();
