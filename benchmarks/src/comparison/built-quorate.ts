@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { quorateSystem } from '@quorate/bench';
 import { UsageError } from '../options.ts';
-import type { ComparedSystem, Run } from './deployment.ts';
+import type { ComparedSystem, Run, Workspace } from './deployment.ts';
 import { profilerFlag } from './profiles.ts';
 
 export const thisCheckout = join(import.meta.dirname, '../../..');
@@ -22,17 +22,20 @@ export async function buildQuorate(
   flags: readonly string[] = [],
 ): Promise<ComparedSystem> {
   const { replication, engine, profile } = run.settings;
-  const checkout = existsSync(join(version, 'packages/cli'))
-    ? resolve(version)
-    : await installCommit(version, run);
+  const checkout = await checkoutOf(version, run);
   const args = [...(profile === undefined ? [] : [profilerFlag]), await buildCheckout(checkout, run)];
   const system = quorateSystem({ quorate: { file: process.execPath, args }, replication, engine, flags });
   const clientModule = pathToFileURL(join(checkout, 'packages/client/src/index.ts')).href;
   return { ...system, clientModule, ...(version !== thisCheckout && { name: `quorate ${version}` }) };
 }
 
+/** Resolves to the directory of `version`, which is a checkout or a commit of this repository. */
+export async function checkoutOf(version: string, run: Workspace): Promise<string> {
+  return existsSync(join(version, 'packages/cli')) ? resolve(version) : installCommit(version, run);
+}
+
 /** Resolves to the file of the command. */
-async function buildCheckout(checkout: string, run: Run): Promise<string> {
+export async function buildCheckout(checkout: string, run: Workspace): Promise<string> {
   const { signal } = run;
   const builder = join(checkout, 'tests/runner/built-command.ts');
   if (!existsSync(builder)) {
@@ -48,7 +51,7 @@ async function buildCheckout(checkout: string, run: Run): Promise<string> {
 }
 
 /** Unpacks a commit with its own dependencies. Resolves to the directory. */
-async function installCommit(commit: string, run: Run): Promise<string> {
+async function installCommit(commit: string, run: Workspace): Promise<string> {
   const { signal } = run;
   const directory = await mkdtemp(join(run.directory, 'commit-'));
   const archive = `${directory}.tar`;

@@ -2,7 +2,7 @@ import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { UsageError } from '../options.ts';
-import type { Run } from './deployment.ts';
+import type { Run, Workspace } from './deployment.ts';
 import { buildLoad } from './go-programs.ts';
 import type { Settings } from './settings.ts';
 
@@ -14,13 +14,18 @@ export async function withRun(settings: Settings, work: (run: Run) => Promise<vo
 
 /** Gives `work` a run, which SIGINT and SIGTERM abort. Removes its directory afterwards. */
 export async function withBareRun(settings: Settings, work: (run: Run) => Promise<void>): Promise<void> {
+  await withWorkspace((workspace) => work({ settings, ...workspace }));
+}
+
+/** Gives `work` a temporary directory, and a signal that SIGINT and SIGTERM abort. */
+export async function withWorkspace(work: (workspace: Workspace) => Promise<void>): Promise<void> {
   const interrupt = new AbortController();
   const stop = (): void => interrupt.abort(new Error('interrupted'));
   process.on('SIGINT', stop);
   process.on('SIGTERM', stop);
   await using directory = await mkdtempDisposable(join(tmpdir(), 'quorate-bench-'));
   try {
-    await work({ settings, directory: directory.path, signal: interrupt.signal });
+    await work({ directory: directory.path, signal: interrupt.signal });
   } catch (error) {
     interrupt.signal.throwIfAborted();
     throw error;

@@ -20,6 +20,9 @@ export type Run = {
   readonly signal: AbortSignal;
 };
 
+/** The part of a run that a build needs. */
+export type Workspace = Pick<Run, 'directory' | 'signal'>;
+
 /** `clientModule` is the URL of `@quorate/client` in the same version as the members. etcd has none. */
 export type ComparedSystem = System & { readonly clientModule?: string };
 
