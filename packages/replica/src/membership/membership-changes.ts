@@ -284,10 +284,7 @@ export class MembershipChanges {
   }
 }
 
-/**
- * Whether a new member takes the URL of this one, which then has no requests to finish. A demotion that is interrupted would
- * make it look like a permanent learner, and its successor would get no vote.
- */
+/** Whether a new member takes the URL of this one, which then has no requests to finish. */
 function isSucceeded(member: MemberId, before: ClusterView, { configuration }: ChangePlan): boolean {
   const urls = before.configuration.addresses.find(({ id }) => id === member)?.peerUrls ?? [];
   return configuration.addresses.some(
@@ -326,7 +323,7 @@ function isDrained(stage: Stage & { readonly kind: 'draining' }, view: Membershi
 
 /** The error for a change without an answer: `code` if it certainly has no effect, or else `unknown-outcome`. */
 function lost(running: Running, code: 'timed-out' | 'stopped', message: string): ReplicaError {
-  // This includes a change that has only removed votes so far. Requesting it again completes it.
+  // This includes a change that has only removed votes so far. The votes come back, unless it is requested again.
   return running.stage.kind === 'proposed' || running.stage.kind === 'draining'
     ? new ReplicaError('unknown-outcome', 'the change was proposed, but not seen to commit in time')
     : new ReplicaError(code, message);

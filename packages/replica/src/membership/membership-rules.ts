@@ -59,12 +59,16 @@ export function planChange(changes: readonly MembershipChange[], view: ClusterVi
 /**
  * Makes learners of the voters that will be removed. So they still learn the outcome of their running writes, and
  * accept no new ones. Null if the cluster would lose its majority meanwhile.
+ *
+ * Only this leader's memory has the rest of the removal. So the entry marks them as `becomesVoter`: if the request ends
+ * early, any leader gives them their votes back. A leader promotes nobody while a request is running.
  */
 export function planDemotion(leaving: readonly MemberId[], view: ClusterView): ChangePlan | null {
   const draft = new Draft(view.configuration);
   for (const id of leaving) {
     draft.voters.delete(id);
     draft.learners.add(id);
+    draft.setAddress({ ...draft.addressOf(id), becomesVoter: true });
   }
   const configuration = draft.finish();
   try {
@@ -124,7 +128,7 @@ function addMember(
       `a cluster has at most ${limits.votersMax} voters: remove one first, or add a learner`,
     );
   }
-  // An interrupted removal can leave more learners than the limit. Each of them may still be replaced.
+  // A removal that was interrupted under 0.4.0 or earlier can have left more learners than the limit. Each may still be replaced.
   const before =
     configuration.learners.length - configuration.addresses.filter((one) => one.becomesVoter === true).length;
   if (!becomesVoter && draft.learners.size - waiting >= Math.max(limits.learnersMax, before)) {

@@ -331,6 +331,31 @@ describe('a removed member', () => {
     assert.equal(leader.store.revision, 3);
   });
 
+  for (const interruption of ['the caller gives up', 'the leader stops'] as const) {
+    for (const count of [1, 2]) {
+      test(`gets its vote back if ${interruption} in the middle of the removal of ${count}`, async () => {
+        await using cluster = await ReplicaCluster.start({ members: 5 });
+        const leader = await cluster.awaitLeader();
+        const leaderId = leader.status().memberId;
+        const ids = cluster.ids.filter((id) => id !== leaderId).slice(0, count);
+        const leaving = ids.map((id) => cluster.member(Number(id)));
+        const caller = new AbortController();
+        const removal = leader.changeMembership(
+          ids.map((id) => ({ kind: 'remove', id })),
+          { deadlineMs: Infinity, signal: caller.signal },
+        );
+        const refused = assert.rejects(removal);
+        await cluster.clock.until(() =>
+          leaving.every((member) => member.status().configuration.learners.length === count),
+        );
+        if (interruption === 'the caller gives up') caller.abort();
+        else await cluster.stop(leaderId);
+        await cluster.clock.finish(refused);
+        await cluster.clock.until(() => leaving.every((member) => votersOf(member).length === 5));
+      });
+    }
+  }
+
   test('learns it when it comes back', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
     const leader = await cluster.awaitLeader();
