@@ -6,13 +6,13 @@ import { ReplicaError } from '../replica-error.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { silentLogger } from '../testing/silent-logger.ts';
 import { LeaseExpiry } from './lease-expiry.ts';
-import { LeaseTimekeeper } from './lease-timekeeper.ts';
+import { type LeaseCheckpoint, LeaseTimekeeper } from './lease-timekeeper.ts';
 import { UnappliedGrants } from './unapplied-grants.ts';
 
 const term = toTerm(1);
 
-/** The leases 7 and 8 have expired, and the leader confirms that it leads before it ends them. */
-async function expiredLeases({ version = 2, refusals = 0 } = {}) {
+/** The leases 7 and 8 have expired, unless `ageMs` is less, and the leader confirms that it leads before it ends them. */
+async function expiredLeases({ version = 2, refusals = 0, ageMs = 1_000 } = {}) {
   const clock = new ManualClock();
   const store = Store.open(new MemoryEngine());
   const apply = (body: CommandBody): void => {
@@ -22,6 +22,7 @@ async function expiredLeases({ version = 2, refusals = 0 } = {}) {
   const confirmation = Promise.withResolvers<void>();
   const ended: bigint[] = [];
   const kinds: string[] = [];
+  const checkpointed: LeaseCheckpoint[] = [];
   const driver = {
     store,
     clock,
@@ -32,6 +33,7 @@ async function expiredLeases({ version = 2, refusals = 0 } = {}) {
       kinds.push(body.$case);
       if (body.$case === 'leaseRevoke') ended.push(body.leaseRevoke.id);
       if (body.$case === 'expireLeases') ended.push(...body.expireLeases.ids);
+      if (body.$case === 'leaseCheckpoint') checkpointed.push(...body.leaseCheckpoint.leases);
       return { $case: 'leaseCheckpoint' } as const;
     },
     catchUp: async () => confirmation.promise,
@@ -42,9 +44,19 @@ async function expiredLeases({ version = 2, refusals = 0 } = {}) {
   for (const ID of [7n, 8n]) apply({ $case: 'leaseGrant', leaseGrant: { ID, TTL: 1 } });
   timekeeper.begin(term, clock.monotonicMs());
   expiry.tick(term);
-  await clock.advance(1_000);
+  await clock.advance(ageMs);
   expiry.tick(term);
-  return { clock, store, apply, timekeeper, expiry, ended, kinds, confirm: confirmation.resolve };
+  return {
+    clock,
+    store,
+    apply,
+    timekeeper,
+    expiry,
+    ended,
+    kinds,
+    checkpointed,
+    confirm: confirmation.resolve,
+  };
 }
 
 test('a new lease is kept when an expired one with the same id is being ended', async () => {
@@ -77,6 +89,18 @@ test('an end that was refused is proposed again at the next tick', async () => {
   expiry.tick(term);
   await expiry.close();
   assert.deepEqual(ended, [8n, 7n]);
+});
+
+test('a checkpoint that was refused is proposed again at the next tick, unless its lease was renewed', async () => {
+  const { clock, store, timekeeper, expiry, checkpointed } = await expiredLeases({ refusals: 1, ageMs: 600 });
+  await expiry.close();
+  assert.deepEqual(checkpointed, []);
+  const renewed = store.lease(8n) ?? assert.fail();
+  timekeeper.proposesWholeTtl(renewed)();
+  timekeeper.renew(renewed, clock.monotonicMs());
+  expiry.tick(term);
+  await expiry.close();
+  assert.deepEqual(checkpointed, [{ id: 7n, remainingMs: 400 }]);
 });
 
 test('a state machine that fails while leadership is confirmed leaves no rejection behind', async () => {

@@ -5,7 +5,7 @@ import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
-import type { ExpiredLease, LeaseTimekeeper } from './lease-timekeeper.ts';
+import type { ExpiredLease, LeaseCheckpoint, LeaseTimekeeper } from './lease-timekeeper.ts';
 import type { UnappliedGrants } from './unapplied-grants.ts';
 
 /** The most leases in one round. Applying them takes some 10 ms. */
@@ -85,12 +85,20 @@ export class LeaseExpiry {
     const expired = this.#timekeeper.takeExpired(roundMaxLeases - leases.length);
     leases.push(...this.#timekeeper.takeCheckpoints(roundMaxLeases - leases.length - expired.length, nowMs));
     const parts = expired.length > 0 ? [this.#end(term, expired)] : [];
-    // A checkpoint that fails is not retried. Without it, a new leader only gives these leases more time, never less.
-    if (leases.length > 0) {
-      const ids = leases.map(({ id }) => id);
-      parts.push(this.#propose({ $case: 'leaseCheckpoint', leaseCheckpoint: { term, leases } }, ids));
-    }
+    if (leases.length > 0) parts.push(this.#checkpoint(term, leases));
     return parts.length > 0 ? allSucceeded(parts) : null;
+  }
+
+  /** Without the checkpoint, the next leader would give these leases their whole TTL again. So a refused one is repeated. */
+  async #checkpoint(term: Term, leases: LeaseCheckpoint[]): Promise<void> {
+    const ids = leases.map(({ id }) => id);
+    try {
+      await this.#propose({ $case: 'leaseCheckpoint', leaseCheckpoint: { term, leases } }, ids);
+    } catch (error) {
+      const isInNoLog = error instanceof ReplicaError && error.code !== 'unknown-outcome';
+      if (isInNoLog) this.#timekeeper.putBackCheckpoints(ids);
+      throw error;
+    }
   }
 
   async #end(term: Term, expired: readonly ExpiredLease[]): Promise<void> {

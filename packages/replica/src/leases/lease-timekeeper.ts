@@ -255,6 +255,14 @@ export class LeaseTimekeeper {
     return checkpoints;
   }
 
+  /** Called for checkpoints that were taken, if they are certainly in no log. A lease that was renewed since needs none. */
+  putBackCheckpoints(ids: readonly bigint[]): void {
+    for (const id of ids) {
+      const timed = this.#timed.get(id);
+      if (timed !== undefined && timed.lessProposed > timed.lessUndone) this.#queueCheckpoint(timed);
+    }
+  }
+
   /** Takes at most `max` expired leases, an equal share from each lane. Some of them may have ended meanwhile. */
   takeExpired(max: number): readonly ExpiredLease[] {
     const taken: ExpiredLease[] = [];
