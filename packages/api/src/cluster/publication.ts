@@ -2,6 +2,7 @@ import { thisMember } from '@quorate/kv';
 import type { Clock, Logger, Replica, Timer } from '@quorate/replica';
 import { isVoter } from '@quorate/raft';
 import { ReplicaError } from '@quorate/replica';
+import { StorageError } from '@quorate/storage';
 import { markPublished } from './mark-published.ts';
 
 export type PublicationOptions = {
@@ -60,6 +61,7 @@ export class Publication {
 
   async #run(): Promise<void> {
     const { clock } = this.#options;
+    let hasDiskFailed = false;
     while (!this.#stopping.signal.aborted) {
       const nextAttemptMs = clock.monotonicMs() + retryMs;
       try {
@@ -69,7 +71,7 @@ export class Publication {
         return;
       } catch (error) {
         if (error instanceof ReplicaError && error.code === 'stopped') return;
-        if (!(error instanceof ReplicaError)) {
+        if (!(error instanceof ReplicaError || error instanceof StorageError)) {
           this.#options.logger.error(
             { err: error, standing: 'publication' },
             'could not publish the attributes of this member',
@@ -77,7 +79,10 @@ export class Publication {
           this.#options.failed?.();
           return;
         }
-        this.#options.logger.debug({ err: error }, 'could not publish the attributes of this member yet');
+        // A disk that is full or has failed once may work again. It is worth one warning.
+        const level = error instanceof StorageError && !hasDiskFailed ? 'warn' : 'debug';
+        if (error instanceof StorageError) hasDiskFailed = true;
+        this.#options.logger[level]({ err: error }, 'could not publish the attributes of this member yet');
         await this.#pause(Math.max(0, nextAttemptMs - clock.monotonicMs()));
       }
     }

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { RecordingLogger, SoloMember } from '@quorate/api/testing';
 import { ReplicaError } from '@quorate/replica';
 import { ManualClock } from '@quorate/replica/testing';
+import { StorageError } from '@quorate/storage';
 import { Publication } from '@quorate/api/internal';
 import { until } from '../testing/until.ts';
 
@@ -116,6 +117,20 @@ test('it can be stopped during an attempt and between attempts', async () => {
   await until('it waits', () => logger.count('could not publish') === 1);
   await waiting.stop();
   assert.equal(clock.pendingTimers, 0);
+});
+
+test('it repeats after a failure of the disk, with one warning', async () => {
+  const clock = new ManualClock();
+  const member = new SoloMember(clock);
+  const logger = new RecordingLogger();
+  member.failure = new StorageError('disk-full', 'there is no space for identity.json');
+  const ready = Promise.withResolvers<void>();
+  const publication = publish(member, clock, logger, ready.resolve);
+  await clock.until(() => logger.count('could not publish') === 3);
+  member.failure = null;
+  await clock.finish(ready.promise);
+  assert.equal(logger.count('warn: could not publish'), 1);
+  await publication.stop();
 });
 
 test('a fault ends it and is logged', async () => {
