@@ -124,10 +124,8 @@ export class Undoer {
     const { name, client, process, trace, cluster } = program;
     const isNext = compare(stepKey, 'version', '=', this.#steps++);
     for (;;) {
-      // All members that this process knows may have been replaced.
-      const isStale = cluster.servingClients.every(
-        ({ identity }) => identity.host >= client.endpoints.length,
-      );
+      // All voters that this process knows may have been replaced.
+      const isStale = cluster.meantToVote.every(({ identity }) => identity.host >= client.endpoints.length);
       const fresh = isStale
         ? new ClientProcess(program, { hasOwnHost: true, client: { timeoutMs: 1500 } })
         : null;

@@ -52,6 +52,7 @@ export class Cluster {
   /** How many faults keep a member from starting its process. */
   readonly #holds = new Map<SimulatedMember, number>();
   readonly #lost = new Set<SimulatedMember>();
+  readonly #addedAsLearners = new Set<MemberId>();
   #nextHost: number;
   #latest: LoggedConfiguration | null = null;
 
@@ -104,15 +105,12 @@ export class Cluster {
     );
   }
 
-  /**
-   * The usable members that serve clients, or will when they have caught up. Any other learner refuses them until an operator
-   * acts. A removal that is interrupted leaves such a learner.
-   */
-  get servingClients(): readonly SimulatedMember[] {
+  /** The usable members that vote, and those that the operator has bootstrapped or added as voters, whatever their role is now. */
+  get meantToVote(): readonly SimulatedMember[] {
     const current = this.#current;
-    if (current === null) return this.usable;
-    const joining = current.addresses.filter(({ becomesVoter }) => becomesVoter === true).map(({ id }) => id);
-    return this.usable.filter(({ identity: { id } }) => isVoter(current, id) || joining.includes(id));
+    return this.usable.filter(
+      ({ identity: { id } }) => !this.#addedAsLearners.has(id) || (current !== null && isVoter(current, id)),
+    );
   }
 
   /** The clock rates of all current and former members, because any of them may have led. */
@@ -164,7 +162,8 @@ export class Cluster {
   }
 
   /** Starts a new member on its reserved host, if a running member knows the configuration that added it. */
-  join(host: number, id: MemberId): void {
+  join(host: number, id: MemberId, isLearner = false): void {
+    if (isLearner) this.#addedAsLearners.add(id);
     const known = this.members
       .flatMap(({ core }) => core?.committedConfiguration ?? [])
       .find(({ configuration }) => membersOf(configuration).includes(id));

@@ -154,7 +154,8 @@ export class MembershipDriver {
       this.#trace.story('operator', `is told that it was done: ${names}`);
       const [id] = added;
       if (id !== undefined && host !== null) {
-        this.#cluster.join(host, id);
+        const isLearner = changes.some((change) => change.kind === 'add' && !change.becomesVoter);
+        this.#cluster.join(host, id, isLearner);
       }
     } catch (error) {
       if (!(error instanceof ReplicaError)) {

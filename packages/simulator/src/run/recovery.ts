@@ -26,7 +26,7 @@ const sessionsEndMs = 720_000;
 
 /**
  * Checks liveness. After the end of all faults, every usable member must accept a write and serve a linearizable read
- * within a bound of simulated time, and all must reach the same applied index.
+ * within a bound of simulated time, and all must reach the same applied index. Each that is meant to vote must have its vote.
  */
 export class Recovery {
   readonly #kernel: Kernel;
@@ -175,7 +175,7 @@ export class Recovery {
         this.#waiting.delete(member);
       }
     }
-    if (this.#waiting.size === 0 && this.#haveConverged()) {
+    if (this.#waiting.size === 0 && this.#haveConverged() && this.#withoutVote().length === 0) {
       this.#finished = true;
       this.#recovered = [...this.#cluster.usable];
       this.tookMs = (this.#kernel.nowUs - this.#startedUs) / 1000;
@@ -186,6 +186,13 @@ export class Recovery {
       return;
     }
     this.#kernel.schedule(retryMs * 1000, () => this.#converge());
+  }
+
+  /** The names of the members that are learners against the will of the operator. They refuse clients. */
+  #withoutVote(): readonly string[] {
+    return this.#cluster.meantToVote
+      .filter(({ core, identity }) => core?.configuration.learners.includes(identity.id) === true)
+      .map(({ identity }) => identity.name);
   }
 
   #haveConverged(): boolean {
@@ -216,7 +223,8 @@ export class Recovery {
           : `${status.role} in term ${status.term}, log ${status.lastIndex}, commit ${status.commitIndex}, applied ${status.appliedIndex}`;
       return `${identity.name} ${state}`;
     });
-    const names = [...this.#waiting].map((member) => member.identity.name);
+    const waiting = [...this.#waiting].map((member) => member.identity.name);
+    const names = waiting.length > 0 ? waiting : this.#withoutVote();
     const who =
       names.length > 0 ? `${names.join(', ')} did not serve` : 'the members did not come to the same state';
     this.#report({

@@ -25,7 +25,7 @@ const onlyServices = {
   slips: false,
 } as const;
 
-test('a service is restarted if an interrupted removal has made a learner of the only member that it knows', async () => {
+test('a service goes on if the removal of the only member that it knows is interrupted', async () => {
   const faults = [
     { atMs: 700, kind: 'membership', change: 'add' },
     { atMs: 1400, kind: 'membership', change: 'remove' },
@@ -37,7 +37,11 @@ test('a service is restarted if an interrupted removal has made a learner of the
       'story',
     );
     assert.equal(violation, null);
-    if (/s\d +is restarted: it knows only learners/.test(trace.join('\n'))) return;
+    const story = trace.join('\n');
+    if (!/n1 +transferring leadership.*n1 +configuration changed.*not done: unknown-outcome/s.test(story))
+      continue;
+    assert.doesNotMatch(story, /is restarted/);
+    return;
   }
   assert.fail('no removal was interrupted after it had made a learner of the first member');
 });

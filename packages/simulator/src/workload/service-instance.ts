@@ -74,15 +74,14 @@ export class ServiceInstance {
     if (random.chance(0.5)) await Promise.all([this.#registration.close(), this.#candidacy.close()]);
   }
 
-  /** Makes no more faults of its own. If no member that it knows will ever serve it, it ends, as an operator would restart it. */
+  /** Makes no more faults of its own. If all voters that it knew are removed or lost, it ends, as an operator would restart it. */
   calm(): void {
     this.#isCalm = true;
     const { name, cluster, trace } = this.#program;
     const isKnown = ({ identity }: SimulatedMember): boolean => this.#hosts.includes(identity.host);
     // A balancer finds the new members by itself.
-    if (cluster.balancer !== undefined || cluster.servingClients.some(isKnown)) return;
-    const known = cluster.usable.some(isKnown) ? 'learners' : 'former members';
-    trace.story(name, `is restarted: it knows only ${known}`);
+    if (cluster.balancer !== undefined || cluster.meantToVote.some(isKnown)) return;
+    trace.story(name, 'is restarted: the voters that it knew are gone');
     this.#stranded.resolve();
   }
 
