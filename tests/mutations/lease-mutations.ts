@@ -64,6 +64,19 @@ export const leaseMutations: readonly Mutation[] = [
         replace: 'deadlineMs: sinceMs + lease.ttlSeconds * 1000,',
       },
     ],
+    detectors: [tests(leaseTests), simulateOnly('lessors', 100, '--faults', 'transfer,crash')],
+  },
+  {
+    name: 'refused-lease-checkpoint-is-lost',
+    fault:
+      'an overloaded leader never logs the remaining time, so the next one gives the lease its whole TTL',
+    edits: [
+      {
+        file: `${leases}/lease-expiry.ts`,
+        find: 'if (isInNoLog) this.#timekeeper.putBackCheckpoints(ids);',
+        replace: '',
+      },
+    ],
     detectors: [tests(leaseTests)],
   },
   {

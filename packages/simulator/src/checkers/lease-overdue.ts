@@ -8,9 +8,9 @@ import type { Violation } from '../cluster/run-observer.ts';
 const slackMs = 6_000;
 
 /**
- * Checks that leases end in time. Nobody has renewed these leases for `servingMs`, and a majority has served for as long.
- * Each must end within a bound after its TTL. Slow clocks extend the bound. That is all that holds under any mix of faults, also
- * of a majority of the dates. `key-expiry.ts` has the bound for keys with a TTL, for which downtime counts.
+ * Ends the wait for the last leases of a run. Nobody has renewed them for `servingMs`, and a majority has served for as long.
+ * `lease-deadlines.ts` has the exact bound, but counts only the time in which a leader works. This one also fails a run
+ * in which none does any more.
  */
 export function checkLeasesOverdue(
   leases: readonly Pick<Lease, 'id' | 'ttlSeconds'>[],

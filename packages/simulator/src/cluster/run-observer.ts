@@ -21,6 +21,8 @@ export interface RunObserver {
   messageRefused?(member: MemberIdentity, message: Message, fault: string): void;
   /** A member has sent a message, which may get lost. */
   messageSent?(message: Message): void;
+  /** A member has received a request to renew a lease, or has finished it in any way. */
+  renewalSeen?(lease: bigint): void;
   /** A process has ended, for any reason. */
   processDied?(member: MemberIdentity): void;
 }
@@ -36,6 +38,7 @@ export class Audience implements Required<RunObserver> {
   readonly #stepped: readonly RunObserver[];
   readonly #refused: readonly RunObserver[];
   readonly #sent: readonly RunObserver[];
+  readonly #renewing: readonly RunObserver[];
   readonly #died: readonly RunObserver[];
 
   constructor(observers: readonly RunObserver[]) {
@@ -46,6 +49,7 @@ export class Audience implements Required<RunObserver> {
     this.#stepped = observers.filter((observer) => observer.coreStepped !== undefined);
     this.#refused = observers.filter((observer) => observer.messageRefused !== undefined);
     this.#sent = observers.filter((observer) => observer.messageSent !== undefined);
+    this.#renewing = observers.filter((observer) => observer.renewalSeen !== undefined);
     this.#died = observers.filter((observer) => observer.processDied !== undefined);
   }
 
@@ -88,6 +92,12 @@ export class Audience implements Required<RunObserver> {
   messageSent(message: Message): void {
     for (const observer of this.#sent) {
       observer.messageSent?.(message);
+    }
+  }
+
+  renewalSeen(lease: bigint): void {
+    for (const observer of this.#renewing) {
+      observer.renewalSeen?.(lease);
     }
   }
 

@@ -39,6 +39,7 @@ import type { CrashPoint, Release } from '../plan/fault.ts';
 import type { ClusterPlan } from '../plan/plan.ts';
 import type { EngineHost } from './engine-host.ts';
 import { MemberApi } from './member-api.ts';
+import { observeRenewals, withPeerRenewals } from './renewals.ts';
 import type { Audience, MemberIdentity } from './run-observer.ts';
 import { storyLogger } from './story-logger.ts';
 
@@ -385,7 +386,7 @@ export class SimulatedMember {
         applyLagMaxEntries: 5000,
         spaceQuotaBytes: own?.quotaBytes ?? plan.quotaBytes ?? Number.MAX_SAFE_INTEGER,
       },
-      connect: (events, data) => this.#connect(process, events, data),
+      connect: (events, data) => this.#connect(process, withPeerRenewals(events, this.#parts.audience), data),
       observer: this.#observerOf(process),
     };
   }
@@ -437,6 +438,7 @@ export class SimulatedMember {
       return;
     }
     process.replica = replica;
+    observeRenewals(replica, this.#parts.audience);
     const { identity, plan, random, trace } = this.#parts;
     const logger = storyLogger(trace, identity.name);
     process.api = new MemberApi({ identity, plan, life: process.life, replica, random, logger });

@@ -22,6 +22,7 @@ import { KeyValueClient } from '../workload/key-value-client.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import { checkFastWrites } from '../checkers/fast-writes.ts';
 import type { ProgressFigures } from '../checkers/progress.ts';
+import { LeaseDeadlines } from '../checkers/lease-deadlines.ts';
 import { LeaseEnds } from '../checkers/lease-ends.ts';
 import { type AccessFigures, AccessWorkload } from './access-workload.ts';
 import { ApplicationWorkload } from './application-workload.ts';
@@ -158,6 +159,7 @@ class Run {
         ...this.#checkers.observers,
         this.#observer(),
         this.#times,
+        new LeaseDeadlines(report, plan, () => this.#kernel.nowUs),
         ...(versions === null ? [] : [versions]),
         ...(plan.leases.clients + plan.locks.clients > 0 ? [leaseEnds] : []),
       ]),
