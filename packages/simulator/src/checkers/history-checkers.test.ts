@@ -69,7 +69,7 @@ test('a volume may lose a write only if that is not acknowledged', () => {
   for (const lose of losses) {
     for (const isAcknowledged of [false, true]) {
       const { histories, copies, found } = checkers();
-      copies.append(5, new Map([['a', 5]]));
+      copies.append(5, new Map([['a', { index: 5, term: 2 }]]));
       if (isAcknowledged) histories.acknowledge('a');
       lose(copies);
       assert.equal(found.length, isAcknowledged ? 1 : 0);
@@ -79,7 +79,7 @@ test('a volume may lose a write only if that is not acknowledged', () => {
 
 test('a volume that is given up for its own history starts empty, and must get its writes again', () => {
   const { histories, copies, found } = checkers();
-  copies.append(5, new Map([['a', 5]]));
+  copies.append(5, new Map([['a', { index: 5, term: 2 }]]));
   histories.acknowledge('a');
   copies.replace(new Set(['a']));
   copies.append(1, new Map());
@@ -87,4 +87,18 @@ test('a volume that is given up for its own history starts empty, and must get i
   assert.deepEqual(found, []);
   copies.observe(5, []);
   assert.deepEqual(found, ['the volume v has lost a at index 5']);
+});
+
+test('the entry of a deposed leader is no copy of the write that was proposed again', () => {
+  for (const [term, expected] of [
+    [3, []],
+    [2, ['the volume v overwrites a in its log']],
+  ] as const) {
+    const { histories, copies, found } = checkers();
+    copies.append(5, new Map([['a', { index: 5, term: 2 }]]));
+    histories.commit('a', { index: 5, term });
+    histories.acknowledge('a');
+    copies.append(4, new Map());
+    assert.deepEqual(found, expected);
+  }
 });

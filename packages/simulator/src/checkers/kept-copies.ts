@@ -1,13 +1,13 @@
 import type { Report } from '../cluster/run-observer.ts';
-import type { OneHistory } from './one-history.ts';
+import type { OneHistory, Position } from './one-history.ts';
 
 /** No copy of an acknowledged write is destroyed. Follows the writes on one volume, in its log and in its state machine. */
 export class KeptCopies {
   readonly #report: Report;
   readonly #who: string;
   readonly #histories: OneHistory;
-  /** The writes that the log has had, with their indexes. */
-  readonly #logged = new Map<string, number>();
+  /** The writes that the log has had, with their positions. */
+  readonly #logged = new Map<string, Position>();
   /** The writes that the state machine has had, each with an applied index at which it had it. */
   readonly #applied = new Map<string, number>();
 
@@ -27,24 +27,24 @@ export class KeptCopies {
   }
 
   /** The log replaces everything from `firstIndex` on by entries with these writes. */
-  append(firstIndex: number, writes: ReadonlyMap<string, number>): void {
-    for (const [key, index] of this.#logged) {
-      if (index < firstIndex || writes.get(key) === index) continue;
+  append(firstIndex: number, writes: ReadonlyMap<string, Position>): void {
+    for (const [key, position] of this.#logged) {
+      if (position.index < firstIndex || writes.get(key)?.index === position.index) continue;
       this.#logged.delete(key);
-      if (this.#histories.acknowledged.has(key)) this.#fail(`overwrites ${key} in its log`);
+      if (this.#histories.isAcknowledgedAt(key, position)) this.#fail(`overwrites ${key} in its log`);
     }
-    for (const [key, index] of writes) this.#logged.set(key, index);
+    for (const [key, position] of writes) this.#logged.set(key, position);
   }
 
   /** The process has ended, and its disk had not confirmed the entries after this index. They were no copies yet. */
   crash(durableIndex: number): void {
-    for (const [key, index] of this.#logged) if (index > durableIndex) this.#logged.delete(key);
+    for (const [key, { index }] of this.#logged) if (index > durableIndex) this.#logged.delete(key);
   }
 
   /** The state machine has these writes. It may be behind what it had before, because it is being rebuilt. */
   observe(appliedIndex: number, keys: readonly string[]): void {
     const present = new Set(keys);
-    for (const [key, index] of [...this.#applied, ...this.#logged]) {
+    for (const [key, index] of [...this.#applied, ...this.#acknowledgedInLog()]) {
       if (index <= appliedIndex && !present.has(key) && this.#histories.acknowledged.has(key))
         this.#fail(`has lost ${key} at index ${appliedIndex}`);
     }
@@ -59,13 +59,19 @@ export class KeptCopies {
     const lost = this.writes.find((key) => this.#histories.acknowledged.has(key) && !keys.has(key));
     if (lost !== undefined) this.#fail(`is given up for a cluster that lacks ${lost}`);
     // The new member has an empty log, and must get these writes again.
-    for (const [key, index] of this.#logged) if (keys.has(key)) this.#applied.set(key, index);
+    for (const [key, index] of this.#acknowledgedInLog()) if (keys.has(key)) this.#applied.set(key, index);
     this.#logged.clear();
   }
 
   /** The writes that the volume has, or had before its member was replaced. */
   get writes(): readonly string[] {
     return [...this.#applied.keys(), ...this.#logged.keys()];
+  }
+
+  #acknowledgedInLog(): readonly (readonly [string, number])[] {
+    return [...this.#logged]
+      .filter(([key, position]) => this.#histories.isAcknowledgedAt(key, position))
+      .map(([key, { index }]) => [key, index]);
   }
 
   #fail(what: string): void {

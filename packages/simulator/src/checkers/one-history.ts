@@ -10,6 +10,8 @@ export type Holding = {
   readonly keys: readonly string[];
 };
 
+export type Position = { readonly index: number; readonly term: number };
+
 /**
  * No two members have different data under one history. Each write puts a new key, and none is deleted, so a state is a
  * sequence of writes. The checker names a history after its first write, and so needs no id from the product: two sequences
@@ -24,6 +26,7 @@ export class OneHistory {
   readonly #idOfHistory = new Map<string, bigint>();
   readonly #restored = new Map<bigint, readonly string[]>();
   readonly #acknowledged = new Set<string>();
+  readonly #positions = new Map<string, Position>();
 
   constructor(report: Report) {
     this.#report = report;
@@ -41,6 +44,17 @@ export class OneHistory {
 
   acknowledge(key: string): void {
     this.#acknowledged.add(key);
+  }
+
+  /** A member has learned that the entry with this write is committed. */
+  commit(key: string, position: Position): void {
+    this.#positions.set(key, position);
+  }
+
+  /** A write that a deposed leader could not commit is proposed again. Its first entry is then no copy of what was acknowledged. */
+  isAcknowledgedAt(key: string, { index, term }: Position): boolean {
+    const committed = this.#positions.get(key) ?? { index, term };
+    return this.#acknowledged.has(key) && committed.index === index && committed.term === term;
   }
 
   /** Every history with this cluster id begins with the keys of a snapshot. */

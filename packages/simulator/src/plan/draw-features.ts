@@ -1,7 +1,7 @@
 import { type RandomStream, seededRandom } from '@quorate/raft/testing';
 import { drawBackup } from './draw-backup.ts';
 import { drawDowntime } from './draw-downtime.ts';
-import { drawSlips } from './draw-slips.ts';
+import { drawSlips, drawSlipTroubles, type SlipPlan } from './draw-slips.ts';
 import type { EngineKind, MemberLimits, RunPlan } from './plan.ts';
 
 /** What only some runs have, with the flag that switches it on and its help. */
@@ -25,7 +25,7 @@ type DrawnFeatures = FeatureChoices & { readonly engine?: EngineKind };
 /** Only the padded transactions of counters exceed these. */
 export const lowLimits = { transactionMaxOperations: 16, requestMaxBytes: 65_536 } as const;
 
-/** Slips happen to a cluster of their own, so they gain nothing from coming together with other features. */
+/** Slips happen to a cluster of their own, which draws its own faults and its own backup. */
 const slipsChance = 0.25;
 /** The programs of plain HTTP are cheap, and need faults more than other features. */
 const httpChance = 0.3;
@@ -65,11 +65,15 @@ export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: 
   // The keys of the undos need room.
   if (chosen.backup === true) plan = { ...plan, quotaBytes: plan.quotaBytes && plan.quotaBytes + 1500 };
   if (chosen.ballast === true && plan.progress === undefined) plan = withBallast(stream('ballast'), plan);
+  const slips = (): SlipPlan => ({
+    ...drawSlips(stream('slips'), plan.members),
+    ...(hasFaults ? drawSlipTroubles(stream('slip-troubles'), plan) : {}),
+  });
   return {
     ...plan,
     backup: chosen.backup === true ? drawBackup(stream('backup'), plan, hasFaults) : undefined,
     downtime: chosen.downtime === true ? drawDowntime(stream('downtime'), plan.members) : undefined,
-    slips: chosen.slips === true ? drawSlips(stream('slips'), plan.members) : undefined,
+    slips: chosen.slips === true ? slips() : undefined,
     memberLimits: chosen.memberLimits === true ? drawMemberLimits(stream('member-limits'), plan) : undefined,
   };
 }

@@ -34,6 +34,9 @@ test('the fixed seeds draw everything between them', () => {
       'told new',
       'patient',
       'lone slip',
+      'slip with partition',
+      'slip with disk-full',
+      'slip with backup',
       'lost log',
       'version 4',
     ],
@@ -103,6 +106,8 @@ function traitsOfSlip({ slips, members }: RunPlan): readonly string[] {
     slips.isToldNew ? 'told new' : 'patient',
     ...(slips.kind === 'second-restore' ? [slips.first, slips.second] : []),
     ...(slips.kind !== 'rollback' && slips.losesLog ? ['lost log'] : []),
+    ...(slips.troubles ?? []).map((trouble) => `slip with ${trouble}`),
+    ...(slips.backup === undefined ? [] : ['slip with backup']),
     ...(members === 1 ? ['lone slip'] : []),
   ];
 }

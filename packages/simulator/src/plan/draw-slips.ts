@@ -1,4 +1,6 @@
 import type { RandomStream } from '@quorate/raft/testing';
+import { drawBackup } from './draw-backup.ts';
+import type { BackupPlan, RunPlan } from './plan.ts';
 
 /** How a history begins: on empty volumes, or from a snapshot that is restored on every host or on the first one. */
 export type Beginning = 'bootstrap' | 'restore-each' | 'restore-one';
@@ -34,13 +36,39 @@ export const slipKinds = [
   'rollback',
 ] as const satisfies readonly Slip['kind'][];
 
+export const slipTroubles = [
+  'partition',
+  'one-way',
+  'disk-stall',
+  'slow-disk',
+  'disk-full',
+  'sync-failure',
+  'write-failure',
+] as const;
+export type SlipTrouble = (typeof slipTroubles)[number];
+
 /** A mistake of the operator, and how the members are configured. */
 export type SlipPlan = Slip & {
   /** Whether members without data believe that their cluster is new. Otherwise they find out, as with a cluster secret. */
   readonly isToldNew: boolean;
   /** Whether a member that cannot run with its data asks the cluster to replace it. */
   readonly replacesItself: boolean;
+  /** The kinds of faults that happen meanwhile. Default: none. */
+  readonly troubles?: readonly SlipTrouble[];
+  /** The continuous backup that all members keep. Default: none. */
+  readonly backup?: BackupPlan | undefined;
 };
+
+/** What happens beside the slip. Partitions, faults of disks and a backup are drawn independently. */
+export function drawSlipTroubles(random: RandomStream, plan: RunPlan): Pick<SlipPlan, 'troubles' | 'backup'> {
+  const [ofLinks, ofDisks] = [random.chance(0.5), random.chance(0.5)];
+  const disks = slipTroubles.slice(2).filter(() => ofDisks && random.chance(0.5));
+  const links = ofLinks ? (['partition', 'partition', 'one-way'] as const) : [];
+  return {
+    troubles: [...links, ...disks],
+    backup: random.chance(0.4) ? drawBackup(random, plan, true) : undefined,
+  };
+}
 
 export function drawSlips(random: RandomStream, members: number): SlipPlan {
   const isToldNew = random.chance(0.5);

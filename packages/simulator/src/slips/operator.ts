@@ -3,10 +3,12 @@ import { toMemberId } from '@quorate/raft';
 import type { Replica } from '@quorate/replica';
 import { clusterId } from '../cluster/simulated-member.ts';
 import type { Beginning, Swap } from '../plan/draw-slips.ts';
+import type { SlipBackup } from './slip-backup.ts';
 import { isPublished, type SlipClient } from './slip-client.ts';
 import type { SlipHost } from './slip-host.ts';
 import { keysOf, type SlipJudge } from './slip-judge.ts';
 import type { SlipWorld } from './slip-world.ts';
+import type { Troublemaker } from './troublemaker.ts';
 import { type Setup, Volume } from './volume.ts';
 
 /** The longest time for anything that must happen. A refused connection is tried again after ten seconds. */
@@ -18,6 +20,8 @@ export type OperatorParts = {
   readonly hosts: readonly SlipHost[];
   readonly judge: SlipJudge;
   readonly client: SlipClient;
+  readonly troublemaker: Troublemaker;
+  readonly backup: SlipBackup | null;
 };
 
 /** Makes the slip of the plan, and then gives each history its own volumes back. */
@@ -26,21 +30,50 @@ export class Operator {
   readonly #hosts: readonly SlipHost[];
   readonly #judge: SlipJudge;
   readonly #client: SlipClient;
+  readonly #troublemaker: Troublemaker;
+  readonly #backup: SlipBackup | null;
   readonly #all: readonly number[];
   /** The content of the snapshot that is restored. */
   #snapshot: readonly Uint8Array[] = [];
 
-  constructor({ world, hosts, judge, client }: OperatorParts) {
+  constructor({ world, hosts, judge, client, troublemaker, backup }: OperatorParts) {
     this.#world = world;
     this.#hosts = hosts;
     this.#judge = judge;
     this.#client = client;
+    this.#troublemaker = troublemaker;
+    this.#backup = backup;
     this.#all = hosts.map((_, host) => host);
   }
 
   async run(): Promise<void> {
+    this.#troublemaker.start();
     await this.#slip();
-    for (const history of this.#judge.servedHistories) await this.#bringBack(history);
+    this.#troublemaker.stop();
+    this.#backup?.bucket.endFaults();
+    const backedUp: (readonly string[])[] = [];
+    for (const history of this.#judge.servedHistories) {
+      await this.#bringBack(history);
+      if (this.#backup !== null) backedUp.push(await this.#awaitBackup(this.#backup, history));
+      for (const writes of backedUp.slice(0, -1)) {
+        if ((await this.#backup?.has(writes)) === true) continue;
+        const explanation = `the backup has lost writes up to ${writes.at(-1)} while the history of ${history} ran`;
+        this.#world.report({ property: 'backup-histories', explanation });
+      }
+    }
+    await this.#backup?.checkChoice();
+  }
+
+  /** Resolves with the writes that the running history has acknowledged so far, when the bucket has them. */
+  async #awaitBackup(backup: SlipBackup, history: string): Promise<readonly string[]> {
+    const { histories } = this.#judge;
+    const writes = [...histories.acknowledged].filter((key) => histories.historyOf(key) === history);
+    await this.#until(
+      `the backup has the history that begins with ${history}`,
+      async () => backup.has(writes),
+      300,
+    );
+    return writes;
   }
 
   async #slip(): Promise<void> {
@@ -55,7 +88,7 @@ export class Operator {
       case 'missing-volumes':
         return this.#swap(first, slips, this.#setUp('second'), 'bootstrap');
       case 'second-restore':
-        this.#takeSnapshot();
+        await this.#takeSnapshot();
         for (const host of this.#hosts) host.stop();
         first = await this.#begin(this.#setUp('restored'), this.#all, slips.first);
         await this.#establish(first);
@@ -90,6 +123,14 @@ export class Operator {
       beginning
     ];
     for (const volume of restored) await volume.restore(this.#snapshot, restoredClusterId);
+    if (beginning === 'restore-one' && this.#world.slips.isToldNew) {
+      // Hosts that are told to be new bootstrap an empty cluster if they do not reach the restored member.
+      this.#troublemaker.pauseUntil(
+        () =>
+          volumes.every((volume) => this.#hostOf(volume).volume === volume) &&
+          this.#replicasOf(volumes).length === volumes.length,
+      );
+    }
     await this.#start(volumes, [0, 0, 20, 300]);
     return volumes;
   }
@@ -160,6 +201,7 @@ export class Operator {
     const copiedIndex = Math.max(...this.#replicasOf(volumes).map((replica) => replica.status().lastIndex));
     await copy.copyFrom(original);
     copy.harm = 'rolled-back';
+    this.#troublemaker.stop();
     network.heal();
     await this.#until(
       'the cluster goes on',
@@ -183,6 +225,7 @@ export class Operator {
       });
     }
     this.#client.isWriting = true;
+    this.#troublemaker.start();
     await this.#pause([300, 2000]);
     // A member that cannot replace itself stays out until it has its real volume.
     if (hasStopped() && !this.#world.slips.replacesItself) host.start(original);
@@ -228,6 +271,13 @@ export class Operator {
         () => this.#replicasOf(volumes).filter(hasMore).length === volumes.length,
       );
     }
+    // A follower applies committed entries even if its own disk stalls.
+    const lastIndex = Math.max(...this.#replicasOf(volumes).map(({ store }) => store.appliedIndex));
+    await this.#until(`${names} have that on their disks`, () =>
+      volumes.every(
+        (volume) => (this.#hostOf(volume).member?.core?.state.persistence.durableIndex ?? 0) >= lastIndex,
+      ),
+    );
     await this.#pause([0, 300, 1000]);
   }
 
@@ -239,10 +289,11 @@ export class Operator {
     return new Set(indexes).size === 1;
   }
 
-  #takeSnapshot(): void {
-    const store = this.#hosts
-      .map(({ replica }) => replica?.store)
-      .find((each) => each?.isInstalling === false);
+  async #takeSnapshot(): Promise<void> {
+    const findStore = (): Replica['store'] | undefined =>
+      this.#hosts.map(({ replica }) => replica?.store).find((each) => each?.isInstalling === false);
+    await this.#until('a member can give a snapshot', () => findStore() !== undefined);
+    const store = findStore();
     assert(store !== undefined);
     const snapshot = store.openSnapshot();
     this.#snapshot = [...snapshot.chunks()];
@@ -282,10 +333,10 @@ export class Operator {
   }
 
   /** A violation ends the run, so this never resolves if the condition does not come true in time. */
-  async #until(what: string, isTrue: () => boolean, everyMs = 20): Promise<void> {
+  async #until(what: string, isTrue: () => boolean | Promise<boolean>, everyMs = 20): Promise<void> {
     const { kernel, report } = this.#world;
     const deadlineUs = kernel.nowUs + patienceMs * 1000;
-    while (!isTrue()) {
+    for (let state = isTrue(); !(typeof state === 'boolean' ? state : await state); state = isTrue()) {
       if (kernel.nowUs > deadlineUs)
         report({ property: 'liveness', explanation: `the operator waits in vain until ${what}` });
       await this.#pause([everyMs]);

@@ -106,19 +106,20 @@ export class PlaceSearch {
     });
   }
 
-  /** Null if the answer is late. A late request still takes effect. */
+  /** Null if the answer is late, or the link is cut. A late request still takes effect. */
   async #call<Answer>(url: string, work: (host: AskedHost) => Promise<Answer>): Promise<Answer | null> {
     const { world, hosts, volume, life } = this.#parts;
     const { paths } = world.network;
     const [here, there] = [volume.founder.host, hostOfUrl(url)];
     const { promise, resolve } = Promise.withResolvers<Answer | null>();
+    const isCut = (): boolean => paths.isBlocked(here, there) || paths.isBlocked(there, here);
     const answer = (value: Answer | null): void => {
-      life.after(paths.delayUs(there, here), () => resolve(value));
+      if (!isCut()) life.after(paths.delayUs(there, here), () => resolve(value));
     };
     life.after(timeoutMs * 1000, () => resolve(null));
     world.kernel.schedule(paths.delayUs(here, there), () => {
       const host = hosts[there];
-      if (host !== undefined) void work(host).then(answer);
+      if (host !== undefined && !isCut()) void work(host).then(answer);
     });
     return promise;
   }

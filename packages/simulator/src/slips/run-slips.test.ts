@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Kernel } from '../kernel/kernel.ts';
 import { Trace } from '../kernel/trace.ts';
 import { drawPlan } from '../plan/draw-plan.ts';
-import type { Slip, Swap } from '../plan/draw-slips.ts';
+import { type Slip, type SlipPlan, slipTroubles, type Swap } from '../plan/draw-slips.ts';
 import { runSlips, type SlipFigures } from './run-slips.ts';
 
 const everyHost: Swap = {
@@ -14,7 +14,10 @@ const everyHost: Swap = {
   losesLog: false,
 };
 
-async function run(slip: Slip, isToldNew = false): Promise<SlipFigures & { readonly story: string }> {
+async function run(
+  slip: Slip & Pick<SlipPlan, 'troubles' | 'backup'>,
+  isToldNew = false,
+): Promise<SlipFigures & { readonly story: string }> {
   const trace = new Trace(new Kernel(), 'story');
   const plan = drawPlan(1, { members: 3, mode: 'pipelined', faults: [] });
   const { violation, figures } = await runSlips(plan, { ...slip, isToldNew, replacesItself: true }, trace);
@@ -53,4 +56,13 @@ test('a volume of an earlier restore that has lost its log is not given up for a
 test('a rolled-back member stops, and replaces itself', async () => {
   const { rollbackStops, replacements } = await run({ kind: 'rollback', host: 1 });
   assert.deepEqual({ rollbackStops, replacements }, { rollbackStops: 1, replacements: 1 });
+});
+
+test('two histories share a bucket under partitions and faults of disks, and each can be restored', async () => {
+  const { backup } = drawPlan(1, { members: 3, backup: true, faults: [] });
+  const slip = { kind: 'missing-volumes', ...everyHost, replacesMember: true } as const;
+  const { histories, faults, restores, story } = await run({ ...slip, troubles: slipTroubles, backup });
+  assert.equal(histories, 2);
+  assert(faults > 0 && restores >= 2);
+  assert.equal((await run({ ...slip, troubles: slipTroubles, backup })).story, story);
 });

@@ -6,9 +6,11 @@ import { Network } from '../network/network.ts';
 import type { SlipPlan } from '../plan/draw-slips.ts';
 import type { RunPlan } from '../plan/plan.ts';
 import { Operator } from './operator.ts';
+import { SlipBackup } from './slip-backup.ts';
 import { SlipClient } from './slip-client.ts';
 import { SlipHost } from './slip-host.ts';
 import { SlipJudge } from './slip-judge.ts';
+import { Troublemaker } from './troublemaker.ts';
 
 export type SlipFigures = {
   /** The histories in which a write was acknowledged, and those writes. */
@@ -19,12 +21,16 @@ export type SlipFigures = {
   readonly rollbackStops: number;
   /** How often a host gave up its data, and joined as a new member. */
   readonly replacements: number;
+  /** The partitions and the faults of disks, and the states that were restored from the backup. */
+  readonly faults: number;
+  readonly restores: number;
 };
 
 export type SlipResult = { readonly violation: Violation | null; readonly figures: SlipFigures };
 
 /**
  * Lets the operator make a slip with a cluster that has the settings, the disks and the constant network faults of the plan.
+ * `slips` may add partitions, faults of disks and a backup.
  * Its members run this release, because clusters below version 5 have no history ids, and they have no quota.
  */
 export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): Promise<SlipResult> {
@@ -44,11 +50,16 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
   const world = { plan, slips, kernel, trace, network, random, report };
   const hosts: SlipHost[] = [];
   const judge = new SlipJudge(report, hosts);
-  while (hosts.length < plan.members) hosts.push(new SlipHost(world, hosts, judge));
+  const backup = slips.backup === undefined ? null : new SlipBackup(world, slips.backup, judge.histories);
+  while (hosts.length < plan.members)
+    hosts.push(new SlipHost(world, hosts, judge, (host, life) => backup?.optionsOf(host, life)));
+  const troublemaker = new Troublemaker(world, hosts);
   const client = new SlipClient(world, hosts, judge);
   kernel.schedule(0, () => {
     client.start();
-    new Operator({ world, hosts, judge, client }).run().then(() => (outcome.isDone = true), broken);
+    new Operator({ world, hosts, judge, client, troublemaker, backup })
+      .run()
+      .then(() => (outcome.isDone = true), broken);
   });
   await kernel.run(Number.MAX_SAFE_INTEGER, () => outcome.isDone || outcome.violation !== null).catch(broken);
   trace.story('operator', 'ends the slips');
@@ -58,6 +69,8 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
     otherHistoryStops: judge.stoppedWith('other-history').length,
     rollbackStops: judge.stoppedWith('damaged').filter(({ harm }) => harm === 'rolled-back').length,
     replacements: judge.replacements,
+    faults: troublemaker.faults,
+    restores: backup?.restores ?? 0,
   };
   return { violation: outcome.violation, figures };
 }

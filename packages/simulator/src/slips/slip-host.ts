@@ -3,7 +3,7 @@ import { type Description, sourcesOf } from '@quorate/replica/internal';
 import { DataDirectory, type FileSystem, type Identity, StorageError } from '@quorate/storage';
 import { setAsideMember } from '@quorate/storage/internal';
 import { Audience, type RunObserver } from '../cluster/run-observer.ts';
-import { SimulatedMember } from '../cluster/simulated-member.ts';
+import { type MemberParts, SimulatedMember } from '../cluster/simulated-member.ts';
 import { Life } from '../host/life.ts';
 import { type AskedHost, PlaceSearch } from './place-search.ts';
 import type { SlipWorld } from './slip-world.ts';
@@ -35,10 +35,17 @@ export class SlipHost implements AskedHost {
   readonly #world: SlipWorld;
   readonly #hosts: readonly SlipHost[];
   readonly #watcher: VolumeWatcher;
+  readonly #backupOf: MemberParts['backupOf'];
   #volume: Volume | null = null;
   #process: Process | null = null;
 
-  constructor(world: SlipWorld, hosts: readonly SlipHost[], watcher: VolumeWatcher) {
+  constructor(
+    world: SlipWorld,
+    hosts: readonly SlipHost[],
+    watcher: VolumeWatcher,
+    backupOf: MemberParts['backupOf'],
+  ) {
+    this.#backupOf = backupOf;
     this.#world = world;
     this.#hosts = hosts;
     this.#watcher = watcher;
@@ -95,7 +102,13 @@ export class SlipHost implements AskedHost {
     const process: Process = { kind: 'seeking', life: new Life(this.#world.kernel), answer: null };
     this.#process = process;
     process.life.after(delayMs * 1000, () => {
-      void this.#findOwner(process, volume, loss).then((owner) => {
+      const found = this.#findOwner(process, volume, loss).catch((error: unknown) => {
+        if (!volume.hasFailed || !isDiskError(error)) throw error;
+        this.#world.trace.story(volume.founder.name, `ends itself while starting: ${error.message}`);
+        volume.disk.killProcesses();
+        return null;
+      });
+      void found.then((owner) => {
         process.life.kill();
         if (owner === null) this.#seekAfter(restartDelayMs, volume, null);
         else this.#run(volume, owner);
@@ -141,6 +154,7 @@ export class SlipHost implements AskedHost {
       skew: { rate: plan.clockRates[host] ?? 1, leapMs: 0, wallOffsetMs: 0 },
       origin: { founding: volume.founding, joinedAt: null, joinedPeers: [] },
       release: 'new',
+      backupOf: this.#backupOf,
       audience: new Audience(this.#watcher.starts(volume, owner, this)),
       ended: (_, { error }) => {
         this.#watcher.stopped(volume, owner, error);
@@ -159,6 +173,12 @@ async function ownerOf(fileSystem: FileSystem): Promise<Identity | null> {
   if (owner === null || !(await fileSystem.list(dataPath)).includes('discarded')) return owner;
   await DataDirectory.discard(fileSystem, dataPath);
   return null;
+}
+
+/** An error of the storage, or of the file system below it. */
+function isDiskError(error: unknown): error is Error {
+  const codes: readonly unknown[] = ['disk-full', 'disk-failed', 'ENOSPC', 'EIO'];
+  return error instanceof Error && 'code' in error && codes.includes(error.code);
 }
 
 function withoutMember(clusterId: bigint, hasData: boolean): Description {

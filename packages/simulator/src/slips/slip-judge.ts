@@ -1,10 +1,10 @@
-import { decodeCommand, type Store, thisMember } from '@quorate/kv';
+import { decodeCommand, EngineError, type Store, thisMember } from '@quorate/kv';
 import { type Entry, type LoggedConfiguration, type MemberId, membersOf, type RaftCore } from '@quorate/raft';
 import { type Replica, ReplicaError } from '@quorate/replica';
 import { type Identity, StorageError } from '@quorate/storage';
 import { CoreInvariants } from '../checkers/core-invariants.ts';
 import { KeptCopies } from '../checkers/kept-copies.ts';
-import { type Holding, OneHistory } from '../checkers/one-history.ts';
+import { type Holding, OneHistory, type Position } from '../checkers/one-history.ts';
 import type { Report, RunObserver } from '../cluster/run-observer.ts';
 import { rangeRequest, toBytes, toText } from '../workload/requests.ts';
 import type { SlipHost, VolumeWatcher } from './slip-host.ts';
@@ -91,7 +91,8 @@ export class SlipJudge implements VolumeWatcher {
     const observer: RunObserver = {
       coreRestored: (_member, core) => noteMembers(dossier, core),
       processDied: () => dossier.copies.crash(durableIndex),
-      coreStepped: (_member, core, input, { persist, events }) => {
+      coreStepped: (_member, core, input, { persist, events, entriesToApply }) => {
+        for (const [key, position] of writesIn(entriesToApply)) this.histories.commit(key, position);
         ({ durableIndex } = core.state.persistence);
         dossier.committed = core.committedConfiguration ?? dossier.committed;
         if (events.some(({ type }) => type === 'configuration-changed')) noteMembers(dossier, core);
@@ -112,7 +113,7 @@ export class SlipJudge implements VolumeWatcher {
   stopped(volume: Volume, owner: Identity, error: Error): void {
     const code = error instanceof ReplicaError || error instanceof StorageError ? error.code : 'unknown';
     this.#dossierOf(volume).stops.add(code);
-    if (this.#isExplained(code, volume, owner)) return;
+    if (this.#isExplained(code, volume, owner) || (volume.hasFailed && isDiskFailure(error))) return;
     const explanation = `no slip explains why ${owner.name} stopped on the volume ${volume.name}: ${error.stack ?? error.message}`;
     this.#report({ property: 'member-failure', explanation });
   }
@@ -180,6 +181,12 @@ export class SlipJudge implements VolumeWatcher {
   }
 }
 
+/** The file that represents an engine is on the simulated disk, too. */
+function isDiskFailure(error: Error): boolean {
+  if (error instanceof StorageError) return error.code === 'disk-full' || error.code === 'disk-failed';
+  return error instanceof EngineError;
+}
+
 export function holdingOf(volume: Volume, replica: Replica): Holding {
   const { clusterId, historyId } = replica.status();
   return { who: `the member on ${volume.name}`, clusterId, historyId, keys: keysOf(replica.store) };
@@ -198,11 +205,11 @@ function noteMembers({ namedIds, removedIds }: Dossier, core: RaftCore): void {
   for (const id of namedIds) if (!latest.includes(id)) removedIds.add(id);
 }
 
-function writesIn(entries: readonly Entry[]): ReadonlyMap<string, number> {
-  const writes = new Map<string, number>();
+function writesIn(entries: readonly Entry[]): ReadonlyMap<string, Position> {
+  const writes = new Map<string, Position>();
   for (const entry of entries) {
     const body = entry.kind === 'command' ? decodeCommand(entry.data).body : null;
-    if (body?.$case === 'put') writes.set(toText(body.put.key), entry.index);
+    if (body?.$case === 'put') writes.set(toText(body.put.key), { index: entry.index, term: entry.term });
   }
   return writes;
 }

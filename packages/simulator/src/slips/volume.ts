@@ -29,6 +29,8 @@ export class Volume {
   readonly engines: EngineHost;
   /** What the operator has done to the data. */
   harm: 'rolled-back' | 'log-lost' | null = null;
+  /** Whether operations of the disk were made to fail. */
+  hasFailed = false;
   readonly #random: RandomStream;
 
   /** `name` must be unique in the run, because it chooses the random numbers. */

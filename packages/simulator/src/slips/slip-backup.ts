@@ -1,0 +1,98 @@
+import { BackupError, type Chain, readCatalog, type Span } from '@quorate/backup/internal';
+import type { BackupReader, ChainFilter } from '@quorate/backup/internal/reader';
+import { seededRandom } from '@quorate/raft/testing';
+import type { BackupOptions } from '@quorate/replica';
+import { openMemoryReader, plainSealer } from '@quorate/replica/testing/plain-backup';
+import { strictObserver } from '../backup/drill.ts';
+import { SimulatedBucket } from '../backup/simulated-bucket.ts';
+import type { OneHistory } from '../checkers/one-history.ts';
+import type { Life } from '../host/life.ts';
+import { wallOriginMs } from '../host/simulated-clock.ts';
+import type { BackupPlan } from '../plan/plan.ts';
+import { keysOf } from './slip-judge.ts';
+import type { SlipWorld } from './slip-world.ts';
+
+/** The one bucket to which the members of all histories upload, because all have the same options. */
+export class SlipBackup {
+  readonly bucket: SimulatedBucket;
+  readonly #world: SlipWorld;
+  readonly #plan: BackupPlan;
+  readonly #histories: OneHistory;
+  /** The writes that a restore gives, by chain and log index. */
+  readonly #restored = new Map<string, readonly string[]>();
+
+  constructor(world: SlipWorld, plan: BackupPlan, histories: OneHistory) {
+    this.#world = world;
+    this.#plan = plan;
+    this.#histories = histories;
+    const random = seededRandom(world.plan.seed, 'slips.bucket');
+    this.bucket = new SimulatedBucket(plan, world.kernel, world.trace, random);
+  }
+
+  get restores(): number {
+    return this.#restored.size;
+  }
+
+  optionsOf(host: number, life: Life): BackupOptions {
+    const { retentionMs, limits } = this.#plan;
+    return { bucket: this.bucket.connect(host, life), sealer: plainSealer(), retentionMs, limits };
+  }
+
+  /** Whether one restore gives all these writes. Restores the end of every span, which must be a state of one history. */
+  async has(writes: readonly string[]): Promise<boolean> {
+    const ends = await this.#ends();
+    return ends.some(({ own }) => writes.every((key) => own.includes(key)));
+  }
+
+  /** If several histories of a cluster id have writes in the bucket, the operator must be asked to choose. */
+  async checkChoice(): Promise<void> {
+    const written = (await this.#ends()).filter(({ own }) => own.length > 0);
+    for (const [clusterId, ends] of Map.groupBy(written, (end) => end.clusterId)) {
+      if (new Set(ends.map(({ own }) => own[0])).size === 1) continue;
+      const reader = await this.#open({ clusterId });
+      try {
+        const { chain } = await reader.locate({ kind: 'newest' });
+        const explanation = `a restore takes the chain ${chain.chain} without asking, although several histories have writes`;
+        this.#world.report({ property: 'backup-histories', explanation });
+      } catch (error) {
+        if (!(error instanceof BackupError)) throw error;
+      }
+    }
+  }
+
+  async #open(filter: ChainFilter): Promise<BackupReader> {
+    const nowMs = wallOriginMs + this.#world.kernel.nowUs / 1000;
+    return openMemoryReader(this.bucket.content, { ...filter, nowMs });
+  }
+
+  async #ends(): Promise<readonly { readonly clusterId: bigint; readonly own: readonly string[] }[]> {
+    const ends = [];
+    for (const chain of (await readCatalog(this.bucket.content)).chains) {
+      for (const span of chain.spans) {
+        const name = `${chain.chain} at entry ${span.end.index}`;
+        const own = this.#restored.get(name) ?? (await this.#restore(name, chain, span));
+        this.#restored.set(name, own);
+        ends.push({ clusterId: chain.clusterId, own });
+      }
+    }
+    return ends;
+  }
+
+  async #restore(
+    name: string,
+    { clusterId, chain, historyId }: Chain,
+    { end }: Span,
+  ): Promise<readonly string[]> {
+    const reader = await this.#open({ clusterId, chain });
+    await using aside = await reader.openStore(
+      await reader.locate({ kind: 'index', index: end.index }),
+      strictObserver,
+    );
+    return this.#histories.observe({
+      who: `the backup ${name}`,
+      clusterId,
+      historyId,
+      keys: keysOf(aside.store),
+    });
+  }
+}
