@@ -147,6 +147,7 @@ const sections: readonly Section[] = [
       'packages/api/README.md',
       'packages/grpc/DESIGN.md',
       'packages/simulator/DESIGN.md',
+      'packages/simulator/EXCUSES.md',
       'packages/cli/README.md',
       'packages/console/README.md',
       'packages/playground/README.md',
