@@ -67,7 +67,7 @@ export function withFeatures(drawn: RunPlan, chosen: FeatureChoices, hasFaults: 
   if (chosen.ballast === true && plan.progress === undefined) plan = withBallast(stream('ballast'), plan);
   const slips = (): SlipPlan => ({
     ...drawSlips(stream('slips'), plan.members),
-    ...(hasFaults ? drawSlipTroubles(stream('slip-troubles'), plan) : {}),
+    ...(hasFaults ? drawSlipTroubles(stream('slip-troubles')) : {}),
   });
   return {
     ...plan,

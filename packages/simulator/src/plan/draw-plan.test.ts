@@ -107,7 +107,7 @@ function traitsOfSlip({ slips, members }: RunPlan): readonly string[] {
     ...(slips.kind === 'second-restore' ? [slips.first, slips.second] : []),
     ...(slips.kind !== 'rollback' && slips.losesLog ? ['lost log'] : []),
     ...(slips.troubles ?? []).map((trouble) => `slip with ${trouble}`),
-    ...(slips.backup === undefined ? [] : ['slip with backup']),
+    ...(slips.hasBackup === true ? ['slip with backup'] : []),
     ...(members === 1 ? ['lone slip'] : []),
   ];
 }

@@ -1,6 +1,4 @@
 import type { RandomStream } from '@quorate/raft/testing';
-import { drawBackup } from './draw-backup.ts';
-import type { BackupPlan, RunPlan } from './plan.ts';
 
 /** How a history begins: on empty volumes, or from a snapshot that is restored on every host or on the first one. */
 export type Beginning = 'bootstrap' | 'restore-each' | 'restore-one';
@@ -55,18 +53,18 @@ export type SlipPlan = Slip & {
   readonly replacesItself: boolean;
   /** The kinds of faults that happen meanwhile. Default: none. */
   readonly troubles?: readonly SlipTrouble[];
-  /** The continuous backup that all members keep. Default: none. */
-  readonly backup?: BackupPlan | undefined;
+  /** Whether all members keep a continuous backup in one bucket. Default false. */
+  readonly hasBackup?: boolean;
 };
 
 /** What happens beside the slip. Partitions, faults of disks and a backup are drawn independently. */
-export function drawSlipTroubles(random: RandomStream, plan: RunPlan): Pick<SlipPlan, 'troubles' | 'backup'> {
+export function drawSlipTroubles(random: RandomStream): Pick<SlipPlan, 'troubles' | 'hasBackup'> {
   const [ofLinks, ofDisks] = [random.chance(0.5), random.chance(0.5)];
   const disks = slipTroubles.slice(2).filter(() => ofDisks && random.chance(0.5));
   const links = ofLinks ? (['partition', 'partition', 'one-way'] as const) : [];
   return {
     troubles: [...links, ...disks],
-    backup: random.chance(0.4) ? drawBackup(random, plan, true) : undefined,
+    hasBackup: random.chance(0.4),
   };
 }
 

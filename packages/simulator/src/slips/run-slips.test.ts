@@ -15,7 +15,7 @@ const everyHost: Swap = {
 };
 
 async function run(
-  slip: Slip & Pick<SlipPlan, 'troubles' | 'backup'>,
+  slip: Slip & Pick<SlipPlan, 'troubles' | 'hasBackup'>,
   isToldNew = false,
 ): Promise<SlipFigures & { readonly story: string }> {
   const trace = new Trace(new Kernel(), 'story');
@@ -59,10 +59,13 @@ test('a rolled-back member stops, and replaces itself', async () => {
 });
 
 test('two histories share a bucket under partitions and faults of disks, and each can be restored', async () => {
-  const { backup } = drawPlan(1, { members: 3, backup: true, faults: [] });
   const slip = { kind: 'missing-volumes', ...everyHost, replacesMember: true } as const;
-  const { histories, faults, restores, story } = await run({ ...slip, troubles: slipTroubles, backup });
+  const { histories, faults, restores, story } = await run({
+    ...slip,
+    troubles: slipTroubles,
+    hasBackup: true,
+  });
   assert.equal(histories, 2);
   assert(faults > 0 && restores >= 2);
-  assert.equal((await run({ ...slip, troubles: slipTroubles, backup })).story, story);
+  assert.equal((await run({ ...slip, troubles: slipTroubles, hasBackup: true })).story, story);
 });

@@ -50,7 +50,7 @@ export async function runSlips(drawn: RunPlan, slips: SlipPlan, lines: Trace): P
   const world = { plan, slips, kernel, trace, network, random, report };
   const hosts: SlipHost[] = [];
   const judge = new SlipJudge(report, hosts);
-  const backup = slips.backup === undefined ? null : new SlipBackup(world, slips.backup, judge.histories);
+  const backup = slips.hasBackup === true ? new SlipBackup(world, judge.histories) : null;
   while (hosts.length < plan.members)
     hosts.push(new SlipHost(world, hosts, judge, (host, life) => backup?.optionsOf(host, life)));
   const troublemaker = new Troublemaker(world, hosts);

@@ -8,6 +8,7 @@ import { SimulatedBucket } from '../backup/simulated-bucket.ts';
 import type { OneHistory } from '../checkers/one-history.ts';
 import type { Life } from '../host/life.ts';
 import { wallOriginMs } from '../host/simulated-clock.ts';
+import { drawBackup } from '../plan/draw-backup.ts';
 import type { BackupPlan } from '../plan/plan.ts';
 import { keysOf } from './slip-judge.ts';
 import type { SlipWorld } from './slip-world.ts';
@@ -21,12 +22,12 @@ export class SlipBackup {
   /** The writes that a restore gives, by chain and log index. */
   readonly #restored = new Map<string, readonly string[]>();
 
-  constructor(world: SlipWorld, plan: BackupPlan, histories: OneHistory) {
+  constructor(world: SlipWorld, histories: OneHistory) {
     this.#world = world;
-    this.#plan = plan;
+    this.#plan = drawBackup(seededRandom(world.plan.seed, 'slips.backup'), world.plan, true);
     this.#histories = histories;
     const random = seededRandom(world.plan.seed, 'slips.bucket');
-    this.bucket = new SimulatedBucket(plan, world.kernel, world.trace, random);
+    this.bucket = new SimulatedBucket(this.#plan, world.kernel, world.trace, random);
   }
 
   get restores(): number {
