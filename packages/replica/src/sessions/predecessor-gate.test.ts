@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { CommandBody } from '@quorate/kv';
+import { type CommandBody, StoreError } from '@quorate/kv';
 import { PutManyRequest, PutRequest } from '@quorate/protocol';
 import { PredecessorGate, predecessorWaitMs } from './predecessor-gate.ts';
 
@@ -14,8 +14,15 @@ function start() {
     has: (id: bigint) => id === 7n,
     isFinished: (_: bigint, each: number) => finished.has(each),
   };
+  const store = {
+    isInstalling: false,
+    get sessions() {
+      if (this.isInstalling) throw new StoreError('installing');
+      return sessions;
+    },
+  };
   const gate = new PredecessorGate({
-    store: { sessions },
+    store,
     clock: { monotonicMs: () => 0 },
   });
   const queue = new Map<number, PromiseWithResolvers<void>>();
@@ -27,7 +34,7 @@ function start() {
     queue.set(sequence, answer);
     gate.queued(body, call, answer.promise);
   };
-  return { gate, finished, queue, propose };
+  return { gate, store, finished, queue, propose };
 }
 
 test('writes that have overtaken their predecessors are proposed behind them', async () => {
@@ -59,6 +66,22 @@ test('a write is refused if its predecessor does not come, and goes on if that c
   gate.ticked(predecessorWaitMs);
   await refused;
   assert.deepEqual([...queue.keys()], [4]);
+});
+
+test('writes go on waiting while the member installs a snapshot, and no longer than usual', async () => {
+  const { gate, store, finished, queue, propose } = start();
+  const passed = propose(2, [1]);
+  store.isInstalling = true;
+  gate.ticked(1);
+  store.isInstalling = false;
+  finished.add(1);
+  gate.ticked(2);
+  await passed;
+  const refused = assert.rejects(propose(4, [3]), { code: 'out-of-order' });
+  store.isInstalling = true;
+  gate.ticked(predecessorWaitMs);
+  await refused;
+  assert.deepEqual([...queue.keys()], [2]);
 });
 
 test('a predecessor that has left the queue without being executed is missing again', async () => {

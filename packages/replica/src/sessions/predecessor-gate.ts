@@ -83,8 +83,10 @@ export class PredecessorGate implements Feature {
 
   /** A predecessor that came through another member is noticed here. */
   #endWaits(session: bigint, waiters: Map<number, Waiter[]>, nowMs: MonotonicMs): void {
+    const { store } = this.#driver;
     for (const [sequence, list] of waiters) {
-      const isFinished = this.#driver.store.sessions.isFinished(session, sequence);
+      // A store cannot be read while it installs a snapshot.
+      const isFinished = !store.isInstalling && store.sessions.isFinished(session, sequence);
       if (!isFinished && list.every(({ untilMs }) => nowMs < untilMs)) continue;
       waiters.delete(sequence);
       for (const { end } of list)
