@@ -1,4 +1,5 @@
 import type { RandomStream } from '@quorate/raft/testing';
+import { withinCapacity } from './capacity.ts';
 import type { Fault } from './fault.ts';
 import type { HealthPlan, RunPlan } from './plan.ts';
 
@@ -28,7 +29,7 @@ export function drawHealth(
  * settings and the load are drawn. The scenarios have tight ones.
  */
 export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
-  const { members, preVote, checkQuorum, versions, network, limits, compaction } = plan;
+  const { members, preVote, checkQuorum, versions, network, limits } = plan;
   // Version 1 has no client sessions, so a put fails with its leader.
   const canMask = members >= 3 && preVote && checkQuorum && versions?.old !== 1;
   if (!random.chance(lastingChance) || !canMask) return plan;
@@ -48,39 +49,18 @@ export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
   ]);
   // Version 2 replaces only a leader that is silent.
   const fault: Fault = versions?.old === 2 ? { ...on, kind: 'pause' } : drawn;
-  return {
+  return withinCapacity({
     ...plan,
     durationMs: onsetMs + lastsMs,
     // The cluster must not be overloaded, nor lose messages, without the fault.
-    network: {
-      ...network,
-      delayMeanUs: Math.min(network.delayMeanUs, 1000),
-      lossChance: 0,
-      resetChance: 0,
-      retransmitChance: plan.mode === 'vanilla' ? 0 : network.retransmitChance,
-    },
-    // `vanilla` waits for each entry. With retransmissions or a slower disk, it takes fewer writes than the workloads make.
-    disk:
-      plan.mode === 'vanilla'
-        ? { ...plan.disk, syncMeanUs: Math.min(plan.disk.syncMeanUs, 2000) }
-        : plan.disk,
+    network: { ...network, delayMeanUs: Math.min(network.delayMeanUs, 1000), lossChance: 0, resetChance: 0 },
     limits: { ...limits, uncommittedMaxBytes: 1_048_576, pendingReadsMax: 1024, pendingProposalsMax: 1024 },
     // A new segment for each value would cost several flushes for each write.
     segmentMaxBytes: Math.max(plan.segmentMaxBytes, 40 * plan.workload.valueBytes),
-    // Followers of `vanilla` are no faster than its leader. With less than a second of log they live on snapshots, and propose
-    // their writes again after each, which overloads it. The fault lasts long enough to need a snapshot all the same.
-    compaction:
-      plan.mode === 'vanilla'
-        ? {
-            ...compaction,
-            tailEntries: Math.max(compaction.tailEntries, 100),
-            tailBytes: Math.max(compaction.tailBytes, 100_000),
-          }
-        : compaction,
     quotaBytes: undefined,
     progress: {
       fromMs: onsetMs,
-      // The client needs four writes in a row, and `vanilla` or a small window of replication makes them queue.
+      // The client needs four writes in a row, and a small window of replication makes them queue.
       leadInMs: 4500,
       putEveryMs: 100,
       waitMaxMs: 4500,
@@ -88,7 +68,7 @@ export function drawLastingFault(random: RandomStream, plan: RunPlan): RunPlan {
       electionsMax: 5,
     },
     faults: [fault, ...drawOperations(random, plan)].sort((one, other) => one.atMs - other.atMs),
-  };
+  });
 }
 
 /** What an operator does around a lasting fault. A healthy majority remains: upgrades come before it, and only one of five leaves. */
