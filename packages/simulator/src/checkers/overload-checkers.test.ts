@@ -75,10 +75,17 @@ describe('the rate under overload', () => {
     checkSteadyRate(judged, measurePeriods(judged, writes))?.property ?? null;
   const steady = [at(500), at(1500), at(2500), at(3500)];
 
-  test('must be reached in each period without a failover', () => {
+  test('must be reached in each period, less the time of a failover', () => {
     assert.equal(judge(steady), null);
     assert.equal(judge(steady.slice(0, 3)), 'steady-rate');
-    assert.equal(judge(steady.slice(0, 3), { ...plan, failovers: [{ atMs: 3000, forMs: 100 }] }), null);
+    assert.equal(judge(steady.slice(1)), 'steady-rate');
+    const failing = (atMs: number, forMs: number): OverloadPlan => ({
+      ...plan,
+      failovers: [{ atMs, forMs }],
+    });
+    assert.equal(judge(steady.slice(0, 3), failing(3000, 1000)), null);
+    assert.equal(judge(steady.slice(0, 3), failing(3000, 100)), 'steady-rate');
+    assert.equal(judge(steady.slice(0, 3), failing(2000, 1000)), 'steady-rate');
   });
 
   test('leaves the others refused before their deadline, without an effect', () => {

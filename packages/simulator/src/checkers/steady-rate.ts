@@ -10,8 +10,10 @@ const lateMax = 0.03;
 /** How the writes ended in one period. */
 export type Period = {
   readonly fromMs: number;
-  /** Whether a failover disturbs it. */
-  readonly isExcused: boolean;
+  /** For how much of it the cluster may have had no leader. */
+  readonly failoverMs: number;
+  /** Whether writes that were called during a failover may end in it. A new leader takes them before it knows its rate. */
+  readonly hasBacklog: boolean;
   readonly done: number;
   /** Failed before their deadline, with the outcome `none`. */
   readonly refused: number;
@@ -31,32 +33,35 @@ export function measurePeriods(plan: OverloadPlan, writes: readonly KeyWrite[]):
     const refused = ended.filter(
       (write) => write.outcome === 'none' && endOf(write) - write.askedMs < timeoutMs - 1,
     ).length;
-    // The writes that were called during a failover end up to a timeout after it.
-    const isExcused = failovers.some(
+    const failoverMs = failovers
+      .map(({ atMs, forMs }) => Math.min(atMs + forMs, fromMs + timeoutMs) - Math.max(atMs, fromMs))
+      .reduce((sum, overlapMs) => sum + Math.max(0, overlapMs), 0);
+    const hasBacklog = failovers.some(
       ({ atMs, forMs }) => atMs < fromMs + timeoutMs && fromMs < atMs + forMs + timeoutMs,
     );
-    return { fromMs, isExcused, done, refused, late: ended.length - done - refused };
+    return { fromMs, failoverMs, hasBacklog, done, refused, late: ended.length - done - refused };
   });
 }
 
-/** Checks that writes succeed at a steady rate outside of failovers, and that the others are refused early. */
+/** Checks that writes succeed at a steady rate in every period, less the time of its failovers, and that the others are refused early. */
 export function checkSteadyRate(plan: OverloadPlan, periods: readonly Period[]): Violation | null {
-  const judged = periods.filter(({ isExcused }) => !isExcused);
-  const doneMin = Math.ceil((successesMin * plan.capacityPerSecond * plan.timeoutMs) / 1000);
+  const doneMin = ({ failoverMs }: Period): number =>
+    Math.ceil((successesMin * plan.capacityPerSecond * (plan.timeoutMs - failoverMs)) / 1000);
   const story = `succeeded/refused/late in each ${plan.timeoutMs} ms, failovers in brackets: ${periods.map(textOf).join(' ')}`;
-  const poor = judged.find(({ done }) => done < doneMin);
+  const poor = periods.find((period) => period.done < doneMin(period));
   if (poor !== undefined) {
-    const explanation = `${poor.done} writes succeeded in the period from ${poor.fromMs} ms, but ${doneMin} must; ${story}`;
+    const explanation = `${poor.done} writes succeeded in the period from ${poor.fromMs} ms, but ${doneMin(poor)} must; ${story}`;
     return { property: 'steady-rate', explanation };
   }
-  const late = judged.reduce((sum, period) => sum + period.late, 0);
-  const all = judged.reduce((sum, { done, refused }) => sum + done + refused, late);
+  const settled = periods.filter(({ hasBacklog }) => !hasBacklog);
+  const late = settled.reduce((sum, period) => sum + period.late, 0);
+  const all = settled.reduce((sum, { done, refused }) => sum + done + refused, late);
   if (late <= all * lateMax) return null;
   const explanation = `${late} of ${all} writes failed at their deadline or with an unknown outcome; ${story}`;
   return { property: 'early-refusal', explanation };
 }
 
 /** A period in a few characters. */
-export function textOf({ isExcused, done, refused, late }: Period): string {
-  return isExcused ? `(${done}/${refused}/${late})` : `${done}/${refused}/${late}`;
+export function textOf({ failoverMs, done, refused, late }: Period): string {
+  return failoverMs > 0 ? `(${done}/${refused}/${late})` : `${done}/${refused}/${late}`;
 }

@@ -1,5 +1,7 @@
+import { type ReplicationPresetName, replicationPreset } from '@quorate/raft';
 import type { RandomStream } from '@quorate/raft/testing';
 import { defaultTransferLimits } from '@quorate/replica';
+import { entriesPerRound } from './capacity.ts';
 import type { Fault } from './fault.ts';
 import type { RunPlan } from './plan.ts';
 
@@ -9,22 +11,25 @@ export type OverloadShape = {
   readonly target: 'key' | 'cluster';
   /** Whether the cluster stays at version 4, where the order of the writes to a key costs round trips. */
   readonly isVersion4: boolean;
-  readonly mode: 'pipelined' | 'nilext';
-  readonly timeoutMs: number;
+  readonly mode: ReplicationPresetName;
   /** The length of the overload, in timeouts. */
   readonly periods: number;
-  /** Whether the rate is demanded only once the queues have noticed the overload. Default false. */
-  readonly excusesOnset?: boolean;
   /** How the leader is lost, and at the start of which period. */
   readonly failovers: readonly { readonly kind: 'crash' | 'power-loss'; readonly period: number }[];
 };
 
 /** By then the cluster has a leader, and the clients have their leases. */
 const fromMs = 5000;
-/** A follower gets one message for each flush, with so many entries. That makes the capacity low, and the run cheap. */
+/** A follower gets one message for each flush, with so many entries at most. That makes the capacity low, and the run cheap. */
 const flushMs = 200;
 const entriesPerFlush = 5;
-const failoverMs = 3000;
+/** Clients wait as long as the cluster needs for so many entries. With full messages, that is their default of 5 s. */
+const entriesPerTimeout = 125;
+/**
+ * A lost leader is replaced within 0.8 s if disks are quick. Slow ones add the flushes that follow each other: the candidate's
+ * term, the vote, and the new leader's first entry on its own disk and on a follower's.
+ */
+const failoverMs = 800 + 4 * flushMs;
 
 /** Three members with the timing of a server, slow disks, and queues that are too long to protect them. */
 const slowCluster = {
@@ -59,7 +64,9 @@ const slowCluster = {
 
 /** Turns a plan without faults, features and other clients into an overload. */
 export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
-  const { target, isVersion4, mode, timeoutMs, periods } = shape;
+  const { target, isVersion4, mode, periods } = shape;
+  const entries = entriesPerRound({ ...slowCluster, mode });
+  const timeoutMs = (entriesPerTimeout / entries) * flushMs;
   const forMs = periods * timeoutMs;
   const durationMs = fromMs + forMs;
   const slowDisks = [0, 1, 2].map(
@@ -80,7 +87,8 @@ export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
       downMs: 500,
     }),
   );
-  const writesPerFlush = target === 'key' && isVersion4 ? 1 : entriesPerFlush;
+  const flushesPerWrite = replicationPreset(mode).persistBeforeSend ? 2 : 1;
+  const writesPerFlush = target === 'key' && isVersion4 ? 1 / flushesPerWrite : entries;
   return {
     ...quiet,
     ...slowCluster,
@@ -96,10 +104,7 @@ export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
       timeoutMs,
       ...(target === 'key' ? { clients: 1, keys: 1 } : { clients: 3, keys: 40 }),
       capacityPerSecond: (writesPerFlush * 1000) / flushMs,
-      failovers: [
-        ...(shape.excusesOnset === true ? [{ atMs: fromMs, forMs: timeoutMs }] : []),
-        ...failovers.map(({ atMs }) => ({ atMs, forMs: failoverMs })),
-      ],
+      failovers: failovers.map(({ atMs }) => ({ atMs, forMs: failoverMs })),
     },
   };
 }
@@ -118,16 +123,14 @@ export const quietChoices = {
 /** The share of the seeds that are a short overload. */
 const overloadChance = 0.03;
 
-/** Null for most seeds. The run is too short to make up for its onset, and its failover only tries the order. */
+/** Null for most seeds. At least two periods follow that of the failover. */
 export function drawOverload(random: RandomStream): OverloadShape | null {
   if (!random.chance(overloadChance)) return null;
   return {
     target: random.pick(['key', 'cluster'] as const),
     isVersion4: random.chance(0.3),
-    mode: random.pick(['pipelined', 'nilext'] as const),
-    timeoutMs: 5000,
-    periods: 5,
-    excusesOnset: true,
-    failovers: [{ kind: random.pick(['crash', 'power-loss'] as const), period: 4 }],
+    mode: random.pick(['vanilla', 'pipelined', 'nilext'] as const),
+    periods: 8,
+    failovers: [{ kind: random.pick(['crash', 'power-loss'] as const), period: random.between(1, 5) }],
   };
 }

@@ -1,10 +1,9 @@
 import { drawPlan } from '../plan/draw-plan.ts';
 import { type OverloadShape, quietChoices, withOverload } from '../plan/overload-plan.ts';
-import type { Scenario } from './scenario.ts';
+import { modeOf, type Scenario } from './scenario.ts';
 
-/** A minute with the client's default timeout, in which one leader crashes and another loses power. */
-const minute = {
-  timeoutMs: 5000,
+/** Twelve timeouts, in which one leader crashes and another loses power. */
+const long = {
   periods: 12,
   failovers: [
     { kind: 'crash', period: 4 },
@@ -16,8 +15,8 @@ function overload(name: string, target: OverloadShape['target'], isVersion4: boo
   return {
     name,
     plan: (seed) => {
-      const mode = seed % 2 === 0 ? 'nilext' : 'pipelined';
-      return withOverload(drawPlan(seed, quietChoices), { ...minute, target, isVersion4, mode });
+      const mode = modeOf(seed);
+      return withOverload(drawPlan(seed, quietChoices), { ...long, target, isVersion4, mode });
     },
     signs: [/succeeded\/refused\/late: .* \d+\/[1-9]\d+\//],
   };

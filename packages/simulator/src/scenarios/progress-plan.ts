@@ -1,7 +1,7 @@
 import { defaultTransferLimits } from '@quorate/replica';
 import type { Fault } from '../plan/fault.ts';
 import type { ProgressPlan, RunPlan } from '../plan/plan.ts';
-import { planWith } from './scenario.ts';
+import { modeOf, planWith } from './scenario.ts';
 
 /** When the faults begin. By then the members know how quick their network and their disks are. */
 export const onsetMs = 8000;
@@ -10,8 +10,6 @@ export const lastsMs = 12_000;
 
 export type Demands = Omit<ProgressPlan, 'fromMs' | 'putEveryMs'> & Partial<ProgressPlan>;
 export type PlanChanges = Partial<Omit<RunPlan, 'seed' | 'faults'>>;
-
-const modes = ['nilext', 'vanilla', 'pipelined'] as const;
 
 /**
  * A plan that demands progress: three members with the timing of a server, in one data centre. Any three seeds in a row
@@ -25,7 +23,7 @@ export function progressPlan(
 ): RunPlan {
   const choices = {
     members: 3,
-    mode: modes[seed % modes.length] ?? 'pipelined',
+    mode: modeOf(seed),
     reads: 'read-index',
     // These clients are for the checks of safety. `vanilla` on slow disks has no room for them.
     clientsMax: demands.putEveryMs === undefined ? 2 : 0,

@@ -11,6 +11,13 @@ export type Scenario = {
   readonly signs: readonly RegExp[];
 };
 
+const modes = ['nilext', 'vanilla', 'pipelined'] as const;
+
+/** Any three seeds in a row have all modes of replication. */
+export function modeOf(seed: number): RunPlan['mode'] {
+  return modes[seed % modes.length] ?? 'pipelined';
+}
+
 /** Draws a plan with fast hosts, without a quota, and with the given faults. */
 export function planWith(
   seed: number,
