@@ -37,7 +37,7 @@ export class Network {
   }) {
     this.#random = parts.random;
     this.#trace = parts.trace;
-    this.paths = new Paths(parts.hostCount, parts.profile, parts.random);
+    this.paths = new Paths(parts.hostCount, parts.profile, parts.random, parts.kernel);
     this.#endpoints = Array.from({ length: parts.hostCount }, () => null);
     this.#wire = {
       kernel: parts.kernel,

@@ -1,4 +1,6 @@
 import type { RandomStream } from '@quorate/raft/testing';
+import type { Kernel } from '../kernel/kernel.ts';
+import { Wander } from './wander.ts';
 
 /** The longest delay of a message, even on a slow path. */
 const delayMaxUs = 3_000_000;
@@ -7,6 +9,8 @@ const delayMaxUs = 3_000_000;
 export type NetworkProfile = {
   /** The mean one-way delay between two hosts. The delay of each direction is drawn around this value. */
   readonly delayMeanUs: number;
+  /** How often the mean of each direction changes, by up to half. Default: never. */
+  readonly wanderEveryUs?: number | undefined;
   /** The probability that a message is sent again, which delays it and all later ones by `retransmitUs`. */
   readonly retransmitChance: number;
   readonly retransmitUs: number;
@@ -26,17 +30,21 @@ export class Paths {
   readonly #retransmitUs: number;
   readonly #random: RandomStream;
   readonly #hostCount: number;
+  readonly #kernel: Kernel;
+  readonly #wanders: Wander[] = [];
   readonly #meanUs: number[] = [];
   readonly #extraUs: number[] = [];
   readonly #blocks: number[] = [];
 
-  constructor(hostCount: number, profile: NetworkProfile, random: RandomStream) {
+  constructor(hostCount: number, profile: NetworkProfile, random: RandomStream, kernel: Kernel) {
+    this.#kernel = kernel;
     this.#hostCount = hostCount;
     this.#retransmitChance = profile.retransmitChance;
     this.#retransmitUs = profile.retransmitUs;
     this.#random = random;
     for (let path = 0; path < hostCount * hostCount; path += 1) {
       this.#meanUs.push(profile.delayMeanUs * (0.5 + random.fraction()));
+      if (profile.wanderEveryUs !== undefined) this.#wanders.push(new Wander(profile.wanderEveryUs, random));
       this.#extraUs.push(0);
       this.#blocks.push(0);
     }
@@ -63,7 +71,8 @@ export class Paths {
   /** Draws the delay of a message that is sent now. */
   delayUs(from: number, to: number): number {
     const path = this.#pathOf(from, to);
-    const meanUs = (this.#meanUs[path] ?? 0) + (this.#extraUs[path] ?? 0);
+    const factor = this.#wanders[path]?.factorAt(this.#kernel.nowUs) ?? 1;
+    const meanUs = (this.#meanUs[path] ?? 0) * factor + (this.#extraUs[path] ?? 0);
     const lateUs = this.#random.chance(this.#retransmitChance) ? this.#retransmitUs : 0;
     return Math.min(meanUs * 0.5 + this.#random.exponential(meanUs * 0.5) + lateUs, delayMaxUs);
   }

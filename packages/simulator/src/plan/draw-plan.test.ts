@@ -26,7 +26,7 @@ test('the fixed seeds draw everything between them', () => {
     ['vanilla', 'pipelined', 'nilext', 'read-index', 'lease', 'memory', 'durable-memory', 'sqlite', 'lmdb'],
     ['watchers', 'leases', 'locks', 'users', 'jobs', 'retention', 'version 1', 'version 2', 'version 3'],
     [...scheduledFaultKinds, ...illnessKinds, 'mode', 'raise'],
-    ['hidden members', 'followed members', 'overload'],
+    ['hidden members', 'followed members', 'overload', 'wandering links'],
     [
       ...slipKinds,
       'restore-each',
@@ -83,6 +83,7 @@ function traitsOf(plan: RunPlan): ReadonlySet<string> {
     locks: locks.clients,
     users: access.users,
     jobs: jobs.workers,
+    'wandering links': plan.network.wanderEveryUs,
     'slow flushes': disk.syncMeanUs >= 8000,
   };
   const present = Object.entries(parts).filter(([, part]) => Boolean(part));

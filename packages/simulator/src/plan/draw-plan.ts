@@ -110,7 +110,10 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
   const workload = limitWorkload(drawnWorkload, choices);
   const leases = drawLeases(seededRandom(seed, 'plan.leases'), choices);
   const jobs = drawJobs(seededRandom(seed, 'plan.jobs'), choices);
-  const network = drawNetwork(seededRandom(seed, 'plan.network'), kinds);
+  const network = {
+    ...drawNetwork(seededRandom(seed, 'plan.network'), kinds),
+    wanderEveryUs: choices.faults === undefined ? drawWander(seededRandom(seed, 'plan.wander')) : undefined,
+  };
   const setting = {
     members,
     durationMs,
@@ -411,6 +414,11 @@ function drawNetwork(random: RandomStream, swarm: ReadonlySet<FaultKind>): Netwo
     retransmitUs: 200_000,
     resetChance: swarm.has('flaky-connections') ? rates.reset : 0,
   };
+}
+
+/** In a quarter of the runs, the latency of each link wanders. */
+function drawWander(random: RandomStream): number | undefined {
+  return random.chance(0.25) ? random.pick([100_000, 600_000, 3_000_000]) : undefined;
 }
 
 /** Rates from 0.92 to 1.08. Two clocks then differ by at most 17 %, and leases allow 20 %. */
