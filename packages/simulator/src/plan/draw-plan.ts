@@ -110,10 +110,7 @@ function drawSwarmPlan(seed: number, choices: PlanChoices): RunPlan {
   const workload = limitWorkload(drawnWorkload, choices);
   const leases = drawLeases(seededRandom(seed, 'plan.leases'), choices);
   const jobs = drawJobs(seededRandom(seed, 'plan.jobs'), choices);
-  const network = {
-    ...drawNetwork(seededRandom(seed, 'plan.network'), kinds),
-    wanderEveryUs: choices.faults === undefined ? drawWander(seededRandom(seed, 'plan.wander')) : undefined,
-  };
+  const network = drawNetwork(seed, kinds, choices);
   const setting = {
     members,
     durationMs,
@@ -396,7 +393,8 @@ function drawTransfer(random: RandomStream, valueBytes: number): TransferLimits 
   };
 }
 
-function drawNetwork(random: RandomStream, swarm: ReadonlySet<FaultKind>): NetworkProfile {
+function drawNetwork(seed: number, swarm: ReadonlySet<FaultKind>, { faults }: PlanChoices): NetworkProfile {
+  const random = seededRandom(seed, 'plan.network');
   const delayMeanUs = random.pick([200, 1000, 1000, 5000, 20_000]);
   const rates = {
     loss: random.pick([0.001, 0.01, 0.1]),
@@ -407,6 +405,7 @@ function drawNetwork(random: RandomStream, swarm: ReadonlySet<FaultKind>): Netwo
   };
   return {
     delayMeanUs,
+    wanderEveryUs: faults === undefined ? drawWander(seededRandom(seed, 'plan.wander')) : undefined,
     lossChance: swarm.has('loss') ? rates.loss : 0,
     duplicateChance: swarm.has('duplication') ? rates.duplication : 0,
     reorderChance: swarm.has('reordering') ? rates.reordering : 0,
