@@ -31,7 +31,7 @@ function configuration(voters: readonly MemberId[], learners: readonly MemberId[
 
 /** A cluster of two, as its leader sees it, and what its core is given. */
 class Scene {
-  readonly changes = new MembershipChanges(proposalId);
+  readonly changes = new MembershipChanges(proposalId, 10);
   readonly given: Input[] = [];
   /** The questions to other members, each with the function that answers it. */
   readonly asked: ((runs: boolean) => void)[] = [];

@@ -84,13 +84,15 @@ type Running = {
  */
 export class MembershipChanges {
   readonly #proposalId: number;
+  readonly #tickMs: number;
   #running: Running | null = null;
   #promotionDue = false;
   #rollCall: RollCall | null = null;
 
   /** `proposalId` identifies this member's configuration proposals. */
-  constructor(proposalId: number) {
+  constructor(proposalId: number, tickMs: number) {
     this.#proposalId = proposalId;
+    this.#tickMs = tickMs;
   }
 
   /**
@@ -125,7 +127,9 @@ export class MembershipChanges {
       return;
     }
     if (running.stage.kind === 'draining') {
-      running.stage.ticksLeft -= 1;
+      // The votes come back at the deadline, so a request with little time would never get past the wait.
+      const isShortOfTime = running.deadlineMs - nowMs <= 2 * this.#tickMs;
+      running.stage.ticksLeft = isShortOfTime ? 0 : running.stage.ticksLeft - 1;
     }
     if (running.deadlineMs <= nowMs) {
       this.#reject(lost(running, 'timed-out', 'the change of membership could not be made in time'));

@@ -68,7 +68,7 @@ export class Membership implements Feature {
     this.#limits = membership ?? defaultMembershipLimits;
     this.#joinedAt = joinedAt ?? noIndex;
     this.#joinedPeers = joinedPeers ?? [];
-    this.#changes = new MembershipChanges(driver.nextProposalId());
+    this.#changes = new MembershipChanges(driver.nextProposalId(), driver.options.tickMs);
     this.#pauses = new Pauses(driver.clock);
   }
 
