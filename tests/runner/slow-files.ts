@@ -3,6 +3,27 @@
  * its slowest files. Add one here if the run had to wait for it.
  */
 export const slowFiles: readonly string[] = [
-  'tests/system/upgrade.test.ts',
+  'tests/deploy/kubernetes.long.test.ts',
+  'packages/simulator/src/run/run-plan.long.test.ts',
+  'packages/simulator/src/scenarios/scenarios.long.test.ts',
+  'tests/judges/etcd-move.long.test.ts',
+  'tests/deploy/installation.long.test.ts',
+  'tests/system/load-balancer.long.test.ts',
+  'tests/system/packages.long.test.ts',
+  'tests/system/rolling-upgrade.long.test.ts',
+  'tests/system/one-package.long.test.ts',
+  'tests/system/manual.long.test.ts',
+  'tests/system/windows.long.test.ts',
+  'tests/system/user-tools.long.test.ts',
+  'tests/system/documentation-site.long.test.ts',
+  'tests/namespace.long.test.ts',
+  'tests/chaos/chaos.long.test.ts',
   'packages/simulator/src/run/run-plan.test.ts',
+  'tests/system/upgrade.test.ts',
+  'tests/compatibility/etcdctl.test.ts',
+  'tests/system/leases.long.test.ts',
+  'tests/system/elections.long.test.ts',
+  'tests/system/bad-start.test.ts',
+  'tests/system/membership.test.ts',
+  'tests/tidy.test.ts',
 ];

@@ -3,11 +3,10 @@ import { describe, test } from 'node:test';
 import { runPlan } from '../run/run-plan.ts';
 import { scenarios } from './scenarios.ts';
 
-/** The second one only where the first does not show everything. */
-const seeds = [1, 2];
-
 describe('the scenarios violate nothing', () => {
-  for (const { name, plan, signs } of scenarios) {
+  for (const [index, { name, plan, signs }] of scenarios.entries()) {
+    // A seed selects the mode, so neighbours begin with different ones. The second runs only if the first lacks a sign.
+    const seeds = index % 2 === 0 ? [2, 1] : [1, 2];
     test(name, async () => {
       const seen = new Set<RegExp>();
       for (const seed of seeds) {
