@@ -103,6 +103,25 @@ test('a checkpoint that was refused is proposed again at the next tick, unless i
   assert.deepEqual(checkpointed, [{ id: 7n, remainingMs: 400 }]);
 });
 
+for (const beginsFirst of ['the refusal', 'the renewal']) {
+  test(`a repeated checkpoint waits for the outcome of a renewal, if ${beginsFirst} comes first`, async () => {
+    const { clock, store, timekeeper } = await expiredLeases({ ageMs: 400 });
+    const nowMs = clock.monotonicMs() + 200;
+    const [failing, renewed] = [7n, 8n].map((id) => store.lease(id) ?? assert.fail());
+    timekeeper.step(nowMs);
+    const taken = timekeeper.takeCheckpoints(2, nowMs).map(({ id }) => id);
+    assert.equal(taken.length, 2);
+    if (beginsFirst === 'the refusal') timekeeper.putBackCheckpoints(taken);
+    const [fails, succeeds] = [failing, renewed].map((lease) => timekeeper.proposesWholeTtl(lease));
+    if (beginsFirst === 'the renewal') timekeeper.putBackCheckpoints(taken);
+    assert.deepEqual(timekeeper.takeCheckpoints(2, nowMs), []);
+    fails(false);
+    succeeds(true);
+    assert.deepEqual(timekeeper.takeCheckpoints(2, nowMs), [{ id: 7n, remainingMs: 400 }]);
+    assert.equal(timekeeper.hasWholeTtl(renewed), true);
+  });
+}
+
 test('a state machine that fails while leadership is confirmed leaves no rejection behind', async () => {
   const { store, expiry, ended, confirm } = await expiredLeases();
   assert.throws(() => store.apply([{ index: 99, term, data: new Uint8Array() }]));

@@ -357,9 +357,14 @@ export class LeaseService implements Feature {
   }
 
   async #restoreWholeTtl(lease: Lease, term: Term, call: Call): Promise<void> {
-    const applied = this.#timekeeper.proposesWholeTtl(lease);
-    await this.#logWholeTtl(lease.id, lease.ttlSeconds, term, call);
-    applied();
+    const ended = this.#timekeeper.proposesWholeTtl(lease);
+    try {
+      await this.#logWholeTtl(lease.id, lease.ttlSeconds, term, call);
+    } catch (error) {
+      ended(false);
+      throw error;
+    }
+    ended(true);
   }
 
   async #logWholeTtl(id: bigint, ttlSeconds: number, term: Term, call: Call): Promise<void> {

@@ -40,6 +40,8 @@ type TimedLease = {
   lessProposed: number;
   /** The number of these that precede an applied checkpoint with the whole TTL. */
   lessUndone: number;
+  /** The number of proposed checkpoints with the whole TTL that have not ended. */
+  wholePending: number;
   isExpired: boolean;
   /** Where it waits for its next check. */
   wheel: TimingWheel<TimedLease> | null;
@@ -200,13 +202,18 @@ export class LeaseTimekeeper {
 
   /**
    * Called when a checkpoint with the whole TTL is proposed. Call the result when the checkpoint is applied, and not
-   * before, because the next leader's log may lack it.
+   * before, because the next leader's log may lack it. Call it with false if the checkpoint has failed.
    */
-  proposesWholeTtl(lease: Lease): () => void {
+  proposesWholeTtl(lease: Lease): (isApplied?: boolean) => void {
     const timed = this.#timedLease(lease);
     const { lessProposed } = timed;
-    return () => {
-      timed.lessUndone = Math.max(timed.lessUndone, lessProposed);
+    // A repeated checkpoint would follow this one in the log, and the renewal would have to begin again.
+    if (timed.checkpoint === 'queued' && lessProposed > timed.lessUndone) timed.checkpoint = 'cancelled';
+    timed.wholePending += 1;
+    return (isApplied = true) => {
+      timed.wholePending -= 1;
+      if (isApplied) timed.lessUndone = Math.max(timed.lessUndone, lessProposed);
+      else this.putBackCheckpoints([lease.id]);
     };
   }
 
@@ -255,11 +262,11 @@ export class LeaseTimekeeper {
     return checkpoints;
   }
 
-  /** Called for checkpoints that were taken, if they are certainly in no log. A lease that was renewed since needs none. */
+  /** Called for checkpoints that were taken, if they are certainly in no log. A lease that was or is being renewed needs none. */
   putBackCheckpoints(ids: readonly bigint[]): void {
     for (const id of ids) {
       const timed = this.#timed.get(id);
-      if (timed !== undefined && timed.lessProposed > timed.lessUndone) this.#queueCheckpoint(timed);
+      if (timed?.wholePending === 0 && timed.lessProposed > timed.lessUndone) this.#queueCheckpoint(timed);
     }
   }
 
@@ -460,6 +467,7 @@ export class LeaseTimekeeper {
       checkpoint: 'none',
       lessProposed: 0,
       lessUndone: 0,
+      wholePending: 0,
       isExpired: false,
       wheel: null,
       slot: 0,
