@@ -86,6 +86,7 @@ export class MembershipChanges {
   readonly #proposalId: number;
   readonly #tickMs: number;
   #running: Running | null = null;
+  #tickedMs: MonotonicMs = 0;
   #promotionDue = false;
   #rollCall: RollCall | null = null;
 
@@ -120,6 +121,7 @@ export class MembershipChanges {
 
   /** Fails a change whose deadline has passed, and looks for learners to promote. */
   tick(nowMs: MonotonicMs, configuration: Configuration): void {
+    this.#tickedMs = nowMs;
     this.#promotionDue = configuration.addresses.some(({ becomesVoter }) => becomesVoter === true);
     this.#rollCall?.tick();
     const running = this.#running;
@@ -127,9 +129,7 @@ export class MembershipChanges {
       return;
     }
     if (running.stage.kind === 'draining') {
-      // The votes come back at the deadline, so a request with little time would never get past the wait.
-      const isShortOfTime = running.deadlineMs - nowMs <= 2 * this.#tickMs;
-      running.stage.ticksLeft = isShortOfTime ? 0 : running.stage.ticksLeft - 1;
+      running.stage.ticksLeft -= 1;
     }
     if (running.deadlineMs <= nowMs) {
       this.#reject(lost(running, 'timed-out', 'the change of membership could not be made in time'));
@@ -142,7 +142,7 @@ export class MembershipChanges {
   turn(view: MembershipView, driver: StepDriver): void {
     this.#promotionDue = false;
     if (this.#running?.stage.kind === 'proposed') {
-      this.#conclude(this.#running, this.#running.stage, view);
+      this.#conclude(this.#running, this.#running.stage, view, driver);
       return;
     }
     const { role, transferringTo } = view.status;
@@ -263,7 +263,12 @@ export class MembershipChanges {
   }
 
   /** Finds out whether the proposed entry, which index and term identify, was committed. */
-  #conclude(running: Running, stage: Stage & { readonly kind: 'proposed' }, view: MembershipView): void {
+  #conclude(
+    running: Running,
+    stage: Stage & { readonly kind: 'proposed' },
+    view: MembershipView,
+    driver: StepDriver,
+  ): void {
     const { index, plan, leaving } = stage;
     if (!stage.isCommitted) {
       const error = whyNotCommitted(stage, view);
@@ -274,7 +279,10 @@ export class MembershipChanges {
     const [settled, ...unsettled] = view.configurations;
     if (settled !== undefined && unsettled.length === 0 && !isJoint(settled.configuration)) {
       if (leaving.length > 0) {
-        running.stage = { kind: 'draining', index, leaving, ticksLeft: lagTicksMax };
+        // The votes come back at the deadline. So the wait ends a tick before it, or a short request would never succeed.
+        const spareTicks = Math.floor((running.deadlineMs - this.#tickedMs) / this.#tickMs) - 1;
+        running.stage = { kind: 'draining', index, leaving, ticksLeft: Math.min(lagTicksMax, spareTicks) };
+        if (spareTicks <= 0) driver.wake();
         return;
       }
       this.#running = null;

@@ -356,15 +356,17 @@ describe('a removed member', () => {
     }
   }
 
-  test('is removed by a request that has no time for the whole wait', async () => {
-    await using cluster = await ReplicaCluster.start({ members: 3, tickMs: 100 });
-    const leader = await cluster.awaitLeader();
-    const [id] = cluster.ids.filter((each) => each !== leader.status().memberId);
-    const deadlineMs = cluster.clock.monotonicMs() + 110;
-    await cluster.clock.finish(leader.changeMembership([{ kind: 'remove', id }], { deadlineMs }));
-    const { voters, learners } = leader.status().configuration;
-    assert.deepEqual([voters.length, learners.length], [2, 0]);
-  });
+  for (const timeoutMs of [40, 110, 210]) {
+    test(`is removed by a request of ${timeoutMs} ms, which has no time for the whole wait`, async () => {
+      await using cluster = await ReplicaCluster.start({ members: 3, tickMs: 100 });
+      const leader = await cluster.awaitLeader();
+      const [id] = cluster.ids.filter((each) => each !== leader.status().memberId);
+      const deadlineMs = cluster.clock.monotonicMs() + timeoutMs;
+      await cluster.clock.finish(leader.changeMembership([{ kind: 'remove', id }], { deadlineMs }));
+      const { voters, learners } = leader.status().configuration;
+      assert.deepEqual([voters.length, learners.length], [2, 0]);
+    });
+  }
 
   test('learns it when it comes back', async () => {
     await using cluster = await ReplicaCluster.start({ members: 3 });
