@@ -273,7 +273,7 @@ function publish(
       announceReady(listening, logger);
       ready.resolve();
     },
-    // The member will never be ready, so no call must wait for that.
+    // The member may never be ready, so no call must wait for that.
     failed: () => api.gate.open(),
   });
   parts.defer(async () => publication.stop());

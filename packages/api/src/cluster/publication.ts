@@ -22,7 +22,7 @@ export type PublicationOptions = {
    * for which it was added. A member that was added as a voter is a learner first, and clients wait.
    */
   readonly ready: () => void;
-  /** Called instead of `ready` after a failure that no retry can fix. */
+  /** Called once after a failure that may last. After one of the disk the attempts go on, so `ready` may follow. */
   readonly failed?: () => void;
 };
 
@@ -60,29 +60,31 @@ export class Publication {
   }
 
   async #run(): Promise<void> {
-    const { clock } = this.#options;
-    let hasDiskFailed = false;
+    const { clock, logger } = this.#options;
+    let hasFailed = false;
     while (!this.#stopping.signal.aborted) {
       const nextAttemptMs = clock.monotonicMs() + retryMs;
       try {
         await this.#attempt();
+        if (hasFailed)
+          logger.info({ resolved: 'publication' }, 'has published the attributes of this member');
         await this.#promoted();
         if (!this.#stopping.signal.aborted) this.#options.ready();
         return;
       } catch (error) {
         if (error instanceof ReplicaError && error.code === 'stopped') return;
-        if (!(error instanceof ReplicaError || error instanceof StorageError)) {
-          this.#options.logger.error(
+        if (error instanceof ReplicaError || (hasFailed && error instanceof StorageError)) {
+          logger.debug({ err: error }, 'could not publish the attributes of this member yet');
+        } else {
+          logger.error(
             { err: error, standing: 'publication' },
             'could not publish the attributes of this member',
           );
-          this.#options.failed?.();
-          return;
+          if (!hasFailed) this.#options.failed?.();
+          // Only a disk that is full or has failed may work again.
+          if (!(error instanceof StorageError)) return;
+          hasFailed = true;
         }
-        // A disk that is full or has failed once may work again. It is worth one warning.
-        const level = error instanceof StorageError && !hasDiskFailed ? 'warn' : 'debug';
-        if (error instanceof StorageError) hasDiskFailed = true;
-        this.#options.logger[level]({ err: error }, 'could not publish the attributes of this member yet');
         await this.#pause(Math.max(0, nextAttemptMs - clock.monotonicMs()));
       }
     }

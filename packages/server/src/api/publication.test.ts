@@ -119,7 +119,7 @@ test('it can be stopped during an attempt and between attempts', async () => {
   assert.equal(clock.pendingTimers, 0);
 });
 
-test('it repeats after a failure of the disk, with one warning', async () => {
+test('it repeats after a failure of the disk, and reports it once', async () => {
   const clock = new ManualClock();
   const member = new SoloMember(clock);
   const logger = new RecordingLogger();
@@ -129,7 +129,8 @@ test('it repeats after a failure of the disk, with one warning', async () => {
   await clock.until(() => logger.count('could not publish') === 3);
   member.failure = null;
   await clock.finish(ready.promise);
-  assert.equal(logger.count('warn: could not publish'), 1);
+  assert.equal(logger.count('error: could not publish'), 1);
+  assert.equal(logger.count('info: has published'), 1);
   await publication.stop();
 });
 
