@@ -1,6 +1,6 @@
 import { byRole, type Counts, type Measurement, roles, type RowCounts } from './counts.ts';
 import { formatChange } from './report.ts';
-import { growth, uncounted, type Verdict, verdictOf } from './verdict.ts';
+import { dropped, growth, uncounted, type Verdict, verdictOf } from './verdict.ts';
 
 export type Recording = {
   readonly verdicts: readonly Verdict[];
@@ -18,6 +18,8 @@ export function planRecording(old: Counts, now: Measurement, reason: string | nu
   const verdicts = uncounted(now);
   const record: Record<string, RowCounts> = {};
   const rises: string[] = [];
+  if (reason === null) verdicts.push(...dropped(old, now));
+  else rises.push(...dropped(old, now).map(({ row }) => `- ${row}: no longer counted`));
   for (const [row, counts] of Object.entries(now.counts)) {
     const before = old[row] ?? counts;
     const higher = roles.filter((role) => counts[role].total > before[role].total);

@@ -12,6 +12,14 @@ test('a count may be 1 % above its record and 3 % below it', () => {
   assert.deepEqual(outcomes, ['failed', 'passed', 'passed', 'failed']);
 });
 
+test('a recorded row that is no longer counted fails', () => {
+  const verdicts = judgeByRecord({ put: rowOf(10), get: rowOf(10) }, measured({ put: rowOf(10) }));
+  assert.deepEqual(
+    verdicts.map(({ row, outcome }) => `${row} ${outcome}`),
+    ['put passed', 'get failed'],
+  );
+});
+
 test('a row may also gain or lose 5,000 steps of a member in all', () => {
   const outcomes = [1499, 1500, 2500, 2501].map((steps) => {
     const now = measured({ page: rowOf(steps) }, { operations: { page: 10 } });

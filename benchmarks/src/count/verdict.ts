@@ -17,7 +17,14 @@ export function judgeByRecord(record: Counts, now: Measurement): Verdict[] {
     if (recorded === undefined) return verdictOf(row, ['The record lacks this row. Add it with --record.']);
     return verdictOf(row, [...growth(row, recorded, now), ...falls(row, recorded, now)]);
   });
-  return [...verdicts, ...uncounted(now)];
+  return [...verdicts, ...uncounted(now), ...dropped(record, now)];
+}
+
+/** The recorded rows that no longer exist, as failures. */
+export function dropped(record: Counts, { counts, lacking, errors }: Measurement): Verdict[] {
+  return Object.keys(record)
+    .filter((row) => !(row in counts || row in lacking || row in errors))
+    .map((row) => verdictOf(row, ['This row is no longer counted. Drop it with --record --reason.']));
 }
 
 /** A row fails if it has grown. It is not compared if the other version lacks a method for it. */
