@@ -48,7 +48,8 @@ export class OneHistory {
 
   /** A member has learned that the entry with this write is committed. */
   commit(key: string, position: Position): void {
-    this.#positions.set(key, position);
+    // A retry may be committed too, as a duplicate.
+    if (!this.#positions.has(key)) this.#positions.set(key, position);
   }
 
   /** A write that a deposed leader could not commit is proposed again. Its first entry is then no copy of what was acknowledged. */

@@ -3,10 +3,12 @@ import { describe, test } from 'node:test';
 import { runPlan } from '../run/run-plan.ts';
 import { scenarios } from './scenarios.ts';
 
+const isShort = process.env['QUORATE_TEST_SHORT'] !== undefined;
+
 describe('the scenarios violate nothing', () => {
   for (const [index, { name, plan, signs }] of scenarios.entries()) {
-    // A seed selects the mode, so neighbours begin with different ones. The second runs only if the first lacks a sign.
-    const seeds = index % 2 === 0 ? [2, 1] : [1, 2];
+    // A seed selects the mode, so neighbours begin with different ones. The short form ends when it has seen every sign.
+    const seeds = [0, 1, 2].map((step) => 1 + ((index + step) % 3));
     test(name, async () => {
       const seen = new Set<RegExp>();
       for (const seed of seeds) {
@@ -18,7 +20,7 @@ describe('the scenarios violate nothing', () => {
             seen.add(sign);
           }
         }
-        if (seen.size === signs.length) break;
+        if (isShort && seen.size === signs.length) break;
       }
       assert.deepEqual(
         signs.filter((sign) => !seen.has(sign)),
