@@ -1,7 +1,7 @@
 // Runs a suite of tests, for the npm scripts: their shell may be that of Windows. A further argument that begins with a hyphen
 // goes to `node --test`, and any other selects the files that have it in their path.
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildCommand } from './runner/built-command.ts';
@@ -21,13 +21,17 @@ const files = filesOf(suite, root).filter(
 );
 if (files.length === 0) throw new Error(`no file of the suite ${name} has ${texts.join(' or ')} in its path`);
 
-const buildDirectory = join(root, `node_modules/.cache/${name}-tests`);
-rmSync(buildDirectory, { recursive: true, force: true });
-const command = await buildCommand(buildDirectory);
+// Each run has directories of its own, because several may share a checkout. The command must find the installed packages.
+const cache = join(root, 'node_modules/.cache');
+mkdirSync(cache, { recursive: true });
+const buildDirectory = mkdtempSync(join(cache, `${name}-tests-`));
 const directory = mkdtempSync(join(tmpdir(), 'quorate-groups-'));
-// The tests get the signal too, and this process then removes the directory.
+// The tests get the signal too, and this process then removes the directories.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
-process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
+process.on('exit', () => {
+  for (const each of [buildDirectory, directory]) rmSync(each, { recursive: true, force: true });
+});
+const command = await buildCommand(buildDirectory);
 
 const flags = [
   '--conditions=quorate-source',
@@ -48,7 +52,7 @@ const { status, error } = spawnSync(process.execPath, [...flags, ...entries], {
   env: {
     ...process.env,
     ...suite.variables,
-    NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/quorate'),
+    NODE_COMPILE_CACHE: join(cache, 'quorate'),
     QUORATE_TEST_COMMAND: command,
   },
   stdio: 'inherit',

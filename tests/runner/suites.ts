@@ -48,14 +48,14 @@ export const suites: Readonly<Record<string, Suite>> = {
     files: systemFiles,
     except: [longFiles, ...secureFiles],
     concurrency: 4,
-    timeoutMinutes: 15,
+    timeoutMinutes: 10,
     variables: {},
   },
   secure: {
     files: secureFiles,
     except: [],
     concurrency: 4,
-    timeoutMinutes: 15,
+    timeoutMinutes: 10,
     variables: { QUORATE_TEST_SECURE: '1' },
   },
   long: {
