@@ -5,7 +5,7 @@ export type Suite = {
   /** Patterns for the paths from the root. */
   readonly files: readonly string[];
   readonly except: readonly string[];
-  /** How many processes of tests run at once. Tests of real members mostly wait, so there are more than cores. */
+  /** How many processes of tests run at once. Many tests wait for real members, so there are more than cores. */
   readonly concurrency: number;
   readonly timeoutMinutes: number;
   readonly variables: Readonly<Record<string, string>>;
@@ -61,7 +61,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   long: {
     files: [longFiles, 'packages/*/src/**/*.property.test.ts'],
     except: secureFiles,
-    concurrency: 5,
+    concurrency: 4,
     timeoutMinutes: 30,
     variables: { QUORATE_PROPERTY_RUNS: '600' },
   },
