@@ -60,7 +60,7 @@ test('reads that arrive while an index is being requested share the next one', a
   assert.equal(reads.size, 0);
 });
 
-test('a refused or lost request is repeated with a new id, and late answers are ignored', async () => {
+test('a refused or lost request is repeated with a new id', async () => {
   const reads = pendingReads();
   const read = watch(reads.add({ deadlineMs: 1000 }));
   assert.equal(reads.nextBatch(0), 1);
@@ -71,11 +71,28 @@ test('a refused or lost request is repeated with a new id, and late answers are 
   reads.expire(60, true);
   assert.equal(reads.nextBatch(60), 3);
   assert.equal(reads.slow, 1, 'a refusal is not slow');
-  reads.ready(2, at(1), at(5));
-  assert.equal(await read.outcome(), 'waiting');
   reads.ready(3, at(5), at(5));
   assert.equal(await read.outcome(), 'served');
 });
+
+for (const isRepeated of [false, true]) {
+  test(`a late answer serves only the reads from before its request, ${isRepeated ? 'after' : 'before'} that is repeated`, async () => {
+    const reads = pendingReads();
+    const earlier = watch(reads.add({ deadlineMs: 1000 }));
+    assert.equal(reads.nextBatch(0), 1);
+    const later = watch(reads.add({ deadlineMs: 1000 }));
+    reads.expire(50, true);
+    if (isRepeated) assert.equal(reads.nextBatch(50), 2);
+    reads.ready(1, at(7), at(6));
+    assert.equal(await earlier.outcome(), 'waiting', 'the state machine is not there yet');
+    reads.applied(at(7));
+    assert.deepEqual([await earlier.outcome(), await later.outcome()], ['served', 'waiting']);
+    if (!isRepeated) assert.equal(reads.nextBatch(50), 2);
+    reads.ready(2, at(7), at(7));
+    assert.equal(await later.outcome(), 'served');
+    assert.equal(reads.size, 0);
+  });
+}
 
 test('a read fails at its deadline, and the error says whether there was a leader', async () => {
   const reads = pendingReads();

@@ -9,6 +9,8 @@ export type ReadOwner = 'client' | 'member';
 type Reader = {
   readonly owner: ReadOwner;
   readonly deadlineMs: MonotonicMs;
+  /** The first request for a read index after its arrival. The answer to that or to any later one serves it. */
+  readonly firstId: number;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
   readonly signal: CancelSignal | undefined;
@@ -23,7 +25,10 @@ const once = { once: true } as const;
 const ownMaxCount = 32;
 
 /** Some readers that wait for the same read index. `index` is null until it is known. */
-type Batch = { readonly readers: readonly Reader[]; readonly askedMs: MonotonicMs; index: LogIndex | null };
+type Batch = { readonly readers: readonly Reader[] } & (
+  | { readonly index: null; readonly askedMs: MonotonicMs }
+  | { readonly index: LogIndex }
+);
 
 /**
  * The linearizable reads of this member's clients that wait for a read index.
@@ -83,6 +88,7 @@ export class PendingReads {
     const reader: Reader = {
       owner,
       deadlineMs: call.deadlineMs,
+      firstId: this.#nextId,
       resolve,
       reject,
       signal,
@@ -123,12 +129,11 @@ export class PendingReads {
    */
   ready(id: number, index: LogIndex, appliedIndex: LogIndex): void {
     const batch = this.#batches.get(id);
-    if (batch === undefined || batch.index !== null) {
-      return; // It was requested again meanwhile.
-    }
-    batch.index = index;
-    for (const { stages } of batch.readers) stages?.awaitEntry(index);
-    this.#asking -= 1;
+    if (batch?.index === null) this.#asking -= 1;
+    // An answer counts even if its request was repeated. Otherwise no read would end while every round trip is slow.
+    const readers = batch?.readers ?? [...new Set(this.#readers())].filter(({ firstId }) => firstId <= id);
+    this.#batches.set(id, { readers, index });
+    for (const { stages } of readers) stages?.awaitEntry(index);
     this.applied(appliedIndex);
   }
 

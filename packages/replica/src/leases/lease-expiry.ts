@@ -1,7 +1,6 @@
 import { type CommandBody, StoreError, thisMember } from '@quorate/kv';
 import { versionOfKind } from '@quorate/kv/internal';
 import type { Term } from '@quorate/raft';
-import type { Call } from '../call.ts';
 import type { Driver } from '../driver/driver.ts';
 import type { Clock } from '../ports.ts';
 import { ReplicaError } from '../replica-error.ts';
@@ -103,7 +102,8 @@ export class LeaseExpiry {
 
   async #end(term: Term, expired: readonly ExpiredLease[]): Promise<void> {
     try {
-      const call = this.#call();
+      // With a deadline, a leader whose round trips take longer than that would start over for ever.
+      const call = { deadlineMs: Infinity, author: thisMember };
       await (this.#driver.catchUp?.(call) ?? this.#driver.linearize(call, () => []));
     } catch (error) {
       this.#timekeeper.putBack(expired);
@@ -143,12 +143,9 @@ export class LeaseExpiry {
   }
 
   async #propose(body: CommandBody, ids: readonly bigint[]): Promise<void> {
-    await this.#driver.proposeOnce(body, { ...this.#call(), precondition: this.#grants.precondition(ids) });
-  }
-
-  #call(): Call {
     const deadlineMs = this.#driver.clock.monotonicMs() + 2 * this.#driver.electionTimeoutMs;
-    return { deadlineMs, author: thisMember };
+    const precondition = this.#grants.precondition(ids);
+    await this.#driver.proposeOnce(body, { deadlineMs, author: thisMember, precondition });
   }
 }
 

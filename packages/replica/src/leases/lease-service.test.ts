@@ -369,3 +369,17 @@ describe('an id that is granted again', () => {
     assert.equal(leader.store.lease(id)?.ttlSeconds, 60);
   });
 });
+
+// The election timeout is 100 ms.
+for (const roundTripMs of [60, 240]) {
+  test(`a lease ends under a leader whose round trips take ${roundTripMs} ms`, async () => {
+    await using cluster = await ReplicaCluster.start({ members: 3 });
+    const leader = await cluster.awaitLeader();
+    const { term } = leader.status();
+    await cluster.clock.finish(leader.leases.grant(7n, 1, { deadlineMs: Infinity }));
+    // The delay grows in steps, so that no member misses its leader.
+    for (; cluster.delayMs < roundTripMs / 2; cluster.delayMs += 10) await cluster.clock.advance(30);
+    await cluster.clock.until(() => leader.store.lease(7n) === undefined);
+    assert.equal(leader.status().term, term);
+  });
+}

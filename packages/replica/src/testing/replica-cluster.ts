@@ -22,7 +22,7 @@ import { openMember } from '../open-member.ts';
 import type { Replica } from '../replica.ts';
 import type { BackupOptions } from '../options/backup-options.ts';
 import type { RetentionPolicy } from '../options/history-options.ts';
-import type { Clock } from '../ports.ts';
+import type { Clock, Timer } from '../ports.ts';
 import type { HealthOptions, ReplicaLimits } from '../options/replica-options.ts';
 import {
   type CompactionPolicy,
@@ -84,6 +84,9 @@ export class ReplicaCluster implements AsyncDisposable {
   readonly asked: { readonly from: MemberId; readonly request: PeerRequest }[] = [];
   /** Called whenever a member asks, before it is known whether that arrives. */
   onAsked: () => void = () => undefined;
+  /** For how long each message travels from now on. */
+  delayMs = 0;
+  readonly #travelling = new Set<Timer>();
 
   constructor(options: ReplicaClusterOptions) {
     this.#options = options;
@@ -239,6 +242,7 @@ export class ReplicaCluster implements AsyncDisposable {
     for (const id of [...this.#replicas.keys()]) {
       await this.stop(id);
     }
+    for (const timer of this.#travelling) timer.cancel();
   }
 
   /** Closes the members, and checks that they leave no timer. */
@@ -315,9 +319,21 @@ export class ReplicaCluster implements AsyncDisposable {
     };
   }
 
+  #travel(arrive: () => void): void {
+    if (this.delayMs === 0) {
+      this.clock.defer(arrive);
+      return;
+    }
+    const timer = this.clock.setTimer(this.delayMs, () => {
+      this.#travelling.delete(timer);
+      arrive();
+    });
+    this.#travelling.add(timer);
+  }
+
   /** Hands something over in a later turn, unless it is lost. */
   #carry(from: MemberId, to: MemberId, deliver: (mailbox: Mailbox) => void): void {
-    this.clock.defer(() => {
+    this.#travel(() => {
       const mailbox = this.#mailboxes.get(to);
       const sender = this.#mailboxes.get(from);
       if (mailbox === undefined || sender === undefined || this.#cut.has(from) || this.#cut.has(to)) {
