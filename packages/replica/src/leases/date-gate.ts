@@ -13,7 +13,8 @@ const waitTimeouts = 2;
 
 /**
  * Dates the writes with a TTL. It holds the first, and those behind it, until the clocks are compared. This member's date may be
- * behind. If the leader fails before it has corrected that, the next one deletes the key at once.
+ * behind. If the leader fails before it has corrected that, the next one deletes the key at once. A date that is ahead stays in the
+ * log as the key's former end, and could hide a downtime. So a comparison that one missing answer has split is repeated first.
  */
 export class DateGate implements Feature {
   readonly #driver: Driver;
@@ -52,7 +53,7 @@ export class DateGate implements Feature {
   }
 
   turn(): void {
-    if (this.#waiting.size > 0 && this.#date.now() !== null) this.#open();
+    if (this.#waiting.size > 0 && this.#hasDate()) this.#open();
   }
 
   ticked(nowMs: MonotonicMs): void {
@@ -67,8 +68,12 @@ export class DateGate implements Feature {
     this.#waiting.failAll('stopped', 'the member is stopping');
   }
 
+  #hasDate(): boolean {
+    return this.#date.now() !== null && !this.#date.awaitsVoter;
+  }
+
   #lacksDate(body: CommandBody): boolean {
-    if (this.dateOf(body) === undefined || this.#date.now() !== null) return false;
+    if (this.dateOf(body) === undefined || this.#hasDate()) return false;
     const { core, memberId } = this.#driver;
     return core.configuration.voters.some((id) => id !== memberId);
   }

@@ -232,6 +232,32 @@ describe('the TTL of a key', () => {
     }
   }
 
+  for (const comparison of ['first', 'next']) {
+    test(`counts a stop if a member whose date is ahead has missed a voter in its ${comparison} comparison`, async () => {
+      aheadMs.set(1, 60 * minuteMs);
+      await using cluster = await start(3);
+      await lead(cluster, 2);
+      if (comparison === 'next') {
+        await put(cluster, 'other', 60);
+        cluster.clock.block(61_000);
+        await cluster.clock.advance(500);
+        await lead(cluster, 2);
+      }
+      const [, , missed] = cluster.ids;
+      await cluster.stop(missed);
+      if (comparison === 'next') await put(cluster, 'other', 60);
+      await cluster.clock.advance(20);
+      const request = PutRequest.create({ key: toBytes('code') });
+      const written = cluster.member(1).leases.putWithTtl(request, 120 * 60, call);
+      await cluster.clock.settle();
+      await cluster.open(missed);
+      await cluster.clock.finish(written);
+      await cluster.clock.advance(500);
+      await restartAfter(cluster, 121 * minuteMs);
+      assert.equal(await keysOf(cluster), '');
+    });
+  }
+
   test('does not begin again with a duplicate of its put', async () => {
     await using cluster = await start(1);
     const member = cluster.member(1);

@@ -16,6 +16,8 @@ import { type ClusterDate, type DateOffsets, type Measurement, pingToleranceMs }
 export const dateToleranceMs = 2_000;
 /** How long a measurement is used for leases and backups, which need the date with every write. */
 const keptMs = 60_000;
+/** One lost answer can split the date. So the voters are asked again for so many election timeouts before a split counts. */
+const splitTimeouts = 2;
 /** A jump of the date is doubted for so long. */
 const probationMs = 3_600_000;
 
@@ -25,6 +27,10 @@ export type DateRange = { readonly earliestMs: number; readonly latestMs: number
 /** Whether the voters that have answered disagree, so that the majority's date is not known yet. */
 export function isSplit(date: DateRange | null): boolean {
   return date !== null && date.latestMs - date.earliestMs > dateToleranceMs;
+}
+
+function isWithin(inner: DateRange, { earliestMs, latestMs }: DateRange): boolean {
+  return inner.earliestMs >= earliestMs - pingToleranceMs && inner.latestMs <= latestMs + pingToleranceMs;
 }
 
 /** What leases need to know about the date. */
@@ -44,6 +50,8 @@ export class ExpiryDate implements Feature {
   #isAsking = false;
   #isWanted = false;
   #changes = 0;
+  /** Since when every measurement has been split. Null if the last one was not. */
+  #splitSinceMs: MonotonicMs | null = null;
 
   constructor(driver: Driver, date: ClusterDate) {
     this.#driver = driver;
@@ -58,6 +66,19 @@ export class ExpiryDate implements Feature {
   /** How often the date has become known, or was found to have jumped. */
   get changes(): number {
     return this.#changes;
+  }
+
+  /** Whether the date has only just been found split, so that the answer of one more voter may still decide it. */
+  get awaitsVoter(): boolean {
+    return this.#isSplitRecent && isSplit(this.now());
+  }
+
+  get #isSplitRecent(): boolean {
+    const { clock, electionTimeoutMs } = this.#driver;
+    return (
+      this.#splitSinceMs !== null &&
+      clock.monotonicMs() - this.#splitSinceMs < splitTimeouts * electionTimeoutMs
+    );
   }
 
   /** See `ClusterDate.suspendedMs`. */
@@ -114,6 +135,12 @@ export class ExpiryDate implements Feature {
     this.#isAsking = false;
     this.#isWanted = measurement === null;
     if (measurement === null) return;
+    const { lowMs, highMs, atMs } = measurement;
+    const range = { earliestMs: atMs + lowMs, latestMs: atMs + highMs };
+    this.#splitSinceMs = isSplit(range) ? (this.#splitSinceMs ?? atMs) : null;
+    this.#isWanted = this.#isSplitRecent;
+    // The log keeps the latest date of a key for good, so a missing answer must not replace a date that may still be right.
+    if (this.#isSplitRecent && isWithin(before, range)) return;
     this.#measurement = measurement;
     const { earliestMs, latestMs } = this.now() ?? before;
     const changeMs = Math.max(Math.abs(earliestMs - before.earliestMs), Math.abs(latestMs - before.latestMs));
