@@ -76,6 +76,8 @@ type Running = {
   readonly resolve: (outcome: MembershipOutcome) => void;
   readonly reject: (error: ReplicaError) => void;
   stage: Stage;
+  /** Whether its caller has stopped waiting in the middle of a removal, which goes on. */
+  isAbandoned: boolean;
 };
 
 /**
@@ -98,10 +100,11 @@ export class MembershipChanges {
 
   /**
    * Makes all of the changes, or none. Throws `change-running` if another request is running. After a rejection with
-   * `not-leader` the changes are in no log, and can be requested again.
+   * `not-leader` the changes are in no log, and can be requested again. A retry of an abandoned removal continues it, and any
+   * other request ends it.
    */
   begin(changes: readonly MembershipChange[], call: Call): Promise<MembershipOutcome> {
-    if (this.#running !== null) {
+    if (this.#running?.isAbandoned === false) {
       throw new ReplicaError(
         'change-running',
         'another change of membership is running: try again when it has ended',
@@ -109,7 +112,8 @@ export class MembershipChanges {
     }
     const { promise, resolve, reject } = Promise.withResolvers<MembershipOutcome>();
     const { deadlineMs, signal } = call;
-    this.#running = { changes, deadlineMs, signal, resolve, reject, stage: { kind: 'waiting' } };
+    const stage = firstStage(changes, this.#running);
+    this.#running = { changes, deadlineMs, signal, resolve, reject, stage, isAbandoned: false };
     this.#rollCall = null; // Only answers that are given after the request count.
     return promise;
   }
@@ -132,9 +136,12 @@ export class MembershipChanges {
       running.stage.ticksLeft -= 1;
     }
     if (running.deadlineMs <= nowMs) {
-      this.#reject(lost(running, 'timed-out', 'the change of membership could not be made in time'));
+      this.#abandon(
+        running,
+        lost(running, 'timed-out', 'the change of membership could not be made in time'),
+      );
     } else if (running.signal?.aborted === true) {
-      this.#reject(new ReplicaError('cancelled', 'the caller gave up'));
+      this.#abandon(running, new ReplicaError('cancelled', 'the caller gave up'));
     }
   }
 
@@ -279,7 +286,7 @@ export class MembershipChanges {
     const [settled, ...unsettled] = view.configurations;
     if (settled !== undefined && unsettled.length === 0 && !isJoint(settled.configuration)) {
       if (leaving.length > 0) {
-        // The votes come back at the deadline. So the wait ends a tick before it, or a short request would never succeed.
+        // The wait ends a tick before the deadline, so that a short request can still learn the outcome.
         const spareTicks = Math.floor((running.deadlineMs - this.#tickedMs) / this.#tickMs) - 1;
         running.stage = { kind: 'draining', index, leaving, ticksLeft: Math.min(lagTicksMax, spareTicks) };
         if (spareTicks <= 0) driver.wake();
@@ -290,10 +297,35 @@ export class MembershipChanges {
     }
   }
 
+  /**
+   * Fails the request. A removal that has taken votes goes on without it. If the votes came back, the retries of a caller that
+   * waits for less than two commits would start over for ever.
+   */
+  #abandon(running: Running, error: ReplicaError): void {
+    running.reject(error);
+    running.isAbandoned = true;
+    if (leavingIn(running.stage).length === 0) this.#running = null;
+  }
+
   #reject(error: ReplicaError): void {
     this.#running?.reject(error);
     this.#running = null;
   }
+}
+
+/** The members that lose their votes in this stage, and have yet to be removed. */
+function leavingIn(stage: Stage): readonly MemberId[] {
+  return stage.kind === 'proposed' || stage.kind === 'draining' ? stage.leaving : [];
+}
+
+/** A request takes over from an abandoned one whose members it removes too. */
+function firstStage(changes: readonly MembershipChange[], abandoned: Running | null): Stage {
+  const leaving = abandoned === null ? [] : leavingIn(abandoned.stage);
+  const isRemoved = (id: MemberId): boolean =>
+    changes.some((change) => change.kind === 'remove' && change.id === id);
+  return abandoned !== null && leaving.length > 0 && leaving.every(isRemoved)
+    ? abandoned.stage
+    : { kind: 'waiting' };
 }
 
 /** Whether a new member takes the URL of this one, which then has no requests to finish. */
@@ -335,7 +367,7 @@ function isDrained(stage: Stage & { readonly kind: 'draining' }, view: Membershi
 
 /** The error for a change without an answer: `code` if it certainly has no effect, or else `unknown-outcome`. */
 function lost(running: Running, code: 'timed-out' | 'stopped', message: string): ReplicaError {
-  // This includes a change that has only removed votes so far. The votes come back, unless it is requested again.
+  // This includes a change that has only removed votes so far. This leader completes it, and another one gives the votes back.
   return running.stage.kind === 'proposed' || running.stage.kind === 'draining'
     ? new ReplicaError('unknown-outcome', 'the change was proposed, but not seen to commit in time')
     : new ReplicaError(code, message);

@@ -60,8 +60,8 @@ export function planChange(changes: readonly MembershipChange[], view: ClusterVi
  * Makes learners of the voters that will be removed. So they still learn the outcome of their running writes, and
  * accept no new ones. Null if the cluster would lose its majority meanwhile.
  *
- * Only this leader's memory has the rest of the removal. So the entry marks them as `becomesVoter`: if the request ends
- * early, any leader gives them their votes back. A leader promotes nobody while a request is running.
+ * Only this leader's memory has the rest of the removal. So the entry marks them as `becomesVoter`: if this leader does
+ * not complete it, any leader gives them their votes back. A leader promotes nobody while a change is running.
  */
 export function planDemotion(leaving: readonly MemberId[], view: ClusterView): ChangePlan | null {
   const draft = new Draft(view.configuration);

@@ -331,7 +331,7 @@ describe('a removed member', () => {
     assert.equal(leader.store.revision, 3);
   });
 
-  for (const interruption of ['the caller gives up', 'the leader stops'] as const) {
+  for (const interruption of ['another change takes over', 'the leader stops'] as const) {
     for (const count of [1, 2]) {
       test(`gets its vote back if ${interruption} in the middle of the removal of ${count}`, async () => {
         await using cluster = await ReplicaCluster.start({ members: 5 });
@@ -340,6 +340,7 @@ describe('a removed member', () => {
         const ids = cluster.ids.filter((id) => id !== leaderId).slice(0, count);
         const leaving = ids.map((id) => cluster.member(Number(id)));
         const caller = new AbortController();
+        cluster.delayMs = 10;
         const removal = leader.changeMembership(
           ids.map((id) => ({ kind: 'remove', id })),
           { deadlineMs: Infinity, signal: caller.signal },
@@ -348,9 +349,11 @@ describe('a removed member', () => {
         await cluster.clock.until(() =>
           leaving.every((member) => member.status().configuration.learners.length === count),
         );
-        if (interruption === 'the caller gives up') caller.abort();
-        else await cluster.stop(leaderId);
+        if (interruption === 'the leader stops') await cluster.stop(leaderId);
+        else caller.abort();
         await cluster.clock.finish(refused);
+        if (interruption === 'another change takes over')
+          await change(cluster, leader, { ...newcomer, peerUrls: ['http://127.0.0.1:2390'] });
         await cluster.clock.until(() => leaving.every((member) => votersOf(member).length === 5));
       });
     }
@@ -366,6 +369,30 @@ describe('a removed member', () => {
       const { voters, learners } = leader.status().configuration;
       assert.deepEqual([voters.length, learners.length], [2, 0]);
     });
+  }
+
+  for (const ending of ['times out', 'is cancelled'] as const) {
+    for (const retry of ['at once', 'never'] as const) {
+      test(`is removed if its request ${ending} before the first commit, and is retried ${retry}`, async () => {
+        await using cluster = await ReplicaCluster.start({ members: 3 });
+        const leader = await cluster.awaitLeader();
+        const [id] = cluster.ids.filter((each) => each !== leader.status().memberId);
+        const removal = { kind: 'remove', id } as const;
+        cluster.delayMs = 20;
+        const caller = new AbortController();
+        // One round trip asks the remaining voter, and the next commits.
+        const deadlineMs = ending === 'times out' ? cluster.clock.monotonicMs() + 60 : Infinity;
+        const first = leader.changeMembership([removal], { deadlineMs, signal: caller.signal });
+        await cluster.clock.until(() => votersOf(leader).length === 2);
+        if (ending === 'is cancelled') caller.abort();
+        assert.equal(
+          await cluster.clock.outcome(first),
+          ending === 'times out' ? 'unknown-outcome' : 'cancelled',
+        );
+        if (retry === 'at once') await change(cluster, leader, removal);
+        await cluster.clock.until(() => leader.status().configuration.addresses.length === 2);
+      });
+    }
   }
 
   test('learns it when it comes back', async () => {
