@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drawPlan } from '../plan/draw-plan.ts';
-import { runPlan } from './run-plan.ts';
+import { runInThread } from './testing/run-in-thread.ts';
 
 const isShort = process.env['QUORATE_TEST_SHORT'] === '1';
 const modes = isShort ? (['nilext'] as const) : (['vanilla', 'pipelined', 'nilext'] as const);
@@ -21,7 +21,7 @@ for (const mode of modes) {
     let increments = 0;
     for (let seed = 2; seed <= (isShort ? 2 : 10); seed += 1) {
       const plan = drawPlan(seed, { ...others, counters: true, mode, members: 3, durationMs: 3000 });
-      const { violation, figures } = await runPlan(plan, 'off');
+      const { violation, figures } = await runInThread(plan, 'off');
       assert.equal(violation, null, `seed ${seed}`);
       increments += figures.increments;
     }

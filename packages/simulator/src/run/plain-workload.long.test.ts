@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planWith } from '../scenarios/scenario.ts';
-import { runPlan } from './run-plan.ts';
+import { runInThread } from './testing/run-in-thread.ts';
 
 test('a member that is behind takes a right password over /kv/', async () => {
   const others = { clientsMax: 0, operationsMax: 0, watchersMax: 0, lessorsMax: 0, workersMax: 0 };
@@ -16,7 +16,7 @@ test('a member that is behind takes a right password over /kv/', async () => {
   } as const;
   for (let seed = 3; seed <= 6; seed += 1) {
     const changes = { access, tickMs: 100, durationMs: 15_000 };
-    const { violation, figures } = await runPlan(
+    const { violation, figures } = await runInThread(
       planWith(seed, { ...others, http: true, members: 3 }, changes, [lag]),
       'off',
     );

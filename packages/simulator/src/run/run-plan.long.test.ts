@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { drawPlan } from '../plan/draw-plan.ts';
 import { fixedSeeds } from '../plan/testing/fixed-seeds.ts';
-import { runPlan } from './run-plan.ts';
+import { runInThread } from './testing/run-in-thread.ts';
 import { assertNoViolation } from './testing/assert-no-violation.ts';
 
 /** The first ones are those of run-plan.test.ts. */
@@ -14,7 +14,7 @@ describe('simulated clusters', () => {
     let fills = 0;
     const http = { answers: 0, pages: 0, events: 0, resumptions: 0, cuts: 0 };
     for (const seed of fixedSeeds) {
-      const { violation, figures } = await runPlan(drawPlan(seed, {}), 'off');
+      const { violation, figures } = await runInThread(drawPlan(seed, {}), 'off');
       assert.equal(violation, null, `seed ${seed}: ${violation?.property}: ${violation?.explanation}`);
       answered += figures.operations.answered;
       fills += figures.fills ?? 0;
@@ -43,7 +43,7 @@ describe('clients of a lock', () => {
     for (let seed = firstSeed + 40; seed < firstSeed + 60; seed += 1) {
       const plan = drawPlan(seed, {});
       if (plan.locks.clients === 0) continue;
-      const { violation, figures } = await runPlan(plan, 'off');
+      const { violation, figures } = await runInThread(plan, 'off');
       assert.equal(violation, null, `seed ${seed}: ${violation?.property}: ${violation?.explanation}`);
       sum.turns += figures.locks.turns;
       sum.accepted += figures.locks.accepted;
@@ -60,7 +60,7 @@ describe('clients of a lock', () => {
     const others = { operationsMax: 60, watchersMax: 0, usersMax: 0, workersMax: 0, lessorsMax: 0 };
     const plan = drawPlan(firstSeed, { ...others, members: 3, faults: [], durationMs: 60_000 });
     const locks = { clients: 4, ttlSeconds: 1, holdMaxMs: 50, actsMax: 4, stallChance: 0.4 };
-    const { violation, figures } = await runPlan({ ...plan, locks }, 'off');
+    const { violation, figures } = await runInThread({ ...plan, locks }, 'off');
     assert.equal(violation, null, violation?.explanation);
     assert(figures.locks.refused > 0, 'the store refused nobody, as if nobody had stalled beyond its lease');
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { drawPlan, type PlanChoices } from '../plan/draw-plan.ts';
-import { runPlan } from './run-plan.ts';
+import { runInThread } from './testing/run-in-thread.ts';
 import { assertNoViolation } from './testing/assert-no-violation.ts';
 
 /** Seeds that no other run of this package uses, so that each adds something. run-plan.long.test.ts runs more. */
@@ -39,7 +39,7 @@ describe('simulated clusters', () => {
       { ...pipelined, compaction },
       { ...vanilla, workload: { ...vanilla.workload, sessionChance: 1 } },
     ]) {
-      const { violation, figures } = await runPlan(plan, 'off');
+      const { violation, figures } = await runInThread(plan, 'off');
       assert.equal(violation, null);
       assert.equal(figures.operations.unknown, 0);
       assert(figures.operations.answered > 100);
@@ -52,7 +52,7 @@ describe('simulated clusters', () => {
       drawPlan(seed, { ...keysOnly, faults: [], durationMs: 1000 }),
     );
     for (const plan of plans.filter(({ mode }) => mode === 'nilext')) {
-      const { violation, figures } = await runPlan(plan, 'off');
+      const { violation, figures } = await runInThread(plan, 'off');
       assert.equal(violation, null);
       if (figures.fastWrites > 0) return;
     }
@@ -62,7 +62,7 @@ describe('simulated clusters', () => {
   test('allow and refuse what users do while their permissions change', async () => {
     for (let seed = firstSeed + 9; seed <= firstSeed + 13; seed += 1) {
       const plan = drawPlan(seed, { ...keysOnly, members: 3, faults: [], versions: 'current', durationMs });
-      const { violation, figures } = await runPlan(plan, 'off');
+      const { violation, figures } = await runInThread(plan, 'off');
       assert.equal(violation, null);
       const { allowed, refused, watchersEnded } = figures.access;
       if (allowed > 100 && refused > 0 && watchersEnded > 0) return;
@@ -73,7 +73,7 @@ describe('simulated clusters', () => {
   test('keep a member that was added just before all lost power', async () => {
     const calm = ['duplication', 'flaky-connections'] as const;
     const few = { clientsMax: 1, operationsMax: 10, watchersMax: 0, lessorsMax: 0, usersMax: 0 };
-    const { violation, trace } = await runPlan(
+    const { violation, trace } = await runInThread(
       drawPlan(1652, { ...few, durationMs: 1500, drop: [0, 1, 2], calm, http: false, services: false }),
       'story',
     );
@@ -96,14 +96,17 @@ describe('simulated clusters', () => {
     const drawn = drawPlan(1747, { ...few, durationMs: 1500, faults: [] });
     for (let seed = 1; seed <= 30; seed += 1) {
       const plan = { ...drawn, seed, faults: [failure, removal] };
-      const change = (await runPlan(plan, 'story')).trace.find((line) =>
+      const change = (await runInThread(plan, 'story')).trace.find((line) =>
         line.includes('configuration changed'),
       );
       if (change === undefined) continue;
       // The leader loses touch just when it has sent the change, so a member that is to leave completes it.
       const atMs = Number.parseFloat(change) * 1000 + 0.01;
       const deafness = { atMs, kind: 'one-way', target: 'leader', direction: 'in', forMs: 500 } as const;
-      const { violation, trace } = await runPlan({ ...plan, faults: [failure, removal, deafness] }, 'story');
+      const { violation, trace } = await runInThread(
+        { ...plan, faults: [failure, removal, deafness] },
+        'story',
+      );
       assert.equal(violation, null);
       if (/(n\d) +now follower: removed from the configuration.*\1 +ends itself/s.test(trace.join('\n')))
         return;
@@ -114,7 +117,7 @@ describe('simulated clusters', () => {
   for (const engine of ['sqlite', 'lmdb'] as const) {
     test(`violate nothing on ${engine}, and compact their logs`, async () => {
       const faults = ['crash', 'power-loss', 'crash-all', 'engine-failure', 'state-damage'] as const;
-      const { violation, figures } = await runPlan(
+      const { violation, figures } = await runInThread(
         drawPlan(firstSeed, { ...keysOnly, engine, faults }),
         'off',
       );
@@ -132,8 +135,8 @@ describe('a run depends only on its plan', () => {
   ] as const satisfies readonly PlanChoices[]) {
     test(`the trace is the same in two runs: ${JSON.stringify(choices)}`, async () => {
       const plan = drawPlan(firstSeed + 7, { ...choices, durationMs });
-      const first = await runPlan(plan, 'detail');
-      const second = await runPlan(drawPlan(firstSeed + 7, { ...choices, durationMs }), 'detail');
+      const first = await runInThread(plan, 'detail');
+      const second = await runInThread(drawPlan(firstSeed + 7, { ...choices, durationMs }), 'detail');
       assert(first.trace.length > 1000, `a trace of ${first.trace.length} lines shows little`);
       assert.equal(first.trace.join('\n'), second.trace.join('\n'));
       assert.deepEqual(first.figures, second.figures);
@@ -142,9 +145,9 @@ describe('a run depends only on its plan', () => {
 
   test('another seed gives another trace, and tracing does not change a run', async () => {
     const [one, other, untraced] = [
-      await runPlan(drawPlan(firstSeed + 8, { members: 3, durationMs: 1500 }), 'story'),
-      await runPlan(drawPlan(firstSeed + 9, { members: 3, durationMs: 1500 }), 'story'),
-      await runPlan(drawPlan(firstSeed + 8, { members: 3, durationMs: 1500 }), 'off'),
+      await runInThread(drawPlan(firstSeed + 8, { members: 3, durationMs: 1500 }), 'story'),
+      await runInThread(drawPlan(firstSeed + 9, { members: 3, durationMs: 1500 }), 'story'),
+      await runInThread(drawPlan(firstSeed + 8, { members: 3, durationMs: 1500 }), 'off'),
     ];
     assert.notEqual(one.trace.join('\n'), other.trace.join('\n'));
     assert.deepEqual(one.figures, untraced.figures);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { runPlan } from '../run/run-plan.ts';
+import { runInThread } from '../run/testing/run-in-thread.ts';
 import { scenarios } from './scenarios.ts';
 
 const isShort = process.env['QUORATE_TEST_SHORT'] !== undefined;
@@ -12,7 +12,7 @@ describe('the scenarios violate nothing', () => {
     test(name, async () => {
       const seen = new Set<RegExp>();
       for (const seed of seeds) {
-        const { violation, trace } = await runPlan(plan(seed), 'detail');
+        const { violation, trace } = await runInThread(plan(seed), 'detail');
         const replay = `npm run simulate -- --scenario ${name} --start ${seed} --seeds 1 --trace`;
         assert.equal(violation, null, `${violation?.property}: ${violation?.explanation}\n${replay}`);
         for (const sign of signs) {
