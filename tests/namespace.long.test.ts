@@ -3,7 +3,10 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { groupsOf } from './runner/groups.ts';
+import { writeGroups } from './runner/shared-process.ts';
 import { runCommand } from './system/harness/command.ts';
+import { TemporaryDirectory } from './system/harness/temporary-directory.ts';
 
 const root = join(import.meta.dirname, '..');
 
@@ -35,15 +38,17 @@ test('there are tests to run again', () => {
     assert.ok(files.some((file) => file.startsWith(`packages/${name}/`)));
 });
 
-for (const file of files) {
-  test(`${file} passes in a namespace`, async () => {
+// As in a suite, files share a process, because loading the modules takes most of the time of each.
+for (const group of groupsOf(files)) {
+  test(`${group.length} files from ${group[0]} on pass in a namespace`, async () => {
+    await using directory = await TemporaryDirectory.create();
     const environment = { QUORATE_TEST_NAMESPACE: 'tenants/grün/', NODE_TEST_CONTEXT: '' };
+    const flags = ['--conditions=quorate-source', '--min-semi-space-size=32', '--test-reporter=tap'];
     const skips = testsLeftOut.map((name) => `--test-skip-pattern=${name}`);
-    const words = ['--conditions=quorate-source', '--test-reporter=tap', ...skips, file];
-    const { code, stdout, stderr } = await runCommand(process.execPath, words, {
-      directory: root,
-      environment,
-    });
+    const words = [...flags, ...skips, ...writeGroups([group], directory.path)];
+    const options = { directory: root, environment, timeoutMs: 1_200_000 };
+    const { code, stdout, stderr } = await runCommand(process.execPath, words, options);
     assert.equal(code, 0, stdout + stderr);
+    for (const file of group) assert.match(stdout, new RegExp(`^# Subtest: ${file}\n +# Subtest: `, 'm'));
   });
 }
