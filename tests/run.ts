@@ -1,7 +1,7 @@
 // Runs a suite of tests, for the npm scripts: their shell may be that of Windows. A further argument that begins with a hyphen
 // goes to `node --test`, and any other selects the files that have it in their path.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildCommand } from './runner/built-command.ts';
@@ -25,6 +25,8 @@ if (files.length === 0) throw new Error(`no file of the suite ${name} has ${text
 const cache = join(root, 'node_modules/.cache');
 mkdirSync(cache, { recursive: true });
 const buildDirectory = mkdtempSync(join(cache, `${name}-tests-`));
+// Containers run the command as another user.
+chmodSync(buildDirectory, 0o755);
 const directory = mkdtempSync(join(tmpdir(), 'quorate-groups-'));
 // The tests get the signal too, and this process then removes the directories.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
@@ -54,6 +56,7 @@ const { status, error } = spawnSync(process.execPath, [...flags, ...entries], {
     ...suite.variables,
     NODE_COMPILE_CACHE: join(cache, 'quorate'),
     QUORATE_TEST_COMMAND: command,
+    QUORATE_TEST_PACKED: join(buildDirectory, 'packed'),
   },
   stdio: 'inherit',
 });

@@ -9,6 +9,8 @@ import { root } from '../../release/root-package.ts';
  */
 export async function buildCommand(directory: string): Promise<string> {
   cpSync(join(root, 'bin'), join(directory, 'bin'), { recursive: true });
+  // With `bin` in PATH, a shell finds the command by its name.
+  cpSync(join(root, 'bin/quorate.js'), join(directory, 'bin/quorate'));
   cpSync(join(root, 'package.json'), join(directory, 'package.json'));
   await bundlePackage(join(directory, 'dist'));
   return join(directory, 'bin/quorate.js');

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { endWithTests } from '../../system/harness/command.ts';
+import { join, relative } from 'node:path';
+import { commandFile, endWithTests } from '../../system/harness/command.ts';
 import { type ContainerResource, environmentOf, type PodResource } from './pod-resource.ts';
 
 const repository = join(import.meta.dirname, '../../..');
 const node = join('/quorate', process.execPath.slice(repository.length));
-const entrypoint = [node, '--conditions=quorate-source', '/quorate/bin/quorate.js'];
+/** A container keeps no compiled code, so the sources start slowly. A suite has a build, as the image does. */
+const entrypoint = [node, '--conditions=quorate-source', join('/quorate', relative(repository, commandFile))];
 
 /** A directory or file of this machine that the container sees at a path. */
 export type Mount = { readonly from: string; readonly to: string };

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 
 const repository = join(import.meta.dirname, '../../..');
 /** A suite builds the command, which then starts faster. A single test file runs the sources. */
-const commandLine = process.env['QUORATE_TEST_COMMAND'] ?? join(repository, 'bin/quorate.js');
+export const commandFile: string = process.env['QUORATE_TEST_COMMAND'] ?? join(repository, 'bin/quorate.js');
 
 /** The time limit of a command. Its test then fails. */
 const defaultTimeoutMs = 300_000;
@@ -35,7 +35,7 @@ export const quorateArguments: readonly string[] = [
   process.env['QUORATE_TEST_COMMAND'] === undefined
     ? '--conditions=quorate-source'
     : '--min-semi-space-size=16',
-  commandLine,
+  commandFile,
 ];
 
 export async function runCommand(

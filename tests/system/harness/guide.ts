@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { delimiter, join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { RunningCommand } from '../../compatibility/harness/running-command.ts';
 import { codeBlockWith } from './code-blocks.ts';
-import { type CommandResult, runCommand } from './command.ts';
+import { type CommandResult, commandFile, runCommand } from './command.ts';
 
 const root = join(import.meta.dirname, '../../..');
 
@@ -15,7 +15,10 @@ export class Guide {
   readonly #directory: string;
   readonly #ports: Readonly<Record<string, number>>;
   readonly #environment = {
-    PATH: [join(root, 'node_modules/.bin'), process.env['PATH']].join(delimiter),
+    // Only the build of a suite has `quorate` beside its script. Without a suite, npm's link leads to the sources.
+    PATH: [dirname(commandFile), join(root, 'node_modules/.bin'), process.env['PATH']].join(delimiter),
+    // As under npx, the hints of the build then say `npx quorate`, like those of the sources.
+    npm_command: 'exec',
     QUORATE_ENDPOINTS: '',
   };
 

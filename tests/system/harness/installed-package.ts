@@ -1,4 +1,5 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { cp, mkdir, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { succeed } from './command.ts';
 import { exclusively } from './exclusively.ts';
@@ -15,13 +16,30 @@ export function withDist<Result>(work: () => Promise<Result>): Promise<Result> {
   return exclusively('dist', work);
 }
 
-/** Builds the package `quorate`, and packs it into `directory`. Resolves to the path of the file. */
+/**
+ * Builds the package `quorate`, and packs it into `directory`. Resolves to the path of the file. A suite packs only once, and
+ * each test gets a copy.
+ */
 export async function packPackage(directory: string): Promise<string> {
+  const shared = process.env['QUORATE_TEST_PACKED'];
+  if (shared === undefined) return join(directory, await withDist(() => packInto(directory)));
+  if (!existsSync(shared)) {
+    await withDist(async () => {
+      if (existsSync(shared)) return;
+      await packInto(`${shared}.draft`);
+      await rename(`${shared}.draft`, shared);
+    });
+  }
+  const [name = ''] = await readdir(shared);
+  await cp(join(shared, name), join(directory, name));
+  return join(directory, name);
+}
+
+/** Resolves to the name of the file. */
+async function packInto(directory: string): Promise<string> {
   await mkdir(directory, { recursive: true });
-  const { stdout } = await withDist(() =>
-    succeed('npm', ['pack', '--silent', `--pack-destination=${directory}`]),
-  );
-  return join(directory, stdout.trim());
+  const { stdout } = await succeed('npm', ['pack', '--silent', `--pack-destination=${directory}`]);
+  return stdout.trim();
 }
 
 /** Makes an empty project in `project`, and installs there what `args` of `npm install` name. */
