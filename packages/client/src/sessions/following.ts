@@ -23,7 +23,7 @@ export function predecessorsOf(ticket: WriteTicket): readonly WriteTicket[] | nu
   if (ticket.blocker === null) return none;
   if (ticket.isPostponed) return null;
   const found: WriteTicket[] = [];
-  for (let link = ticket.links; link !== null; link = link.sibling) {
+  for (let link = ticket.behind; link !== null; link = link.nextBehind) {
     const earlier = link.earlier?.ticket;
     if (earlier !== undefined && earlier !== found.at(-1)) found.push(earlier);
   }
@@ -68,7 +68,7 @@ export function mayFollowInLane(ticket: WriteTicket, departure: Departure | null
   let route = departure?.route ?? null;
   // A batch is first sent just after the turn in which it was filled.
   if (ticket.state === 'batched') turn = ticket.turn;
-  for (let link = ticket.links; link !== null; link = link.sibling) {
+  for (let link = ticket.behind; link !== null; link = link.nextBehind) {
     const earlier = link.earlier?.ticket;
     if (earlier === undefined || (batch !== null && earlier.batch === batch)) continue;
     if (ticket.lane === null || earlier.lane !== ticket.lane || mayWriteAgain(earlier, ticket)) return false;

@@ -29,6 +29,8 @@ export class KeyQueues {
     last.later = link;
     link.earlier = last;
     link.wasBehind = true;
+    link.nextBehind = link.ticket.behind;
+    link.ticket.behind = link;
   }
 
   remove(link: KeyLink): void {

@@ -8,6 +8,7 @@ import { ManualClock } from '../testing/manual-clock.ts';
 import { ScriptedVoters } from '../testing/scripted-voters.ts';
 import type { UnaryAttempt, UnaryResult } from '../transport/connection.ts';
 import { refusalOf } from '../transport/transport-failure.ts';
+import { WriteOrder } from './write-order.ts';
 import { WriteTicket } from './write-ticket.ts';
 
 const refused: UnaryResult = {
@@ -286,3 +287,50 @@ test('orderWrites: false lets all writes travel together, without predecessors',
   void client.values('').put('a', 1);
   assert.deepEqual(await rounds(), ['Put@2 DeleteRange@3 Put@4']);
 });
+
+/** Counts how often the client goes from one key of a reservation to the next. */
+function countSteps(context: TestContext): { steps: number } {
+  const count = { steps: 0 };
+  const reserve = Reflect.get(WriteOrder.prototype, 'reserve');
+  context.mock.method(WriteOrder.prototype, 'reserve', function (this: WriteOrder, spans: []) {
+    const offer = reserve.call(this, spans);
+    for (let link = offer.ticket.links; link !== null; link = link.sibling) {
+      for (const name of ['sibling', 'nextBehind'] as const) {
+        const next = link[name];
+        const get = (): typeof next => {
+          count.steps += 1;
+          return next;
+        };
+        Object.defineProperty(link, name, { get });
+      }
+    }
+    return offer;
+  });
+  return count;
+}
+
+const chunks = 24;
+const manyEntries = Array.from({ length: chunks * 128 }, (_, number) => [`a/${number}`, ''] as const);
+const putChunks = (client: QuorateClient): Promise<unknown> => client.putMany(manyEntries, { chunked: true });
+const laterWrites: Record<string, (client: QuorateClient) => Promise<unknown>> = {
+  'a deletion of its first key': (client) => client.delete('a/0'),
+  'a deletion of its range': (client) => client.deleteRange({ prefix: 'a/' }),
+  'another one with the same keys': putChunks,
+};
+
+for (const isChecked of [false, true]) {
+  for (const [name, write] of Object.entries(laterWrites)) {
+    test(`a chunked putMany takes a few steps for each key while ${name} waits, ${isChecked ? 'checked' : 'in lanes'}`, async (context) => {
+      const { client, rounds } = start(context, {}, isChecked);
+      await Promise.all([client.delete('first'), rounds()]);
+      const count = countSteps(context);
+      const [seen] = await Promise.all([rounds(), client.delete('a/1'), putChunks(client), write(client)]);
+      const requests = seen.flatMap((round) => round.split(' '));
+      assert.equal(requests.length, 1 + chunks + (write === putChunks ? chunks : 1));
+      assert(requests.slice(1, 1 + chunks).every((request) => request.startsWith('Txn')));
+      assert.deepEqual(seen.slice(-chunks), requests.slice(-chunks), 'nothing travels with the later chunks');
+      const stepsPerKey = count.steps / manyEntries.length;
+      assert(stepsPerKey < 12, `${stepsPerKey} steps for each key`);
+    });
+  }
+}

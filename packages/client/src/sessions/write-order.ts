@@ -270,14 +270,22 @@ export class WriteOrder implements QueueErrors {
       const from = each.isPostponed ? each.earlier : earlier;
       this.#bar(each, this.#withRanges.size > 0 ? from : null);
     }
-    for (let link = ticket.links; link !== null; link = link.sibling) this.#removeLink(link);
+    // A write that follows with many keys is woken once, because each time all of those are looked at.
+    let followers: Set<WriteTicket> | null = null;
+    for (let link = ticket.links; link !== null; link = link.sibling) {
+      const follower = link.later?.ticket;
+      this.#removeLink(link);
+      if (follower === undefined) continue;
+      if (followers === null && link.sibling === null) this.#wake(follower);
+      else (followers ??= new Set()).add(follower);
+    }
+    if (followers !== null) for (const each of followers) this.#wake(each);
     for (const each of barred ?? []) this.#wake(each);
   }
 
   #removeLink(link: KeyLink): void {
     const { later } = link;
     this.#queues.remove(link);
-    if (later !== null) this.#wake(later.ticket);
     if (later !== null || !link.wasBehind) return;
     this.#hot.add(link.hash);
     this.#endTurnSoon();
@@ -292,7 +300,8 @@ export class WriteOrder implements QueueErrors {
   }
 
   #wakeFollowers(ticket: WriteTicket): void {
-    forEachFollower(ticket, this.#wake);
+    // Nothing may follow a call after which its reservation makes another one: see `mayWriteAgain`.
+    if (ticket.isLastCall || ticket.users === 1) forEachFollower(ticket, this.#wake);
   }
 
   readonly #wake = (ticket: WriteTicket): void => {

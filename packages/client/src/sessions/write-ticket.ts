@@ -13,6 +13,8 @@ export class KeyLink {
   readonly hash: number;
   /** The entry of the same write for another key. */
   readonly sibling: KeyLink | null;
+  /** The next entry in `WriteTicket.behind`. */
+  nextBehind: KeyLink | null = null;
   earlier: KeyLink | null = null;
   later: KeyLink | null = null;
   nextInBucket: KeyLink | null = null;
@@ -42,11 +44,15 @@ export class KeyLink {
 export type WriteState = 'unsent' | 'batched' | 'sent';
 
 /**
- * The position of a write among the unfinished writes of its client. Only `WriteOrder` changes it. A class: see
+ * The position of a write among the unfinished writes of its client. Only `WriteOrder` and its queues change it. A class: see
  * `PreparedCall`.
  */
 export class WriteTicket {
   links: KeyLink | null = null;
+  /** The links that came behind another write. No other link ever gets an `earlier` one. `blocker` drops those that are free. */
+  behind: KeyLink | null = null;
+  /** The hashes of its links, once `has` needs them. A reservation is asked for each of its calls. */
+  hashes: Set<number> | null = null;
   ranges: Span[] | null = null;
   /** Its neighbours among all tickets. */
   earlier: WriteTicket | null = null;
@@ -84,8 +90,8 @@ export class WriteTicket {
 
   /** The write for which it would wait. If there are several, it is one of them. */
   get blocker(): WriteTicket | null {
-    for (let link = this.links; link !== null; link = link.sibling)
-      if (link.earlier !== null) return link.earlier.ticket;
+    for (; this.behind !== null; this.behind = this.behind.nextBehind)
+      if (this.behind.earlier !== null) return this.behind.earlier.ticket;
     return this.barrier;
   }
 
@@ -115,7 +121,14 @@ export class WriteTicket {
   /** Whether it was made for this key. */
   has(key: Uint8Array): boolean {
     const hash = hashOf(key);
-    for (let link = this.links; link !== null; link = link.sibling) if (link.hash === hash) return true;
+    if (this.links?.hash === hash) return true;
+    if (this.links !== null && (this.hashes ??= hashesOf(this.links)).has(hash)) return true;
     return this.ranges?.some((range) => covers(range, key)) === true;
   }
+}
+
+function hashesOf(links: KeyLink): Set<number> {
+  const hashes = new Set<number>();
+  for (let link: KeyLink | null = links; link !== null; link = link.sibling) hashes.add(link.hash);
+  return hashes;
 }
