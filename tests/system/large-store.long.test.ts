@@ -14,17 +14,12 @@ const compactingSoon = [
   ...['--snapshot-catchup-entries', '10', '--snapshot-catchup-bytes', '100KiB'],
 ];
 
-/** Ten full transactions. For each transaction of a call, the client looks at all keys of that call. */
-const keysPerCall = 1280;
-
-async function writeAll(cluster: TestCluster, text: string): Promise<void> {
+function writeAll(cluster: TestCluster, text: string): Promise<unknown> {
   const entries = Array.from(
     { length: keys },
     (_, number) => [`key/${number}`, `${text} ${number}`] as const,
   );
-  for (let first = 0; first < keys; first += keysPerCall) {
-    await cluster.client.putMany(entries.slice(first, first + keysPerCall), { chunked: true });
-  }
+  return cluster.client.putMany(entries, { chunked: true });
 }
 
 /** The number of keys in one member's own data, and a hash of them. */
