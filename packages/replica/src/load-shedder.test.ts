@@ -119,3 +119,19 @@ test('a while after an overload, bursts are served again', () => {
   service.ask(450);
   assert.deepEqual(service.run(5000, 0), { served: 450, refused: 0, late: 0 });
 });
+
+test('a timeout begins an overload if the queue has moved meanwhile, and not in a stall', () => {
+  let nowMs = 0;
+  const shedder = new LoadShedder({ monotonicMs: () => nowMs });
+  const tickets = Array.from({ length: 50 }, () => shedder.enter());
+  nowMs += 5000;
+  shedder.noteTimeout(tickets[49]!);
+  assert.equal(shedder.tooShortMs, null);
+  for (const ticket of tickets.slice(0, 30)) {
+    nowMs += 100;
+    shedder.serve(ticket);
+  }
+  assert.equal(shedder.refuses(nowMs + 5000), false);
+  shedder.noteTimeout(tickets[48]!);
+  assert.equal(shedder.refuses(nowMs + 5000), true);
+});

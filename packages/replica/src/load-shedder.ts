@@ -19,7 +19,7 @@ const calmMs = 10_000;
  * count, so an election refuses nothing. The queue is in one of two states:
  *
  * - *Normal*: it refuses a request only if that would miss its deadline, and others have already waited for a quarter of
- *   its time. So a burst is served if it can be. A refusal begins an overload.
+ *   its time. So a burst is served if it can be. A refusal or a timeout begins an overload.
  * - *Overloaded*: it keeps the wait at a third of the time that was too short. That leaves room for errors of the estimate,
  *   and for retries and calls of several steps. A request with more than twice that time is treated as normal.
  */
@@ -112,6 +112,13 @@ export class LoadShedder {
     this.#size -= 1;
     // If all requests miss their deadlines, only they can show it.
     if (this.#workedMs - ticket.workedMs >= this.#sampleMs) this.#sample(ticket);
+  }
+
+  /** Called when the deadline of a request has passed. That begins an overload, unless the service has stalled. */
+  noteTimeout({ workedMs, served }: QueueTicket): void {
+    if (this.#served - served < sampleMinServed) return;
+    this.#tooShortMs = Math.max(this.tooShortMs ?? 0, this.#workedMs - workedMs);
+    this.#refusedMs = this.#clock.monotonicMs();
   }
 
   #sample({ workedMs, served }: QueueTicket): void {

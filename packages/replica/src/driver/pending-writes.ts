@@ -288,6 +288,7 @@ export class PendingWrites {
       } else if (this.#held.has(write)) {
         this.#fail(write, new ReplicaError('overloaded', 'no compaction made room for the write in time'));
       } else {
+        this.admission.shedder.noteTimeout(write.ticket);
         this.#fail(write, lost(write, 'no-leader', 'no leader took the write before its deadline'));
       }
     }
