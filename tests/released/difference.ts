@@ -50,9 +50,17 @@ export function amend(
 
 /** Empty if there is no such test. A test ends at the first line that closes a call at the indentation of its start. */
 function textOfTest(text: string, name: string): string {
-  const start = text.indexOf(`test('${name}',`);
+  const literal = text.indexOf(`test('${name}',`);
+  const start = literal === -1 ? startOfTemplate(text, name) : literal;
   if (start === -1) return '';
   const indentation = text.slice(text.lastIndexOf('\n', start) + 1, start);
   const end = text.indexOf(`\n${indentation}});`, start);
   return end === -1 ? '' : text.slice(start, end);
+}
+
+/** Finds a test in a loop, whose name is a template with one placeholder. Returns -1 if none fits the name. */
+function startOfTemplate(text: string, name: string): number {
+  for (const { 1: before = '', 2: after = '', index } of text.matchAll(/test\(`([^`$]*)\$\{\w+\}([^`$]*)`,/g))
+    if (name.startsWith(before) && name.endsWith(after)) return index;
+  return -1;
 }
