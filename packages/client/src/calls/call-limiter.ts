@@ -19,22 +19,19 @@ export class CallLimiter {
   #limit: number;
   #active = 0;
   #closed = false;
+  /** While calls wait, a round lasts until as many calls have ended as were in flight at its start. */
+  #roundSinceMs = 0;
+  #roundLeft = 0;
 
   constructor(callsMax: number, queuedMax: number, clock: Clock) {
     this.#limit = callsMax;
     this.#queuedMax = queuedMax;
     this.#clock = clock;
-    const refusal = (message: string): QuorateError =>
-      new QuorateError('deadline-exceeded', message, { hint });
     this.#backlog = new Backlog(clock, {
-      late: () =>
-        refusal(
-          `no answer in time: ${this.#active} calls were in flight before this one, which was not sent`,
-        ),
-      hopeless: (ahead, perSecond) =>
-        refusal(
-          `the call cannot be sent in time: ${this.#active} calls are in flight, ${ahead} wait before it, and about ${perSecond} are answered in a second`,
-        ),
+      late: (): QuorateError => {
+        const message = `the call cannot be sent in time: ${this.#active} calls are in flight before this one, which was not sent`;
+        return new QuorateError('deadline-exceeded', message, { hint });
+      },
     });
   }
 
@@ -67,6 +64,7 @@ export class CallLimiter {
       const message = `${this.#active} calls are in flight and ${this.#backlog.size} wait`;
       return Promise.reject(new QuorateError('client-overloaded', message));
     }
+    if (this.#backlog.size === 0) this.#beginRound();
     return new Promise((resolve) => {
       const wait = this.#backlog.add(deadline, resolve);
       if (signal !== undefined) wait.endWith(signal);
@@ -74,13 +72,18 @@ export class CallLimiter {
   }
 
   release(end: CallEnd = 'answered'): void {
-    this.#backlog.noteEnd(end, 0, this.#active);
+    if (this.#backlog.size > 0) this.#backlog.noteEnd(end, this.#countEnd());
     this.#active -= 1;
     this.#admitWaiting();
     if (this.#active === 0) {
       for (const resolve of this.#idleWaiters) resolve();
       this.#idleWaiters.clear();
     }
+  }
+
+  /** See `Backlog.expectSlowAnswers`. */
+  expectSlowAnswers(): void {
+    this.#backlog.expectSlowAnswers();
   }
 
   /** Refuses new and queued calls. Resolves when the calls in flight have settled. */
@@ -93,6 +96,19 @@ export class CallLimiter {
     await new Promise<void>((resolve) => {
       this.#idleWaiters.add(resolve);
     });
+  }
+
+  #beginRound(): void {
+    this.#roundSinceMs = this.#clock.nowMs();
+    this.#roundLeft = this.#active;
+  }
+
+  /** At the end of a round, returns its length, which is how long a call holds its slot. Otherwise returns 0. */
+  #countEnd(): number {
+    if ((this.#roundLeft -= 1) > 0) return 0;
+    const sinceMs = this.#roundSinceMs;
+    this.#beginRound();
+    return this.#roundSinceMs - sinceMs;
   }
 
   #admitWaiting(): void {

@@ -80,6 +80,8 @@ export async function tryUntilDone<Response extends object>(
     }
     if (error.code === 'session-expired') await sessions?.renew(call);
     const pauseMs = policy.pauseAfter(route, loginRefusal ?? failure);
+    if (call.uncertain !== null && call.ticket !== null && sender.window.isTooLate(call))
+      throw call.uncertain;
     publishRetry(call, route, error, pauseMs ?? 0);
     if (pauseMs === null) continue;
     await pauses.backOff(pauseMs, call.signal);

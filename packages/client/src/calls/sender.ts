@@ -148,9 +148,9 @@ export class Sender implements LegSender {
     if (route.connection.isReady) request.noteSent(this.order, route);
     const nowMs = this.settings.clock.nowMs();
     this.discovery.refreshIfDue(nowMs);
-    // In an overload, a write that went on to another member after half of its time would only take a second place in the
+    // In a long queue, a write that went on to another member after half of its time would only take a second place in the
     // log. The hedger still finds a member that hangs.
-    const staysHere = this.window.isLimiting && this.hedger !== null && request.kind !== 'read';
+    const staysHere = this.window.isBusy && this.hedger !== null && request.kind !== 'read';
     return route.connection.unary(
       request.attempt(nowMs, staysHere ? 1 : this.endpoints.routes.length, this.order),
     );
@@ -179,7 +179,7 @@ export class Sender implements LegSender {
     const failure = this.explain(route, result.failure, call.kind, call.decodeRequest());
     this.health.reportFailure(route, result.failure, failure);
     if (call.ticket !== null && failure.advice === 'follow') this.order.refusedOutOfOrder(call.ticket);
-    if (call.ticket !== null && failure.error.code === 'overloaded') this.window.noteRefusal();
+    if (call.ticket !== null && failure.error.code === 'overloaded') this.window.halve(call.ticket);
     return { route, token, answer: null, failure };
   }
 

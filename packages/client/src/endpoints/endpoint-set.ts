@@ -124,9 +124,9 @@ export class EndpointSet {
   }
 
   /** The error of a call whose time ended while it waited for another call. It names the cause, if that is known. */
-  waitedTooLong(message: string): QuorateError {
+  waitedTooLong(message: string, details: { readonly hint?: string } = {}): QuorateError {
     const { member, trouble = null } = this.routes[this.#current]?.connection.condition?.() ?? {};
-    if (trouble === null) return new QuorateError('deadline-exceeded', message);
+    if (trouble === null) return new QuorateError('deadline-exceeded', message, details);
     return new QuorateError('deadline-exceeded', `${member} ${trouble.cause}`, { hint: trouble.hint });
   }
 

@@ -36,7 +36,7 @@ export type Offer = { readonly ticket: WriteTicket; readonly isLast: boolean };
  */
 export class WriteOrder implements QueueErrors {
   readonly #settings: OrderSettings;
-  readonly #waitedTooLong: (message: string) => QuorateError;
+  readonly #waitedTooLong: (message: string, hint: string) => QuorateError;
   readonly #queues = new KeyQueues();
   readonly #withRanges = new Set<WriteTicket>();
   readonly #latestRanges: WriteTicket[] = [];
@@ -50,9 +50,12 @@ export class WriteOrder implements QueueErrors {
   #isTurnEnding = false;
   #isClosed = false;
 
-  constructor(settings: OrderSettings, endpoints: { waitedTooLong(message: string): QuorateError }) {
+  constructor(
+    settings: OrderSettings,
+    endpoints: { waitedTooLong(message: string, details: { hint: string }): QuorateError },
+  ) {
     this.#settings = settings;
-    this.#waitedTooLong = (message) => endpoints.waitedTooLong(message);
+    this.#waitedTooLong = (message, hint) => endpoints.waitedTooLong(message, { hint });
   }
 
   /** Whether the cluster checks the order. It gets that ability together with its history id, at cluster version 5. */
@@ -203,14 +206,7 @@ export class WriteOrder implements QueueErrors {
   }
 
   late(): QuorateError {
-    return this.#waitedTooLong(earlierWriteIsLate);
-  }
-
-  hopeless(ahead: number, perSecond: number): QuorateError {
-    const message = `the write cannot be sent in time: ${ahead} earlier writes to the same key wait before it, and about ${perSecond} are answered in a second`;
-    return new QuorateError('deadline-exceeded', message, {
-      hint: this.isChecked ? checkedHint : uncheckedHint,
-    });
+    return this.#waitedTooLong(earlierWriteIsLate, this.isChecked ? checkedHint : uncheckedHint);
   }
 
   /** Rejects the writes that wait. */

@@ -87,6 +87,8 @@ export class WriteTicket {
   backlog: Backlog | null = null;
   wait: Wait | null = null;
   releasedMs = 0;
+  /** When the window let it pass. */
+  admittedMs = 0;
 
   /** The write for which it would wait. If there are several, it is one of them. */
   get blocker(): WriteTicket | null {

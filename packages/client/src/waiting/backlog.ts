@@ -1,14 +1,11 @@
 import type { Clock } from '../clock.ts';
 import type { QuorateError } from '../quorate-error.ts';
-import { Throughput } from './throughput.ts';
 import { type Deadline, type Settle, Wait, WaitTimer } from './wait.ts';
 
-/** Words the errors of a queue. All have the code `deadline-exceeded` and the outcome `none`. */
+/** Words the error of a queue. It has the code `deadline-exceeded` and the outcome `none`. */
 export interface QueueErrors {
   /** The time of a call has run out, or nearly. */
   late(): QuorateError;
-  /** The time of a call would run out. */
-  hopeless(ahead: number, perSecond: number): QuorateError;
 }
 
 /**
@@ -20,17 +17,13 @@ export interface QueueErrors {
  */
 export type CallEnd = 'answered' | 'timed-out' | 'unserved';
 
-/** A call is refused only if it would still be late in a queue that moved so much faster. */
-const benefitOfDoubt = 1.25;
-
 /**
  * The calls that wait in one queue. Above its capacity, a queue that only lets calls expire serves each one just before its
- * deadline, so none succeeds. This one keeps its rate by three rules:
+ * deadline, so none succeeds. This one keeps its rate by two rules:
  *
  * - A call goes on only with enough time left to get its answer.
- * - While the queue stands, it measures its rate, and refuses the calls whose turn would come too late.
- * - Once a call was too late, those that come afterwards wait for half of their time at most, until the queue runs empty. So a
- *   burst is served as far as it can be, and a lasting overload leaves time for retries.
+ * - If calls go on coming after one was too late, all wait for half of their time at most, until the queue is empty and none has
+ *   been late for that long. So a burst is served as far as it can be, and a lasting overload leaves time for retries.
  *
  * No call is refused as it enters, because a program that retries in a loop would then block its own event loop.
  */
@@ -39,8 +32,11 @@ export class Backlog {
   readonly #errors: QueueErrors;
   readonly #waits = new Set<Wait>();
   #timer: WaitTimer | null = null;
-  /** Null until a call is answered while others wait. */
-  #throughput: Throughput | null = null;
+  /** How long the latest call took after its wait. 0 until a call is answered while others wait. */
+  #serviceMs = 0;
+  /** When a call was last too late. */
+  #lateMs = -Infinity;
+  /** Whether calls have gone on coming after one was too late. */
   #isOverloaded = false;
 
   constructor(clock: Clock, errors: QueueErrors) {
@@ -58,10 +54,11 @@ export class Backlog {
 
   /** `settle` is called amid a change of the queue, so it must not make a call at once. */
   add(deadline: Deadline, settle: Settle): Wait {
-    if (this.#waits.size === 0) {
-      this.#throughput = null;
-      this.#isOverloaded = false;
+    if (this.#waits.size === 0 && this.#clock.nowMs() - this.#lateMs > deadline.timeoutMs / 2) {
+      this.#serviceMs = 0;
+      this.#lateMs = -Infinity;
     }
+    this.#isOverloaded = this.#lateMs > -Infinity;
     const dueMs = Math.ceil(deadline.deadlineMs - deadline.timeoutMs / (this.#isOverloaded ? 2 : 20));
     if (this.#timer?.dueMs !== dueMs || !this.#timer.isRunning)
       this.#timer = new WaitTimer(this.#clock, dueMs, () => this.#late());
@@ -75,14 +72,15 @@ export class Backlog {
     return isInTime;
   }
 
-  /** Notes the end of a call that the others waited for. It took `serviceMs` after its own wait, or was one of so many `inFlight`. */
-  noteEnd(end: CallEnd, serviceMs: number, inFlight = 0): void {
-    if (end === 'timed-out') this.#isOverloaded = true;
-    if (end !== 'answered' || this.#waits.size === 0) return;
-    const nowMs = this.#clock.nowMs();
-    if (this.#throughput === null) this.#throughput = new Throughput(nowMs);
-    else if (this.#throughput.count(nowMs, serviceMs, inFlight))
-      this.#refuseHopeless(this.#throughput, nowMs);
+  /** Notes the end of a call that the others waited for. It took `serviceMs` after its own wait, or 0 if that is unknown. */
+  noteEnd(end: CallEnd, serviceMs: number): void {
+    if (end === 'timed-out') this.#lateMs = this.#clock.nowMs();
+    else if (end === 'answered' && serviceMs > 0) this.#serviceMs = serviceMs;
+  }
+
+  /** Until the next measurement, an answer is taken to need all the time that a call can have. */
+  expectSlowAnswers(): void {
+    this.#serviceMs = Infinity;
   }
 
   refuseAll(toError: () => QuorateError): void {
@@ -90,29 +88,17 @@ export class Backlog {
   }
 
   #late(): QuorateError {
-    this.#isOverloaded = true;
+    this.#lateMs = this.#clock.nowMs();
     return this.#errors.late();
   }
 
   /**
-   * The last moment at which a call may go on. It keeps at least the first half of its time. Without a measurement it loses the
-   * last fifth, in which no retry begins either.
+   * The last moment at which a call may go on. Without a measurement it loses the last fifth of its time, in which no retry begins
+   * either. A slow answer may have met a stall that is over, so it costs no call the first half, or in an overload the first tenth.
    */
   #latestMs({ deadlineMs, timeoutMs, dueMs }: Wait): number {
-    const neededMs = 1.1 * (this.#throughput?.serviceMs ?? 0) || timeoutMs / 5;
+    const neededMs = 1.1 * this.#serviceMs || timeoutMs / 5;
+    if (this.#isOverloaded) return deadlineMs - Math.min(0.9 * timeoutMs, Math.max(timeoutMs / 2, neededMs));
     return Math.min(dueMs, deadlineMs - Math.min(timeoutMs / 2, neededMs));
-  }
-
-  #refuseHopeless({ intervalMs, serviceMs }: Throughput, nowMs: number): void {
-    let ahead = 0;
-    for (const wait of this.#waits) {
-      // All calls in flight may be answered in the next moment.
-      if (ahead * intervalMs - serviceMs <= benefitOfDoubt * Math.max(0, this.#latestMs(wait) - nowMs)) {
-        ahead += 1;
-      } else {
-        this.#isOverloaded = true;
-        wait.end(this.#errors.hopeless(ahead, Math.ceil(1_000 / intervalMs)));
-      }
-    }
   }
 }

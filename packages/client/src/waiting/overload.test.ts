@@ -69,10 +69,11 @@ async function run({ options, workMs, roundTripMs, callsPerStep, call }: Load) {
 const manyKeys: Load['call'] = (client, number) => client.delete(`${number}`);
 const kindsInTurn: Load['call'] = (client, number) => client.delete('a', { previous: number % 2 === 0 });
 
-const overloads: Record<string, [Load, RegExp]> = {
+/** Each has the message of its refusals, and perhaps the periods in which the server still works on writes that were given up. */
+const overloads: Record<string, [Load, RegExp, number?]> = {
   'a key whose writes each take a round trip': [
     { workMs: 0, roundTripMs: () => 30, callsPerStep: () => 1, call: kindsInTurn },
-    /^the write cannot be sent in time: \d+ earlier writes to the same key .* about 34 are answered/,
+    /^no answer in time to an earlier write to the same key/,
   ],
   'the slots of the client': [
     {
@@ -92,26 +93,46 @@ const overloads: Record<string, [Load, RegExp]> = {
       call: (client, number) => manyKeys(client, number % 30),
     },
     /cannot be sent in time|was not sent/,
+    1,
   ],
   'a server that refuses nothing': [
     { workMs: 30, roundTripMs: () => 10, callsPerStep: () => 1, call: manyKeys },
     /^the call cannot be sent in time/,
+    3,
   ],
 };
 
-for (const [what, [load, message]] of Object.entries(overloads)) {
+for (const [what, [load, message, lostPeriods = 0]] of Object.entries(overloads)) {
   test(`at three times the capacity of ${what}, the rate stays and the rest fails early`, async () => {
     const { periods, errors } = await run(load);
     // The capacity is 66 in a period.
     assert.ok(
-      periods.every((period) => period.done >= 60 && period.late === 0),
+      periods.slice(lostPeriods).every((period) => period.done >= 60 && period.late === 0),
       JSON.stringify(periods),
     );
     assert.ok(errors.some((error) => error.code === 'deadline-exceeded' && message.test(error.message)));
   });
 }
 
+/** A round trip that jumps between these bounds every 600 ms. */
+function wandering(minMs: number, maxMs: number): Load['roundTripMs'] {
+  const shares = [0, 1, 0.1, 0.6, 0.9, 0, 0, 0.4, 1, 1, 0.3];
+  return (nowMs) => minMs + (maxMs - minMs) * shares[Math.floor(nowMs / 600) % shares.length]!;
+}
+
 const withinCapacity: Record<string, Load> = {
+  'a round trip that wanders around a quarter of the timeout': {
+    workMs: 0,
+    roundTripMs: wandering(250, 750),
+    callsPerStep: () => 1,
+    call: manyKeys,
+  },
+  'a round trip that wanders up to 90 % of the timeout': {
+    workMs: 0,
+    roundTripMs: wandering(20, 1_800),
+    callsPerStep: () => 1,
+    call: manyKeys,
+  },
   'a round trip of 40 % of the timeout': {
     workMs: 0,
     roundTripMs: () => 800,
@@ -155,5 +176,25 @@ const withinCapacity: Record<string, Load> = {
 for (const [what, load] of Object.entries(withinCapacity)) {
   test(`no write fails with ${what}`, async () => {
     assert.deepEqual((await run(load)).errors.map(({ message }) => message).slice(0, 3), []);
+  });
+}
+
+for (const [what, roundTripMs, recoveredPeriod] of [
+  ['a short', () => 20, 1],
+  ['an uneven', wandering(250, 750), 1],
+  ['a long', () => 1_100, 5],
+] as const) {
+  test(`the whole rate returns after writes have timed out in a stall, with ${what} round trip`, async () => {
+    const { periods, errors } = await run({
+      workMs: 0,
+      roundTripMs: (nowMs) => roundTripMs(nowMs) + (nowMs >= 2_000 ? Math.max(0, 5_000 - nowMs) : 0),
+      callsPerStep: () => 1,
+      call: manyKeys,
+    });
+    assert.ok(errors.length > 0);
+    assert.ok(
+      periods.slice(recoveredPeriod).every(({ early, late }) => early + late === 0),
+      JSON.stringify(periods),
+    );
   });
 }
