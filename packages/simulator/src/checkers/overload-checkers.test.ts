@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import type { OverloadPlan } from '../plan/plan.ts';
 import { type KeyWrite, putUnit, type WriteKind } from '../workload/key-writes.ts';
 import { checkKeyOrder } from './key-order.ts';
-import { checkSteadyRate, measurePeriods } from './steady-rate.ts';
+import { checkAllSucceed, checkSteadyRate, measurePeriods } from './steady-rate.ts';
 
 const done = { key: 'k', askedMs: 0, endedMs: 1, outcome: 'done', error: null, answer: null } as const;
 
@@ -86,6 +86,14 @@ describe('the rate under overload', () => {
     assert.equal(judge(steady.slice(0, 3), failing(3000, 1000)), null);
     assert.equal(judge(steady.slice(0, 3), failing(3000, 100)), 'steady-rate');
     assert.equal(judge(steady.slice(0, 3), failing(2000, 1000)), 'steady-rate');
+  });
+
+  test('allows no failure of a load within the capacity', () => {
+    const check = (writes: KeyWrite[]): string | null =>
+      checkAllSucceed(measurePeriods(plan, writes))?.property ?? null;
+    assert.equal(check(steady), null);
+    assert.equal(check([...steady, at(1500, 'none')]), 'steady-rate');
+    assert.equal(check([]), 'steady-rate');
   });
 
   test('leaves the others refused before their deadline, without an effect', () => {

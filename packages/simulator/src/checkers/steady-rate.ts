@@ -61,6 +61,17 @@ export function checkSteadyRate(plan: OverloadPlan, periods: readonly Period[]):
   return { property: 'early-refusal', explanation };
 }
 
+/** Checks that no write fails, for a load within the capacity. */
+export function checkAllSucceed(periods: readonly Period[]): Violation | null {
+  const failed = periods.reduce((sum, { refused, late }) => sum + refused + late, 0);
+  if (failed === 0 && periods.every(({ done }) => done > 0)) return null;
+  const story = `succeeded/refused/late in each period: ${periods.map(textOf).join(' ')}`;
+  return {
+    property: 'steady-rate',
+    explanation: `${failed} writes failed, although the cluster had room for all; ${story}`,
+  };
+}
+
 /** A period in a few characters. */
 export function textOf({ failoverMs, done, refused, late }: Period): string {
   return failoverMs > 0 ? `(${done}/${refused}/${late})` : `${done}/${refused}/${late}`;

@@ -20,6 +20,7 @@ import { addressOf, hostOf } from '../cluster/member-api.ts';
 import { Life } from '../host/life.ts';
 import { type ClockSkew, SimulatedClock } from '../host/simulated-clock.ts';
 import type { Kernel } from '../kernel/kernel.ts';
+import { Wander } from '../network/wander.ts';
 import { ClientClock } from './client-clock.ts';
 import { ProxiedConnection } from './proxied-connection.ts';
 import { SimulatedConnection } from './simulated-connection.ts';
@@ -54,6 +55,8 @@ export type ClientProcessOptions = {
   readonly clockRate?: number;
   /** Whether the client has a host of its own, which reaches all members. Default: by chance. */
   readonly hasOwnHost?: true;
+  /** The mean round trip of a link between the client and all members, which wanders by half. Default: no such link. */
+  readonly roundTripMs?: number | undefined;
   /** Comes between the client and each of its connections. */
   readonly intercept?: Interceptor;
 };
@@ -101,6 +104,7 @@ export class ClientProcess {
       host: options.hasOwnHost !== true && random.chance(0.3) ? random.pick(everywhere) : null,
       // A client that is much nearer to the members than they are to each other sees their shortest-lived states.
       delayFactor: random.pick([0.02, 0.02, 1]),
+      linkUs: options.roundTripMs === undefined ? undefined : linkOf(options.roundTripMs, kernel, random),
       // TCP retransmits most of what is lost.
       breaks: () =>
         random.chance(cluster.network.profile.resetChance + cluster.network.profile.lossChance / 10),
@@ -189,6 +193,12 @@ export class ClientProcess {
       ? new ProxiedConnection(this.#site, this.clock, balancer, credentials)
       : new SimulatedConnection(this.#site, this.clock, balancer, credentials);
   }
+}
+
+/** The one-way delay of a distant client. It changes after a little more than a round trip. */
+function linkOf(roundTripMs: number, kernel: Kernel, random: RandomStream): () => number {
+  const wander = new Wander(roundTripMs * 1200, random);
+  return () => roundTripMs * 500 * wander.factorAt(kernel.nowUs);
 }
 
 /** Does what the client's connection over the network does: requests travel together on the stream of operations. */

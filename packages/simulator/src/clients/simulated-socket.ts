@@ -17,6 +17,8 @@ export type ClientSite = {
   readonly host: number | null;
   /** Multiplies the delays of the network. It is 0 for a client in the process of its member. */
   readonly delayFactor: number;
+  /** The present one-way delay of the client's own link, which adds to those of the network. Default: none. */
+  readonly linkUs?: (() => number) | undefined;
   /** A member pauses a stream while so many of its bytes are unread. */
   windowBytes: number;
   /** Decides whether a connection breaks while a packet is in flight. */
@@ -139,6 +141,7 @@ export class SimulatedSocket {
   }
 
   #delayUs({ from, to }: Direction): number {
-    return this.site.delayFactor * this.site.cluster.network.paths.delayUs(from, to);
+    const { delayFactor, cluster, linkUs } = this.site;
+    return delayFactor * cluster.network.paths.delayUs(from, to) + (linkUs?.() ?? 0);
   }
 }

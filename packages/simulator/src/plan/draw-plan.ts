@@ -32,7 +32,13 @@ import type {
 import { drawWrongDates } from './draw-backup.ts';
 import { drawBalancer } from './balancer-plan.ts';
 import { drawFeatures, type FeatureChoices, withFeatures } from './draw-features.ts';
-import { drawOverload, quietChoices, withOverload } from './overload-plan.ts';
+import {
+  drawDistantClients,
+  drawOverload,
+  quietChoices,
+  withDistantClients,
+  withOverload,
+} from './overload-plan.ts';
 import { drawWorkload } from './workloads.ts';
 
 const electionTimeoutTicks = 10;
@@ -83,6 +89,8 @@ export function drawPlan(seed: number, choices: PlanChoices): RunPlan {
   );
   const overload = isFree ? drawOverload(seededRandom(seed, 'plan.load')) : null;
   if (overload !== null) return withOverload(drawPlan(seed, quietChoices), overload);
+  const distant = isFree ? drawDistantClients(seededRandom(seed, 'plan.distance')) : null;
+  if (distant !== null) return withDistantClients(drawPlan(seed, quietChoices), distant);
   const { faults, allFaults, drop, durationMs } = choices;
   const chosen =
     faults === undefined ? { ...drawFeatures(seededRandom(seed, 'plan.features')), ...choices } : choices;

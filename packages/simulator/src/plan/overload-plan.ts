@@ -109,7 +109,39 @@ export function withOverload(quiet: RunPlan, shape: OverloadShape): RunPlan {
   };
 }
 
-/** The choices for the plan that `withOverload` takes. */
+/** Clients whose timeout is only four of their round trips. */
+export type DistantShape = { readonly mode: ReplicationPresetName; readonly roundTripMs: number };
+
+/** Each distant client has so many writes in flight on average. */
+const writesPerRoundTrip = 20;
+
+/** Turns a plan without faults, features and other clients into one of a healthy cluster with two distant clients. */
+export function withDistantClients(quiet: RunPlan, { mode, roundTripMs }: DistantShape): RunPlan {
+  const [clients, delayMeanUs, timeoutMs] = [2, 200, 4 * roundTripMs];
+  const forMs = 10 * timeoutMs;
+  const roundUs = 2 * delayMeanUs + slowCluster.disk.syncMeanUs;
+  return {
+    ...quiet,
+    ...slowCluster,
+    mode,
+    durationMs: fromMs + forMs,
+    network: { ...quiet.network, delayMeanUs },
+    watch: { ...quiet.watch, compactMeanMs: null },
+    overload: {
+      fromMs,
+      forMs,
+      timeoutMs,
+      clients,
+      // Writes to one key may wait for each other, and these have no time for that.
+      keys: 1_000_000,
+      capacityPerSecond: (entriesPerRound({ ...slowCluster, mode }) * 1_000_000) / roundUs,
+      distant: { roundTripMs, writesPerSecond: (clients * writesPerRoundTrip * 1000) / roundTripMs },
+      failovers: [],
+    },
+  };
+}
+
+/** The choices for the plan that `withOverload` and `withDistantClients` take. */
 export const quietChoices = {
   faults: [],
   versions: 'current',
@@ -132,5 +164,17 @@ export function drawOverload(random: RandomStream): OverloadShape | null {
     mode: random.pick(['vanilla', 'pipelined', 'nilext'] as const),
     periods: 8,
     failovers: [{ kind: random.pick(['crash', 'power-loss'] as const), period: random.between(1, 5) }],
+  };
+}
+
+/** The share of the other seeds that have distant clients. */
+const distantChance = 0.02;
+
+/** Null for most seeds. */
+export function drawDistantClients(random: RandomStream): DistantShape | null {
+  if (!random.chance(distantChance)) return null;
+  return {
+    mode: random.pick(['vanilla', 'pipelined', 'nilext'] as const),
+    roundTripMs: random.pick([200, 500]),
   };
 }

@@ -163,7 +163,7 @@ export type ProgressPlan = {
   readonly leaders?: readonly { readonly atMs: number; readonly hosts: readonly number[] }[];
 };
 
-/** Programs that write at three times the capacity, from `fromMs` until the faults end. */
+/** Programs that write without waiting for answers, from `fromMs` until the faults end. */
 export type OverloadPlan = {
   readonly fromMs: number;
   readonly forMs: number;
@@ -172,8 +172,10 @@ export type OverloadPlan = {
   readonly keys: number;
   /** The writes of all clients that the cluster, or the round trip, allows. */
   readonly capacityPerSecond: number;
+  /** Clients far away that stay within the capacity, so all their writes must succeed. Default: they ask for three times the capacity. */
+  readonly distant?: { readonly roundTripMs: number; readonly writesPerSecond: number };
   readonly timeoutMs: number;
-  /** The times in which no rate is demanded. */
+  /** The times in which the cluster may have no leader. */
   readonly failovers: readonly { readonly atMs: number; readonly forMs: number }[];
 };
 

@@ -1,5 +1,5 @@
 import { checkKeyOrder } from '../checkers/key-order.ts';
-import { checkSteadyRate, measurePeriods, textOf } from '../checkers/steady-rate.ts';
+import { checkAllSucceed, checkSteadyRate, measurePeriods, textOf } from '../checkers/steady-rate.ts';
 import type { Violation } from '../cluster/run-observer.ts';
 import type { OverloadPlan } from '../plan/plan.ts';
 import { type KeyWrite, KeyWriter, writeKinds } from '../workload/key-writes.ts';
@@ -10,7 +10,7 @@ import type { Workload } from './workload.ts';
 /** How many times the capacity the programs ask for. */
 const overloadFactor = 3;
 
-/** Programs that call writes of every kind faster than they can succeed, and never wait for an answer. */
+/** Programs that call writes of every kind, usually faster than they can succeed, and never wait for an answer. */
 export class OverloadWorkload implements Workload {
   readonly #plan: OverloadPlan;
   readonly #parts: RunParts;
@@ -27,7 +27,11 @@ export class OverloadWorkload implements Workload {
     for (let number = 0; number < this.#plan.clients; number += 1) {
       // All but the first also write through followers.
       const client = { timeoutMs: this.#plan.timeoutMs, preferLeader: number === 0 };
-      this.#programs.start(`o${number}`, { hasOwnHost: true, client }, async (program) => this.#run(program));
+      this.#programs.start(
+        `o${number}`,
+        { hasOwnHost: true, client, roundTripMs: this.#plan.distant?.roundTripMs },
+        async (program) => this.#run(program),
+      );
     }
   }
 
@@ -38,18 +42,21 @@ export class OverloadWorkload implements Workload {
   judge({ truth }: LogReplay): Violation | null {
     const periods = measurePeriods(this.#plan, this.#writes);
     this.#parts.trace.story('overload', `succeeded/refused/late: ${periods.map(textOf).join(' ')}`);
-    return checkKeyOrder(this.#writes, truth.events) ?? checkSteadyRate(this.#plan, periods);
+    const wrongRate =
+      this.#plan.distant === undefined ? checkSteadyRate(this.#plan, periods) : checkAllSucceed(periods);
+    return checkKeyOrder(this.#writes, truth.events) ?? wrongRate;
   }
 
   async #run(program: Program): Promise<void> {
     const { name, process, random, kernel } = program;
-    const { fromMs, clients, keys, capacityPerSecond } = this.#plan;
+    const { fromMs, clients, keys, capacityPerSecond, distant } = this.#plan;
+    const writesPerSecond = distant?.writesPerSecond ?? overloadFactor * capacityPerSecond;
     const writer = await KeyWriter.open(program, this.#writes);
     await process.sleep(Math.max(0, fromMs - kernel.nowUs / 1000));
     for (;;) {
       // The history takes the writes below this prefix from the log.
       void writer.write(random.pick(writeKinds), `counters/${name}/${random.integer(keys)}/`);
-      await process.sleep(random.exponential((1000 * clients) / (overloadFactor * capacityPerSecond)));
+      await process.sleep(random.exponential((1000 * clients) / writesPerSecond));
     }
   }
 }
