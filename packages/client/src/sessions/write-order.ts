@@ -184,8 +184,9 @@ export class WriteOrder implements QueueErrors {
 
   /** Like `wait`, without a promise. `settle` is called amid a change of the queues, so it must not write at once. */
   beginWait(ticket: WriteTicket, deadline: Deadline, settle: Settle): Wait {
-    const blocker = ticket.blocker ?? ticket;
-    // The writes that wait for each other share a backlog.
+    // The writes that wait for each other share a backlog. One between them may not wait yet, as while its value is validated.
+    let blocker = ticket.blocker ?? ticket;
+    if (blocker.backlog === null && blocker.blocker?.backlog) blocker = blocker.blocker;
     ticket.backlog ??= blocker.backlog ??= new Backlog(this.#settings.clock, this);
     return (ticket.wait = ticket.backlog.add(deadline, settle));
   }
