@@ -135,3 +135,13 @@ test('a timeout begins an overload if the queue has moved meanwhile, and not in 
   shedder.noteTimeout(tickets[48]!);
   assert.equal(shedder.refuses(nowMs + 5000), true);
 });
+
+test('bursts that can be served do not keep an overload going', () => {
+  const service = new Service();
+  service.run(10_000, 3);
+  service.run(6000, 0);
+  for (let burst = 0; burst < 3; burst += 1) {
+    service.ask(300);
+    assert.deepEqual(service.run(8000, 0), { served: 300, refused: 0, late: 0 });
+  }
+});

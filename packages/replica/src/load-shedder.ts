@@ -86,6 +86,8 @@ export class LoadShedder {
       const nowMs = this.#clock.monotonicMs();
       const isOutdated = nowMs - this.#progressMs > this.#sampleMs && nowMs - this.#refusedMs > calmMs;
       if (isOutdated) this.#sampleMs = 0;
+      // Otherwise an overload would refuse a part of each later burst, and so never end.
+      if (nowMs - this.#progressMs > this.#tooShortMs / 2) this.#tooShortMs = 0;
       this.#progressMs = nowMs;
       this.#first = ticket;
       this.#firstMs = nowMs;
