@@ -148,21 +148,6 @@ export const acceptedDifferences: readonly AcceptedDifference[] = [
     },
   },
   {
-    releases: ['0.4.0'],
-    file: 'client/src/waiting/overload.test.ts',
-    kind: 'changed-behaviour',
-    reason:
-      'The client holds writes back only after a timeout or a refusal, and no longer when answers get slower. ' +
-      'A program that overloads a server which refuses nothing has timeouts and fewer successes at first, and then the same rate. ' +
-      'The change was made because an uneven round trip looked the same, and cost programs of 0.3.0 most of their writes.',
-    tests: {
-      'at three times the capacity of a server that refuses nothing, with 30 busy keys, the rate stays and the rest fails early':
-        [{ replace: 'periods.every(', with: "periods.slice(what.endsWith('keys') ? 1 : 0).every(" }],
-      'at three times the capacity of a server that refuses nothing, the rate stays and the rest fails early':
-        [{ replace: ': 0).every(', with: ": what.endsWith('nothing') ? 3 : 0).every(" }],
-    },
-  },
-  {
     releases: ['0.2.0'],
     file: 'client/src/coordination/ownership.test.ts',
     kind: 'wrong-result',

@@ -8,6 +8,10 @@ const windowMin = 4;
 const queuedShare = 1 / 6;
 /** Then it gains one slot in so many round trips. */
 const slowRounds = 4;
+/** An answer that takes this share of the timeout longer than the one before it has met a stall or a longer route, and not a queue. */
+const jumpShare = 1 / 20;
+/** Answers that have become slower by this share of the timeout, without a jump, come from a queue that will soon time out. */
+const agedShare = 0.3;
 /** With more writes in flight, one that waits long is more likely in their queue than at a member that hangs. */
 const busyWrites = 16;
 
@@ -15,14 +19,14 @@ const busyWrites = 16;
 export type WindowedWrite = { admittedMs: number };
 
 /**
- * Limits the writes in flight after writes have timed out or were refused.
+ * Limits the writes in flight after writes have timed out, were refused, or have aged in a growing queue.
  *
  * Writes that were sent wait in queues that the client cannot see: in its socket, on a slow link, or at a server that refuses
  * nothing. If `callsMax` of them take longer than their timeout, each is executed only after it has been given up. So the
  * excess waits here, where it can be refused without an effect.
  *
- * A refusal or a timeout halves the window, and an answer adds one slot. An answer never shrinks it, however slow
- * it is, because a long or uneven round trip looks like a queue.
+ * Each of these halves the window, and an answer adds one slot. No answer shrinks a window that limits, however slow
+ * it is: on a long or uneven round trip, the window would never recover.
  */
 export class WriteWindow {
   readonly #clock: Clock;
@@ -34,6 +38,8 @@ export class WriteWindow {
   #latestMs = 0;
   /** The quickest answer since the last outage. */
   #quickestMs = Infinity;
+  /** The quickest answer since the last jump. */
+  #baseMs = Infinity;
   #halvedMs = -Infinity;
   /** When the limit was last set. It is forgotten two timeouts later. */
   #resizedMs = 0;
@@ -80,7 +86,7 @@ export class WriteWindow {
   release(write: WindowedWrite, end: CallEnd): void {
     const tookMs = this.#clock.nowMs() - write.admittedMs;
     if (end === 'timed-out') this.#noteTimeout(write, tookMs);
-    else if (end === 'answered') this.#noteAnswer(tookMs);
+    else if (end === 'answered') this.#noteAnswer(write, tookMs);
     this.#slots.release(end);
   }
 
@@ -108,11 +114,15 @@ export class WriteWindow {
     this.halve(write);
   }
 
-  #noteAnswer(tookMs: number): void {
+  #noteAnswer(write: WindowedWrite, tookMs: number): void {
     const { active, limit } = this.#slots;
+    if (tookMs < this.#baseMs || tookMs - this.#latestMs > jumpShare * this.#timeoutMs) this.#baseMs = tookMs;
     this.#latestMs = tookMs;
     this.#quickestMs = Math.min(this.#quickestMs, tookMs);
-    if (!this.#isLimiting) return;
+    if (!this.#isLimiting) {
+      if (tookMs - this.#baseMs > agedShare * this.#timeoutMs) this.halve(write);
+      return;
+    }
     const hasQueued = tookMs - this.#quickestMs > queuedShare * (this.#timeoutMs - this.#quickestMs);
     if (active >= Math.floor(limit)) this.#resize(limit + (hasQueued ? 1 / (slowRounds * limit) : 1));
   }

@@ -69,8 +69,7 @@ async function run({ options, workMs, roundTripMs, callsPerStep, call }: Load) {
 const manyKeys: Load['call'] = (client, number) => client.delete(`${number}`);
 const kindsInTurn: Load['call'] = (client, number) => client.delete('a', { previous: number % 2 === 0 });
 
-/** Each has the message of its refusals, and perhaps the periods in which the server still works on writes that were given up. */
-const overloads: Record<string, [Load, RegExp, number?]> = {
+const overloads: Record<string, [Load, RegExp]> = {
   'a key whose writes each take a round trip': [
     { workMs: 0, roundTripMs: () => 30, callsPerStep: () => 1, call: kindsInTurn },
     /^no answer in time to an earlier write to the same key/,
@@ -93,21 +92,19 @@ const overloads: Record<string, [Load, RegExp, number?]> = {
       call: (client, number) => manyKeys(client, number % 30),
     },
     /cannot be sent in time|was not sent/,
-    1,
   ],
   'a server that refuses nothing': [
     { workMs: 30, roundTripMs: () => 10, callsPerStep: () => 1, call: manyKeys },
     /^the call cannot be sent in time/,
-    3,
   ],
 };
 
-for (const [what, [load, message, lostPeriods = 0]] of Object.entries(overloads)) {
+for (const [what, [load, message]] of Object.entries(overloads)) {
   test(`at three times the capacity of ${what}, the rate stays and the rest fails early`, async () => {
     const { periods, errors } = await run(load);
     // The capacity is 66 in a period.
     assert.ok(
-      periods.slice(lostPeriods).every((period) => period.done >= 60 && period.late === 0),
+      periods.every((period) => period.done >= 60 && period.late === 0),
       JSON.stringify(periods),
     );
     assert.ok(errors.some((error) => error.code === 'deadline-exceeded' && message.test(error.message)));
