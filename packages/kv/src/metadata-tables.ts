@@ -1,6 +1,7 @@
 import { AuthTable } from './auth/auth-table.ts';
 import { AlarmTable } from './cluster/alarm-table.ts';
 import { MemberAttributesTable } from './cluster/member-attributes.ts';
+import { TermTable } from './cluster/term-table.ts';
 import { VersionTable } from './cluster/version-table.ts';
 import type { MetadataChanges } from './engine/changed-metadata.ts';
 import type { Fact } from './engine/engine.ts';
@@ -15,12 +16,13 @@ export class MetadataTables {
   readonly auth = new AuthTable();
   readonly versions = new VersionTable();
   readonly times = new TimeTable();
+  readonly terms = new TermTable();
 
   /** Replaces the content of all tables. `members` and `sessions` become new objects. */
   restore(facts: readonly Fact[]): void {
     this.members = new MemberAttributesTable();
     this.sessions = new SessionTable();
-    for (const table of [this.members, this.alarms, this.versions, this.sessions, this.times])
+    for (const table of [this.members, this.alarms, this.versions, this.sessions, this.times, this.terms])
       table.restore(facts);
     // While a snapshot is installed, the present users and permissions stay in force.
     if (facts.length > 0) this.auth.restore(facts);
@@ -28,7 +30,15 @@ export class MetadataTables {
 
   /** The changes since the last call, for a commit. */
   takeMetadata(): MetadataChanges[] {
-    const tables = [this.members, this.alarms, this.sessions, this.auth, this.versions, this.times];
+    const tables = [
+      this.members,
+      this.alarms,
+      this.sessions,
+      this.auth,
+      this.versions,
+      this.times,
+      this.terms,
+    ];
     return tables.map((table) => table.takeMetadata());
   }
 }

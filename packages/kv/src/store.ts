@@ -44,6 +44,7 @@ import {
   type StoreState,
 } from './store-state.ts';
 import { limitOperations } from './apply/validation.ts';
+import { clusterTables } from './cluster/cluster-tables-of.ts';
 import type { StoreVersions } from './cluster/version-table.ts';
 import type { TimeTable } from './time/time-table.ts';
 import { VersionedMap } from './mvcc/versioned-map.ts';
@@ -115,6 +116,7 @@ export class Store {
       () => ({ sessions: this.#tables.sessions, inUseBytes: this.sizeInUseBytes }),
     );
     this.#watchHub = new WatchHub(this.#options.watch, this.#tables.auth, this.#guard);
+    clusterTables.set(this, this.#tables);
     emptiedLeaseFinders.set(this, (id) => this.#usableMap().leases.emptied.get(id));
     const { listCacheMaxBytes } = this.#options;
     this.#map = new VersionedMap(engine, new KeyIndex(), new LeaseTable(), initialState, listCacheMaxBytes);
@@ -147,9 +149,9 @@ export class Store {
   }
 
   #createRunner({ appliedIndex, appliedTerm }: StoreState): EntryRunner {
-    const { members, alarms, sessions, auth, versions, times } = this.#tables;
+    const { members, alarms, sessions, auth, versions, times, terms } = this.#tables;
     const [map, watches] = [this.#map, this.#watchHub];
-    const tables = { map, members, alarms, sessions, auth, versions, times, watches };
+    const tables = { map, members, alarms, sessions, auth, versions, times, terms, watches };
     return new EntryRunner(tables, { index: appliedIndex, term: appliedTerm });
   }
 
@@ -510,8 +512,8 @@ export class Store {
   digest(): string {
     assert(!this.isWithinEntry, 'a digest is made between two entries');
     this.#guard.change(() => this.#commit());
-    const { members, alarms, sessions, auth, versions, times } = this.#tables;
-    const facts = [...sessions.facts(), ...versions.facts(), ...times.facts()];
+    const { members, alarms, sessions, auth, versions, times, terms } = this.#tables;
+    const facts = [...sessions.facts(), ...versions.facts(), ...times.facts(), ...terms.facts()];
     return stateDigest(this.#engine, this.#map, members.all, alarms.all, facts, auth);
   }
 

@@ -97,6 +97,8 @@ const commandTable: { readonly [Each in Kind]: Row<Extract<CommandBody, { $case:
   raiseVersion: upkeep,
   switchNilext: upkeep,
   markTimes: upkeep,
+  startTerm: upkeep,
+  reportStale: upkeep,
 };
 
 export function needsOf({ $case }: Pick<CommandBody, '$case'>): CommandNeeds {

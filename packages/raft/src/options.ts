@@ -1,4 +1,4 @@
-import type { MemberId } from './identifiers.ts';
+import type { LogIndex, MemberId, Term } from './identifiers.ts';
 
 /** Options of the core, which asserts that they fit together. */
 export type RaftOptions = {
@@ -35,6 +35,8 @@ export type RaftOptions = {
   readonly pendingReadsMax: number;
   /** Returns a random integer in [0, bound). */
   readonly random: (bound: number) => number;
+  /** The command with which a new leader begins its term at this index, or null for a no-op. Default: always a no-op. */
+  readonly firstCommand?: (term: Term, index: LogIndex) => Uint8Array | null;
 };
 
 /** The options in which the presets differ. */

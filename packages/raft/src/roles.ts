@@ -1,7 +1,9 @@
 import { assert } from './assert.ts';
 import { cachedDataBytes } from './commit.ts';
+import type { Entry } from './entry.ts';
 import { type MemberId, offsetIndex, type Term } from './identifiers.ts';
 import { createLease, renewPromise } from './lease.ts';
+import { dataBytes } from './log.ts';
 import { appendEntries, syncPeers } from './log-changes.ts';
 import { createRounds, refuseLeaderReads, startRound } from './read-index.ts';
 import type { LeaderState, RoleState } from './state.ts';
@@ -60,27 +62,31 @@ export function becomeCandidate(step: Step, reason: string): void {
 }
 
 /**
- * Becomes leader and announces that by heartbeats. Its term begins with a no-op: without an entry of its own term it
+ * Becomes leader and announces that by heartbeats. Its term begins with a no-op, or with the caller's `firstCommand`: without an entry of its own term it
  * could not commit the entries of earlier terms (Raft, sections 5.2, 5.4.2 and 8).
  */
 export function becomeLeader(step: Step, reason: string): void {
   const { state } = step;
   assert(state.role.kind === 'candidate', 'only a candidate is elected');
   const termStart = offsetIndex(state.log.lastIndex, 1);
+  const position = { term: state.term, index: termStart };
+  const data = step.options.firstCommand?.(state.term, termStart) ?? null;
+  const first: Entry =
+    data === null ? { kind: 'no-op', ...position } : { kind: 'command', ...position, data };
   const leader: LeaderState = {
     kind: 'leader',
     peers: new Map(),
     termStart,
     heartbeatElapsedTicks: 0,
     quorumCheckElapsedTicks: 0,
-    uncommittedBytes: cachedDataBytes(state.log, state.commit, state.log.lastIndex),
+    uncommittedBytes: cachedDataBytes(state.log, state.commit, state.log.lastIndex) + dataBytes(first),
     rounds: createRounds(),
     lease: createLease(),
     transfer: null,
   };
   syncPeers(state, leader);
   setRole(step, leader, reason);
-  appendEntries(step, [{ kind: 'no-op', term: state.term, index: termStart }]);
+  appendEntries(step, [first]);
   startRound(step, leader);
 }
 

@@ -29,3 +29,4 @@ export { CallStages, type Stage, type StageSources, type StageTimes } from './ti
 export { logTimes } from './timing/log-times.ts';
 export { LoopStalls } from './timing/loop-stalls.ts';
 export { transactionTurns } from './turns/transaction-turns.ts';
+export { staleAlarms } from './integrity/stale-alarm.ts';

@@ -18,6 +18,7 @@ import { Alarms } from './integrity/alarms.ts';
 import { CorruptionCheck } from './integrity/corruption-check.ts';
 import { LargestPrefixes } from './integrity/largest-prefixes.ts';
 import { QuotaCompaction } from './integrity/quota-compaction.ts';
+import { StaleAlarm, staleAlarms } from './integrity/stale-alarm.ts';
 import { StateRepair } from './integrity/state-repair.ts';
 import { DateGate } from './leases/date-gate.ts';
 import { ExpiryGate } from './leases/expiry-gate.ts';
@@ -90,8 +91,8 @@ export class Replica {
     let replica: Replica | null = null;
     let durabilityLog: DurabilityLog | null = null;
     const history = new OwnHistory(options);
-    const met: HistoryTalk['met'] = (peer, summary) => {
-      if (replica !== null) replica.#historyGuard.met(peer, summary);
+    const met: HistoryTalk['met'] = (peer, summary, claim) => {
+      if (replica !== null) replica.#historyGuard.met(peer, summary, claim);
     };
     const transport = new SharedTransport((events) =>
       connectWithHistory(options.connect, events, history, met),
@@ -100,7 +101,10 @@ export class Replica {
     try {
       refuseRolledBack(options.data?.directory);
       await history.readLog();
-      const core = await restoreCore(shared);
+      const core = await restoreCore({
+        ...shared,
+        raft: { ...options.raft, firstCommand: (term, index) => history.lineage.firstCommand(term, index) },
+      });
       history.restored(core);
       durabilityLog = await openDurabilityLog(shared);
       replica = new Replica(shared, core, durabilityLog, history);
@@ -132,6 +136,9 @@ export class Replica {
     logTimes.set(this, times);
     driver.add(times);
 
+    const staleAlarm = new StaleAlarm(driver);
+    staleAlarms.set(this, staleAlarm);
+    driver.add(staleAlarm);
     const date = new ClusterDate(driver);
     this.#shipper = options.backup === undefined ? null : new Shipper(driver, date, options.backup);
     const snapshots = new Snapshots(driver, this.#shipper);
@@ -144,7 +151,7 @@ export class Replica {
     this.fastWrites = new FastWrites(driver, durabilityLog);
     this.clusterVersion = new ClusterVersion(driver, (durabilityLog?.recovered.length ?? 0) > 0);
     this.#history = history;
-    this.#historyGuard = new HistoryGuard(driver, history);
+    this.#historyGuard = new HistoryGuard(driver, history, staleAlarm);
     driver.add(this.#historyGuard);
     driver.add(new RollbackGuard(driver, history, this.#membership));
     const health = new Health(driver);
@@ -276,7 +283,7 @@ export class Replica {
     return sourcesOf(this.#driver.options.data?.directory.identity);
   }
 
-  /** Whether an alarm CORRUPT concerns this member. It then serves no data. */
+  /** Whether an alarm CORRUPT concerns this member, or the alarm STALE is raised. It then serves no data. */
   get isIsolated(): boolean {
     return this.#driver.corruptionGate.isDoubted;
   }

@@ -4,6 +4,7 @@ const names: Readonly<Record<AlarmType, string>> = {
   [AlarmType.NONE]: 'NONE',
   [AlarmType.NOSPACE]: 'NOSPACE',
   [AlarmType.CORRUPT]: 'CORRUPT',
+  [AlarmType.STALE]: 'STALE',
 };
 
 /** An alarm's type as etcd writes it. */

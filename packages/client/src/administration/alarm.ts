@@ -13,22 +13,25 @@ export type Alarm = {
   readonly memberId: bigint;
   /**
    * `NOSPACE`: the member's space quota is used up, and the cluster refuses writes. `CORRUPT`: the member's data
-   * differs from the data of other members, and it serves no requests.
+   * differs from the data of other members, and it serves no requests. `STALE`: the member, or the backup, has acknowledged
+   * writes that the cluster lacks, and no member serves requests.
    */
   readonly type: AlarmName;
 };
 
-export type AlarmName = 'NOSPACE' | 'CORRUPT' | 'UNKNOWN';
+export type AlarmName = 'NOSPACE' | 'CORRUPT' | 'STALE' | 'UNKNOWN';
 
 const names: Readonly<Record<AlarmType, AlarmName>> = {
   [AlarmType.NONE]: 'UNKNOWN',
   [AlarmType.NOSPACE]: 'NOSPACE',
   [AlarmType.CORRUPT]: 'CORRUPT',
+  [AlarmType.STALE]: 'STALE',
 };
 
 const types: Readonly<Record<AlarmName, AlarmType>> = {
   NOSPACE: AlarmType.NOSPACE,
   CORRUPT: AlarmType.CORRUPT,
+  STALE: AlarmType.STALE,
   UNKNOWN: AlarmType.NONE,
 };
 

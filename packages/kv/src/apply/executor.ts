@@ -35,6 +35,7 @@ import { readAtOnce, type SlicedRead } from '../sliced-read.ts';
 import { StoreError } from '../store-error.ts';
 import { executeTransaction } from './transaction.ts';
 import { takesSpace, validateCommand } from './validation.ts';
+import type { TermTable } from '../cluster/term-table.ts';
 import type { VersionTable } from '../cluster/version-table.ts';
 import type { VersionedMap } from '../mvcc/versioned-map.ts';
 import type { TimeTable } from '../time/time-table.ts';
@@ -50,6 +51,7 @@ export type StoreTables = {
   readonly auth: AuthTable;
   readonly versions: VersionTable;
   readonly times: TimeTable;
+  readonly terms: TermTable;
   readonly watches: WatchHub;
 };
 
@@ -205,7 +207,7 @@ export class Executor {
   }
 
   *#run(body: CommandBody, { term, isLarge }: Execution, answer: CommandAnswer): SlicedRead<CommandResponse> {
-    const { map, members, alarms, sessions, auth, versions, times } = this.#tables;
+    const { map, members, alarms, sessions, auth, versions, times, terms } = this.#tables;
     switch (body.$case) {
       case 'put':
         checkPut(map, body.put);
@@ -261,6 +263,12 @@ export class Executor {
       case 'switchNilext':
         versions.switchNilext(body.switchNilext.isOn);
         return { $case: 'switchNilext' };
+      case 'startTerm':
+        terms.start(body.startTerm, map.revision);
+        return { $case: 'startTerm' };
+      case 'reportStale':
+        alarms.reportStale(body.reportStale);
+        return { $case: 'reportStale' };
       case 'writeBatch':
       case 'putMany':
         throw new RangeError('a batch contains no other batch');

@@ -55,6 +55,8 @@ export function validateCommand(body: CommandBody): void {
     case 'authChange':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'startTerm':
+    case 'reportStale':
     case 'markTimes':
     // The writes of a batch are refused one by one.
     case 'writeBatch':
@@ -84,6 +86,8 @@ export function takesSpace(body: CommandBody): boolean {
     case 'authChange':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'startTerm':
+    case 'reportStale':
     case 'markTimes':
     case 'writeBatch':
     case 'alarm':

@@ -74,6 +74,8 @@ function permitsCommand(rights: Rights, leases: Leases, body: CommandBody): bool
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'startTerm':
+    case 'reportStale':
     case 'markTimes':
       return rights.mayAdminister;
     // Every user may have leases and client sessions. The writes of a batch are checked one by one.

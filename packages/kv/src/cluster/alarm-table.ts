@@ -4,6 +4,8 @@ import {
   AlarmRequest_AlarmAction as AlarmAction,
   AlarmResponse,
   AlarmType,
+  type StaleReport,
+  StaleReports,
 } from '@quorate/protocol';
 import { ChangedMetadata, type MetadataChanges } from '../engine/changed-metadata.ts';
 import type { Fact } from '../engine/engine.ts';
@@ -11,14 +13,19 @@ import { EngineError } from '../engine/engine-error.ts';
 import { StoreError } from '../store-error.ts';
 
 const entryName = 'alarms';
+export const staleReportsEntryName = 'stale-reports';
+/** So many reports are remembered, so that an alarm which the operator has cleared is not raised again. */
+const staleReportsMax = 64;
 const alarmTypes: ReadonlySet<number> = new Set(Object.values(AlarmType));
 const alarmActions: ReadonlySet<number> = new Set(Object.values(AlarmAction));
 /** The most alarms, which is more than a cluster ever has members. It limits invalid requests. */
 const alarmsMax = 1024;
 
-/** Throws `invalid-alarm` for an unknown action or type. */
+/** Throws `invalid-alarm` for an unknown action or type. Only a report, which says why, raises STALE. */
 export function validateAlarm({ action, alarm }: AlarmRequest): void {
-  if (!alarmActions.has(action) || !alarmTypes.has(alarm)) throw new StoreError('invalid-alarm');
+  const raisesStale = action === AlarmAction.ACTIVATE && alarm === AlarmType.STALE;
+  if (!alarmActions.has(action) || !alarmTypes.has(alarm) || raisesStale)
+    throw new StoreError('invalid-alarm');
 }
 
 /**
@@ -29,11 +36,17 @@ export function validateAlarm({ action, alarm }: AlarmRequest): void {
  */
 export class AlarmTable {
   #alarms: readonly AlarmMember[] = [];
+  #staleReports: readonly StaleReport[] = [];
   readonly #changed = new ChangedMetadata();
 
   /** All raised alarms, sorted by type and member. */
   get all(): readonly AlarmMember[] {
     return this.#alarms;
+  }
+
+  /** The latest reports, the oldest first, also those whose alarms are cleared. */
+  get staleReports(): readonly StaleReport[] {
+    return this.#staleReports;
   }
 
   isRaised(type: AlarmType): boolean {
@@ -42,12 +55,12 @@ export class AlarmTable {
 
   /** Restores the alarms from an engine's metadata. Throws an EngineError `damaged`. */
   restore(facts: readonly Fact[]): void {
-    const content = facts.find((fact) => fact.name === entryName)?.content;
+    const contentOf = (name: string): Uint8Array =>
+      facts.find((fact) => fact.name === name)?.content ?? new Uint8Array(0);
     this.#changed.take();
-    this.#alarms = [];
-    if (content === undefined) return;
     try {
-      this.#alarms = AlarmResponse.decode(content).alarms;
+      this.#alarms = AlarmResponse.decode(contentOf(entryName)).alarms;
+      this.#staleReports = StaleReports.decode(contentOf(staleReportsEntryName)).reports;
     } catch (cause) {
       throw new EngineError('damaged', 'the alarms of the store are invalid', { cause });
     }
@@ -63,6 +76,15 @@ export class AlarmTable {
       case AlarmAction.GET:
         return this.#alarms.filter((existing) => alarm === AlarmType.NONE || existing.alarm === alarm);
     }
+  }
+
+  /** Raises the alarm STALE for the report's member, unless the same report has raised it before. */
+  reportStale(report: StaleReport): void {
+    if (this.#staleReports.some(({ id }) => id === report.id)) return;
+    this.#raise(report.memberId, AlarmType.STALE);
+    const reports = [...this.#staleReports, report].slice(-staleReportsMax);
+    this.#staleReports = reports;
+    this.#changed.set(staleReportsEntryName, StaleReports.encode({ reports }).finish());
   }
 
   /** Hands over what the engine does not have, for it to commit at once. */

@@ -1,4 +1,11 @@
-import type { Author, Command, RequestOp, SessionStamp, TxnRequest } from '@quorate/protocol';
+import {
+  AlarmType,
+  type Author,
+  type Command,
+  type RequestOp,
+  type SessionStamp,
+  type TxnRequest,
+} from '@quorate/protocol';
 import { bcryptCostOf, bcryptVersion } from './bcrypt-format.ts';
 import { datedLeasesVersion } from './dated-commands.ts';
 import { type OwnOperation, ownOperationsOf, ownOperationsVersion } from './own-operations.ts';
@@ -10,7 +17,7 @@ type CommandBody = NonNullable<Command['body']>;
  * The cluster version says which commands the log may have. docs/operating/upgrades.md lists the versions with their releases. This
  * is the highest one that this release understands.
  */
-export const clusterVersionMax = 5;
+export const clusterVersionMax = 6;
 
 /**
  * The first version that a cluster gets by a command. Releases of lower versions announce nothing, and their clusters have
@@ -49,6 +56,8 @@ export const versionOfKind: Readonly<Record<CommandBody['$case'], number>> = {
   expireLeases: 3,
   switchNilext: 3,
   markTimes: 4,
+  startTerm: 6,
+  reportStale: 6,
 };
 
 const noTransactions: readonly TxnRequest[] = [];
@@ -66,6 +75,7 @@ export type CommandEnvelope = {
  * because it means nothing without users.
  */
 export function versionOfCommand(body: CommandBody, { session, author, dateMs }: CommandEnvelope): number {
+  if (body.$case === 'alarm' && body.alarm.alarm === AlarmType.STALE) return versionOfKind.reportStale;
   const own = ownOperationsOf(body);
   if (namesPredecessors(body, session) || own.some(keepsValue)) return checkedOrderVersion;
   if (transactionsOf(body).some(hasTurnOrCount)) return turnsVersion;

@@ -11,6 +11,7 @@ import {
   type RequestId,
   type SessionStamp,
   type TxnResponse,
+  type TermStart,
 } from '@quorate/protocol';
 import { clusterVersionMax } from './cluster-version.ts';
 import { thisMember } from './this-member.ts';
@@ -44,6 +45,8 @@ export type CommandResponse =
   | { readonly $case: 'raiseVersion' }
   | { readonly $case: 'switchNilext' }
   | { readonly $case: 'markTimes' }
+  | { readonly $case: 'startTerm' }
+  | { readonly $case: 'reportStale' }
   /** The outcomes of the writes, in their order. */
   | { readonly $case: 'writeBatch'; readonly outcomes: readonly CommandOutcome[] }
   | { readonly $case: 'putMany'; readonly outcomes: readonly PutOutcome[] }
@@ -79,6 +82,7 @@ const requestIdTag = 10;
 const authChangeTag = 122;
 const raiseVersionTag = 138;
 const switchNilextTag = 154;
+const startTermTag = 250;
 
 /** Whether an encoded command changes users, roles or permissions. That is told by its first fields. */
 export function isAuthChange(data: Uint8Array): boolean {
@@ -89,6 +93,12 @@ export function isAuthChange(data: Uint8Array): boolean {
 export function maySwitchNilext(data: Uint8Array): boolean {
   const tag = tagOfBody(data);
   return tag === raiseVersionTag || tag === switchNilextTag;
+}
+
+/** The start of a term that an encoded command is, or null. It reads only the first bytes of other commands. */
+export function termStartIn(data: Uint8Array): TermStart | null {
+  const body = tagOfBody(data) === startTermTag ? Command.decode(data).body : undefined;
+  return body?.$case === 'startTerm' ? body.startTerm : null;
 }
 
 function tagOfBody(data: Uint8Array): number {

@@ -70,6 +70,8 @@ function toWire(outcome: CommandOutcome): WireOutcome | undefined {
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'startTerm':
+    case 'reportStale':
     case 'markTimes':
     case 'writeBatch':
     case 'putMany':

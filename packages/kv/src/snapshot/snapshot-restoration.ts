@@ -1,3 +1,5 @@
+import { staleReportsEntryName } from '../cluster/alarm-table.ts';
+import { termsEntryName } from '../cluster/term-table.ts';
 import type { Fact, PositionedRecord } from '../engine/engine.ts';
 import type { Key } from '../key-range.ts';
 import { decodeHeader } from '../mvcc/record.ts';
@@ -11,6 +13,14 @@ import {
 } from './snapshot-encoder.ts';
 import { decodeState, encodeState, type StoreState } from '../store-state.ts';
 import { defaultRetentionName } from '../time/time-table.ts';
+
+/** The metadata that describes the source's cluster and log, and not its data. */
+const namesOfSource: ReadonlySet<string> = new Set([
+  'alarms',
+  staleReportsEntryName,
+  termsEntryName,
+  defaultRetentionName,
+]);
 
 /** The figures of a snapshot's content. */
 export type SnapshotSummary = Pick<
@@ -72,7 +82,7 @@ export async function* restoredContent(
 
 function restoredMetadata(facts: readonly Fact[], restoration: Restoration): readonly Fact[] {
   return facts
-    .filter(({ name }) => !name.startsWith('member/') && name !== 'alarms' && name !== defaultRetentionName)
+    .filter(({ name }) => !name.startsWith('member/') && !namesOfSource.has(name))
     .map((fact) => (fact.name === 'state' ? restoredState(fact, restoration) : fact));
 }
 

@@ -375,11 +375,11 @@ export const messageShapes: MessageShapes = {
   "etcdserverpb.AlarmRequest": [
     {"name":"action","property":"action","isRepeated":false,"oneof":null,"type":"enum","values":{"GET":0,"ACTIVATE":1,"DEACTIVATE":2}},
     {"name":"memberID","property":"memberID","isRepeated":false,"oneof":null,"type":"uint64","js":"bigint"},
-    {"name":"alarm","property":"alarm","isRepeated":false,"oneof":null,"type":"enum","values":{"NONE":0,"NOSPACE":1,"CORRUPT":2}},
+    {"name":"alarm","property":"alarm","isRepeated":false,"oneof":null,"type":"enum","values":{"NONE":0,"NOSPACE":1,"CORRUPT":2,"STALE":100}},
   ],
   "etcdserverpb.AlarmMember": [
     {"name":"memberID","property":"memberID","isRepeated":false,"oneof":null,"type":"uint64","js":"bigint"},
-    {"name":"alarm","property":"alarm","isRepeated":false,"oneof":null,"type":"enum","values":{"NONE":0,"NOSPACE":1,"CORRUPT":2}},
+    {"name":"alarm","property":"alarm","isRepeated":false,"oneof":null,"type":"enum","values":{"NONE":0,"NOSPACE":1,"CORRUPT":2,"STALE":100}},
   ],
   "etcdserverpb.AlarmResponse": [
     {"name":"header","property":"header","isRepeated":false,"oneof":null,"type":"message","message":"etcdserverpb.ResponseHeader"},
@@ -505,7 +505,7 @@ export const messageShapes: MessageShapes = {
     {"name":"peer_urls","property":"peerUrls","isRepeated":true,"oneof":null,"type":"string"},
     {"name":"client_urls","property":"clientUrls","isRepeated":true,"oneof":null,"type":"string"},
     {"name":"is_learner","property":"isLearner","isRepeated":false,"oneof":null,"type":"bool"},
-    {"name":"alarms","property":"alarms","isRepeated":true,"oneof":null,"type":"enum","values":{"NONE":0,"NOSPACE":1,"CORRUPT":2}},
+    {"name":"alarms","property":"alarms","isRepeated":true,"oneof":null,"type":"enum","values":{"NONE":0,"NOSPACE":1,"CORRUPT":2,"STALE":100}},
     {"name":"state","property":"state","isRepeated":false,"oneof":null,"type":"message","message":"quorate.v1.MemberState"},
     {"name":"problem","property":"problem","isRepeated":false,"oneof":null,"type":"string"},
     {"name":"is_older_release","property":"isOlderRelease","isRepeated":false,"oneof":null,"type":"bool"},

@@ -1,9 +1,9 @@
 import type { Store } from '@quorate/kv';
-import { AlarmType } from '@quorate/protocol';
+import { type AlarmMember, AlarmType } from '@quorate/protocol';
 import type { MemberId } from '@quorate/raft';
 import { ReplicaError } from '../replica-error.ts';
 
-/** Whether this member may serve its data. It may not while an alarm CORRUPT names it or all members (0). */
+/** Whether this member may serve its data. It may not while an alarm CORRUPT names it or all members (0), or while STALE is raised. */
 export class CorruptionGate {
   /**
    * Set when this member has compared all its records since the alarm and no member differs. That does not clear the
@@ -19,28 +19,28 @@ export class CorruptionGate {
     this.#store = store;
   }
 
-  /** Whether an alarm CORRUPT concerns this member. */
+  /** Whether an alarm CORRUPT concerns this member, or the alarm STALE is raised. */
   get isDoubted(): boolean {
-    return this.#store
-      .alarms()
-      .some(
-        ({ alarm, memberID }) =>
-          alarm === AlarmType.CORRUPT && (memberID === this.#memberId || memberID === 0n),
-      );
+    return this.#store.alarms().some((each) => each.alarm === AlarmType.STALE || this.#accuses(each));
   }
 
   /** Throws a ReplicaError `corrupt` if this member must not serve. */
   check(): void {
-    if (this.isDoubted) {
-      throw new ReplicaError(
-        'corrupt',
-        'the alarm CORRUPT concerns this member: it serves no data until the alarm is cleared',
-      );
-    }
+    if (!this.isDoubted) return;
+    const cause = this.#isAccused ? 'the alarm CORRUPT concerns this member' : 'the alarm STALE is raised';
+    throw new ReplicaError('corrupt', `${cause}: it serves no data until the alarm is cleared`);
   }
 
-  /** Throws the same error if other members must not fetch snapshots from this one. */
+  /** Throws the same error if other members must not fetch snapshots from this one. A stale cluster can still take new members. */
   checkGiving(): void {
-    if (!this.isUnopposed) this.check();
+    if (!this.isUnopposed && this.#isAccused) this.check();
+  }
+
+  get #isAccused(): boolean {
+    return this.#store.alarms().some((each) => this.#accuses(each));
+  }
+
+  #accuses({ alarm, memberID }: AlarmMember): boolean {
+    return alarm === AlarmType.CORRUPT && (memberID === this.#memberId || memberID === 0n);
   }
 }

@@ -421,7 +421,7 @@ export class Driver {
     answerBytes: number,
   ): Promise<CommandResponse> {
     this.checkCall(call);
-    if (body.$case !== 'alarm') {
+    if (body.$case !== 'alarm' && body.$case !== 'reportStale') {
       this.corruptionGate.check();
       this.applier.checkLag(this.core.commit);
     }

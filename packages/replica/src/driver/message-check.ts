@@ -57,6 +57,7 @@ export class MessageCheck {
           if (requestId?.member !== message.from) return 'it has a command with the id of another member';
           if (body.$case === 'raiseVersion') return 'it raises the cluster version, which only a leader may';
           if (body.$case === 'switchNilext') return 'it switches the mode nilext, which only a leader may';
+          if (body.$case === 'startTerm') return 'it starts a term, which only a leader may';
           if (body.$case === 'markTimes') return 'it has marks of time, which only a leader may make';
           validateCommand(body);
         }

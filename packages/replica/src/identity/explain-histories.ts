@@ -3,8 +3,15 @@ import { advice, type Wording } from '@quorate/protocol/internal';
 /** One side of a conflict: who has the data, and `OwnHistory.summary` of it. */
 export type HistorySide = { readonly holder: string; readonly summary: string };
 
-/** Shows both sides of a conflict of histories, and says how to keep either. */
-export function explainHistories(own: HistorySide, others: readonly HistorySide[]): Wording {
+/** Shows both sides of a conflict of histories, and says how to keep either. `isBranch`: they have the same history id. */
+export function explainHistories(
+  own: HistorySide,
+  others: readonly HistorySide[],
+  isBranch: boolean,
+): Wording {
+  const cause = isBranch
+    ? 'members have run on old copies of their data directories'
+    : 'a cluster is bootstrapped or restored a second time';
   const sides = [own, ...others].map(({ holder, summary }) => `${holder} has ${summary}`).join('; ');
-  return advice`this member and its peers have two different histories under one cluster id, as when a cluster is bootstrapped or restored a second time, for example while its volumes are not mounted: ${sides}. No data was changed. To keep this member's data, stop all members, and start each with its directory of this history; if only this one is left, ${{ kind: 'recover' }}, and let the others join with empty directories. To keep the other data, put back this member's directory of that history, or move this one away and join again with an empty one`;
+  return advice`this member and its peers have two different histories under one cluster id, as when ${cause}, for example while the volumes are not mounted: ${sides}. No data was changed. To keep this member's data, stop all members, and start each with its directory of this history; if only this one is left, ${{ kind: 'recover' }}, and let the others join with empty directories. To keep the other data, put back this member's directory of that history, or move this one away and join again with an empty one`;
 }

@@ -1,5 +1,7 @@
+import type { Lineage } from '@quorate/protocol';
 import type { Message } from '@quorate/raft';
 import type { PeerRequest } from '../peers/peer-call.ts';
+import { branchPoint, differAt, repeatTerm } from './lineage.ts';
 
 /**
  * What a member knows of the id of its history. Raft assumes that entries with equal index and term are equal (section 5.3),
@@ -14,6 +16,10 @@ export type HistoryClaim = {
   readonly isCommitted: boolean;
   /** The last committed entry that the member has on its disk. */
   readonly durableCommit: number;
+  /** The starts of the latest terms in its log. Absent from releases before cluster version 6. */
+  readonly lineage?: Lineage | undefined;
+  /** The revision of its state machine. Absent from those releases too, and while it restores that. */
+  readonly revision?: number | undefined;
 };
 
 /** A message between members. Those of earlier releases have neither field. */
@@ -33,9 +39,29 @@ export function claimOf(start: Pick<HistoryClaim, 'id' | 'index'> | null | undef
   return { id, index, isCommitted: id !== 0n, durableCommit: 0 };
 }
 
-/** Whether two members cannot belong to one history. The claims may be of any age, because commitment is final. */
+/** Whether two members cannot belong to one branch of one history. The claims may be of any age, because commitment is final. */
 export function areOfOtherHistories(one: HistoryClaim, other: HistoryClaim): boolean {
-  return one.id !== other.id && (excludes(one, other) || excludes(other, one));
+  if (one.id !== other.id && (excludes(one, other) || excludes(other, one))) return true;
+  if (one.lineage === undefined || other.lineage === undefined) return false;
+  return haveCommittedApart(one, other) || repeatTerm(one.lineage, other.lineage);
+}
+
+/** Whether the log of `other` provably lacks the entry at `index` in the log of `own`, even if it grows by the entries of its last term. */
+export function lacksEntry(other: HistoryClaim, own: HistoryClaim, index: number): boolean {
+  return (
+    own.lineage !== undefined && other.lineage !== undefined && differAt(own.lineage, other.lineage, index)
+  );
+}
+
+/** Whether `other` is of the same history, and has committed writes of keys that `own` will never have. */
+export function hasLostWrites(other: HistoryClaim, own: HistoryClaim): boolean {
+  if (other.id !== own.id || own.lineage === undefined || other.lineage === undefined) return false;
+  if (!haveCommittedApart(own, other)) return false;
+  return (other.revision ?? 0) > (branchPoint(own.lineage, other.lineage)?.revision ?? Infinity);
+}
+
+function haveCommittedApart(one: HistoryClaim, other: HistoryClaim): boolean {
+  return lacksEntry(one, other, Math.min(one.durableCommit, other.durableCommit));
 }
 
 /** A member of the same history has no other committed id, and has this one once it has committed the entry at its index. */

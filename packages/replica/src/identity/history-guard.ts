@@ -11,14 +11,25 @@ import {
 } from '@quorate/raft';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
+import type { StaleAlarm } from '../integrity/stale-alarm.ts';
 import { PeerCallError } from '../peers/peer-call.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { explainHistories } from './explain-histories.ts';
-import { areOfOtherHistories, type HistoryClaim, type StampedMessage, wouldSplice } from './history-claim.ts';
+import {
+  areOfOtherHistories,
+  hasLostWrites,
+  type HistoryClaim,
+  lacksEntry,
+  type StampedMessage,
+  wouldSplice,
+} from './history-claim.ts';
 import type { OwnHistory } from './own-history.ts';
 
 /** For so many election timeouts, a member that has met another history waits for its first leader. */
 const leaderlessTimeouts = 5;
+
+/** A peer of another history. The summary of its data is null while this member asks for that. */
+type Foreigner = { readonly claim: HistoryClaim; readonly summary: string | null };
 
 /**
  * Keeps the messages of other histories from the core, and stops a member that is left without peers of its own history.
@@ -27,13 +38,14 @@ const leaderlessTimeouts = 5;
 export class HistoryGuard implements Feature {
   readonly #driver: Driver;
   readonly #own: OwnHistory;
-  /** The peers that have another history, each with a summary of its data, or null while this member asks for that. */
-  readonly #foreign = new Map<MemberId, string | null>();
+  readonly #alarm: StaleAlarm;
+  readonly #foreign = new Map<MemberId, Foreigner>();
   #foreignSinceMs: MonotonicMs = 0;
   #hasHadLeader = false;
   #isRecorded: boolean;
 
-  constructor(driver: Driver, own: OwnHistory) {
+  constructor(driver: Driver, own: OwnHistory, alarm: StaleAlarm) {
+    this.#alarm = alarm;
     this.#driver = driver;
     this.#own = own;
     const directory = driver.options.data?.directory;
@@ -41,10 +53,10 @@ export class HistoryGuard implements Feature {
   }
 
   /** See `HistoryTalk.met`. */
-  met(peer: MemberId, summary: string): void {
-    if (this.#driver.isStopped || this.#foreign.get(peer) === summary) return;
-    const isNews = (this.#foreign.get(peer) ?? null) === null;
-    this.#note(peer, summary);
+  met(peer: MemberId, summary: string, claim: HistoryClaim): void {
+    if (this.#driver.isStopped) return;
+    const isNews = (this.#foreign.get(peer)?.summary ?? null) === null;
+    this.#note(peer, { claim, summary });
     if (!isNews) return;
     const name = this.#driver.nameOf(peer);
     const message = `${name} has the data of another history, and takes no part in this cluster: it has ${summary}; this member has ${this.#own.summary() ?? 'not read its log yet'}. The log of ${name} says how to keep either`;
@@ -55,26 +67,40 @@ export class HistoryGuard implements Feature {
     const { history: sender, from } = message;
     if (sender === undefined) return false;
     const own = this.#own.claim;
-    if (sender.id === own.id) {
+    // The usual case: both logs end in the same term of one leader.
+    if (sender.id === own.id && sender.lineage?.starts.at(-1)?.id === own.lineage?.starts.at(-1)?.id) {
       if (this.#foreign.size > 0) this.#forget(from);
       return false;
     }
     const { core } = this.#driver;
     const termAt = (index: number): number | null => core.termAt(toLogIndex(index));
-    if (areOfOtherHistories(own, sender) || (!own.isCommitted && wouldSplice(message, sender, own, termAt))) {
-      this.#suspect(from);
+    const lacksCommit = lacksEntry(sender, own, core.commit);
+    // A leader has all committed entries (Raft, section 5.4.3), unless members that have forgotten them have elected it.
+    const isFalseLeader = lacksCommit && leaderMessages.has(message.type) && message.term >= core.term;
+    if (isFalseLeader) this.#hasHadLeader = false;
+    if (
+      isFalseLeader ||
+      areOfOtherHistories(own, sender) ||
+      (!own.isCommitted && wouldSplice(message, sender, own, termAt))
+    ) {
+      this.#suspect(from, sender);
       return true;
+    }
+    if (sender.id === own.id) {
+      if (!lacksCommit) this.#forget(from);
+      return false;
     }
     // The sender lacks a committed entry, so in this history it cannot be elected, or was deposed (Raft, section 5.4.1).
     if (!own.isCommitted || !couldLead(message, core)) return false;
-    if (message.type === 'heartbeat-request' && core.commit >= own.index) this.#suspect(from);
+    if (message.type === 'heartbeat-request' && core.commit >= own.index) this.#suspect(from, sender);
     return true;
   }
 
   /** The core refuses a leader whose log contradicts committed entries. Those of a member without an id can be another bootstrap's. */
   refused({ type, from, history }: StampedMessage): void {
     const hasEntries = type === 'append-request' || type === 'snapshot-request';
-    if (hasEntries && history?.isCommitted === true && history.id !== this.#own.claim.id) this.#suspect(from);
+    if (hasEntries && history?.isCommitted === true && history.id !== this.#own.claim.id)
+      this.#suspect(from, history);
   }
 
   stamps(input: Input, output: Output): void {
@@ -99,14 +125,35 @@ export class HistoryGuard implements Feature {
     // A joining member has no configuration yet.
     if (members.length > 0)
       for (const peer of this.#foreign.keys()) if (!members.includes(peer)) this.#forget(peer);
-    if (this.#foreign.size === 0 || core.leader !== null) return;
+    if (this.#foreign.size === 0) return;
+    if (core.leader !== null) return this.#reportLostWrites();
     const { voters } = core.configuration;
     const isOutvoted =
       voters.length > 0 && voters.filter((id) => this.#foreign.has(id)).length * 2 >= voters.length;
-    const isOverdue =
-      !this.#hasHadLeader && nowMs - this.#foreignSinceMs >= leaderlessTimeouts * electionTimeoutMs;
-    const explanation = isOutvoted || isOverdue ? this.#explain() : null;
+    const hasWaited = nowMs - this.#foreignSinceMs >= leaderlessTimeouts * electionTimeoutMs;
+    // The members of another branch need some time to learn what this one has.
+    const mustStop = hasWaited ? isOutvoted || !this.#hasHadLeader : isOutvoted && !this.#isBranch;
+    const explanation = mustStop ? this.#explain() : null;
     if (explanation !== null) this.#driver.fail(new ReplicaError('other-history', explanation));
+  }
+
+  /** Whether the other histories have this member's history id. */
+  get #isBranch(): boolean {
+    return [...this.#foreign.values()].every(({ claim }) => claim.id === this.#own.claim.id);
+  }
+
+  #reportLostWrites(): void {
+    for (const [memberId, { claim, summary }] of this.#foreign) {
+      const own = summary !== null && hasLostWrites(claim, this.#own.claim) ? this.#own.summary() : null;
+      if (own === null) continue;
+      const name = this.#driver.nameOf(memberId);
+      const termId = claim.lineage?.starts.findLast(({ index }) => index <= claim.durableCommit)?.id ?? 0n;
+      this.#alarm.report({
+        id: `member ${memberId.toString(16)} term ${termId.toString(16)} revision ${claim.revision}`,
+        memberId,
+        description: `the member ${name} has acknowledged writes that this cluster lacks, as when members have run on old copies of their data directories. ${name} has ${summary}; the cluster has ${own}`,
+      });
+    }
   }
 
   /**
@@ -125,22 +172,24 @@ export class HistoryGuard implements Feature {
   }
 
   /** Notes a peer whose message shows another history. It refuses any call, and describes its data in the refusal. */
-  #suspect(peer: MemberId): void {
-    if (this.#foreign.has(peer)) return;
-    this.#note(peer, null);
+  #suspect(peer: MemberId, claim: HistoryClaim): void {
+    const known = this.#foreign.get(peer);
+    this.#note(peer, { claim, summary: known?.summary ?? null });
+    if (known !== undefined) return;
     const { clock, electionTimeoutMs } = this.#driver;
     const describe = (error: unknown): void => {
       const refusal = error instanceof PeerCallError ? error.refusal : null;
       const summary = refusal?.code === 'other-history' ? refusal.message : 'another history';
-      if (this.#foreign.has(peer)) this.met(peer, summary);
+      const foreigner = this.#foreign.get(peer);
+      if (foreigner !== undefined) this.met(peer, summary, foreigner.claim);
     };
     const call = { deadlineMs: clock.monotonicMs() + electionTimeoutMs };
     this.#driver.callPeer(peer, { type: 'ping' }, call).then(describe, describe);
   }
 
-  #note(peer: MemberId, summary: string | null): void {
+  #note(peer: MemberId, foreigner: Foreigner): void {
     if (this.#foreign.size === 0) this.#foreignSinceMs = this.#driver.clock.monotonicMs();
-    this.#foreign.set(peer, summary);
+    this.#foreign.set(peer, foreigner);
   }
 
   #forget(peer: MemberId): void {
@@ -152,12 +201,12 @@ export class HistoryGuard implements Feature {
   /** Null while a summary is still to come. */
   #explain(): Wording | null {
     const own = this.#own.summary();
-    const others = [...this.#foreign].flatMap(([peer, summary]) =>
+    const others = [...this.#foreign].flatMap(([peer, { summary }]) =>
       summary === null ? [] : [{ holder: this.#driver.nameOf(peer), summary }],
     );
     if (own === null || others.length < this.#foreign.size) return null;
     const holder = this.#driver.options.data?.directory.path ?? 'this member';
-    return explainHistories({ holder, summary: own }, others);
+    return explainHistories({ holder, summary: own }, others, this.#isBranch);
   }
 }
 

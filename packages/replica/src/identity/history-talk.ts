@@ -10,7 +10,7 @@ export type HistoryTalk = {
   /** See `OwnHistory.summary`. */
   summary(): string | null;
   /** The process at a peer's address has refused this member for its history, and has described its own data. */
-  met(peer: MemberId, summary: string): void;
+  met(peer: MemberId, summary: string, claim: HistoryClaim): void;
 };
 
 type TalkingEvents = PeerEvents & { readonly history?: HistoryTalk };

@@ -5,9 +5,10 @@ import { type Entry, type Input, type Output, type RaftCore, toLogIndex } from '
 import type { ReplicaOptions } from '../options/replica-options.ts';
 import { ReplicaError } from '../replica-error.ts';
 import { claimOf, type HistoryClaim } from './history-claim.ts';
+import { OwnLineage } from './own-lineage.ts';
 
 type Start = Pick<HistoryClaim, 'id' | 'index'>;
-type Parts = Pick<ReplicaOptions, 'clusterId' | 'data' | 'store' | 'log'>;
+type Parts = Pick<ReplicaOptions, 'clusterId' | 'data' | 'store' | 'log' | 'random'>;
 
 const readMaxBytes = 4 * 1024 * 1024;
 
@@ -19,6 +20,7 @@ export function appliedHistory({ versions }: Pick<Store, 'versions'>, clusterId:
 
 /** Follows the id of this member's history through its identity file, its state machine and its log. */
 export class OwnHistory {
+  readonly lineage: OwnLineage;
   readonly #parts: Parts;
   /** Null while the state machine is being restored. */
   #core: RaftCore | null = null;
@@ -31,6 +33,7 @@ export class OwnHistory {
 
   constructor(parts: Parts) {
     this.#parts = parts;
+    this.lineage = new OwnLineage(parts);
     this.#start = parts.data?.directory.identity.history ?? appliedHistory(parts.store, parts.clusterId);
     this.#isCommitted = this.#start !== null;
     this.#claim = claimOf(this.#start);
@@ -48,12 +51,13 @@ export class OwnHistory {
       this.#appended(entries);
       next += entries.length;
     }
+    await this.lineage.readLog();
     const { hardState, snapshot } = log.recovered;
     const commit = Math.max(hardState.commit, snapshot?.index ?? 0);
     this.#update(commit, commit);
   }
 
-  /** The same object until something changes. */
+  /** The same object until something changes. Once the id is committed, its commit index and revision follow only at each tick. */
   get claim(): HistoryClaim {
     return this.#claim;
   }
@@ -70,6 +74,7 @@ export class OwnHistory {
       );
     }
     if (!isCommitted) this.#installed(core, store.appliedIndex);
+    this.lineage.installed(core);
     this.#core = core;
     this.#recoveredCommit = core.commit;
     this.#update(core.commit, core.state.persistence.durableIndex);
@@ -77,9 +82,15 @@ export class OwnHistory {
 
   /** Call it after each step of the core. */
   stepped(core: RaftCore, input: Input, { persist }: Output): void {
+    const { lineage } = this;
+    if (persist !== null) lineage.appended(persist.entries);
+    if (input.type === 'snapshot-installed') lineage.installed(core);
+    else if (input.type === 'tick') lineage.ticked(core);
     if (!this.#isCommitted) {
       if (input.type === 'snapshot-installed') this.#installed(core, input.snapshot.index);
       if (persist !== null) this.#appended(persist.entries);
+    } else if (input.type !== 'tick' && lineage.current === this.#claim.lineage) {
+      return;
     }
     this.#update(core.commit, core.state.persistence.durableIndex);
   }
@@ -134,8 +145,13 @@ export class OwnHistory {
     const isCommitted = (this.#isCommitted ||= id !== 0n && commit >= index);
     const durableCommit = Math.min(commit, durableIndex);
     const known = this.#claim;
-    if (known.durableCommit === durableCommit && known.isCommitted === isCommitted && known.id === id) return;
-    this.#claim = { id, index, isCommitted, durableCommit };
+    const { store } = this.#parts;
+    const revision = this.#core === null || store.isInstalling ? undefined : store.revision;
+    const lineage = this.lineage.current;
+    const isSameLog = known.durableCommit === durableCommit && known.lineage === lineage;
+    if (isSameLog && known.revision === revision && known.isCommitted === isCommitted && known.id === id)
+      return;
+    this.#claim = { id, index, isCommitted, durableCommit, lineage, revision };
   }
 }
 

@@ -12,7 +12,7 @@ import { type DataDirectory, StorageError } from '@quorate/storage';
 import type { Driver } from '../driver/driver.ts';
 import type { Feature } from '../driver/feature.ts';
 import type { PeerEvents } from '../peers/peer-transport.ts';
-import type { HistoryClaim, StampedMessage } from './history-claim.ts';
+import { type HistoryClaim, lacksEntry, type StampedMessage } from './history-claim.ts';
 import type { OwnHistory } from './own-history.ts';
 
 /** No cluster has so many members. The claims of removed ones go when there are more. */
@@ -51,7 +51,7 @@ export class RollbackGuard implements Feature {
     const { from, history, receiverCommit = 0 } = message;
     const isMissing = receiverCommit > this.#driver.core.state.log.lastIndex;
     if (isMissing && (receiverCommit > publishedIndex || this.#isUnpublished)) {
-      this.#lose(from, toLogIndex(receiverCommit));
+      if (history === undefined || this.#isPrefixOf(history)) this.#lose(from, toLogIndex(receiverCommit));
       return true;
     }
     const known = this.#heard.get(from);
@@ -74,6 +74,17 @@ export class RollbackGuard implements Feature {
 
   get #isUnpublished(): boolean {
     return this.#driver.options.data?.directory.identity.unpublished === true;
+  }
+
+  /**
+   * Whether the peer has committed all that this member has. Only then may this member's data be replaced: otherwise it may be the
+   * real data, and what the peer remembers may have been an old copy's.
+   */
+  #isPrefixOf(peer: HistoryClaim): boolean {
+    const { commit } = this.#driver.core;
+    return (
+      this.#isUnpublished || (peer.durableCommit >= commit && !lacksEntry(peer, this.#own.claim, commit))
+    );
   }
 
   #stamp(message: StampedMessage): void {

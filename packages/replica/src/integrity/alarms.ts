@@ -22,6 +22,9 @@ const pauseMs = 1_000;
  *
  * A CORRUPT alarm isolates the member that it names, or all members (0): it serves no data while the alarm stands. Any
  * client may raise one, so it proves nothing. `CorruptionCheck` examines it.
+ *
+ * A STALE alarm may name a member that has other data. If that member applies the alarm, the operator has given it this cluster's
+ * data, so it clears the alarm.
  */
 export class Alarms implements Feature {
   readonly #driver: Driver;
@@ -86,6 +89,8 @@ export class Alarms implements Feature {
     if (!isRaised && isFull) {
       return { action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE, memberID: memberId };
     }
+    const returned = alarms.find(({ alarm, memberID }) => alarm === AlarmType.STALE && memberID === memberId);
+    if (returned !== undefined) return { action: AlarmAction.DEACTIVATE, ...returned };
     const orphan = alarms.find(
       ({ memberID }) => memberID !== 0n && !configuration.addresses.some(({ id }) => id === memberID),
     );

@@ -277,9 +277,11 @@ export class Connection {
       return;
     }
     if (haveOtherHistories(this.from, peer)) {
-      const summary = historyTalkOf(peer.events)?.summary() ?? null;
+      const theirs = historyTalkOf(peer.events);
+      const summary = theirs?.summary() ?? null;
       this.#connectAfter(summary === null ? this.#backoffUs() : refusedRetryMs * 1000);
-      if (summary !== null) historyTalkOf(this.from.events)?.met(this.to, summary);
+      if (theirs !== null && summary !== null)
+        historyTalkOf(this.from.events)?.met(this.to, summary, theirs.claim());
       return;
     }
     const own = this.#wire.sideOf(this.from);

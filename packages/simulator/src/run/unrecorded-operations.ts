@@ -61,6 +61,8 @@ export function unrecordedOperation(
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'startTerm':
+    case 'reportStale':
     case 'markTimes':
     case 'authChange':
     case 'writeBatch':

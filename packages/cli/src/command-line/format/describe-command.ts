@@ -63,6 +63,10 @@ export function describeCommand(command: Command | null): string {
       return `mark the times of revisions up to ${body.markTimes.marks.at(-1)?.revision ?? 0}`;
     case 'switchNilext':
       return `turn nilext writes ${body.switchNilext.isOn ? 'on' : 'off'}`;
+    case 'startTerm':
+      return `start the term with the id ${body.startTerm.id.toString(16)}`;
+    case 'reportStale':
+      return `report stale data: ${body.reportStale.description}`;
     case 'alarm':
       return describeAlarm(body.alarm);
     case undefined:
@@ -112,7 +116,12 @@ function describeAlarm({ action, alarm, memberID }: AlarmRequest): string {
     [AlarmAction.DEACTIVATE]: 'clear',
     [AlarmAction.GET]: 'get',
   };
-  const name = { [AlarmType.NONE]: 'any', [AlarmType.NOSPACE]: 'NOSPACE', [AlarmType.CORRUPT]: 'CORRUPT' };
+  const name = {
+    [AlarmType.NONE]: 'any',
+    [AlarmType.NOSPACE]: 'NOSPACE',
+    [AlarmType.CORRUPT]: 'CORRUPT',
+    [AlarmType.STALE]: 'STALE',
+  };
   return `${verb[action]} alarm ${name[alarm]} of member ${formatId(memberID)}`;
 }
 

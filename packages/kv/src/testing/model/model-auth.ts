@@ -192,6 +192,8 @@ const rootCommands: ReadonlySet<string> = new Set([
   'raiseVersion',
   'switchNilext',
   'markTimes',
+  'startTerm',
+  'reportStale',
 ]);
 
 function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]): readonly Need[] {
@@ -240,6 +242,8 @@ function needsOf(body: CommandBody, keysOf: (lease: bigint) => readonly string[]
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'startTerm':
+    case 'reportStale':
     case 'markTimes':
     case 'authChange':
     case 'writeBatch':

@@ -41,6 +41,8 @@ function toModelReply(response: CommandResponse): ModelReply {
     case 'advanceSessionClock':
     case 'raiseVersion':
     case 'switchNilext':
+    case 'startTerm':
+    case 'reportStale':
     case 'markTimes':
     case 'authChange':
     case 'alarm':

@@ -150,6 +150,8 @@ export class ModelStore {
         this.#keepsEmptied ||= body.raiseVersion.version >= 5;
         return { $case: 'raiseVersion' };
       case 'switchNilext':
+      case 'startTerm':
+      case 'reportStale':
       case 'markTimes':
         return { $case: body.$case };
       case 'writeBatch':

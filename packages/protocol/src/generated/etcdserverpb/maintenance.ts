@@ -11,12 +11,15 @@ export const AlarmType = {
   NOSPACE: 1,
   /** A member's data differs from the others'. */
   CORRUPT: 2,
+  /** Quorate's own: the cluster lacks writes that it has acknowledged, and a member or a backup has them. */
+  STALE: 100,
 } as const;
 export type AlarmType = (typeof AlarmType)[keyof typeof AlarmType];
 export declare namespace AlarmType {
   export type NONE = 0;
   export type NOSPACE = 1;
   export type CORRUPT = 2;
+  export type STALE = 100;
 }
 
 export const AlarmRequest_AlarmAction = {

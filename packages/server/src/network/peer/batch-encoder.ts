@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Message } from '@quorate/raft';
 import type { StampedMessage } from '@quorate/replica/internal';
+import type { KnownClaim } from './claim-codec.ts';
 import { encodeHeader } from './frame.ts';
 import { encodeBatch } from './message-codec.ts';
 
@@ -13,25 +14,30 @@ export type EncodedBatch = { readonly header: Uint8Array; readonly payload: Uint
  */
 export class BatchEncoder {
   readonly #payloadMaxBytes: number;
-  #last: { readonly messages: readonly Message[]; readonly encoded: EncodedBatch } | null = null;
+  #last: {
+    readonly messages: readonly Message[];
+    readonly known: KnownClaim;
+    readonly encoded: EncodedBatch;
+  } | null = null;
 
   constructor(payloadMaxBytes: number) {
     this.#payloadMaxBytes = payloadMaxBytes;
   }
 
-  encode(messages: readonly Message[]): EncodedBatch {
+  encode(messages: readonly Message[], known: KnownClaim = 'nothing'): EncodedBatch {
     const last = this.#last;
     const isSame =
       last?.messages.length === messages.length &&
+      last.known === known &&
       last.messages.every((each, at) => isSameAppend(each, messages[at]));
     if (isSame) return last.encoded;
-    const payload = encodeBatch(messages);
+    const payload = encodeBatch(messages, known);
     assert(
       payload.length <= this.#payloadMaxBytes,
       'a batch fits into a frame, because requests are limited',
     );
     const encoded = { header: encodeHeader('batch', payload), payload };
-    this.#last = { messages, encoded };
+    this.#last = { messages, known, encoded };
     return encoded;
   }
 }

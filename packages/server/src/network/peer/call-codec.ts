@@ -8,20 +8,23 @@ import {
   refuse,
 } from '@quorate/replica';
 import type { StampedRequest } from '@quorate/replica/internal';
+import { changeOf, type KnownClaim, ReceivedClaims } from './claim-codec.ts';
 import { decodePayload, MalformedFrame } from './frame.ts';
 import { checkedUrls, configurationFromWire, configurationToWire } from './message-codec.ts';
 
 /** A received call. `request` is null if this release does not know its type. */
 export type ReceivedCall = { readonly id: number; readonly request: StampedRequest | null };
 
-export function encodeCall(id: number, request: StampedRequest): Uint8Array {
-  return wire.Call.encode({ id, request: requestToWire(request), history: request.history }).finish();
+export function encodeCall(id: number, request: StampedRequest, known: KnownClaim = 'nothing'): Uint8Array {
+  const history = changeOf(request.history, known === 'nothing' ? undefined : known);
+  return wire.Call.encode({ id, request: requestToWire(request), history }).finish();
 }
 
 /** Bytes in what it returns are views of `payload`. Throws `MalformedFrame`. */
-export function decodeCall(payload: Uint8Array): ReceivedCall {
+export function decodeCall(payload: Uint8Array, claims: ReceivedClaims = new ReceivedClaims()): ReceivedCall {
   return decodePayload('call', payload, (bytes) => {
-    const { id, request: encoded, history } = wire.Call.decode(bytes);
+    const { id, request: encoded, history: change } = wire.Call.decode(bytes);
+    const history = claims.complete(change);
     const request = requestFromWire(encoded);
     return { id, request: request && history ? { ...request, history } : request };
   });

@@ -28,7 +28,7 @@ export type Frame = { readonly type: FrameType; readonly payload: Buffer };
 export const frameHeaderBytes = 9;
 
 /** The largest payload before the greeting is complete. A Hello fits. */
-export const greetingMaxBytes = 1024;
+export const greetingMaxBytes = 48 * 1024;
 
 /** The largest payload. A batch with one entry of the largest configurable size fits. */
 export const payloadMaxBytes = 32 * 1024 * 1024;

@@ -3,7 +3,7 @@ import { clusterVersionMax } from '@quorate/kv/internal';
 import { type Advice, advice, setting, type Wording } from '@quorate/protocol/internal';
 import * as wire from '@quorate/protocol/peer';
 import { formatMemberId, type LogIndex, type MemberId, toLogIndex } from '@quorate/raft';
-import { areOfOtherHistories, type HistoryTalk } from '@quorate/replica/internal';
+import { areOfOtherHistories, type HistoryClaim, type HistoryTalk } from '@quorate/replica/internal';
 import { decodePayload } from './frame.ts';
 
 /** The version of the peer protocol. Both sides must have the same one. */
@@ -143,7 +143,7 @@ export function encodeHelloReply(
     clusterVersionMax,
     requiredVersion,
     dataSummary: (refusal === 'other-history' ? own.history?.summary() : null) ?? undefined,
-    history: refusal === 'foreign-certificate' ? undefined : own.history?.claim(),
+    history: refusal === 'foreign-certificate' || refusal === 'too-old' ? undefined : own.history?.claim(),
   }).finish();
 }
 
@@ -158,7 +158,7 @@ export type HelloRefusal = {
     /** This member is not in the peer's last configuration, which is at this log index. */
     | { readonly kind: 'unknown-member'; readonly asOf: LogIndex }
     /** The peer has the data of another history, which it describes. */
-    | { readonly kind: 'other-history'; readonly summary: string }
+    | { readonly kind: 'other-history'; readonly summary: string; readonly claim: HistoryClaim }
     /** The peer knows that this member has run before, with another data directory. */
     | { readonly kind: 'has-run-before' };
 };
@@ -180,7 +180,10 @@ export function checkHelloReply(
   ) {
     const summary = reply.dataSummary?.replaceAll(/\p{Cc}/gu, ' ');
     if (summary === undefined) return { message: explainOtherHistory, reason: { kind: 'unconfirmed' } };
-    return { message: `${explainOtherHistory}: ${summary}`, reason: { kind: 'other-history', summary } };
+    return {
+      message: `${explainOtherHistory}: ${summary}`,
+      reason: { kind: 'other-history', summary, claim: reply.history },
+    };
   }
   const message = explainReply(reply, own, expected);
   if (message === null) {
@@ -194,6 +197,11 @@ export function checkHelloReply(
     return { message, reason: { kind: 'unconfirmed' } };
   if (!isUnknown) return { message, reason: { kind: 'incompatible' } };
   return { message, reason: { kind: 'unknown-member', asOf: toLogIndex(reply.configurationIndex) } };
+}
+
+/** Whether the member that has sent this valid reply remembers the last claim on a connection. Those that send a lineage do. */
+export function remembersClaims(reply: Uint8Array): boolean {
+  return wire.HelloReply.decode(reply).history?.lineage !== undefined;
 }
 
 function explainReply(reply: wire.HelloReply, own: MemberIntroduction, expected: MemberId): Wording | null {

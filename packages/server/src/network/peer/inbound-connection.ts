@@ -4,6 +4,7 @@ import type { MemberId, Message } from '@quorate/raft';
 import { type Clock, type PeerAnswer, type PeerRequest, refuse, type Timer } from '@quorate/replica';
 import { remoteOf } from '../listen/refusal-log.ts';
 import { decodeCall, encodeAnswer } from './call-codec.ts';
+import { ReceivedClaims } from './claim-codec.ts';
 import { FramedSocket, type EndReason } from './framed-socket.ts';
 import type { Frame } from './frame.ts';
 import {
@@ -62,6 +63,7 @@ export class InboundConnection {
   readonly remote: string;
   readonly #options: InboundConnectionOptions;
   readonly #socket: FramedSocket;
+  readonly #claims = new ReceivedClaims();
   #greetingTimer: Timer | null;
   #from: MemberId | null = null;
   #closed = false;
@@ -112,7 +114,12 @@ export class InboundConnection {
 
   #receiveFrame(frame: Frame): void {
     if (frame.type === 'batch' && this.#from !== null) {
-      for (const message of decodeBatch(frame.payload, this.#from, this.#options.introduction().self)) {
+      for (const message of decodeBatch(
+        frame.payload,
+        this.#from,
+        this.#options.introduction().self,
+        this.#claims,
+      )) {
         this.#options.receive(message);
       }
     } else if (frame.type === 'call' && this.#from !== null) {
@@ -134,7 +141,7 @@ export class InboundConnection {
   }
 
   #receiveCall(payload: Buffer, from: MemberId): void {
-    const { id, request } = decodeCall(payload);
+    const { id, request } = decodeCall(payload, this.#claims);
     if (request === null) {
       this.#answer(id, refuse('unsupported-request', 'this release does not know this kind of request'));
     } else {

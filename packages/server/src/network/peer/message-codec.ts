@@ -13,28 +13,38 @@ import {
 import type { StampedMessage } from '@quorate/replica/internal';
 import { MalformedValue } from '../../configuration/configuration-error.ts';
 import { parseUrl } from '../../configuration/network-address.ts';
+import { changeOf, type KnownClaim, ReceivedClaims } from './claim-codec.ts';
 import { decodePayload, MalformedFrame } from './frame.ts';
 
-/** Encodes messages from one member to another. The connection's Hello has named both. */
-export function encodeBatch(messages: readonly Message[]): Uint8Array {
-  return wire.Batch.encode({ messages: messages.map(toWire) }).finish();
+/**
+ * Encodes messages from one member to another. The connection's Hello has named both. `known` is the claim that the receiver has, or `nothing`
+ * if it needs one in every message.
+ */
+export function encodeBatch(messages: readonly StampedMessage[], known: KnownClaim = 'nothing'): Uint8Array {
+  const encoded = messages.map((message, at): wire.Message => {
+    const { term, history, receiverCommit } = message;
+    const last = known === 'nothing' ? undefined : at === 0 ? known : messages[at - 1]?.history;
+    return { term, body: bodyToWire(message), history: changeOf(history, last), receiverCommit };
+  });
+  return wire.Batch.encode({ messages: encoded }).finish();
 }
 
 /** Decodes a batch. The data of entries and proposals are views of `payload`. Throws `MalformedFrame`. */
-export function decodeBatch(payload: Uint8Array, from: MemberId, to: MemberId): readonly Message[] {
+export function decodeBatch(
+  payload: Uint8Array,
+  from: MemberId,
+  to: MemberId,
+  claims: ReceivedClaims = new ReceivedClaims(),
+): readonly Message[] {
   return decodePayload('batch', payload, (bytes) => {
     return wire.Batch.decode(bytes).messages.map((encoded) => {
       const message: StampedMessage = fromWire(encoded, from, to);
-      if (encoded.history !== undefined) message.history = encoded.history;
+      const history = claims.complete(encoded.history);
+      if (history !== undefined) message.history = history;
       if (encoded.receiverCommit !== undefined) message.receiverCommit = encoded.receiverCommit;
       return message;
     });
   });
-}
-
-function toWire(message: StampedMessage): wire.Message {
-  const { term, history, receiverCommit } = message;
-  return { term, body: bodyToWire(message), history, receiverCommit };
 }
 
 function bodyToWire(message: Message): wire.Message['body'] {

@@ -1,8 +1,10 @@
 import type { Socket } from 'node:net';
 import type { MemberId } from '@quorate/raft';
 import type { Clock, PeerAnswer, Timer } from '@quorate/replica';
-import type { EncodedBatch } from './batch-encoder.ts';
-import { decodeAnswer } from './call-codec.ts';
+import type { StampedMessage, StampedRequest } from '@quorate/replica/internal';
+import type { BatchEncoder } from './batch-encoder.ts';
+import { decodeAnswer, encodeCall } from './call-codec.ts';
+import type { KnownClaim } from './claim-codec.ts';
 import { FramedSocket, type EndReason } from './framed-socket.ts';
 import type { Frame } from './frame.ts';
 import {
@@ -10,6 +12,7 @@ import {
   type MemberIntroduction,
   checkHelloReply,
   newGreeting,
+  remembersClaims,
   type HelloRefusal,
 } from './greeting.ts';
 import { whenConnected } from './peer-links.ts';
@@ -44,6 +47,7 @@ export class OutboundConnection {
   readonly #options: OutboundConnectionOptions;
   readonly #socket: FramedSocket;
   #greetingTimer: Timer | null;
+  #known: KnownClaim = 'nothing';
 
   static dial(options: OutboundConnectionOptions): OutboundConnection {
     const socket = options.dial();
@@ -77,12 +81,19 @@ export class OutboundConnection {
     return this.#socket.bufferedBytes;
   }
 
-  writeBatch({ header, payload }: EncodedBatch): void {
+  writeBatch(messages: readonly StampedMessage[], encoder: BatchEncoder): void {
+    const { header, payload } = encoder.encode(messages, this.#known);
+    if (this.#known !== 'nothing') this.#known = messages.at(-1)?.history;
     this.#socket.writeFrame(header, payload);
   }
 
-  writeCall(payload: Uint8Array): void {
+  /** Returns false, and writes nothing, if the call is too large. */
+  writeCall(id: number, request: StampedRequest): boolean {
+    const payload = encodeCall(id, request, this.#known);
+    if (payload.length > this.#options.limits.callMaxBytes) return false;
+    if (this.#known !== 'nothing') this.#known = request.history;
     this.#socket.write('call', payload);
+    return true;
   }
 
   get traffic(): Traffic {
@@ -111,6 +122,7 @@ export class OutboundConnection {
       this.#end({ kind: 'refused', ...refusal });
       return;
     }
+    if (remembersClaims(payload)) this.#known = undefined;
     greetingTimer.cancel();
     this.#greetingTimer = null;
     this.#socket.acceptPayloads(this.#options.limits.answerMaxBytes);

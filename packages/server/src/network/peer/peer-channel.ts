@@ -12,9 +12,9 @@ import type {
   Random,
   Timer,
 } from '@quorate/replica';
+import type { HistoryClaim } from '@quorate/replica/internal';
 import { Backoff } from './backoff.ts';
 import type { BatchEncoder } from './batch-encoder.ts';
-import { encodeCall } from './call-codec.ts';
 import type { MemberIntroduction, HelloRefusal } from './greeting.ts';
 import { OutboundConnection, type OutboundEnd } from './outbound-connection.ts';
 import type { PeerLinks } from './peer-links.ts';
@@ -44,7 +44,7 @@ export type PeerChannelOptions = {
   /** The peer knows that this member has run before, with another data directory. */
   readonly knownBefore: () => void;
   /** The peer has the data of another history, which it describes. */
-  readonly hasOtherHistory: (summary: string) => void;
+  readonly hasOtherHistory: (summary: string, claim: HistoryClaim) => void;
   /** The peer has answered a call. */
   readonly answered: (id: number, answer: PeerAnswer) => void;
   /** The connection has ended, so the unanswered calls will get no answer. */
@@ -169,7 +169,7 @@ export class PeerChannel {
       if (bufferedBytes >= urgentWindowBytes) return;
       const messages = this.#queue.take(bufferedBytes < bulkWindowBytes ? bulkWindowBytes : 0);
       if (messages.length === 0) return;
-      connection.writeBatch(this.#options.encoder.encode(messages));
+      connection.writeBatch(messages, this.#options.encoder);
     }
   }
 
@@ -178,10 +178,7 @@ export class PeerChannel {
     if (this.#state.kind !== 'established') return 'not-connected';
     const { connection } = this.#state;
     if (connection.bufferedBytes >= this.#options.limits.urgentWindowBytes) return 'overloaded';
-    const payload = encodeCall(id, request);
-    if (payload.length > this.#options.limits.callMaxBytes) return 'too-large';
-    connection.writeCall(payload);
-    return 'sent';
+    return connection.writeCall(id, request) ? 'sent' : 'too-large';
   }
 
   /**
@@ -271,7 +268,7 @@ export class PeerChannel {
         this.#options.turnedAway(reason.asOf);
         return;
       case 'other-history':
-        this.#options.hasOtherHistory(reason.summary);
+        this.#options.hasOtherHistory(reason.summary, reason.claim);
         return;
       case 'has-run-before':
         this.#options.knownBefore();

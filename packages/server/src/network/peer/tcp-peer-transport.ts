@@ -339,7 +339,7 @@ export class TcpPeerTransport implements PeerTransport {
       },
       turnedAway: (asOf) => this.#options.events.turnedAway(peer.id, asOf),
       knownBefore: () => this.#options.events.knownBefore(peer.id),
-      hasOtherHistory: (summary) => this.#history?.met(peer.id, summary),
+      hasOtherHistory: (summary, claim) => this.#history?.met(peer.id, summary, claim),
       closedByPeer: () => this.#peerClosed(peer.id),
       lost: () => this.#reportUnreachable(peer.id),
       answered: (id, answer) => this.#calls.answered(peer.id, id, answer),

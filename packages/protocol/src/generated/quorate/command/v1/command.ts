@@ -34,6 +34,8 @@ export type Command = {
     | { $case: 'switchNilext'; switchNilext: SwitchNilext }
     | { $case: 'alarm'; alarm: AlarmRequest }
     | { $case: 'markTimes'; markTimes: MarkTimes }
+    | { $case: 'startTerm'; startTerm: TermStart }
+    | { $case: 'reportStale'; reportStale: StaleReport }
     | undefined;
   /** Absent if the client has no session. Never set for a batch or `put_many`, whose writes have their own. */
   session: SessionStamp | undefined;
@@ -112,6 +114,12 @@ export const Command: MessageCodec<Command> = {
       case 'markTimes':
         MarkTimes.encode(message.body.markTimes, writer.uint32(242).fork()).join();
         break;
+      case 'startTerm':
+        TermStart.encode(message.body.startTerm, writer.uint32(250).fork()).join();
+        break;
+      case 'reportStale':
+        StaleReport.encode(message.body.reportStale, writer.uint32(258).fork()).join();
+        break;
     }
     if (message.session !== undefined) SessionStamp.encode(message.session, writer.uint32(170).fork()).join();
     if (message.author !== undefined) Author.encode(message.author, writer.uint32(178).fork()).join();
@@ -189,6 +197,12 @@ export const Command: MessageCodec<Command> = {
         case 242:
           message.body = { $case: 'markTimes', markTimes: MarkTimes.decode(reader, reader.uint32()) };
           break;
+        case 250:
+          message.body = { $case: 'startTerm', startTerm: TermStart.decode(reader, reader.uint32()) };
+          break;
+        case 258:
+          message.body = { $case: 'reportStale', reportStale: StaleReport.decode(reader, reader.uint32()) };
+          break;
         case 170:
           message.session = SessionStamp.decode(reader, reader.uint32());
           break;
@@ -211,7 +225,7 @@ export const Command: MessageCodec<Command> = {
   create(base = {}) {
     return {
       requestId: ifPresent(base.requestId, RequestId.create),
-      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, expireLeases: ExpireLeases.create, switchNilext: SwitchNilext.create, alarm: AlarmRequest.create, markTimes: MarkTimes.create }),
+      body: createCase(base.body, { put: PutRequest.create, deleteRange: DeleteRangeRequest.create, txn: TxnRequest.create, compaction: CompactionRequest.create, publishMember: PublishMember.create, leaseGrant: LeaseGrantRequest.create, leaseRevoke: RevokeLease.create, leaseCheckpoint: CheckpointLeases.create, putWithTtl: PutWithTtl.create, openSession: OpenSession.create, closeSession: CloseSession.create, advanceSessionClock: AdvanceSessionClock.create, writeBatch: WriteBatch.create, authChange: AuthChange.create, putMany: PutManyRequest.create, raiseVersion: RaiseVersion.create, expireLeases: ExpireLeases.create, switchNilext: SwitchNilext.create, alarm: AlarmRequest.create, markTimes: MarkTimes.create, startTerm: TermStart.create, reportStale: StaleReport.create }),
       session: ifPresent(base.session, SessionStamp.create),
       author: ifPresent(base.author, Author.create),
       byMember: base.byMember ?? false,
@@ -574,6 +588,188 @@ export const HistoryStart: MessageCodec<HistoryStart> = {
     };
   },
   fromPartial: (base) => HistoryStart.create(base),
+};
+
+/** The first entry of a leader's term. Copies of a cluster elect leaders with the same terms, but never with the same ids. */
+export type TermStart = {
+  /** Random, and not 0. */
+  id: bigint;
+  term: number;
+  /** The log index of the entry that has this command. */
+  index: number;
+  /** The revision before the term. The state machine adds it, so a command has none. */
+  revision?: number | undefined;
+};
+
+export const TermStart: MessageCodec<TermStart> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.id !== 0n) writer.uint32(9).fixed64(message.id);
+    if (message.term !== 0) writer.uint32(16).uint64(message.term);
+    if (message.index !== 0) writer.uint32(24).uint64(message.index);
+    if (message.revision !== undefined) writer.uint32(32).uint64(message.revision);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: TermStart = { id: 0n, term: 0, index: 0, revision: undefined };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 9:
+          message.id = reader.fixed64();
+          break;
+        case 16:
+          message.term = reader.uint64Number();
+          break;
+        case 24:
+          message.index = reader.uint64Number();
+          break;
+        case 32:
+          message.revision = reader.uint64Number();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      id: ifPresent(base.id, BigInt) ?? 0n,
+      term: base.term ?? 0,
+      index: base.index ?? 0,
+      revision: base.revision ?? undefined,
+    };
+  },
+  fromPartial: (base) => TermStart.create(base),
+};
+
+/** The latest terms of a log, the oldest first. */
+export type Lineage = {
+  starts: TermStart[];
+  /** Whether the log may have earlier starts than these. */
+  isPartial: boolean;
+};
+
+export const Lineage: MessageCodec<Lineage> = {
+  encode(message, writer = new BinaryWriter()) {
+    for (const each of message.starts) TermStart.encode(each, writer.uint32(10).fork()).join();
+    if (message.isPartial) writer.uint32(16).bool(message.isPartial);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: Lineage = { starts: [], isPartial: false };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.starts.push(TermStart.decode(reader, reader.uint32()));
+          break;
+        case 16:
+          message.isPartial = reader.bool();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      starts: base.starts?.map(TermStart.create) ?? [],
+      isPartial: base.isPartial ?? false,
+    };
+  },
+  fromPartial: (base) => Lineage.create(base),
+};
+
+/** Proof that the cluster lacks acknowledged writes. It raises the alarm STALE, unless the cluster has had this report before. */
+export type StaleReport = {
+  /** The same for every report of the same data. */
+  id: string;
+  /** The member that has those writes, or 0 if a backup has them. */
+  memberId: bigint;
+  /** For people: what each side has. */
+  description: string;
+};
+
+export const StaleReport: MessageCodec<StaleReport> = {
+  encode(message, writer = new BinaryWriter()) {
+    if (message.id !== '') writer.uint32(10).string(message.id);
+    if (message.memberId !== 0n) writer.uint32(17).fixed64(message.memberId);
+    if (message.description !== '') writer.uint32(26).string(message.description);
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: StaleReport = { id: '', memberId: 0n, description: '' };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.id = reader.string();
+          break;
+        case 17:
+          message.memberId = reader.fixed64();
+          break;
+        case 26:
+          message.description = reader.string();
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      id: base.id ?? '',
+      memberId: ifPresent(base.memberId, BigInt) ?? 0n,
+      description: base.description ?? '',
+    };
+  },
+  fromPartial: (base) => StaleReport.create(base),
+};
+
+export type StaleReports = {
+  reports: StaleReport[];
+};
+
+export const StaleReports: MessageCodec<StaleReports> = {
+  encode(message, writer = new BinaryWriter()) {
+    for (const each of message.reports) StaleReport.encode(each, writer.uint32(10).fork()).join();
+    return writer;
+  },
+  decode(input, length) {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const end = reader.enter(length);
+    const message: StaleReports = { reports: [] };
+    while (reader.pos < end) {
+      const tag = reader.uint32();
+      switch (tag) {
+        case 10:
+          message.reports.push(StaleReport.decode(reader, reader.uint32()));
+          break;
+        default:
+          reader.skip(tag);
+      }
+    }
+    reader.leave(end);
+    return message;
+  },
+  create(base = {}) {
+    return {
+      reports: base.reports?.map(StaleReport.create) ?? [],
+    };
+  },
+  fromPartial: (base) => StaleReports.create(base),
 };
 
 /** Says when revisions were the latest, the oldest first. Only a leader appends it, after revisions that have no mark yet. */

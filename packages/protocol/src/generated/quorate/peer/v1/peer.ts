@@ -2,8 +2,8 @@
 import { BinaryReader } from '../../../../wire/binary-reader.ts';
 import { BinaryWriter } from '../../../../wire/binary-writer.ts';
 import { type MessageCodec, createCase, ifPresent, noBytes } from '../../../../wire/message-codec.ts';
+import { DurableWrite, Lineage } from '../../command/v1/command.ts';
 import { MemberState } from '../../v1/reports.ts';
-import { DurableWrite } from '../../command/v1/command.ts';
 
 export const RefusalReason = {
   REFUSAL_REASON_UNSPECIFIED: 0,
@@ -127,6 +127,10 @@ export type HistoryClaim = {
   isCommitted: boolean;
   /** The last committed entry that the member has on its disk. */
   durableCommit: number;
+  /** Absent in releases before cluster version 6. In a Message or a Call, it is also absent if it equals the last one on this connection. */
+  lineage?: Lineage | undefined;
+  /** The revision of its state machine. Absent in releases before cluster version 6. */
+  revision?: number | undefined;
 };
 
 export const HistoryClaim: MessageCodec<HistoryClaim> = {
@@ -135,12 +139,14 @@ export const HistoryClaim: MessageCodec<HistoryClaim> = {
     if (message.index !== 0) writer.uint32(16).uint64(message.index);
     if (message.isCommitted) writer.uint32(24).bool(message.isCommitted);
     if (message.durableCommit !== 0) writer.uint32(32).uint64(message.durableCommit);
+    if (message.lineage !== undefined) Lineage.encode(message.lineage, writer.uint32(42).fork()).join();
+    if (message.revision !== undefined) writer.uint32(48).uint64(message.revision);
     return writer;
   },
   decode(input, length) {
     const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
     const end = reader.enter(length);
-    const message: HistoryClaim = { id: 0n, index: 0, isCommitted: false, durableCommit: 0 };
+    const message: HistoryClaim = { id: 0n, index: 0, isCommitted: false, durableCommit: 0, lineage: undefined, revision: undefined };
     while (reader.pos < end) {
       const tag = reader.uint32();
       switch (tag) {
@@ -156,6 +162,12 @@ export const HistoryClaim: MessageCodec<HistoryClaim> = {
         case 32:
           message.durableCommit = reader.uint64Number();
           break;
+        case 42:
+          message.lineage = Lineage.decode(reader, reader.uint32());
+          break;
+        case 48:
+          message.revision = reader.uint64Number();
+          break;
         default:
           reader.skip(tag);
       }
@@ -169,6 +181,8 @@ export const HistoryClaim: MessageCodec<HistoryClaim> = {
       index: base.index ?? 0,
       isCommitted: base.isCommitted ?? false,
       durableCommit: base.durableCommit ?? 0,
+      lineage: ifPresent(base.lineage, Lineage.create),
+      revision: base.revision ?? undefined,
     };
   },
   fromPartial: (base) => HistoryClaim.create(base),
@@ -639,7 +653,7 @@ export type Call = {
     | { $case: 'durabilityLog'; durabilityLog: DurabilityLogRequest }
     | { $case: 'report'; report: ReportRequest }
     | undefined;
-  /** Absent in earlier releases. */
+  /** As in a Message. */
   history?: HistoryClaim | undefined;
 };
 
@@ -2308,7 +2322,10 @@ export type Message = {
     | { $case: 'forwardedReadResponse'; forwardedReadResponse: ForwardedReadResponse }
     | { $case: 'forwardedReadRefused'; forwardedReadRefused: ForwardedReadRefused }
     | undefined;
-  /** The sender's claim when it made the message. Absent in earlier releases. */
+  /**
+   * The sender's claim when it made the message. Absent in earlier releases. A receiver that understands cluster version 6 gets
+   * it only if it differs from the last one on this connection.
+   */
   history?: HistoryClaim | undefined;
   /** The last committed entry that the sender knows the receiver to have had on its disk. Absent where the message implies it. */
   receiverCommit?: number | undefined;

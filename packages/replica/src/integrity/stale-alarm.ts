@@ -1,0 +1,87 @@
+import { thisMember } from '@quorate/kv';
+import { hasStaleReport, standingStaleReports, versionOfKind } from '@quorate/kv/internal';
+import type { StaleReport } from '@quorate/protocol';
+import type { Driver } from '../driver/driver.ts';
+import type { Feature } from '../driver/feature.ts';
+import { ReplicaError } from '../replica-error.ts';
+
+/** For each Replica, how to raise its cluster's alarm STALE. This is no field of the replica, because that class is public. */
+export const staleAlarms = new WeakMap<object, Pick<StaleAlarm, 'isAvailable' | 'report'>>();
+
+/** One for each member and some for backups are enough. The cluster stops for the first. */
+const waitingMax = 16;
+
+/**
+ * Raises the alarm STALE, which stops the service of all members, when there is proof that the cluster lacks acknowledged writes.
+ * The report goes through the log. So the alarm outlasts restarts, and so does the operator's decision to clear it.
+ */
+export class StaleAlarm implements Feature {
+  readonly #driver: Driver;
+  /** The reports that this member has not seen applied, by id. */
+  readonly #waiting = new Map<string, StaleReport>();
+  /** The ids of the reports that the member's log file shows as standing. */
+  readonly #logged = new Set<string>();
+  #attempt: Promise<void> | null = null;
+
+  constructor(driver: Driver) {
+    this.#driver = driver;
+  }
+
+  /** Whether the cluster version has this alarm, as far as this member has applied the log. */
+  get isAvailable(): boolean {
+    return this.#driver.store.versions.formatVersion >= versionOfKind.reportStale;
+  }
+
+  /** Has the alarm raised as soon as the cluster can, unless it has had a report with this id. Call it as often as you like. */
+  report(report: StaleReport): void {
+    if (this.#waiting.size < waitingMax && !hasStaleReport(this.#driver.store, report.id))
+      this.#waiting.set(report.id, report);
+  }
+
+  ticked(): void {
+    const { store, core } = this.#driver;
+    if (store.isInstalling) return;
+    if (this.#logged.size > 0 || store.alarms().length > 0) this.#log();
+    if (this.#waiting.size === 0 || this.#attempt !== null || core.leader === null || !this.isAvailable)
+      return;
+    this.#attempt = this.#propose().finally(() => {
+      this.#attempt = null;
+    });
+  }
+
+  async close(): Promise<void> {
+    await this.#attempt;
+  }
+
+  async #propose(): Promise<void> {
+    const { clock, logger, electionTimeoutMs } = this.#driver;
+    try {
+      for (const [id, reportStale] of this.#waiting) {
+        const call = { deadlineMs: clock.monotonicMs() + 5 * electionTimeoutMs, author: thisMember };
+        await this.#driver.propose({ $case: 'reportStale', reportStale }, call);
+        this.#waiting.delete(id);
+      }
+    } catch (error) {
+      if (error instanceof ReplicaError) logger.debug({ err: error }, 'could not raise the alarm STALE yet');
+      else this.#driver.fail(error);
+    }
+  }
+
+  #log(): void {
+    const { store, logger } = this.#driver;
+    const standing = standingStaleReports(store);
+    for (const id of this.#logged) {
+      if (standing.some((report) => report.id === id)) continue;
+      this.#logged.delete(id);
+      logger.info({ resolved: `stale ${id}` }, 'the alarm STALE is cleared');
+    }
+    for (const { id, description } of standing) {
+      if (this.#logged.has(id)) continue;
+      this.#logged.add(id);
+      logger.error(
+        { standing: `stale ${id}` },
+        `alarm STALE: the cluster serves nothing, because ${description}`,
+      );
+    }
+  }
+}
